@@ -11,20 +11,21 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// agentsCmd has all verbs about agents.
+// agentsCmd groups the subcommands of "testudo agents".
 type agentsCmd struct {
 	List   agentsListCmd  `cmd:"" default:"withargs" help:"List the agents with their states, nodes and groups."`
 	Groups agentGroupsCmd `cmd:"" help:"Show or change the groups of an agent."`
 	keyVerbs
 }
 
-// agentCmd is the earlier name of agentsCmd, which scripts still use.
+// agentCmd is "testudo agent", the former name of "testudo agents". It stays for
+// existing scripts.
 type agentCmd struct {
 	List agentListCmd `cmd:"" help:"List the agents that have a key, with their states."`
 	keyVerbs
 }
 
-// keyVerbs manage the keys of agents, as the original's manage_agents.
+// keyVerbs are the subcommands that manage agent keys, like Wazuh's manage_agents.
 type keyVerbs struct {
 	Add    agentAddCmd    `cmd:"" help:"Add an agent on the master and make a key for it."`
 	Remove agentRemoveCmd `cmd:"" help:"Remove agents and their keys on the master."`
@@ -33,7 +34,8 @@ type keyVerbs struct {
 	Export agentExportCmd `cmd:"" help:"Export the keys of all agents to a new file. Only its owner can read it."`
 }
 
-// openKeys prepares a change of keys in a home and says when no node is asked.
+// openKeys opens a master's agent keys for editing. It prints a notice if it has to
+// edit client.keys directly because no registration service is running.
 func openKeys(e *env, dir string) (*nodekeys.Keys, error) {
 	keys, err := nodekeys.Open(e.ctx, dir)
 	switch {
@@ -48,7 +50,7 @@ func openKeys(e *env, dir string) (*nodekeys.Keys, error) {
 	return keys, nil
 }
 
-// agentReport is an agent as the verbs tell of it in JSON: never with its key.
+// agentReport is an agent in JSON output. It never includes the key.
 type agentReport struct {
 	ID      string `json:"id"`
 	Name    string `json:"name"`
@@ -57,7 +59,7 @@ type agentReport struct {
 
 func reportOf(k agent.Key) agentReport { return agentReport{k.Text, k.Name, k.Address} }
 
-// agentAddCmd adds an agent.
+// agentAddCmd implements "testudo agents add".
 type agentAddCmd struct {
 	homeFlag
 	Name    string   `arg:"" help:"Name of the agent: 2 to 128 letters, digits, '-', '_' and '.'."`
@@ -69,7 +71,7 @@ type agentAddCmd struct {
 	JSON    bool     `name:"json" help:"Write JSON."`
 }
 
-// Validate is called by the parser.
+// Validate checks that --id is a valid agent ID.
 func (c *agentAddCmd) Validate() error {
 	if c.ID != "" {
 		return checkIDs(c.ID)
@@ -77,8 +79,8 @@ func (c *agentAddCmd) Validate() error {
 	return nil
 }
 
-// fullID is an id as nodes write it, with three digits at least. Of 7 and 007 a
-// node makes two agents that share one row of its database.
+// fullID pads an agent ID to at least three digits. A node would treat 7 and 007 as two
+// agents that share one database row.
 func fullID(text string) string {
 	if id, err := agent.ParseID(text); err == nil && len(text) < len(id.String()) {
 		return id.String()
@@ -95,7 +97,7 @@ func checkIDs(ids ...string) error {
 	return nil
 }
 
-// Run adds it.
+// Run adds the agent and prints its ID.
 func (c *agentAddCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {
@@ -122,8 +124,9 @@ func (c *agentAddCmd) Run(e *env) error {
 	return err
 }
 
-// readSecret reads a password or key from the first line of a file, or from
-// standard input: what is among the arguments, all users of the machine can read.
+// readSecret reads a password or key from the first line of a file, or of standard
+// input if name is "-". Secrets aren't passed as arguments because other users can read
+// those.
 func readSecret(name, what string) (agent.Secret, error) {
 	var text []byte
 	var err error
@@ -145,7 +148,7 @@ func readSecret(name, what string) (agent.Secret, error) {
 	return agent.NewSecret(first), nil
 }
 
-// agentRemoveCmd removes agents.
+// agentRemoveCmd implements "testudo agents remove".
 type agentRemoveCmd struct {
 	homeFlag
 	byFlag
@@ -154,10 +157,10 @@ type agentRemoveCmd struct {
 	JSON   bool     `name:"json" help:"Write JSON."`
 }
 
-// Validate is called by the parser.
+// Validate checks that the arguments are valid IDs if --by is id.
 func (c *agentRemoveCmd) Validate() error { return c.check(c.Agents...) }
 
-// Run removes them; one that cannot be removed does not keep the others.
+// Run removes the agents. It continues with the rest if one can't be removed.
 func (c *agentRemoveCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {

@@ -29,7 +29,7 @@ func (*agentGroupsCmd) Help() string {
 	return "The settings of a later group override those of an earlier one. A change works on any running node that reaches its master."
 }
 
-// Validate is called by the parser.
+// Validate checks the group names in --set, --add and --remove.
 func (c *agentGroupsCmd) Validate() error {
 	for _, groups := range [][]string{c.Set, c.Add, c.Remove} {
 		if groups != nil && len(groups) == 0 {
@@ -46,14 +46,14 @@ func (c *agentGroupsCmd) Validate() error {
 
 func (c *agentGroupsCmd) named() []string { return slices.Concat(c.Set, c.Add, c.Remove) }
 
-// membershipReport is what --json writes.
+// membershipReport is the JSON output of "testudo agents groups".
 type membershipReport struct {
 	agentReport
 	Groups  []string `json:"groups"`
 	Changed bool     `json:"changed"`
 }
 
-// Run makes the change, if any, and prints the groups that the agent has afterwards.
+// Run applies the requested change, if any, and prints the agent's resulting groups.
 func (c *agentGroupsCmd) Run(e *env) error {
 	client, dir, err := c.client()
 	if err != nil {
@@ -83,7 +83,8 @@ func (c *agentGroupsCmd) Run(e *env) error {
 	return e.say(printable(fmt.Sprintf("Groups of agent %s, %s: %s", key.Text, key.Name, cmp.Or(strings.Join(groups, ", "), "(none)"))) + "\n")
 }
 
-// change checks all names before it changes anything, and returns the new groups.
+// change applies the flags to an agent's groups and returns the new groups. It checks
+// all group names before it changes anything.
 func (c *agentGroupsCmd) change(ctx context.Context, client *ctl.Client, dir, id string, old []string) ([]string, error) {
 	wanted := c.wanted(old)
 	if len(wanted) > agent.MaxGroups {
@@ -105,7 +106,7 @@ func (c *agentGroupsCmd) change(ctx context.Context, client *ctl.Client, dir, id
 	return client.Groups(ctx, id)
 }
 
-// wanted applies the flags to the groups of an agent.
+// wanted returns the groups that result from applying the flags to old.
 func (c *agentGroupsCmd) wanted(old []string) (groups []string) {
 	if len(c.Set) > 0 {
 		old = c.Set

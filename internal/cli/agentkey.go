@@ -11,17 +11,17 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// agentKeyCmd prints a key.
+// agentKeyCmd implements "testudo agents key".
 type agentKeyCmd struct {
 	homeFlag
 	byFlag
 	Agent string `arg:"" help:"Id or name of the agent."`
 }
 
-// Validate is called by the parser.
+// Validate checks that the argument is a valid ID if --by is id.
 func (c *agentKeyCmd) Validate() error { return c.check(c.Agent) }
 
-// Run prints it.
+// Run prints the agent's key in the format that agents import.
 func (c *agentKeyCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {
@@ -35,13 +35,13 @@ func (c *agentKeyCmd) Run(e *env) error {
 	return err
 }
 
-// agentExportCmd writes all keys.
+// agentExportCmd implements "testudo agents export".
 type agentExportCmd struct {
 	homeFlag
 	File string `arg:"" help:"New file with a line for each agent, as 'testudo agents key ID' prints it; - for standard output."`
 }
 
-// Run writes them.
+// Run writes the keys of all agents to a new file or to standard output.
 func (c *agentExportCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {
@@ -79,7 +79,7 @@ func exportKeys(e *env, dir string, w io.Writer) (count int, err error) {
 	return count, errors.Join(err, out.Flush())
 }
 
-// agentImportCmd adds agents that have keys.
+// agentImportCmd implements "testudo agents import".
 type agentImportCmd struct {
 	homeFlag
 	File    string `arg:"" help:"Output of 'testudo agents key ID' or 'testudo agents export FILE', or lines of a client.keys; - for standard input."`
@@ -87,10 +87,10 @@ type agentImportCmd struct {
 	JSON    bool   `name:"json" help:"Write JSON."`
 }
 
-// importReport is what --json writes.
+// importReport is the JSON output of "testudo agents import".
 type importReport struct {
 	Added  []agentReport  `json:"added"`
-	Kept   []agentReport  `json:"kept"` // that were there already, with this key
+	Kept   []agentReport  `json:"kept"` // already registered with the same key
 	Failed []importFailed `json:"failed"`
 }
 
@@ -99,7 +99,7 @@ type importFailed struct {
 	Problem string `json:"problem"`
 }
 
-// Run adds them; one that cannot be added does not keep the others.
+// Run imports the agents. It continues with the rest if one can't be added.
 func (c *agentImportCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// agentListCmd shows the agents that have a key, in the layout that scripts know.
-// The help offers agents --keys instead.
+// agentListCmd implements the hidden "testudo agent list", which keeps its output
+// format for existing scripts. Its replacement is "testudo agents --keys".
 type agentListCmd struct {
 	homeFlag
 	Name    string `placeholder:"TEXT" help:"Only agents whose name contains this text."`
@@ -20,13 +20,13 @@ type agentListCmd struct {
 	JSON    bool   `name:"json" help:"Write JSON."`
 }
 
-// listedAgent is a line of the list. There is no key in it.
+// listedAgent is one row of "testudo agent list". It never includes the key.
 type listedAgent struct {
 	agentReport
-	State string `json:"state,omitempty"` // empty when the database does not know the agent, or cannot be asked
+	State string `json:"state,omitempty"` // empty if the agent isn't in the database or the database is unavailable
 }
 
-// Run shows them.
+// Run lists the agents in client.keys with their states.
 func (c *agentListCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {

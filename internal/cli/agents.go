@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// agentsListCmd shows the agents of a node.
+// agentsListCmd implements "testudo agents list".
 type agentsListCmd struct {
 	homeFlag
 	State   []string      `placeholder:"STATE" values:"active,disconnected,pending,never_connected" help:"Only agents in these states: active, disconnected, pending, never_connected."`
@@ -30,10 +30,11 @@ type agentsListCmd struct {
 	JSON    bool          `name:"json" help:"Write JSON."`
 }
 
-// shortestLook bounds what --watch costs the node.
+// minRefresh is the shortest refresh interval in watch mode. It limits the load on the
+// node.
 const shortestLook = 100 * time.Millisecond
 
-// Validate is called by the parser.
+// Validate rejects invalid flag values, and filters combined with --count.
 func (c *agentsListCmd) Validate() error {
 	switch {
 	case slices.ContainsFunc(c.State, func(state string) bool { return !slices.Contains(nodedb.Statuses(), state) }):
@@ -60,7 +61,7 @@ func (c *agentsListCmd) filtered() bool {
 func (c *agentsListCmd) filter() nodedb.Filter {
 	after, err := agent.ParseID(c.After)
 	if err != nil {
-		after = 0 // nothing was given; Validate has seen it
+		after = 0 // --after is unset; Validate has rejected invalid values
 	}
 	return nodedb.Filter{
 		Status: strings.Join(c.State, ","), Node: strings.Join(c.Node, ","),
@@ -68,7 +69,8 @@ func (c *agentsListCmd) filter() nodedb.Filter {
 	}
 }
 
-// fullVersion writes a version as agents report theirs: "Wazuh v4.7.5".
+// fullVersion converts a version such as "4.7.5" to the form that agents report: "Wazuh
+// v4.7.5".
 func fullVersion(version string) string {
 	number := strings.TrimPrefix(version, "v")
 	if number == "" || number[0] < '0' || number[0] > '9' {
@@ -77,7 +79,7 @@ func fullVersion(version string) string {
 	return "Wazuh v" + number
 }
 
-// Run shows them.
+// Run prints the matching agents, or their counts.
 func (c *agentsListCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {
@@ -113,7 +115,7 @@ func (c *agentsListCmd) Run(e *env) error {
 	return v.writeText(e.ctx, e.out, reader)
 }
 
-// warnOfMisspelling says so if a filter nearly names a group or a node.
+// warnUnknownNames warns if --group names an unknown group or --node looks misspelt.
 func (c *agentsListCmd) warnOfMisspelling(e *env, dir string) {
 	if c.Group != "" && !slices.Contains(groupNames(dir), c.Group) {
 		fmt.Fprintf(e.err, "testudo: %s\n", oneLine(unknownGroup(dir, c.Group).Error()))

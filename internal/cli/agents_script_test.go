@@ -17,9 +17,9 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// herd: agents HOME N makes the database of agents that a node would have. Each
-// fifth of ten is disconnected, the odd ones report to worker2 and are in group
-// web.
+// createAgents implements the script command "agents HOME N", which creates an agent
+// database with N agents. IDs ending in 5 are disconnected. Odd IDs report to worker2
+// and are in group web.
 func herd(ts *testscript.TestScript, _ bool, args []string) {
 	ctx := context.Background()
 	count, err := strconv.Atoi(args[1])
@@ -54,8 +54,9 @@ func herd(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(db.Close())
 }
 
-// watched: watched FILE PATTERN COMMAND ARG... runs a command, its output in a
-// file, until that matches; interrupted it must then end as after a success.
+// watched implements the script command "watched FILE PATTERN COMMAND ARG...". It runs
+// the command with its output in FILE until PATTERN matches, then interrupts it and
+// expects exit code 0.
 func watched(ts *testscript.TestScript, _ bool, args []string) {
 	path, pattern := ts.MkAbs(args[0]), regexp.MustCompile("(?m)"+args[1])
 	out, err := os.Create(path)
@@ -65,7 +66,7 @@ func watched(ts *testscript.TestScript, _ bool, args []string) {
 	cmd.Dir, cmd.Stdout, cmd.Stderr = ts.MkAbs("."), out, os.Stderr
 	cmd.Env = append(os.Environ(), "TZ="+ts.Getenv("TZ"))
 	ts.Check(cmd.Start())
-	ts.Defer(func() { _ = cmd.Process.Kill() }) // when it is not what it should be
+	ts.Defer(func() { _ = cmd.Process.Kill() }) // in case the script fails first
 	waitUntil(ts, args[1]+" is shown", func() bool {
 		text, err := os.ReadFile(path)
 		return err == nil && pattern.Match(text)

@@ -14,7 +14,8 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
-// open returns the agents of the source that the flags choose.
+// open returns a reader for the source that the flags select: the master, client.keys
+// or the local agent database.
 func (c *agentsListCmd) open(e *env, dir string) (*nodedb.Reader, error) {
 	switch {
 	case c.Cluster:
@@ -25,7 +26,7 @@ func (c *agentsListCmd) open(e *env, dir string) (*nodedb.Reader, error) {
 		return nodedb.FromList(agents), err
 	}
 	reader, err := openAgents(e.ctx, dir)
-	if errors.Is(err, nodedb.ErrNoFile) && len(agentNames(dir)) > 0 { // added before the node's first start
+	if errors.Is(err, nodedb.ErrNoFile) && len(agentNames(dir)) > 0 { // agents were added before the node's first start
 		agents, err := keyedAgents(e, dir, false)
 		return nodedb.FromList(agents), err
 	}
@@ -40,7 +41,8 @@ func openAgents(ctx context.Context, dir string) (*nodedb.Reader, error) {
 	return reader, err
 }
 
-// warnOfSource says what a list from the home's own database may lack.
+// warnIfIncomplete warns if the local database may be stale or incomplete, because the
+// node is stopped or is a worker.
 func warnOfSource(e *env, dir string, reader *nodedb.Reader) {
 	switch origin := reader.Origin(); {
 	case origin == nodedb.File:

@@ -17,23 +17,24 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// agentView writes agents and their counts.
+// agentView prints lists and counts of agents.
 type agentView struct {
 	home     string
 	filter   nodedb.Filter
-	filtered bool // not all agents are wanted
-	counts   bool // no agents
+	filtered bool // at least one filter flag is set
+	counts   bool // print only counts
 }
 
-// agentJSON is an agent with its commonNames. Long lists don't pass through encodeJSON.
+// agentJSON is an agent plus the alias fields from commonNames. Long lists are streamed
+// and so bypass encodeJSON, which normally adds the aliases.
 type agentJSON struct {
 	nodedb.Agent
 	Address string `json:"address,omitempty"`
 	State   string `json:"state,omitempty"`
 }
 
-// writeJSON writes one document: total, agents, and whether the limit left
-// agents out.
+// writeJSON streams the agents and their total as one JSON object. If the limit was
+// reached, next_after holds the ID from which to continue.
 func (v *agentView) writeJSON(ctx context.Context, w io.Writer, r *nodedb.Reader) error {
 	out := bufio.NewWriter(w)
 	fmt.Fprint(out, `{"agents":[`)
@@ -66,10 +67,11 @@ func (v *agentView) writeJSON(ctx context.Context, w io.Writer, r *nodedb.Reader
 	return nil
 }
 
-// more says whether the limit may have left agents out.
+// limitReached reports whether the list was as long as the limit, so more agents may
+// follow.
 func (v *agentView) more(shown int) bool { return v.filter.Limit > 0 && shown == v.filter.Limit }
 
-// writeText writes tables, a page at a time.
+// writeText prints the agents as tables of at most pageRows rows.
 func (v *agentView) writeText(ctx context.Context, w io.Writer, r *nodedb.Reader) error {
 	out := bufio.NewWriter(w)
 	width := screen.New(w).Width()
@@ -131,7 +133,7 @@ func agentRow(a nodedb.Agent) []string {
 
 func orDash(text string) string { return cmp.Or(text, "-") }
 
-// writeCounts writes the table of counts.
+// writeCounts prints the table of agent counts.
 func (v *agentView) writeCounts(w io.Writer, c nodedb.Counts) error {
 	if _, err := io.WriteString(w, countTable(c, screen.New(w).Width())); err != nil {
 		return fmt.Errorf("write the counts: %w", err)
@@ -139,7 +141,7 @@ func (v *agentView) writeCounts(w io.Writer, c nodedb.Counts) error {
 	return nil
 }
 
-// countTable has a line for each node and one for all.
+// countTable renders the agent counts by state, with one row per node and a total row.
 func countTable(c nodedb.Counts, width int) string {
 	statuses := nodedb.Statuses()
 	columns := make([]screen.Column, 0, 2+len(statuses))

@@ -14,10 +14,11 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// watchRows is how many agents --watch shows below the counts at most.
+// watchRows is the maximum number of agents that --watch lists below the counts.
 const watchRows = 20
 
-// picture is what --watch writes as a line of JSON.
+// agentSnapshot is the result of one --watch refresh. With --json it is printed as one
+// line.
 type picture struct {
 	Time   time.Time      `json:"time"`
 	Counts *nodedb.Counts `json:"counts,omitempty"`
@@ -26,12 +27,12 @@ type picture struct {
 	Error  string         `json:"error,omitempty"`
 }
 
-// watch shows counts and agents until a signal ends it, which is no failure. A
-// node that goes away and comes back is waited for.
+// watch refreshes the counts and the agent list until a signal arrives, then returns
+// nil. It keeps running while the node restarts.
 func (c *agentsListCmd) watch(e *env, dir string, v *agentView) error {
-	v.filter.Limit = min(cmp.Or(v.filter.Limit, watchRows), watchRows) // 0 wants as many as there is room for
+	v.filter.Limit = min(cmp.Or(v.filter.Limit, watchRows), watchRows) // --limit 0 means as many as fit
 	quiet := *e
-	quiet.err = io.Discard // warnings would repeat, and tear the picture
+	quiet.err = io.Discard // warnings would repeat and garble the display
 	reader := &again{open: func() (*nodedb.Reader, error) { return c.open(&quiet, dir) }}
 	defer reader.close()
 	look := func() picture { return v.look(e.ctx, reader) }
@@ -52,7 +53,7 @@ func (c *agentsListCmd) watch(e *env, dir string, v *agentView) error {
 	})
 }
 
-// look takes one picture; what went wrong is in it, too.
+// snapshot reads the counts and agents once. A failure is recorded in the Error field.
 func (v *agentView) look(ctx context.Context, r *again) picture {
 	p := picture{Time: time.Now().UTC().Truncate(time.Millisecond)}
 	err := r.with(func(reader *nodedb.Reader) error {
@@ -96,14 +97,15 @@ func (v *agentView) layOut(p picture, width int) string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// again is a reader that is opened anew after it failed.
+// reopeningReader wraps a nodedb.Reader and reopens it after a failure.
 type again struct {
 	open   func() (*nodedb.Reader, error)
 	reader *nodedb.Reader
 }
 
 func (a *again) with(ask func(*nodedb.Reader) error) error {
-	// A file is opened each time: a node may have come to serve it. A list is a snapshot.
+	// Reopen a file each time, because a node may have started serving it. Reopen an
+	// in-memory list too, because it never changes.
 	if a.reader != nil && (a.reader.Origin() == nodedb.File || a.reader.Origin() == nodedb.Memory) {
 		a.close()
 	}

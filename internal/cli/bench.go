@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// benchCmd measures whole clusters on this machine.
+// benchCmd groups the subcommands of "testudo bench", which benchmark local clusters.
 type benchCmd struct {
 	Integrity benchIntegrityCmd `cmd:"" help:"Measure how files get from the master to its workers."`
 	Agents    benchAgentsCmd    `cmd:"" help:"Measure agent databases, and the sync of states and groups."`
@@ -22,7 +22,7 @@ type benchCmd struct {
 	BareSocket benchBareSocketCmd `cmd:"" name:"bare-socket" hidden:"" help:"Answer at the socket that is inherited; bench dapi starts it."`
 }
 
-// benchIntegrityCmd measures the synchronisation of files.
+// benchIntegrityCmd benchmarks file synchronisation.
 type benchIntegrityCmd struct {
 	Files          int           `default:"10000" help:"Files on the master."`
 	Size           string        `default:"2KiB" help:"Size of each."`
@@ -36,7 +36,7 @@ type benchIntegrityCmd struct {
 	JSON           bool          `name:"json" help:"Write JSON."`
 }
 
-// Validate is called by the parser.
+// Validate checks the ranges of the flags.
 func (c *benchIntegrityCmd) Validate() error {
 	switch {
 	case c.Files < 1 || c.Workers < 1 || c.Runs < 1 || c.Rounds < 1:
@@ -49,7 +49,7 @@ func (c *benchIntegrityCmd) Validate() error {
 	return nil
 }
 
-// Run measures and prints.
+// Run runs the benchmark and prints the report.
 func (c *benchIntegrityCmd) Run(e *env) error {
 	size, err := config.ParseByteSize(c.Size)
 	if err != nil {

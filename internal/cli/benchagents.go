@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// benchAgentsCmd measures databases of agents.
+// benchAgentsCmd benchmarks agent databases and their synchronisation.
 type benchAgentsCmd struct {
 	Count    int           `default:"100000" help:"Agents of all parts but queries."`
 	Many     int           `default:"1000000" help:"Agents of the part queries."`
@@ -24,7 +24,7 @@ type benchAgentsCmd struct {
 	JSON     bool          `name:"json" help:"Write JSON."`
 }
 
-// Validate is called by the parser.
+// Validate checks the part names in --what and the ranges of the other flags.
 func (c *benchAgentsCmd) Validate() error {
 	for _, part := range c.What {
 		if !slices.Contains(bench.AgentParts(), part) {
@@ -37,7 +37,7 @@ func (c *benchAgentsCmd) Validate() error {
 	return nil
 }
 
-// Run measures and prints.
+// Run runs the benchmark and prints the report.
 func (c *benchAgentsCmd) Run(e *env) error {
 	s := screen.New(e.err)
 	report, err := bench.Agents(e.ctx, bench.AgentOptions{

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// benchDAPICmd measures local sockets and the distributed API.
+// benchDAPICmd benchmarks the local sockets and the distributed API.
 type benchDAPICmd struct {
 	Count    int           `default:"10000" help:"Agents that the nodes know."`
 	Many     int           `default:"100000" help:"Agents of the one large answer; 0 leaves it out."`
@@ -23,7 +23,7 @@ type benchDAPICmd struct {
 	JSON     bool          `name:"json" help:"Write JSON."`
 }
 
-// Validate is called by the parser.
+// Validate checks the ranges of the flags.
 func (c *benchDAPICmd) Validate() error {
 	if c.Count < 1 || c.Many < 0 || len(c.Clients) == 0 || slices.Min(c.Clients) < 1 || c.Duration <= 0 {
 		return errors.New("--count and --clients must be at least 1, --many not negative, --duration positive")
@@ -31,7 +31,7 @@ func (c *benchDAPICmd) Validate() error {
 	return nil
 }
 
-// Run measures and prints.
+// Run runs the benchmark and prints the report.
 func (c *benchDAPICmd) Run(e *env) error {
 	s := screen.New(e.err)
 	report, err := bench.DAPI(e.ctx, bench.DAPIOptions{
@@ -48,19 +48,21 @@ func (c *benchDAPICmd) Run(e *env) error {
 	return err
 }
 
-// benchBareSocketCmd is the other end of what bench dapi compares with.
+// benchBareSocketCmd runs the minimal socket server that "testudo bench dapi" uses as
+// its baseline.
 type benchBareSocketCmd struct{}
 
-// inheritedFile is the first file handed on by the process that has started us.
+// inheritedFile is the descriptor of the first extra file that the parent process
+// passes.
 const inheritedFile = 3
 
-// Run serves until standard input ends.
+// Run serves the inherited listener until standard input is closed.
 func (*benchBareSocketCmd) Run(*env) error {
 	file := os.NewFile(inheritedFile, "listener")
 	ln, err := net.FileListener(file)
 	if err != nil {
 		return fmt.Errorf("bench bare-socket: it is for bench dapi to start: %w", err)
 	}
-	_ = file.Close() // the listener has its own
+	_ = file.Close() // FileListener has duplicated the descriptor
 	return bench.BareSocket(ln, os.Stdin)
 }

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// benchEnrollCmd measures how agents get their keys.
+// benchEnrollCmd benchmarks agent enrolment.
 type benchEnrollCmd struct {
 	Many         int           `default:"100000" help:"Agents that the second cluster has at first; 0 leaves it out."`
 	Clients      []int         `default:"1,32" help:"How many agents ask at a time, each the next as soon as one is done."`
@@ -24,7 +24,8 @@ type benchEnrollCmd struct {
 	JSON         bool          `name:"json" help:"Write JSON."`
 }
 
-// Validate is called by the parser.
+// Validate checks the ranges of the flags, and that --pid and --password-file come with
+// --server.
 func (c *benchEnrollCmd) Validate() error {
 	switch {
 	case c.Many < 0 || c.Rate < 0 || c.Rounds < 1 || len(c.Clients) == 0 || slices.Min(c.Clients) < 1 || c.Duration <= 0:
@@ -37,7 +38,7 @@ func (c *benchEnrollCmd) Validate() error {
 	return nil
 }
 
-// Run measures and prints.
+// Run runs the benchmark and prints the report.
 func (c *benchEnrollCmd) Run(e *env) error {
 	s := screen.New(e.err)
 	o := bench.EnrolOptions{

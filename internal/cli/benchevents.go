@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// benchEventsCmd measures the analysis of events.
+// benchEventsCmd benchmarks event analysis.
 type benchEventsCmd struct {
 	Home     []string      `placeholder:"DIR" help:"Measure the nodes in these homes, or the original, instead of a new node. They must be running."`
 	Ruleset  string        `placeholder:"DIR" help:"Ruleset of the new node: a directory with decoders, rules and lists. Default: the rules of a new home."`
@@ -22,7 +22,7 @@ type benchEventsCmd struct {
 	JSON     bool          `name:"json" help:"Write JSON."`
 }
 
-// Validate is called by the parser.
+// Validate rejects invalid flag values, and --ruleset combined with --home.
 func (c *benchEventsCmd) Validate() error {
 	if c.Agents < 1 || c.Runs < 1 || c.Duration <= 0 {
 		return errors.New("--agents and --runs must be at least 1, --duration positive")
@@ -34,7 +34,7 @@ func (c *benchEventsCmd) Validate() error {
 	return err
 }
 
-// Run measures and prints.
+// Run runs the benchmark and prints the report.
 func (c *benchEventsCmd) Run(e *env) error {
 	s := screen.New(e.err)
 	report, err := bench.Events(e.ctx, bench.EventOptions{

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// benchLineCmd measures the way from connected agents to alerts.
+// benchLineCmd benchmarks the whole path from connected agents to alerts.
 type benchLineCmd struct {
 	Agents   int           `default:"100" help:"Connected agents that send events."`
 	Idle     int           `default:"1000" help:"Further agents that only keep themselves alive, measured first; 0 leaves them out."`
@@ -22,10 +22,10 @@ type benchLineCmd struct {
 	JSON     bool          `name:"json" help:"Write JSON."`
 }
 
-// maxBenchAgents bounds the agents of one measurement.
+// maxBenchAgents limits the sum of --agents and --idle.
 const maxBenchAgents = 50_000
 
-// Validate is called by the parser.
+// Validate checks the ranges of the flags and the syntax of --mix.
 func (c *benchLineCmd) Validate() error {
 	switch {
 	case c.Agents < 1 || c.Idle < 0 || c.Agents+c.Idle > maxBenchAgents:
@@ -37,7 +37,7 @@ func (c *benchLineCmd) Validate() error {
 	return err
 }
 
-// Run measures and prints.
+// Run runs the benchmark and prints the report.
 func (c *benchLineCmd) Run(e *env) error {
 	s := screen.New(e.err)
 	report, err := bench.Line(e.ctx, bench.LineOptions{

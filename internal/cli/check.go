@@ -9,7 +9,7 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// checkReport is what -t writes as JSON.
+// checkReport is the JSON output of "testudo node -t".
 type checkReport struct {
 	OK       bool           `json:"ok"`
 	Home     string         `json:"home"`
@@ -32,7 +32,8 @@ type checkSetting struct {
 	Source  string `json:"source"`
 }
 
-// check tells all problems and, when wanted, all settings.
+// check prints the configuration problems and, if settings is true, every setting. The
+// exit code is 1 if any problem is an error.
 func (e *env) check(cfg *config.Config, problems []config.Problem, settings, asJSON bool) error {
 	bad := config.HasErrors(problems)
 	var err error

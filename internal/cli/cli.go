@@ -1,9 +1,10 @@
-// Package cli is the command line: one verb a file, and the programs of an
-// existing installation that this program stands in for when it is called by
-// their names.
+// Package cli implements the command line, with about one command (verb) per file.
+// Called under the name of a Wazuh program, such as wazuh-clusterd or cluster_control,
+// it behaves like that program.
 //
-// Exit codes: 0 done, 1 not done (one line on standard error says why), 2 wrong
-// usage. Those of wazuh-clusterd are its own (docs/configuration.md §4).
+// The exit code is 0 on success, 1 on failure (with the reason in one line on standard
+// error) and 2 for a usage error. wazuh-clusterd keeps Wazuh's exit codes
+// (docs/configuration.md §4).
 package cli
 
 import (
@@ -25,24 +26,24 @@ const (
 	exitUsage  = 2
 )
 
-// Streams is where the program writes.
+// Streams holds the program's standard output and standard error.
 type Streams struct {
 	Out io.Writer
 	Err io.Writer
 }
 
-// env is what a verb works with.
+// env holds the context, streams and arguments that every command needs.
 type env struct {
-	ctx  context.Context // ends with SIGINT or SIGTERM
+	ctx  context.Context // cancelled by SIGINT or SIGTERM
 	out  io.Writer
 	err  io.Writer
-	args []string // of the whole program, with its name
+	args []string // the whole command line, including the program name
 
-	hints  *hints        // nil unless the verb works in a home
+	hints  *hints        // nil unless the command has a --home flag
 	daemon *daemonReport // set while this process starts as a daemon
 }
 
-// root is the grammar of testudo. The help lists the verbs in this order.
+// root is the kong grammar of testudo. The help lists the commands in this order.
 type root struct {
 	Init   initCmd   `cmd:"" group:"Node" help:"Create the home of a new node."`
 	Node   nodeCmd   `cmd:"" group:"Node" help:"Run a node of a cluster."`
@@ -74,7 +75,8 @@ type root struct {
 	Complete completeCmd `cmd:"" hidden:"" help:"Complete a command line; the completion scripts call it."`
 }
 
-// Main runs the program that args names and returns its exit code.
+// Main runs the command line in args and returns the exit code. The name in args[0]
+// selects between testudo and the Wazuh programs that it replaces.
 func Main(args []string, s Streams) int {
 	ctx, stop := withSignals(context.Background())
 	defer stop()
@@ -99,7 +101,7 @@ func (e *env) testudo() error {
 	if len(e.args) < 2 {
 		e.args = append(e.args, "--help")
 	}
-	if e.args[1] == "--version" || e.args[1] == "-V" { // no flag of the grammar, because agents has a --version too
+	if e.args[1] == "--version" || e.args[1] == "-V" { // can't be a global flag: "agents" has its own --version
 		e.args = slices.Concat(e.args[:1], []string{"version"}, e.args[2:])
 	}
 	run, err := e.parse(&grammar, kong.Name("testudo"), kong.Description(about))
@@ -110,7 +112,8 @@ func (e *env) testudo() error {
 	return usageOf(run, run.Run(e))
 }
 
-// usageOf says which command's help is meant where an error is about usage.
+// usageOf adds the selected command to a usageError, so that the message can point to
+// the right help. Other errors are returned unchanged.
 func usageOf(run *kong.Context, err error) error {
 	usage, ok := errors.AsType[usageError](err)
 	if !ok || run == nil {
@@ -121,13 +124,13 @@ func usageOf(run *kong.Context, err error) error {
 	return usage
 }
 
-// parse reads the arguments into a grammar. Both results are nil when help was
-// asked for and given.
+// parse parses the arguments into grammar. It returns nil, nil if it has printed the
+// help.
 func (e *env) parse(grammar any, options ...kong.Option) (*kong.Context, error) {
 	helped := false
 	options = append(options,
 		kong.Writers(e.out, e.err),
-		kong.Exit(func(int) { helped = true }), // after --help; the parser goes on
+		kong.Exit(func(int) { helped = true }), // kong calls this after --help, then continues parsing
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: helpWidth}),
 		kong.Help(printHelp),
 		kong.Bind(e),
@@ -149,15 +152,15 @@ func (e *env) parse(grammar any, options ...kong.Option) (*kong.Context, error) 
 	return run, nil
 }
 
-// usageError is a command line that cannot be understood.
+// usageError reports an invalid command line.
 type usageError struct {
 	text    string
-	command string // whose help has more, such as "agent add"; "" for that of the program
+	command string // the command whose help to suggest, such as "agent add"; "" for the top level
 }
 
 func (u usageError) Error() string { return u.text }
 
-// codeError ends the program with a code after all has been said.
+// codeError sets the exit code without printing a message.
 type codeError int
 
 func (c codeError) Error() string { return fmt.Sprintf("exit code %d", int(c)) }
@@ -168,7 +171,7 @@ type codedError struct {
 	code int
 }
 
-// finish says what went wrong, in one line, and gives the exit code.
+// finish prints err as one line on standard error and returns the exit code for it.
 func (e *env) finish(program string, err error) int {
 	var usage usageError
 	var code codeError
@@ -193,8 +196,8 @@ func (e *env) finish(program string, err error) int {
 	return exitFailed
 }
 
-// oneLine joins the lines of joined errors. They may hold what a node or an agent
-// said.
+// oneLine joins the lines of an error message. It also replaces control characters,
+// because the text may come from another node or an agent.
 func oneLine(text string) string {
 	return printable(strings.ReplaceAll(strings.TrimSpace(text), "\n", "; "))
 }

@@ -14,17 +14,18 @@ import (
 	"testudo/internal/platform/buildinfo"
 )
 
-// clusterdName is the name under which we are the original's daemon: its flags,
-// their meaning, its exit codes (docs/configuration.md §4).
+// clusterdName is the name of Wazuh's cluster daemon. Under this name the program uses
+// that daemon's flags and exit codes (docs/configuration.md §4).
 const clusterdName = home.Daemon
 
-// daemonNames all start the node as clusterdName does. The installation's control script
-// starts its daemons one by one, so the first embedded one has to start the node.
+// daemonNames lists the Wazuh daemon names under which the program starts the node.
+// Wazuh's control script starts its daemons one by one, so the first daemon that
+// Testudo replaces has to start the whole node.
 var daemonNames = []string{
 	clusterdName, home.DatabaseDaemon, home.EnrolmentDaemon, home.ListenerDaemon, home.AnalysisDaemon,
 }
 
-// clusterdCmd is its grammar.
+// clusterdCmd is the kong grammar of wazuh-clusterd.
 type clusterdCmd struct {
 	Foreground bool   `short:"f" help:"Run in the foreground and log to standard error, too."`
 	Debug      int    `short:"d" type:"counter" help:"Log more; twice, even more."`
@@ -35,7 +36,7 @@ type clusterdCmd struct {
 	SSL        bool   `name:"ssl" hidden:""`
 }
 
-// clusterd is the whole of the original's program.
+// clusterd runs the program as the Wazuh daemon with the given name.
 func (e *env) clusterd(name string) error {
 	var c clusterdCmd
 	run, err := e.parse(&c, kong.Name(name), kong.Description("The cluster daemon of a node."))
@@ -67,8 +68,8 @@ func (e *env) runClusterd(name string, c clusterdCmd) error {
 			return err
 		}
 	}
-	// Where this program takes the place of the original's, the other daemons,
-	// among them that of the agent database, are usually there.
+	// As a replacement for wazuh-clusterd, assume by default that Wazuh's other
+	// daemons, such as wazuh-db, still provide their services.
 	cfg, problems := config.Load(config.LoadOptions{Home: dir, ConfFile: conf, AgentDB: config.External, Enrolment: config.External, Listener: config.External, Analysis: config.External})
 	r := &runner{
 		env: e, cfg: cfg, problems: slices.Concat(told, problems), debug: c.Debug, stayRoot: c.Root, original: true, stderr: c.Foreground,

@@ -41,13 +41,13 @@ func (c *completionCmd) Run(e *env) error {
 	return e.say(string(script))
 }
 
-// completeCmd prints the completions of the last word of a command line, one a line.
-// A tab and a description may follow each.
+// completeCmd prints the completions for the last word of a command line, one per line.
+// Each may be followed by a tab and a description.
 type completeCmd struct {
 	Words []string `arg:"" optional:"" sep:"none" help:"The words after the name of the program."`
 }
 
-// These answers tell the shell to complete paths itself.
+// These special completions ask the shell to complete paths itself.
 const (
 	completeFiles       = ":files"
 	completeDirectories = ":directories"
@@ -82,7 +82,8 @@ func separateValues(words []string) (separate []string) {
 	return separate
 }
 
-// candidates returns the words that may stand in the place of the current one.
+// candidates returns the possible completions of the current word, unfiltered by
+// prefix.
 func candidates(ctx context.Context, root *kong.Node, before []string, current string) (lines []string) {
 	verb, rest := findVerb(root, before)
 	if verb.Name == "help" {
@@ -134,8 +135,8 @@ func flagCandidates(verb *kong.Node) (lines []string) {
 
 func described(word, help string) string { return word + "\t" + firstSentence(help) }
 
-// valuesOf returns the possible values of a flag or an argument. They come from the
-// tags enum and values, or else from the placeholder that stands for it in the help.
+// valuesOf returns the possible values of a flag or an argument. They come from its
+// enum or values tag, or else are chosen by its help placeholder, such as GROUP.
 func valuesOf(ctx context.Context, v *kong.Value, placeholder string, where homeFlag) []string {
 	if below, ok := strings.CutPrefix(where.Home, "~/"); ok { // shells pass the words unexpanded
 		where.Home = filepath.Join(os.Getenv("HOME"), below)

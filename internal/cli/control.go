@@ -11,8 +11,8 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
-// controlName is the name under which we are the original's program that shows
-// a cluster: its flags, columns, texts and exit codes (docs/ctl.md §2).
+// controlName is the name of Wazuh's cluster inspection tool. Under this name the
+// program uses that tool's flags, output format and exit codes (docs/ctl.md §2).
 const controlName = "cluster_control"
 
 const controlUsage = `usage: cluster_control [-h] [-d] [-fn [NODE ...]] [-fs [STATE ...]]
@@ -59,7 +59,7 @@ type controlArgs struct {
 	states []string // nil: all
 }
 
-// controlFlags are the options by all of their names.
+// controlFlags maps the short and long options of cluster_control to canonical names.
 var controlFlags = map[string]string{
 	"-h": "help", "--help": "help", "-d": "debug", "--debug": "debug",
 	"-l": "list", "--list-nodes": "list", "-a": "agents", "--list-agents": "agents",
@@ -67,8 +67,8 @@ var controlFlags = map[string]string{
 	"-fn": "node", "--filter-node": "node", "-fs": "state", "--filter-agent-status": "state", "--home": "home",
 }
 
-// parseControl reads the command line as the original does: an option takes the
-// words behind it up to the next option, and long names may be cut short.
+// parseControl parses the command line as Wazuh's cluster_control does: an option takes
+// all words up to the next option, and long options may be abbreviated.
 func parseControl(words []string) (a controlArgs, err error) {
 	for len(words) > 0 {
 		flag, value, given := strings.Cut(words[0], "=")
@@ -118,8 +118,8 @@ func controlFlag(flag string) (name string, err error) {
 	return name, nil
 }
 
-// set takes an option with the words behind it and gives back those it does not
-// take.
+// set applies one option and its values. It returns the values that the option doesn't
+// use.
 func (a *controlArgs) set(name, flag string, values []string) (left []string, err error) {
 	switch name {
 	case "help":
@@ -152,7 +152,7 @@ func (a *controlArgs) set(name, flag string, values []string) (left []string, er
 	return values, nil
 }
 
-// control is the whole of the original's program.
+// control runs the program as cluster_control.
 func (e *env) control(words []string) error {
 	a, err := parseControl(words)
 	if err != nil {
@@ -177,7 +177,7 @@ func (e *env) control(words []string) error {
 	}
 	text, err := a.run(e.ctx, cluster, client)
 	if e.ctx.Err() != nil {
-		err, text = nil, "" // interrupted: the original ends well
+		err, text = nil, "" // Wazuh's tool exits with 0 when interrupted
 	}
 	switch {
 	case fault.Has(err, fault.NotRunning):
@@ -201,13 +201,14 @@ func (e *env) say(text string) error {
 
 var errNotRunning = errors.New("Cluster is not running.") //nolint:staticcheck // the original's line
 
-// controlFailed says why nothing can be asked at all.
+// controlFailed prints err in cluster_control's format and sets exit code 1.
 func (e *env) controlFailed(err error) error {
 	fmt.Fprintf(e.err, "ERROR: %s\n", oneLine(err.Error()))
 	return codeError(exitFailed)
 }
 
-// controlled finds the node, which must run, and the name of its cluster.
+// connectControl returns the cluster name and a client for the node in dir. It fails if
+// the node isn't running.
 func (e *env) controlled(dir string) (cluster string, client *ctl.Client, err error) {
 	if dir, err = (homeFlag{Home: dir}).locate(""); err != nil {
 		return "", nil, err
@@ -231,7 +232,7 @@ func (e *env) controlled(dir string) (cluster string, client *ctl.Client, err er
 	return cfg.Cluster.Name, client, nil
 }
 
-// run asks what the options want and lays it out.
+// run performs the selected action and returns the formatted output.
 func (a *controlArgs) run(ctx context.Context, cluster string, c *ctl.Client) (string, error) {
 	switch a.action {
 	case "list":

@@ -13,8 +13,8 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// ctlCmd shows the cluster of a running node. The options of the original's
-// program are understood here, too (docs/ctl.md §2).
+// ctlCmd groups the subcommands of "testudo ctl", which query a running node about its
+// cluster. It also accepts the options of cluster_control (docs/ctl.md §2).
 type ctlCmd struct {
 	Nodes  ctlNodesCmd  `cmd:"" help:"List the nodes."`
 	Agents ctlAgentsCmd `cmd:"" hidden:"" help:"List the agents of the cluster."`
@@ -24,8 +24,8 @@ type ctlCmd struct {
 	Forget ctlForgetCmd `cmd:"" help:"Forget a node that is gone for good."`
 }
 
-// asControl gives the words of `testudo ctl -l` and the like, which are meant as
-// those of cluster_control; nil when they are not.
+// asControl returns the arguments after "ctl" if they use cluster_control's options, as
+// in "testudo ctl -l". Otherwise it returns nil.
 func asControl(args []string) []string {
 	if len(args) < 3 || args[1] != "ctl" {
 		return nil
@@ -39,13 +39,13 @@ func asControl(args []string) []string {
 	return nil
 }
 
-// nodeFlags choose the node that is asked and how it is shown.
+// nodeFlags are the --home and --json flags of commands that query a node.
 type nodeFlags struct {
 	homeFlag
 	JSON bool `name:"json" help:"Write JSON."`
 }
 
-// client finds the node.
+// client returns a client for the node, and the node's home directory.
 func (f *nodeFlags) client() (*ctl.Client, string, error) {
 	dir, err := f.locate("")
 	if err != nil {
@@ -54,7 +54,7 @@ func (f *nodeFlags) client() (*ctl.Client, string, error) {
 	return ctl.New(dir), dir, nil
 }
 
-// advised adds what to do to an error that has a number.
+// withRemedy adds advice for the user to a known error from the node in dir.
 func advised(err error, dir string) error {
 	var f *fault.Error
 	switch {
@@ -81,7 +81,7 @@ type ctlNodesCmd struct {
 	Names []string `arg:"" optional:"" name:"node" help:"Only these nodes."`
 }
 
-// Run shows them.
+// Run lists the connected nodes.
 func (c *ctlNodesCmd) Run(e *env) error {
 	client, dir, err := c.client()
 	if err != nil {
@@ -100,7 +100,8 @@ func (c *ctlNodesCmd) Run(e *env) error {
 	return e.say(ctl.NodesTable(nodes, screen.New(e.out).Width()))
 }
 
-// orEmpty makes a list that is written as one.
+// orEmpty replaces a nil slice with an empty one, so that it is encoded as [] and not
+// null.
 func orEmpty[T any](list []T) []T {
 	if list == nil {
 		return []T{}
@@ -114,7 +115,7 @@ type ctlAgentsCmd struct {
 	State []string `placeholder:"STATE" help:"Only agents in this state. Repeatable."`
 }
 
-// Run shows them.
+// Run lists the agents of the whole cluster.
 func (c *ctlAgentsCmd) Run(e *env) error {
 	client, dir, err := c.client()
 	if err != nil {
@@ -136,7 +137,7 @@ type ctlHealthCmd struct {
 	Names []string `arg:"" optional:"" name:"node" help:"Only these nodes."`
 }
 
-// Run shows it.
+// Run prints the health of the connected nodes.
 func (c *ctlHealthCmd) Run(e *env) error {
 	client, dir, err := c.client()
 	if err != nil {
@@ -160,7 +161,7 @@ func (c *ctlHealthCmd) Run(e *env) error {
 	return e.say(ctl.HealthTable(h, time.Now(), screen.New(e.out).Width()))
 }
 
-// missing says which of the names no node has that is connected.
+// missingNodeError returns an error for the first name that isn't a node in h, or nil.
 func missing(h nodeinfo.Health, names []string) error {
 	for _, name := range names {
 		found := false

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
-// Each error of a question says what to do.
+// Each known error from a node is extended with advice for the user.
 func TestAdvised(t *testing.T) {
 	for name, c := range map[string]struct {
 		err  error
@@ -35,7 +35,8 @@ func TestAdvised(t *testing.T) {
 	}
 }
 
-// Where the node does not tell, the report says so in its place.
+// If the local node is stopped or doesn't answer, "ctl why" writes a report that says
+// so.
 func TestWhy_NobodyTells(t *testing.T) {
 	for _, reports := range [][2]string{
 		{ctl.WhyText(atRest("/h", "w1"), time.Now()), "No node runs in /h, so nobody can say how w1 is. (this program says)\n!! The node of this home does not run."},
@@ -47,7 +48,7 @@ func TestWhy_NobodyTells(t *testing.T) {
 	}
 }
 
-// Where no node runs, the report names what would keep one from its work.
+// The report on a stopped node lists the errors that would prevent it from starting.
 func TestWhy_Obstacles(t *testing.T) {
 	problem := config.Problem{Severity: config.SeverityError, File: "etc/ossec.conf", Line: 7, Path: "remote.secure", Text: "agents can't connect: address already in use"}
 	problems := []config.Problem{problem, {Severity: config.SeverityWarning, Text: "harmless"}}

@@ -18,7 +18,7 @@ type ctlWatchCmd struct {
 	Times int           `help:"End after this number of refreshes; 0 is never."`
 }
 
-// Validate is called by the parser.
+// Validate checks that --every is at least minRefresh.
 func (c *ctlWatchCmd) Validate() error {
 	if c.Every < shortestLook {
 		return fmt.Errorf("--every must be at least %s", shortestLook)
@@ -26,7 +26,7 @@ func (c *ctlWatchCmd) Validate() error {
 	return nil
 }
 
-// clusterPicture is one look at the cluster.
+// clusterSnapshot is the result of one refresh of "testudo ctl watch".
 type clusterPicture struct {
 	Time   time.Time       `json:"time"`
 	Lost   []why.Finding   `json:"lost,omitempty"`
@@ -37,10 +37,10 @@ type clusterPicture struct {
 	health nodeinfo.Health
 }
 
-// Run shows pictures until a signal ends it, which is no failure. A node that
-// goes away and comes back is waited for. Without a terminal each picture is
-// written below the one before, with --json as a line. When --times ends it, the
-// exit code is 3 if the last picture has lost nodes.
+// Run refreshes the cluster's state until a signal arrives, then returns nil. It keeps
+// running while the node restarts. Without a terminal each snapshot is appended to the
+// output, as one line with --json. If --times ends the loop and the last snapshot has
+// lost nodes, the exit code is 3.
 func (c *ctlWatchCmd) Run(e *env) error {
 	client, dir, err := c.client()
 	if err != nil {
@@ -58,7 +58,7 @@ func (c *ctlWatchCmd) Run(e *env) error {
 	return err
 }
 
-// lookAt takes a picture; what went wrong is in it.
+// snapshotCluster queries the node once. A failure is recorded in the Error field.
 func lookAt(ctx context.Context, client *ctl.Client, dir string) clusterPicture {
 	p := clusterPicture{Time: time.Now().UTC().Truncate(time.Millisecond)}
 	var err error
@@ -92,7 +92,7 @@ func (c *ctlWatchCmd) show(e *env, out *screen.Screen, p clusterPicture) error {
 		text += p.Error + "\n"
 	}
 	if out.Terminal() {
-		out.Live(e.hints.complete(text)) // before Live measures the lines
+		out.Live(e.hints.complete(text)) // complete the hints first: Live measures the line lengths
 		return nil
 	}
 	return e.say(text + "\n")

@@ -24,10 +24,10 @@ type ctlWhyCmd struct {
 	Node string `arg:"" optional:"" name:"node" help:"Name of the node. Default: the node of this home."`
 }
 
-// exitTroubled says that the node asked about is not well.
+// exitUnhealthy is the exit code when a node has a problem.
 const exitTroubled = 3
 
-// Run says it. The exit code is 3 when not all is well.
+// Run explains the state of a node. The exit code is 3 if the node isn't healthy.
 func (c *ctlWhyCmd) Run(e *env) error {
 	client, dir, err := c.client()
 	if err != nil {
@@ -73,8 +73,9 @@ func (c *ctlWhyCmd) Run(e *env) error {
 	return nil
 }
 
-// warnOfLostNodes names the nodes that a list of connected nodes leaves out. It
-// writes to standard error, so that scripts don't take them for connected.
+// warnLostNodes warns about known nodes that are missing from a list of connected
+// nodes. It writes to standard error, so that scripts don't mistake them for connected
+// nodes.
 func warnOfLostNodes(e *env, client *ctl.Client) {
 	reports, _ := client.Why(e.ctx, "") // the list is right without the warning
 	for _, f := range why.Lost(reports) {
@@ -82,7 +83,8 @@ func warnOfLostNodes(e *env, client *ctl.Client) {
 	}
 }
 
-// atRest reports on a node when the one whose home this is does not run.
+// stoppedReport returns the report on node name when the local node in dir isn't
+// running.
 func atRest(dir, name string) []why.Report {
 	return []why.Report{untold(name, fmt.Sprintf("No node runs in %s, so nobody can say how %s is.", dir, name), why.Finding{
 		Severity: why.Critical, Text: "The node of this home does not run.", Code: fault.NotRunning,
@@ -90,10 +92,10 @@ func atRest(dir, name string) []why.Report {
 	})}
 }
 
-// mostObstacles is how many errors a report names.
+// maxStartErrors is the maximum number of configuration errors in a report.
 const mostObstacles = 5
 
-// obstacles are the errors among problems, which keep a node from its work.
+// startErrors converts the errors among problems to findings. It skips warnings.
 func obstacles(problems []config.Problem) (findings []why.Finding) {
 	for _, p := range problems {
 		if p.Severity != config.SeverityError {
@@ -107,8 +109,8 @@ func obstacles(problems []config.Problem) (findings []why.Finding) {
 	return findings
 }
 
-// mute reports on a node when the one whose home this is takes the question and
-// does not answer.
+// silentReport returns the report on node name when the local node in dir accepts the
+// request but doesn't answer.
 func mute(dir, name string) []why.Report {
 	return []why.Report{untold(name, fmt.Sprintf("The node in %s does not answer, so nobody can say how %s is.", dir, name), why.Finding{
 		Severity: why.Critical, Text: "The node of this home takes questions and does not answer.", Code: fault.RequestTimeout,
@@ -116,17 +118,18 @@ func mute(dir, name string) []why.Report {
 	})}
 }
 
-// untold is a report without a node that tells.
+// localReport returns a report that this command makes up itself because no node
+// answered.
 func untold(name, summary string, f why.Finding) why.Report {
 	return why.Report{Node: name, ToldBy: "this program", State: why.Unknown, Summary: summary, Findings: []why.Finding{f}}
 }
 
-// takenDown adds what the node of the home has taken down of another, now or
-// before it was last started.
+// addStoredFindings adds to r the information about r.Node in the local file state
+// database, which survives restarts.
 func takenDown(ctx context.Context, dir string, r *why.Report) error {
 	nodes, err := filestate.Nodes(ctx, filepath.Join(dir, stateFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // it has never run
+		return nil // the node has never run
 	}
 	if err != nil {
 		return err

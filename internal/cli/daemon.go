@@ -10,21 +10,21 @@ import (
 	"syscall"
 )
 
-// A daemon is this program once more, in a session of its own, without
-// standard streams. What it has to say while it starts it writes into a pipe;
-// its last word there is that it is up. So
-// the one who started it learns what became of it.
+// To become a daemon, the program executes itself again in a new session without
+// standard streams. The child writes its start-up messages to a pipe, followed by
+// daemonUp once it is running. The parent reads the pipe to learn whether the start
+// succeeded.
 
 const (
 	daemonVariable = "TESTUDO_DAEMON"
-	daemonPipe     = 3 // its file descriptor
-	// daemonUp ends what a daemon writes when it is up; no text holds it.
+	daemonPipe     = 3 // the pipe's file descriptor in the child
+	// daemonUp is the byte that signals a successful start. It occurs in no message.
 	daemonUp = "\x06"
 )
 
-// becomeDaemon starts this program again as a daemon with the same arguments
-// and waits until it is up or has ended, passing on what it says. The exit code
-// of a daemon that ended is a codeError.
+// becomeDaemon starts this program again as a daemon with the same arguments. It waits
+// until the daemon is up or has exited, and copies its start-up messages to standard
+// error. A non-zero exit code is returned as a codeError.
 func (e *env) becomeDaemon() error {
 	program, err := os.Executable()
 	if err != nil {
@@ -66,13 +66,13 @@ func (e *env) becomeDaemon() error {
 // daemonReport is the daemon's end of the pipe.
 type daemonReport struct{ pipe *os.File }
 
-// adoptDaemon makes the pipe our standard error when we are a daemon that
-// starts; else it gives nil.
+// adoptDaemon redirects e.err to the parent's pipe if becomeDaemon started this
+// process. Otherwise it returns nil.
 func adoptDaemon(e *env) *daemonReport {
 	if os.Getenv(daemonVariable) == "" {
 		return nil
 	}
-	_ = os.Unsetenv(daemonVariable) // no process of ours is to take it for its own
+	_ = os.Unsetenv(daemonVariable) // our own child processes must not inherit it
 	var status syscall.Stat_t
 	if err := syscall.Fstat(daemonPipe, &status); err != nil || status.Mode&syscall.S_IFMT != syscall.S_IFIFO {
 		return nil
@@ -83,9 +83,9 @@ func adoptDaemon(e *env) *daemonReport {
 	return report
 }
 
-// up tells that all is well, and ends the report.
+// up reports a successful start to the parent and closes the pipe.
 func (r *daemonReport) up() {
-	_, _ = io.WriteString(r.pipe, daemonUp) // who started us may be gone
+	_, _ = io.WriteString(r.pipe, daemonUp) // the parent may have exited
 	r.close()
 }
 

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// dbCmd looks after the database of agents.
+// dbCmd groups the subcommands of "testudo db", which maintain the agent database.
 type dbCmd struct {
 	Backup  dbBackupCmd  `cmd:"" help:"Back up the agent database. The node may be running."`
 	Restore dbRestoreCmd `cmd:"" help:"Replace the agent database by a backup. The node may be running."`
@@ -25,22 +25,22 @@ type dbCmd struct {
 	Check   dbCheckCmd   `cmd:"" help:"Check the agent database for damage. The exit code is 1 if there is any."`
 }
 
-// backupDir is where backups are, relative to the home.
+// backupDir is the directory of database backups, relative to the home.
 const backupDir = "backup/db"
 
-// dbBackupCmd makes a backup.
+// dbBackupCmd implements "testudo db backup".
 type dbBackupCmd struct {
 	homeFlag
 	JSON bool `name:"json" help:"Write JSON."`
 }
 
-// backupReport is what --json writes.
+// backupReport is the JSON output of "testudo db backup".
 type backupReport struct {
-	Backup string `json:"backup"` // its path
+	Backup string `json:"backup"` // path of the backup file
 	Bytes  int64  `json:"bytes"`
 }
 
-// Run makes it.
+// Run creates a backup and prints its path and size.
 func (c *dbBackupCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {
@@ -64,7 +64,8 @@ func (c *dbBackupCmd) Run(e *env) error {
 	return err
 }
 
-// makeBackup has whoever serves the database save it, else does it itself.
+// makeBackup asks the process that serves the database to back it up. If there is no
+// such process, it backs up the file directly.
 func makeBackup(ctx context.Context, dir string) (path string, err error) {
 	conn, err := wdb.ConnectHome(ctx, dir)
 	if errors.Is(err, wdb.ErrNoServer) {
@@ -85,7 +86,7 @@ func makeBackup(ctx context.Context, dir string) (path string, err error) {
 	return paths[0], nil
 }
 
-// dbRestoreCmd puts a backup back.
+// dbRestoreCmd implements "testudo db restore".
 type dbRestoreCmd struct {
 	homeFlag
 	Name string `arg:"" optional:"" help:"Name of the backup, as 'testudo db list' shows it. Default: the newest."`
@@ -93,15 +94,15 @@ type dbRestoreCmd struct {
 	JSON bool   `name:"json" help:"Write JSON."`
 }
 
-// restoreReport is what --json writes.
+// restoreReport is the JSON output of "testudo db restore".
 type restoreReport struct {
 	Restored string `json:"restored"`
-	Saved    bool   `json:"saved"`             // the database that was there is a backup now
-	Running  bool   `json:"running"`           // a node ran, and goes on with the restored database
-	Damaged  string `json:"damaged,omitempty"` // where the database that was there is, when it could not be used
+	Saved    bool   `json:"saved"`             // the previous database was backed up first
+	Running  bool   `json:"running"`           // a running node now uses the restored database
+	Damaged  string `json:"damaged,omitempty"` // new path of the previous database, if it was unusable
 }
 
-// Validate is called by the parser.
+// Validate checks that the argument has the form of a backup name.
 func (c *dbRestoreCmd) Validate() error {
 	if c.Name != "" && !agentdb.IsBackupName(filepath.Base(c.Name)) {
 		return fmt.Errorf("%s is not called like a backup; 'testudo db list' shows them", c.Name)
@@ -109,7 +110,7 @@ func (c *dbRestoreCmd) Validate() error {
 	return nil
 }
 
-// Run puts it back.
+// Run restores the backup and prints the outcome.
 func (c *dbRestoreCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {
@@ -136,7 +137,8 @@ func (c *dbRestoreCmd) Run(e *env) error {
 	return err
 }
 
-// choose gives the name of the backup that is wanted, which must be there.
+// choose returns the name of the requested backup, by default the newest. It fails if
+// the backup doesn't exist.
 func (c *dbRestoreCmd) choose(dir string) (string, error) {
 	backups, err := listBackups(dir)
 	if err != nil {
@@ -155,8 +157,9 @@ func (c *dbRestoreCmd) choose(dir string) (string, error) {
 	return name, nil
 }
 
-// restoreBackup has whoever serves the database put the backup in its place, else
-// does it itself. What the report says of Saved is what is asked for.
+// restoreBackup asks the process that serves the database to restore a backup. If there
+// is no such process, it restores the file directly. It reads the request from
+// report.Restored and report.Saved, and records the outcome in report.
 func restoreBackup(ctx context.Context, dir string, report *restoreReport) error {
 	conn, err := wdb.ConnectHome(ctx, dir)
 	if errors.Is(err, wdb.ErrNoServer) {
@@ -179,22 +182,22 @@ func restoreBackup(ctx context.Context, dir string, report *restoreReport) error
 	return conn.Do(ctx, "global backup restore "+string(text))
 }
 
-// dbListCmd shows the backups.
+// dbListCmd implements "testudo db list".
 type dbListCmd struct {
 	homeFlag
 	JSON bool `name:"json" help:"Write JSON."`
 }
 
-// backup is one backup.
+// backup is one row of "testudo db list".
 type backup struct {
 	Name  string `json:"name"`
 	Time  string `json:"time"` // local time
 	Made  string `json:"made"` // the same in UTC, RFC 3339
-	Kind  string `json:"kind"` // daily, before a restore, before an upgrade
+	Kind  string `json:"kind"` // "backup", "before a restore" or "before an upgrade"
 	Bytes int64  `json:"bytes"`
 }
 
-// listBackups finds them, the newest first.
+// listBackups returns the backups of a home, newest first.
 func listBackups(dir string) ([]backup, error) {
 	entries, err := agentdb.ListBackups(filepath.Join(dir, backupDir))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -214,7 +217,7 @@ func listBackups(dir string) ([]backup, error) {
 	return found, nil
 }
 
-// Run shows them.
+// Run lists the backups.
 func (c *dbListCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {

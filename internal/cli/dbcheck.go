@@ -17,31 +17,32 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// dbCheckCmd looks at the whole database.
+// dbCheckCmd implements "testudo db check".
 type dbCheckCmd struct {
 	homeFlag
 	JSON bool `name:"json" help:"Write JSON."`
 }
 
-// dbReport is what --json writes.
+// dbReport is the JSON output of "testudo db check".
 type dbReport struct {
 	OK       bool     `json:"ok"`
 	File     string   `json:"file"`
 	Bytes    int64    `json:"bytes"`
-	Served   bool     `json:"served"` // a process answers at the socket
+	Served   bool     `json:"served"` // a process serves the database socket
 	Schema   string   `json:"schema,omitempty"`
 	Agents   int      `json:"agents"`
 	Groups   int      `json:"groups"`
 	Problems []string `json:"problems"`
-	Older    bool     `json:"older,omitempty"` // a node upgrades the schema when it starts
+	Older    bool     `json:"older,omitempty"` // old schema, which a node upgrades when it starts
 
 	newer bool
 }
 
-// maxProblems bounds what is told of a damaged database.
+// maxProblems limits the number of problems reported for a damaged database.
 const maxProblems = 20
 
-// Run looks and tells.
+// Run checks the database and prints the result. The exit code is 1 if there are
+// problems.
 func (c *dbCheckCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {
@@ -86,7 +87,8 @@ func (r *dbReport) write(e *env) error {
 	return err
 }
 
-// checkDatabase reads the whole file; a node that serves it goes on.
+// checkDatabase checks the whole database file. A running node can keep using it
+// meanwhile.
 func checkDatabase(ctx context.Context, dir string) (*dbReport, error) {
 	report := &dbReport{File: filepath.Join(dir, nodedb.FilePath), Problems: []string{}}
 	info, err := os.Stat(report.File)
@@ -112,7 +114,7 @@ func checkDatabase(ctx context.Context, dir string) (*dbReport, error) {
 
 func (r *dbReport) read(ctx context.Context) error {
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
-		Path: r.File, ReadOnly: true, Setup: sqlitedb.AnySchema, // what is there is the question
+		Path: r.File, ReadOnly: true, Setup: sqlitedb.AnySchema, // checkContent examines the schema
 	})
 	if err != nil {
 		return err
@@ -126,7 +128,7 @@ func (r *dbReport) read(ctx context.Context) error {
 	})
 }
 
-// findings are what SQLite itself finds.
+// checkIntegrity records the problems found by SQLite's integrity check.
 func (r *dbReport) findings(c *sqlitedb.Conn) error {
 	return sqlitedb.Select(c, fmt.Sprintf("PRAGMA integrity_check(%d)", maxProblems), func(s *sqlitedb.Stmt) error {
 		if text := s.ColumnText(0); text != "ok" {
@@ -136,7 +138,7 @@ func (r *dbReport) findings(c *sqlitedb.Conn) error {
 	})
 }
 
-// orphans finds rows whose agent or group is missing.
+// checkOrphans records rows that refer to a missing agent or group.
 func (r *dbReport) orphans(c *sqlitedb.Conn) error {
 	return sqlitedb.Select(c, "PRAGMA foreign_key_check", func(s *sqlitedb.Stmt) error {
 		if len(r.Problems) < maxProblems {
@@ -146,7 +148,8 @@ func (r *dbReport) orphans(c *sqlitedb.Conn) error {
 	})
 }
 
-// content is what the database holds.
+// checkContent checks the schema version and tables, counts the agents and groups, and
+// looks for orphaned rows.
 func (r *dbReport) content(c *sqlitedb.Conn) error {
 	version, err := agentdb.ReadVersion(c)
 	if version >= 0 {

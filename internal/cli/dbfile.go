@@ -18,7 +18,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// withFile works on the database of a home in which no node runs.
+// withFile opens the agent database of a stopped node, calls work and closes the
+// database.
 func withFile(ctx context.Context, dir string, work func(*agentdb.Store) error) (err error) {
 	defer func() { err = errors.Join(err, handOverIfRoot(dir)) }()
 	path := filepath.Join(dir, nodedb.FilePath)
@@ -43,7 +44,8 @@ func withFile(ctx context.Context, dir string, work func(*agentdb.Store) error) 
 	return errors.Join(err, ended, store.Close())
 }
 
-// handOverIfRoot gives the files that root has made to the node's account.
+// handOverIfRoot changes the owner of the node's root-owned files to the node's
+// account. It does nothing unless the process runs as root.
 func handOverIfRoot(dir string) error {
 	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
 		return handOver(dir, identity{uid, gid})
@@ -51,7 +53,7 @@ func handOverIfRoot(dir string) error {
 	return nil
 }
 
-// backupFile saves the database itself.
+// backupFile backs up the database file of a stopped node.
 func backupFile(ctx context.Context, dir string) (path string, err error) {
 	file := filepath.Join(dir, nodedb.FilePath)
 	version, err := agentdb.FileVersion(ctx, file)
@@ -59,7 +61,7 @@ func backupFile(ctx context.Context, dir string) (path string, err error) {
 		return "", fmt.Errorf("%s is not there; the node has not run", nodedb.FilePath)
 	}
 	if errors.Is(err, agentdb.ErrNewSchema) || err == nil && version >= 0 && version < agentdb.SchemaVersion {
-		path, err = agentdb.BackupFile(ctx, file) // its own release may still need it
+		path, err = agentdb.BackupFile(ctx, file) // don't upgrade it: the release that wrote it may still need it
 		return path, errors.Join(err, handOverIfRoot(dir))
 	}
 	err = withFile(ctx, dir, func(s *agentdb.Store) error {
@@ -69,12 +71,12 @@ func backupFile(ctx context.Context, dir string) (path string, err error) {
 	return path, err
 }
 
-// restoreFile puts a backup in the place of the database. One that cannot be
-// opened is moved aside, under the name it returns.
+// restoreFile replaces the database file of a stopped node with a backup. An unusable
+// database is renamed first, and aside is its new path.
 func restoreFile(ctx context.Context, dir, name string, save bool) (aside string, err error) {
 	path := filepath.Join(dir, nodedb.FilePath)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		save = false // there is nothing
+		save = false // no database to save
 	}
 	restore := func(s *agentdb.Store) error { return s.Restore(ctx, name, save) }
 	err = withFile(ctx, dir, restore)
@@ -97,7 +99,8 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 	return aside, nil
 }
 
-// broken says whether it is the database that cannot be used, not the backup.
+// isUnusable reports whether the database at path is damaged or has the wrong schema.
+// It distinguishes a bad database from a bad backup after a failed restore.
 func broken(ctx context.Context, path string) bool {
 	report := dbReport{File: path}
 	err := report.read(ctx)

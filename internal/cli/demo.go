@@ -9,14 +9,14 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// demoCmd shows a cluster.
+// demoCmd implements "testudo demo".
 type demoCmd struct {
 	Once    bool `help:"End after the show. The exit code is 1 if the nodes aren't in step. The last line on standard output is JSON; everything else goes to standard error."`
 	Workers int  `default:"2" help:"Workers beside the master, 2 to 50."`
 	Keep    bool `help:"Keep the nodes' homes."`
 }
 
-// Validate is called by the parser.
+// Validate checks the range of --workers.
 func (c *demoCmd) Validate() error {
 	if c.Workers < 2 || c.Workers > 50 {
 		return errors.New("--workers must be between 2 and 50")
@@ -24,7 +24,7 @@ func (c *demoCmd) Validate() error {
 	return nil
 }
 
-// Run shows it.
+// Run starts a local cluster and runs the demonstration.
 func (c *demoCmd) Run(e *env) error {
 	out := screen.New(e.out)
 	if c.Once {
@@ -38,13 +38,12 @@ func (c *demoCmd) Run(e *env) error {
 			return err
 		}
 	} else if e.signal() != 0 && errors.Is(err, context.Canceled) {
-		return nil // Ctrl-C is how it ends
+		return nil // Ctrl-C is the normal way to end the demo
 	}
 	return err
 }
 
-// command is how this program was called, so that it can be called again from
-// anywhere.
+// programPath returns a form of argv[0] that works from any directory.
 func command(called string) string {
 	if filepath.Base(called) == called {
 		return called

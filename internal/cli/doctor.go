@@ -9,20 +9,21 @@ import (
 	"testudo/internal/ops/doctor"
 )
 
-// doctorCmd examines a home.
+// doctorCmd implements "testudo doctor".
 type doctorCmd struct {
 	homeFlag
 	Problems bool `help:"Show problems only."`
 	JSON     bool `name:"json" help:"Write JSON."`
 }
 
-// Exit codes of doctor, by the worst finding; 0 when all is fine.
+// The exit code of doctor depends on the most severe finding. It is 0 if there are no
+// problems.
 const (
 	exitWarned = 1
 	exitIll    = 2
 )
 
-// Run examines it and tells.
+// Run examines the home and prints the findings.
 func (c *doctorCmd) Run(e *env) error {
 	dir, _ := home.Locate(c.Home)
 	report := doctor.Examine(e.ctx, dir)
@@ -74,7 +75,8 @@ func doctorText(r doctor.Report) string {
 	return b.String()
 }
 
-// printable takes out what could steer a terminal.
+// printable replaces control characters with '?', so that text can't send escape
+// sequences to a terminal.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {

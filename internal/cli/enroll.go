@@ -33,7 +33,7 @@ type enrollCmd struct {
 	JSON         bool          `name:"json" help:"Write JSON, without the key."`
 }
 
-// Validate is called by the parser.
+// Validate rejects invalid flag values and combinations.
 func (c *enrollCmd) Validate() error {
 	switch {
 	case (c.Cert == "") != (c.CertKey == ""):
@@ -46,7 +46,7 @@ func (c *enrollCmd) Validate() error {
 	return nil
 }
 
-// enrollReport is what --json writes.
+// enrollReport is the JSON output of "testudo enroll".
 type enrollReport struct {
 	agentReport
 	Server string  `json:"server"`
@@ -54,7 +54,7 @@ type enrollReport struct {
 	File   string  `json:"file,omitempty"`
 }
 
-// Run asks.
+// Run requests a key from the server and saves or prints it as --out specifies.
 func (c *enrollCmd) Run(e *env) error {
 	request, err := c.request()
 	if err != nil {
@@ -103,7 +103,8 @@ func (c *enrollCmd) Run(e *env) error {
 	return err
 }
 
-// withAdvice says more about two refusals whose words leave the reason open.
+// withAdvice adds an explanation to two unclear refusals: a missing password, and a
+// password that the server didn't expect.
 func withAdvice(err error, password bool) error {
 	refused, ok := errors.AsType[*enrolport.RefusedError](err)
 	switch {
@@ -115,7 +116,7 @@ func withAdvice(err error, password bool) error {
 	return err
 }
 
-// request is what is asked for.
+// request builds and validates the enrolment request from the flags.
 func (c *enrollCmd) request() (enrolment.Request, error) {
 	r := enrolment.Request{Name: c.Name, Version: c.AgentVersion, Groups: c.Group, Address: c.Address}
 	if r.Name == "" {
@@ -141,7 +142,8 @@ func (c *enrollCmd) request() (enrolment.Request, error) {
 	return r, nil
 }
 
-// hostName is a host's name without what an agent's may not have.
+// agentNameFromHost removes the characters that agent names don't allow from a host
+// name.
 func hostName(host string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_.", r) {
@@ -151,7 +153,8 @@ func hostName(host string) string {
 	}, host)
 }
 
-// presentHash tells of the key in an agent's client.keys what may be told.
+// currentKeyHash returns the hash of the key in an agent's client.keys. The server
+// receives only this hash, never the key.
 func presentHash(path string) (string, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -170,8 +173,8 @@ func presentHash(path string) (string, error) {
 	return hash, nil
 }
 
-// canKeep finds out whether a key can be put into a file, before there is one that
-// would be lost.
+// checkWritable checks that a key file can be written at path. It runs before
+// enrolment, so that a new key isn't lost.
 func canKeep(path string) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return errors.New("that is no file")

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
-// filesCmd shows the state of files.
+// filesCmd implements "testudo files", which shows the synchronisation state of files.
 type filesCmd struct {
 	homeFlag
 	Node         string `placeholder:"NODE" help:"Only this node."`
@@ -25,15 +25,15 @@ type filesCmd struct {
 }
 
 const (
-	// stateFile is the database, relative to the home.
+	// stateFile is the path of the file state database, relative to the home.
 	stateFile = "queue/db/cluster.db"
-	// acceptedFor is how long a decision counts.
+	// acceptedFor is how long --accept-shrink stays in effect.
 	acceptedFor = 10 * time.Minute
 )
 
-// Validate is called by the parser.
+// Validate checks --state and --limit.
 func (c *filesCmd) Validate() error {
-	if c.State == "to-be-deleted" { // no need of quotes in a shell
+	if c.State == "to-be-deleted" { // alias that needs no quoting in a shell
 		c.State = string(filestate.ToBeDeleted)
 	}
 	if c.State != "" && !filestate.State(c.State).Valid() {
@@ -45,7 +45,7 @@ func (c *filesCmd) Validate() error {
 	return nil
 }
 
-// Run shows it.
+// Run prints the file states, or applies --accept-shrink.
 func (c *filesCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {
@@ -73,7 +73,7 @@ func (c *filesCmd) Run(e *env) error {
 	return view.writeText(e.ctx, e.out)
 }
 
-// accept lets a shrink pass.
+// accept allows the master to propagate a loss of files that it is holding back.
 func (c *filesCmd) accept(e *env, path string, v *fileView) error {
 	if role := v.ownRole(); role == "worker" {
 		return errors.New("this is a worker; only the master holds files back")
@@ -93,7 +93,7 @@ func (c *filesCmd) accept(e *env, path string, v *fileView) error {
 	return err
 }
 
-// view reads all but the files.
+// view reads the node summaries and any held-back change. The file rows are read later.
 func (c *filesCmd) view(ctx context.Context, path string) (*fileView, error) {
 	v := &fileView{path: path, summary: c.Summary}
 	v.filter = filestate.Filter{Node: c.Node, State: filestate.State(c.State), FilePrefix: c.Prefix, Limit: c.Limit}

@@ -13,12 +13,12 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// fileView is what the database says, all but the files themselves: these may
-// be very many and are read while they are written.
+// fileView holds the node summaries from the file state database. It doesn't hold the
+// file rows: there may be very many, so they are streamed to the output.
 type fileView struct {
 	path    string
 	filter  filestate.Filter
-	summary bool // no files
+	summary bool // omit the file rows
 
 	Held  *heldBack
 	Nodes []nodeSummary
@@ -27,10 +27,10 @@ type fileView struct {
 type heldBack struct {
 	Since  time.Time `json:"since"`
 	Detail string    `json:"detail"`
-	Text   string    `json:"text"` // Detail under its common name
+	Text   string    `json:"text"` // copy of Detail; see commonNames
 }
 
-// nodeSummary is one node in short.
+// nodeSummary is one node's connection state and file counts.
 type nodeSummary struct {
 	Node           string                  `json:"node"`
 	Role           string                  `json:"role"`
@@ -46,7 +46,7 @@ type nodeSummary struct {
 	LagMS          int64                   `json:"lag_ms"`
 }
 
-// fileRow is one file of one node.
+// fileRow is the JSON form of the state of one file on one node.
 type fileRow struct {
 	Node   string          `json:"node"`
 	File   string          `json:"file"`
@@ -77,16 +77,16 @@ func present(t time.Time) *time.Time {
 	return &t
 }
 
-// atRest says that no node is connected: the one whose view it is does not run,
-// and had perhaps no time to take that down.
+// markDisconnected marks all nodes as disconnected. It is used when the local node
+// isn't running, since a killed node can't update its database.
 func (v *fileView) atRest() {
 	for i := range v.Nodes {
 		v.Nodes[i].Connected = false
 	}
 }
 
-// ownRole is the role of the node whose database it is: a worker's holds the
-// worker alone. It is empty when nothing is known.
+// ownRole returns the role of the node that wrote the database, or "" if it is empty. A
+// worker's database lists only that worker.
 func (v *fileView) ownRole() string {
 	role := ""
 	for _, n := range v.Nodes {
@@ -98,8 +98,8 @@ func (v *fileView) ownRole() string {
 	return role
 }
 
-// writeJSON writes one document: held_back, nodes, files, and whether the limit
-// left files out.
+// writeJSON streams one JSON object with the fields held_back, nodes, files and more.
+// The last is true if the limit cut off the list.
 func (v *fileView) writeJSON(ctx context.Context, w io.Writer) error {
 	out := bufio.NewWriter(w)
 	held, err := json.Marshal(v.Held)
@@ -137,7 +137,8 @@ func (v *fileView) writeJSON(ctx context.Context, w io.Writer) error {
 	return nil
 }
 
-// walk hands the files to each, and says whether there are more than the limit.
+// walk calls each for the matching files up to the limit, and reports whether more
+// remain.
 func (v *fileView) walk(ctx context.Context, each func(filestate.Row) error) (more bool, err error) {
 	if v.summary {
 		return false, nil
@@ -156,11 +157,11 @@ func (v *fileView) walk(ctx context.Context, each func(filestate.Row) error) (mo
 	return more, err
 }
 
-// pageRows is how many files are laid out together: a table needs all of its
-// rows to know the widths.
+// pageRows is the maximum number of rows in one table. A table must hold all its rows
+// in memory to compute the column widths.
 const pageRows = 10000
 
-// writeText writes tables.
+// writeText prints the node summaries and the files as tables.
 func (v *fileView) writeText(ctx context.Context, w io.Writer) error {
 	out := bufio.NewWriter(w)
 	width := screen.New(w).Width()
@@ -232,7 +233,7 @@ func fileColumns() []screen.Column {
 	return []screen.Column{{Title: "node"}, {Title: "file"}, {Title: "state"}, {Title: "since", Optional: true}, {Title: "reason"}}
 }
 
-// moment writes a time for people, the zero time as "-".
+// formatTime formats t as local time, or as "-" if t is nil or zero.
 func moment(t *time.Time) string {
 	if t == nil || t.IsZero() {
 		return "-"

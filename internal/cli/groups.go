@@ -19,36 +19,36 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// groupsCmd manages agents' groups.
+// groupsCmd groups the subcommands of "testudo groups", which manage agent groups.
 type groupsCmd struct {
 	List   groupsListCmd   `cmd:"" default:"withargs" help:"List the groups with the numbers of their agents and files."`
 	Create groupsCreateCmd `cmd:"" help:"Create a group on the master."`
 	Remove groupsRemoveCmd `cmd:"" help:"Remove a group and its files on the master. Its agents leave it."`
 }
 
-// sharedDir is where the directories of groups are, relative to the home.
+// sharedDir holds one directory per group. The path is relative to the home.
 const sharedDir = "etc/shared"
 
-// madeFile is the file of a group that the node makes of the others.
+// mergedFile is the file that the node generates from a group's other files.
 const madeFile = "merged.mg"
 
-// errMasters is returned for a change of groups on a worker.
+// errNotMaster is returned for an attempt to change groups on a worker.
 var errMasters = errors.New("groups belong to the master")
 
-// groupsListCmd shows the groups.
+// groupsListCmd implements "testudo groups list".
 type groupsListCmd struct {
 	homeFlag
 	JSON bool `name:"json" help:"Write JSON."`
 }
 
-// groupReport is a group as list shows it.
+// groupReport is one row of "testudo groups list".
 type groupReport struct {
 	Name   string `json:"name"`
-	Agents *int   `json:"agents"` // nil when no database can be asked
-	Files  int    `json:"files"`  // without the one that is made of the others
+	Agents *int   `json:"agents"` // nil if the agent database is unavailable
+	Files  int    `json:"files"`  // excluding merged.mg
 }
 
-// Run shows them.
+// Run lists the groups with their agent and file counts.
 func (c *groupsListCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {
@@ -106,8 +106,8 @@ func listGroups(dir string) ([]groupReport, error) {
 	return list, nil
 }
 
-// countFiles counts what people have put into a group's directory. What goes
-// meanwhile is not counted.
+// countFiles counts the regular files in a group's directory, excluding merged.mg. It
+// ignores files that are deleted during the walk.
 func countFiles(root confine.Dir, group string) (count int, err error) {
 	err = fs.WalkDir(root.FS(), path.Join(sharedDir, group), func(_ string, d fs.DirEntry, err error) error {
 		switch {
@@ -143,14 +143,14 @@ func members(ctx context.Context, reader *nodedb.Reader, group string) (int, err
 	return reader.List(ctx, nodedb.Filter{Group: group, Limit: 1}, func(nodedb.Agent) error { return nil })
 }
 
-// changeFlags are what create and remove have in common.
+// changeFlags are the arguments shared by "groups create" and "groups remove".
 type changeFlags struct {
 	homeFlag
 	Name string `arg:"" placeholder:"GROUP" help:"Name of the group: letters, digits, '.', '_' and '-'."`
 	JSON bool   `name:"json" help:"Write JSON."`
 }
 
-// open opens the home of the node whose groups are to be changed: a master's.
+// open opens the home directory. It fails on a worker, where groups can't be changed.
 func (c *changeFlags) open() (dir string, root confine.Dir, err error) {
 	if dir, err = c.locate(""); err != nil {
 		return "", nil, err
@@ -168,18 +168,18 @@ func (c *changeFlags) open() (dir string, root confine.Dir, err error) {
 	return dir, root, nil
 }
 
-// groupsCreateCmd makes a group.
+// groupsCreateCmd implements "testudo groups create".
 type groupsCreateCmd struct{ changeFlags }
 
-// Validate is called by the parser.
+// Validate checks that the name is allowed for a new group.
 func (c *groupsCreateCmd) Validate() error {
-	if err := groups.CheckName(c.Name); err != nil && c.Name != "" { // without a name the parser says so
+	if err := groups.CheckName(c.Name); err != nil && c.Name != "" { // the parser reports a missing name
 		return fmt.Errorf("%.64q: %w", c.Name, err)
 	}
 	return nil
 }
 
-// Run makes it.
+// Run creates the group's directory.
 func (c *groupsCreateCmd) Run(e *env) error {
 	dir, root, err := c.open()
 	if err != nil {
@@ -201,10 +201,10 @@ func (c *groupsCreateCmd) Run(e *env) error {
 	return err
 }
 
-// groupsRemoveCmd removes a group.
+// groupsRemoveCmd implements "testudo groups remove".
 type groupsRemoveCmd struct{ changeFlags }
 
-// Validate is called by the parser.
+// Validate checks the syntax of the group name.
 func (c *groupsRemoveCmd) Validate() error {
 	if err := agent.CheckGroupName(c.Name); err != nil && c.Name != "" {
 		return fmt.Errorf("%.64q: %w", c.Name, err)
@@ -212,15 +212,15 @@ func (c *groupsRemoveCmd) Validate() error {
 	return nil
 }
 
-// Run removes it.
+// Run removes the group and prints how many agents were in it.
 func (c *groupsRemoveCmd) Run(e *env) error {
 	dir, root, err := c.open()
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	// Who is in it cannot be told later. It is for information, so that nobody
-	// knows is no obstacle.
+	// Count the members while the group still exists. The count is only informational,
+	// so a failure doesn't prevent the removal.
 	was := []groupReport{{Name: c.Name}}
 	if err := countMembers(e.ctx, dir, was); err != nil {
 		was[0].Agents = nil
@@ -229,7 +229,7 @@ func (c *groupsRemoveCmd) Run(e *env) error {
 	if errors.Is(err, groups.ErrNotFound) {
 		return fmt.Errorf("%w%s", err, suggestAmong(groupNames(dir), c.Name))
 	}
-	if errors.Is(err, groups.ErrLeft) { // the group is gone all the same
+	if errors.Is(err, groups.ErrLeft) { // the group is removed; only some of its files remain
 		fmt.Fprintln(e.err, err)
 		err = nil
 	}

@@ -12,7 +12,7 @@ import (
 const about = `A cluster of security monitoring nodes. Agents connect to any node; their events
 become alerts. It speaks the protocols of Wazuh 4.7.5.`
 
-// helpWidth is the length of the longest line of the help.
+// helpWidth is the maximum line length of the help.
 const helpWidth = 80
 
 // helpCmd shows the help of a verb.

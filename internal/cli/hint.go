@@ -15,13 +15,15 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// A hint is a command in a message, in single quotes: see 'testudo doctor'. Any package
-// may write one without knowing the home. This file completes hints on their way to
-// standard output, standard error and the log, so that they work as pasted. A hint for
-// another node is followed by "there" or "on ...", and stays as it is.
+// hintPattern matches a hint: a single-quoted command in a message, such as 'testudo
+// doctor'. Any package may write a hint without knowing the home directory. This file
+// adds the program path and --home to hints in standard output, standard error and the
+// log, so that users can paste them into a shell. A hint followed by "there" or "on
+// ..." refers to another node and is left unchanged.
 var hintPattern = regexp.MustCompile(`'testudo ([a-z][^'\n]*)'((?: says)? (?:there|on the master|on)\b)?`)
 
-// hints completes hints. A nil *hints leaves them.
+// hints adds the program path and --home to the commands in messages. A nil *hints
+// leaves messages unchanged.
 type hints struct {
 	root     *kong.Node
 	program  string // quoted for a shell
@@ -29,7 +31,8 @@ type hints struct {
 	isWorker func() bool
 }
 
-// completeHints makes the streams complete hints, if the chosen verb works in a home.
+// completeHints wraps e.out and e.err to complete hints, if the selected command has a
+// --home flag.
 func (e *env) completeHints(run *kong.Context) {
 	value := func(flag string) any {
 		if f := findFlag(run.Selected(), flag); f != nil {
@@ -43,17 +46,19 @@ func (e *env) completeHints(run *kong.Context) {
 	}
 	dir, _ := home.Locate(given)
 	e.hints = &hints{root: run.Model.Node, program: programName(e.args[0]), isWorker: sync.OnceValue(func() bool { return isWorker(dir) })}
-	// $TESTUDO_HOME doesn't make --home needless: it may be set for this command only.
+	// Add --home even if $TESTUDO_HOME names this home: the variable may be set for
+	// this command only.
 	if usual, _ := home.Locate(""); dir != home.Installed || dir != usual {
 		e.hints.home = escapeArg(dir)
 	}
 	e.err = hintWriter{e.err, e.hints.completer(false)}
-	if run.Selected().Name != "logtest" { // which prints parts of arbitrary log lines
+	if run.Selected().Name != "logtest" { // logtest prints arbitrary log lines, which must not be rewritten
 		e.out = hintWriter{e.out, e.hints.completer(value("--json") == true)}
 	}
 }
 
-// programName returns the word that starts this program in the user's shell.
+// programName returns "testudo" if that is on the PATH, or else the path by which the
+// program was called.
 func programName(called string) string {
 	if _, err := exec.LookPath("testudo"); err != nil {
 		return escapeArg(called)
@@ -86,7 +91,8 @@ func (h *hints) complete(text string) string {
 	})
 }
 
-// completer returns complete, for plain text or for the strings in JSON.
+// completer returns a function that completes hints, escaping them for JSON if inJSON
+// is set.
 func (h *hints) completer(inJSON bool) func(string) string {
 	if h == nil || !inJSON {
 		return h.complete
@@ -111,8 +117,9 @@ func (w hintWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Fd lets package screen see a terminal behind the writer.
+// Fd returns the underlying file descriptor, so that package screen can detect a
+// terminal.
 func (w hintWriter) Fd() uintptr {
 	file, _ := w.w.(*os.File)
-	return file.Fd() // invalid for nil
+	return file.Fd() // a nil file returns an invalid descriptor
 }

@@ -55,7 +55,8 @@ func TestHints_SurviveJSONAndShell(t *testing.T) {
 	}
 }
 
-// Every command in a message of the product parses, and has a form that hints completes.
+// Every testudo command mentioned in a message must parse, and must be quoted so that
+// hint.go can complete it.
 func TestMessagesNameRealCommands(t *testing.T) {
 	mention := regexp.MustCompile(`('|[^ ] |  |[("])testudo ([a-z](?: ?[^ '"\n])*)`)
 	formatVerb := regexp.MustCompile(`%(\[\d\])?[sdv]`)
@@ -63,7 +64,7 @@ func TestMessagesNameRealCommands(t *testing.T) {
 	verbs, count := model(), 0
 	eachString(t, func(file, text string) {
 		if file == "../cli/completion.go" || file == "../installation/config/reference.go" || strings.HasPrefix(text, "<!--") {
-			return // lines for files, not messages
+			return // these strings go into files, not messages
 		}
 		for _, m := range mention.FindAllStringSubmatch(text, -1) {
 			count++
@@ -88,7 +89,7 @@ func TestMessagesNameRealCommands(t *testing.T) {
 	}
 }
 
-// eachString calls f with the string literals of the product that may name a command.
+// eachString calls f for each string literal in non-test code that contains "testudo ".
 func eachString(t *testing.T, f func(file, text string)) {
 	err := filepath.WalkDir("..", func(file string, _ fs.DirEntry, err error) error {
 		if err != nil || filepath.Ext(file) != ".go" || strings.HasSuffix(file, "_test.go") || strings.HasPrefix(file, "../testkit") {

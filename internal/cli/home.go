@@ -13,16 +13,16 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
-// homeFlag is the flag that says where the node lives.
+// homeFlag is the --home flag, which selects the node's home directory.
 type homeFlag struct {
 	Home string `placeholder:"DIR" help:"Home of the node. Default: $$TESTUDO_HOME, else the parent of this program's bin/ directory if it has an etc/ossec.conf, else /var/ossec."`
 }
 
-// errNoHome is returned when there is no node where one was looked for.
+// errNoHome is returned when a directory is missing or isn't a node's home.
 var errNoHome = errors.New("no home of a node")
 
-// locate finds the home, which must be one. ossec.conf need not be there when
-// another file is read in its place.
+// locate returns the home directory and checks that it contains etc/ossec.conf. That
+// file isn't required if confFile names a replacement.
 func (h homeFlag) locate(confFile string) (string, error) {
 	dir, why := home.Locate(h.Home)
 	info, err := os.Stat(dir)

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// initCmd makes a home.
+// initCmd implements "testudo init", which creates a node's home directory.
 type initCmd struct {
 	homeFlag
 	Role    string `enum:"master,worker," default:"" placeholder:"master|worker" help:"Role of the node. A cluster has one master."`
@@ -35,17 +35,17 @@ type initCmd struct {
 	Unattended bool `help:"For services and containers: create the home only if there is none, and don't print the key. The default is a master named after this machine."`
 }
 
-// initReport is what --json writes.
+// initReport is the JSON output of "testudo init".
 type initReport struct {
 	Home    string   `json:"home"`
 	Created []string `json:"created"`
 	Kept    []string `json:"kept"`
-	Key     string   `json:"key,omitempty"` // only when it is a new one
+	Key     string   `json:"key,omitempty"` // the cluster key, only if newly generated
 
-	Fingerprint string `json:"fingerprint,omitempty"` // of the certificate for agents, only when it is a new one
+	Fingerprint string `json:"fingerprint,omitempty"` // of the enrolment certificate, only if newly generated
 }
 
-// Validate is called by the parser.
+// Validate rejects missing, conflicting and out-of-range flags.
 func (c *initCmd) Validate() error {
 	if c.Unattended && (c.Force || c.JSON) {
 		return errors.New("--unattended excludes --force and --json")
@@ -65,7 +65,8 @@ func (c *initCmd) Validate() error {
 	return nil
 }
 
-// portOrNone returns a port as home.Spec has it, where 0 is the default and -1 none.
+// portOrNone converts a port flag, where 0 means disabled, to the convention of
+// home.Spec, where -1 means disabled and 0 the default.
 func portOrNone(port int) int {
 	if port == 0 {
 		return -1
@@ -73,8 +74,9 @@ func portOrNone(port int) int {
 	return port
 }
 
-// agentPort returns the agents' port as home.Spec has it. A node of a loopback cluster
-// that avoids the usual enrolment port shares its machine, so it avoids 1514 too.
+// agentPort returns the agent port for home.Spec. A loopback node with a non-default
+// enrolment port probably shares its machine with other nodes, so it gets a free port
+// instead of 1514.
 func (c *initCmd) agentPort(ctx context.Context) (int, error) {
 	if c.Agents != nil {
 		return portOrNone(*c.Agents), nil
@@ -90,7 +92,7 @@ func (c *initCmd) agentPort(ctx context.Context) (int, error) {
 	return ports[0], nil
 }
 
-// Run makes the home.
+// Run creates the home and prints a summary.
 func (c *initCmd) Run(e *env) error {
 	dir, _ := home.Locate(c.Home)
 	if c.Unattended {
@@ -112,7 +114,7 @@ func (c *initCmd) Run(e *env) error {
 	return err
 }
 
-// create makes the home that the flags describe.
+// create creates the home that the flags describe.
 func (c *initCmd) create(ctx context.Context, dir string, force bool) (home.Report, error) {
 	key, err := c.key()
 	if err != nil {
@@ -142,7 +144,8 @@ func notNil[T any](list []T) []T {
 // keyVariable names the environment variable that may hold the key.
 const keyVariable = "TESTUDO_KEY"
 
-// key is the key from wherever it was given; empty when it was not.
+// key returns the cluster key from --key, --key-file or the environment, or "" if none
+// is set.
 func (c *initCmd) key() (string, error) {
 	var text []byte
 	var err error
@@ -178,7 +181,8 @@ func readSmall(name string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(file, 4<<10))
 }
 
-// account tells what was made and what comes next.
+// initSummary returns the output of "testudo init": the created files and the next
+// steps.
 func account(dir string, r home.Report, cfg *config.Config) string {
 	c := &cfg.Cluster
 	var b strings.Builder
@@ -214,7 +218,7 @@ func account(dir string, r home.Report, cfg *config.Config) string {
 	return b.String()
 }
 
-// quoteArg makes a word fit for a shell.
+// quoteArg quotes a word for a POSIX shell if necessary.
 func quoteArg(word string) string {
 	plain := func(r rune) bool {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("/._-+:@%", r)

@@ -12,8 +12,9 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// runUnattended prepares the home for a node that a service manager starts next
-// (docs/install.md). The output goes to a journal, so it never holds the key.
+// runUnattended prepares the home before a service manager starts the node
+// (docs/install.md). The output ends up in the system journal, so it never includes the
+// key.
 func (c *initCmd) runUnattended(e *env, dir string) error {
 	_, err := os.Lstat(filepath.Join(dir, config.ConfPath))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -34,8 +35,8 @@ func (c *initCmd) runUnattended(e *env, dir string) error {
 	return handOverHome(cfg, identity{uid, gid})
 }
 
-// createUnattended creates the home. It refuses a used home that has lost its
-// ossec.conf: a worker would come back as the master of a new cluster.
+// createUnattended creates the home. It refuses a previously used home whose ossec.conf
+// is missing, because a worker would otherwise restart as the master of a new cluster.
 func (c *initCmd) createUnattended(e *env, dir string) (err error) {
 	if err := home.CheckUnused(dir); err != nil {
 		return fmt.Errorf("%s has no %s, but the %w; restore ossec.conf, or write a new one with 'testudo init --force' and the flags of this node",

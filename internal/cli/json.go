@@ -9,12 +9,12 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// commonNames gives all verbs the same field names (docs/cli.md). Many reports have
-// their names from a protocol or an earlier release. Those fields stay, and each gets a
-// copy under the common name.
+// commonNames maps JSON field names to the aliases that all commands share
+// (docs/cli.md). Many reports take their field names from a protocol or an earlier
+// release. Those fields stay, and their values are repeated under the alias.
 var commonNames = map[string]struct {
 	name   string
-	beside string // only in objects that have this field too
+	beside string // add the alias only to objects that also have this field
 }{
 	"ip":        {"address", "name"},
 	"status":    {"state", "name"},
@@ -59,7 +59,7 @@ func withCommonNames(dec *json.Decoder) (any, error) {
 	if _, nested := token.(json.Delim); !nested {
 		return token, err
 	}
-	items := []any{} // in an object, names and values in turn
+	items := []any{} // for an object, alternating names and values
 	for dec.More() {
 		item, err := withCommonNames(dec)
 		if err != nil {

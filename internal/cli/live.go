@@ -6,8 +6,8 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// live takes a picture each turn and shows it, until there were as many as times
-// says (0 never ends) or a signal ends it, which is no failure.
+// refreshLoop calls fetch and show once per interval, the given number of times or
+// forever if times is 0. It returns nil if a signal ends the loop.
 func live[P any](e *env, every time.Duration, times int, look func() P, show func(*screen.Screen, P) error) error {
 	out := screen.New(e.out)
 	turn := time.NewTicker(every)
@@ -32,7 +32,7 @@ func live[P any](e *env, every time.Duration, times int, look func() P, show fun
 	}
 	out.Leave()
 	if e.signal() != 0 {
-		return nil // Ctrl-C is how it ends
+		return nil // Ctrl-C is the normal way to stop
 	}
 	return e.ctx.Err()
 }

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// logtestCmd shows what a home's rules make of log lines (docs/logtest.md).
+// logtestCmd shows which decoder and rule match a log line (docs/logtest.md).
 type logtestCmd struct {
 	homeFlag
 	Line     string `arg:"" optional:"" help:"The log line. Without it and --file, lines come from standard input or a prompt."`
@@ -27,7 +27,7 @@ type logtestCmd struct {
 	JSON     bool   `name:"json" help:"Print the answers as JSON, one a line."`
 }
 
-// Run tries the lines in one session, so that rules can count them.
+// Run analyses all lines in one session, so that frequency rules can count them.
 func (c *logtestCmd) Run(e *env) error {
 	if c.Line != "" && c.File != "" {
 		return usageError{text: "give a log line or --file, not both"}
@@ -54,7 +54,7 @@ func (c *logtestCmd) Run(e *env) error {
 	return s.tryAll(in)
 }
 
-// tryAll tries each line that isn't blank. It goes on after a line that is refused.
+// tryAll analyses each non-blank line. It continues after a refused line.
 func (s *logtestSession) tryAll(in io.Reader) (result error) {
 	input := s.interruptible(in)
 	defer input.Close()
@@ -88,7 +88,7 @@ func (e *env) interruptible(in io.Reader) io.ReadCloser {
 	return r
 }
 
-// note writes a line that isn't a result to standard error.
+// note prints a status message to standard error.
 func (s *logtestSession) note(format string, args ...any) {
 	fmt.Fprintln(s.err, printable(fmt.Sprintf(format, args...)))
 }

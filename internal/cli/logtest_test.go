@@ -109,7 +109,8 @@ func TestLogtest_Input(t *testing.T) {
 	}
 }
 
-// The original ignores the option explain.
+// Wazuh's logtest socket ignores the explain option, so logtest falls back to the
+// files.
 func TestLogtest_SocketOfTheOriginal(t *testing.T) {
 	dir := logtestHome(t)
 	listener, err := unixsock.Listen(filepath.Join(dir, testSocket), 0o660, -1, -1)

@@ -22,11 +22,11 @@ const promptHelp = `  :explain        show the steps, or stop showing them
   :quit           end; so do Ctrl-D and Ctrl-C
 `
 
-// maxTyped is the number of characters after which package term drops keys. It takes
-// any number from a terminal that marks pasted text.
+// maxTyped is the line length beyond which package term drops typed characters. The
+// limit doesn't apply to bracketed paste.
 const maxTyped = 4096
 
-// prompt tries the lines that somebody types at a terminal.
+// prompt reads log lines interactively, with line editing and history.
 func (s *logtestSession) prompt(in *os.File) error {
 	screen, ok := s.out.(*os.File)
 	if !ok || !term.IsTerminal(int(screen.Fd())) {
@@ -46,7 +46,7 @@ func (s *logtestSession) prompt(in *os.File) error {
 	defer editor.SetBracketedPasteMode(false)
 	defer fmt.Fprint(screen, "\r\n")
 
-	s.out, s.err = editor, editor // it adds the carriage returns that a raw terminal needs
+	s.out, s.err = editor, editor // the editor adds the carriage returns that a raw terminal needs
 	return s.converse(func() (string, error) {
 		if width, height, err := term.GetSize(fd); err == nil && width > 0 {
 			_ = editor.SetSize(width, height) // ReadLine notices a broken terminal
@@ -70,8 +70,8 @@ func newLineEditor(keys io.Reader, screen io.Writer) *term.Terminal {
 	return editor
 }
 
-// converse answers lines and commands until the input ends. It goes on after an
-// error, so that a broken rule can be repaired and tried again.
+// promptLoop handles log lines and prompt commands until the input ends. It continues
+// after an error, so that the user can fix a broken rule and try again.
 func (s *logtestSession) converse(readLine func() (string, error)) error {
 	loaded := s.stamp()
 	for {
@@ -97,7 +97,7 @@ func (s *logtestSession) converse(readLine func() (string, error)) error {
 	}
 }
 
-// stamp returns the state of the ruleset's files.
+// stamp returns a value that changes when the ruleset's files change.
 func (s *logtestSession) stamp() ruleset.Stamp {
 	settings, _ := s.settings() // a new session reports the error
 	return ruleset.NewStamp(s.dir, settings.Ruleset)

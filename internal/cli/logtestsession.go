@@ -17,10 +17,10 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// testSocket is where a node's rules can be tried.
+// testSocket is the path of the node's logtest socket, relative to the home.
 const testSocket = "queue/sockets/logtest"
 
-// errLineRefused concerns one line; the session goes on.
+// errLineRefused reports that one line was rejected. The session remains usable.
 var errLineRefused = errors.New("the line wasn't analysed")
 
 // logtestSession is one run of logtest. The prompt changes its flags and streams.
@@ -31,7 +31,8 @@ type logtestSession struct {
 	client *logtest.Client
 }
 
-// open chooses between the running node and the files, and says which.
+// open starts a session with the running node or with the ruleset files, and prints
+// which of the two it uses.
 func (c *logtestCmd) open(e *env) (s *logtestSession, err error) {
 	s = &logtestSession{env: *e, logtestCmd: *c}
 	if s.dir, err = c.locate(""); err != nil {
@@ -57,7 +58,8 @@ func (c *logtestCmd) open(e *env) (s *logtestSession, err error) {
 	return s, s.useFiles(err.Error())
 }
 
-// useFiles answers with a test server in this process.
+// useFiles switches the session to an in-process logtest server that loads the ruleset
+// files.
 func (s *logtestSession) useFiles(why string) error {
 	s.note("Loading the ruleset from the files of %s (%s).", s.dir, why)
 	host, err := os.Hostname()
@@ -75,16 +77,17 @@ func (s *logtestSession) useFiles(why string) error {
 	return config.Error(problems)
 }
 
-// settings reads ossec.conf.
+// settings reads the logtest settings from ossec.conf.
 func (s *logtestSession) settings() (logtest.Settings, error) {
 	cfg, problems := config.Load(config.LoadOptions{Home: s.dir})
 	return logtest.Settings{Ruleset: service.RulesetSettings(&cfg.Analysis), LogLevel: cfg.Analysis.LogAlertLevel}, config.Error(problems)
 }
 
-// reset makes the next line begin a session.
+// reset ends the server's session, so that the next line starts a new one.
 func (s *logtestSession) reset() { s.client.Reset(s.ctx) }
 
-// try prints what becomes of a log line. Number is its line in a file, or 0.
+// try analyses a log line and prints the result. number is the line number in the input
+// file, or 0.
 func (s *logtestSession) try(line string, number int) error {
 	if len(line) > logtest.MaxLine {
 		line = line[:logtest.MaxLine]
@@ -107,7 +110,8 @@ func (s *logtestSession) try(line string, number int) error {
 	return s.say(s.text(a, line, number))
 }
 
-// ask changes to the files if a line needs an explanation that the socket can't give.
+// ask sends a line to the logtest server. It falls back to the ruleset files if an
+// explanation is requested and the server can't provide one.
 func (s *logtestSession) ask(line string) (*logtest.Answer, error) {
 	q := explain.Question{Steps: s.Explain || s.All, Rule: s.Rule}
 	a, err := s.client.Try(s.ctx, s.Location, line, q)
@@ -139,7 +143,7 @@ func answerError(a *logtest.Answer) error {
 	return errors.New("no result: " + strings.Join(messages(a, "ERROR: "), "; "))
 }
 
-// messages returns the messages of an answer that have one level, without it.
+// messages returns the messages in a that start with level, with that prefix removed.
 func messages(a *logtest.Answer, level string) (texts []string) {
 	for _, message := range a.Data.Messages {
 		if text, ok := strings.CutPrefix(message, level); ok {

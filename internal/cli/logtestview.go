@@ -28,8 +28,8 @@ func (s *logtestSession) noteWarnings(a *logtest.Answer) {
 	}
 }
 
-// text shows the steps, the decoder with its fields, the rule and the answer to
-// --rule. A line of a file gets a heading.
+// text formats an answer: the steps, the decoder with its fields, the rule, and the
+// result of --rule. A line from a file gets a heading with its number.
 func (s *logtestSession) text(a *logtest.Answer, line string, number int) string {
 	report := &explain.Report{Alert: a.Data.Alert}
 	if x := a.Data.Explanation; x != nil && x.Report != nil {

@@ -10,13 +10,13 @@ import (
 // The parser's model of the command line is a tree of verbs. The help, the man page,
 // completion, suggestions and hints all read it through the functions of this file.
 
-// visibleVerbs returns the verbs directly below a verb that the help shows.
+// visibleVerbs returns the direct subcommands of verb that aren't hidden.
 func visibleVerbs(verb *kong.Node) []*kong.Node {
 	return slices.DeleteFunc(slices.Clone(verb.Children), func(child *kong.Node) bool { return child.Hidden })
 }
 
-// findVerb follows words down from a verb. It returns the last verb that they name,
-// and the words after it.
+// findVerb descends from verb through the subcommands that words name. It returns the
+// deepest command found and the remaining words.
 func findVerb(verb *kong.Node, words []string) (*kong.Node, []string) {
 	for _, child := range verb.Children {
 		if len(words) > 0 && child.Name == words[0] {

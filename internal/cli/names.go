@@ -17,12 +17,12 @@ import (
 	"testudo/internal/platform/spelling"
 )
 
-// byFlag says how to read the argument that names an agent.
+// byFlag is the --by flag, which selects whether an argument is an agent's ID or name.
 type byFlag struct {
 	By nodekeys.By `enum:"any,id,name" default:"${by=any}" placeholder:"id|name" help:"Read the argument only as an id or only as a name, in case one agent's name is another's id."`
 }
 
-// check refuses arguments that must be ids and aren't.
+// check returns an error if --by is id and a word isn't a valid ID.
 func (f byFlag) check(words ...string) error {
 	if f.By == nodekeys.ByID {
 		return checkIDs(words...)
@@ -42,8 +42,8 @@ func (f byFlag) find(dir, word string) (agent.Key, error) {
 	return key, err
 }
 
-// The following lists serve completion and suggestions. They ignore errors: a name that
-// can't be read just isn't offered.
+// agentNames, groupNames and nodeNames supply completions and spelling suggestions.
+// They ignore errors and return the names that they could read.
 
 func agentNames(dir string) (names []string) {
 	_, _ = nodekeys.Each(dir, func(k agent.Key) {
@@ -91,7 +91,8 @@ func suggestAmong(known []string, words ...string) string {
 	return ""
 }
 
-// withNodeSuggestion adds a suggestion to an error if a name looks like that of a node, misspelt.
+// withNodeSuggestion appends a spelling suggestion to err if one of names resembles a
+// known node.
 func withNodeSuggestion(ctx context.Context, err error, dir string, names ...string) error {
 	if len(names) == 0 {
 		return err

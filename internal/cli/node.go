@@ -11,7 +11,7 @@ import (
 	"testudo/internal/node"
 )
 
-// nodeCmd runs a node.
+// nodeCmd implements "testudo node".
 type nodeCmd struct {
 	homeFlag
 	Conf    string `short:"c" placeholder:"FILE" help:"Read this file instead of etc/ossec.conf."`
@@ -24,7 +24,7 @@ type nodeCmd struct {
 	Quiet   bool   `short:"q" help:"Don't copy the log to standard error."`
 }
 
-// Validate is called by the parser.
+// Validate rejects conflicting flags.
 func (c *nodeCmd) Validate() error {
 	switch {
 	case (c.Verbose || c.JSON) && !c.Test:
@@ -70,8 +70,9 @@ func (c *nodeCmd) Run(e *env) error {
 	return r.run()
 }
 
-// startProblems adds to the problems of the configuration what else keeps a node from
-// its work.
+// startProblems returns the configuration problems plus anything else that would
+// prevent the node from starting. It skips the extra checks if the configuration has
+// errors.
 func startProblems(ctx context.Context, cfg *config.Config, problems []config.Problem, stayRoot bool) []config.Problem {
 	if config.HasErrors(problems) {
 		return problems
@@ -86,8 +87,7 @@ func confName(dir, conf string) string {
 	return filepath.Join(dir, config.ConfPath)
 }
 
-// absoluteOr makes a path independent of the working directory; empty stays
-// empty.
+// absolutePath is filepath.Abs, except that an empty path stays empty.
 func absoluteOr(path string) (string, error) {
 	if path == "" {
 		return "", nil

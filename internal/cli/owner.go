@@ -13,12 +13,13 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// identity is who owns what the node writes; -1 leaves it.
+// identity is the owner of the files that the node writes. An ID of -1 leaves the owner
+// unchanged.
 type identity struct{ uid, gid int }
 
-// becomeOwner makes this process, when it is root's and may not stay so, one of
-// the account that owns the home. Where there is no such account, or we are not
-// root, we stay who we are.
+// becomeOwner drops root privileges and switches to the account that owns the home,
+// unless stayRoot is set. It does nothing if the process isn't root or the account
+// doesn't exist.
 func (r *runner) becomeOwner() error {
 	r.owner = identity{-1, -1}
 	uid, gid, ok := home.Identity()
@@ -45,7 +46,8 @@ func (r *runner) becomeOwner() error {
 	return nil
 }
 
-// handOverHome gives the account the files that a node must write. It needs root.
+// handOverHome makes the account the owner of the files that a node must write. It
+// needs root.
 func handOverHome(cfg *config.Config, to identity) error {
 	var keys []string
 	if cfg.EnrolmentEmbedded() {
@@ -60,15 +62,15 @@ func handOverHome(cfg *config.Config, to identity) error {
 	return nil
 }
 
-// timestampsPath is where a master keeps the times of enrolment. Only root can make
-// it there: the directory is not the account's.
+// timestampsPath is the file in which a master records enrolment times. Only root can
+// create it, because the node's account doesn't own the directory.
 const timestampsPath = "queue/agents-timestamp"
 
-// keyFiles are files of a node that enrols agents, which the original's service,
-// as it is root's, leaves to root.
+// keyFiles returns the patterns of the files that enrolment writes. Wazuh's wazuh-authd
+// runs as root and may leave them owned by root.
 func keyFiles() []string { return []string{home.KeysPath, timestampsPath, "var/run/testudo-keys.*"} }
 
-// makeTimestamps makes sure that it is there.
+// makeTimestamps creates the timestamps file on a master if it is missing.
 func makeTimestamps(cfg *config.Config) error {
 	if cfg.Cluster.Role != config.Master {
 		return nil
@@ -85,8 +87,8 @@ func makeTimestamps(cfg *config.Config) error {
 	return file.Close()
 }
 
-// ownFiles are files of a node that a run as root may have left behind, which
-// the account could then neither read nor write.
+// ownFiles returns the patterns of files that a run as root may have created. The
+// node's account couldn't read or write them afterwards.
 func ownFiles() []string {
 	return []string{
 		logFile, "queue/db/cluster.db*", "queue/db/testudo-*", home.LockPath,
@@ -94,8 +96,9 @@ func ownFiles() []string {
 	}
 }
 
-// handOver gives root's files of the node, and more, to the account. A file of several
-// names is left alone: the others may be anywhere.
+// handOver changes the owner of the root-owned regular files that match ownFiles or the
+// extra patterns. It skips files with several hard links, which may point outside the
+// home.
 func handOver(dir string, to identity, more ...string) error {
 	root, err := confine.Open(dir)
 	if err != nil {

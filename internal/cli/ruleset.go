@@ -8,8 +8,8 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// rulesetCmd has the verbs for people who write rules (docs/writing-rules.md). They
-// read files and need no running node.
+// rulesetCmd groups the subcommands of "testudo ruleset", for rule authors
+// (docs/writing-rules.md). They read files and need no running node.
 type rulesetCmd struct {
 	Check    rulesetCheckCmd    `cmd:"" help:"Find errors and known traps in rules and decoders."`
 	Test     rulesetTestCmd     `cmd:"" help:"Run the test files (NAME.ini) beside rules and decoders."`
@@ -24,7 +24,8 @@ type rulesetFlags struct {
 	JSON  bool     `name:"json" help:"Print the report as JSON."`
 }
 
-// open returns the home's ruleset with the drafts among the paths, and its configuration.
+// open returns the home's ruleset and configuration. Files in Paths that aren't
+// installed are loaded on top of the ruleset.
 func (f *rulesetFlags) open() (*workspace.Workspace, *config.Config, error) {
 	dir, err := f.locate("")
 	if err != nil {
@@ -51,7 +52,7 @@ func (f *rulesetFlags) report(e *env, report fmt.Stringer, ok bool) (err error) 
 	return err
 }
 
-// lineAbout returns "FILE:LINE: TEXT" with a line feed, as editors understand it.
+// fileMessage returns the line "FILE:LINE: TEXT", a format that editors can parse.
 func lineAbout(file string, line int, text string) string {
 	switch {
 	case line > 0:

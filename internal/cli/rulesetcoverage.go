@@ -8,14 +8,14 @@ import (
 	"testudo/internal/analysis/ruletest"
 )
 
-// rulesetCoverageCmd names rules without a test.
+// rulesetCoverageCmd lists the rules that have no test.
 type rulesetCoverageCmd struct {
 	rulesetFlags
 	All bool    `help:"Report on all rules, also those in the home's ruleset/ directory."`
 	Min float64 `default:"100" placeholder:"PERCENT" help:"Fail if a smaller share of the rules is tested. Default: 100."`
 }
 
-// coverageReport says which of the selected rules have tests.
+// coverageReport is the test coverage of the selected rules.
 type coverageReport struct {
 	OK          bool               `json:"ok"`
 	Rules       int                `json:"rules"`

@@ -7,13 +7,13 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// rulesetInstallCmd installs or renews the shipped ruleset (docs/ruleset.md).
+// rulesetInstallCmd installs or updates the bundled ruleset (docs/ruleset.md).
 type rulesetInstallCmd struct {
 	homeFlag
 	JSON bool `name:"json" help:"Print the report as JSON."`
 }
 
-// Run changes the files and lists the changes.
+// Run installs the ruleset and lists the files that it wrote or removed.
 func (c *rulesetInstallCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {

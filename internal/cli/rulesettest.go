@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// rulesetTestCmd runs test files.
+// rulesetTestCmd runs the test files of rules and decoders.
 type rulesetTestCmd struct {
 	rulesetFlags
 	Verbose bool `short:"v" help:"Also list the cases that pass."`
@@ -25,14 +25,14 @@ type testReport struct {
 	Passed  int                `json:"passed"`
 	Failed  int                `json:"failed"`
 	Skipped int                `json:"skipped"`
-	Errors  []ruletest.Mistake `json:"errors"` // in test files, or why the ruleset doesn't load
+	Errors  []ruletest.Mistake `json:"errors"` // errors in test files, or in a ruleset that doesn't load
 	Cases   []ruletest.Result  `json:"cases"`
 
-	rules   *ruleset.Ruleset // nil if it doesn't load
+	rules   *ruleset.Ruleset // nil if the ruleset doesn't load
 	verbose bool
 }
 
-// Run runs the test files that the paths select, all of them without paths.
+// Run runs the test files that the paths select, or all test files if no path is given.
 func (c *rulesetTestCmd) Run(e *env) error {
 	w, cfg, err := c.open()
 	if err != nil {

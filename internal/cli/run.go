@@ -19,7 +19,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Where the log is, relative to the home.
+// Paths of the log and its archive directory, relative to the home.
 const (
 	logFile    = "logs/cluster.log"
 	logArchive = "logs/cluster"
@@ -30,17 +30,17 @@ type runner struct {
 	*env
 	cfg      *config.Config
 	problems []config.Problem
-	debug    int  // number of -d
+	debug    int  // number of -d flags
 	stderr   bool // copy the log to standard error
 	stayRoot bool
-	original bool // log as the original does, without further attributes
+	original bool // run as wazuh-clusterd: Wazuh's exit codes, no extra attributes on problems
 
 	owner   identity
 	log     *logging.Log
 	metrics *status.Registry
 }
 
-// refuse logs what is wrong with the configuration and ends with 1.
+// refuse reports the configuration problems and sets exit code 1.
 func (r *runner) refuse() error {
 	if err := r.tellProblems(); err != nil {
 		return err
@@ -48,8 +48,8 @@ func (r *runner) refuse() error {
 	return codeError(exitFailed)
 }
 
-// tellProblems writes what is wrong or odd in the configuration into the log
-// and for who started us.
+// reportProblems writes the configuration's errors and warnings to the log and to
+// standard error.
 func (r *runner) tellProblems() error {
 	if !r.stderr {
 		for _, p := range r.problems {
@@ -107,11 +107,12 @@ func (r *runner) run() (err error) {
 	return nil
 }
 
-// failed tells why the node ended. The exit code of the original is 0 then.
+// failed reports the error that ended the node. Under the name wazuh-clusterd the exit
+// code is 0, as in Wazuh.
 func (r *runner) failed(err error) error {
 	r.log.Logger().Error(err.Error())
 	if !r.stderr {
-		// After a daemon's start nobody listens any more.
+		// Once a daemon is up its pipe is closed, and this write has no effect.
 		fmt.Fprintf(r.err, "%s: %s\n", filepath.Base(r.args[0]), oneLine(err.Error()))
 	}
 	if r.original {
@@ -130,10 +131,10 @@ func (r *runner) inUse(e *home.InUseError) error {
 	return fmt.Errorf("another node runs in %s (process %d); one home is for one node", e.Home, e.PID)
 }
 
-// live runs the node. When the node steps aside for another process, live builds it again
-// without that service.
+// serve runs the node. If the node yields a service to another process that has taken
+// its socket, serve rebuilds the node without that service.
 func (r *runner) live(lock *home.Hold) error {
-	hangup := make(chan os.Signal, 1) // from the start: it would end us
+	hangup := make(chan os.Signal, 1) // registered early, because an unhandled SIGHUP ends the process
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
 	o := node.Options{Config: r.cfg, Log: r.log.Logger(), UID: r.owner.uid, GID: r.owner.gid, Lock: lock}
@@ -149,7 +150,7 @@ func (r *runner) live(lock *home.Hold) error {
 	}
 }
 
-// runNode builds a node and runs it with the tasks of its log.
+// runNode builds a node and runs it together with the tasks that maintain the log.
 func (r *runner) runNode(o node.Options, hangup <-chan os.Signal) error {
 	built, err := node.New(r.ctx, o)
 	if err != nil {
@@ -167,19 +168,19 @@ func (r *runner) runNode(o node.Options, hangup <-chan os.Signal) error {
 	return tasks.Run(r.ctx)
 }
 
-// detach is the last step of a daemon's start.
+// detach completes a daemon's start and releases the waiting parent process.
 func (r *runner) detach() error {
 	if r.daemon == nil {
 		return nil
 	}
-	if err := os.Chdir("/"); err != nil { // keep no directory busy
+	if err := os.Chdir("/"); err != nil { // don't keep a file system from being unmounted
 		return fmt.Errorf("become a daemon: %w", err)
 	}
 	r.daemon.up()
 	return nil
 }
 
-// reopen opens the log again at each SIGHUP.
+// reopen returns a task that reopens the log on each SIGHUP.
 func (r *runner) reopen(hangup <-chan os.Signal) func(ctx context.Context) error {
 	return func(ctx context.Context) error {
 		for {
@@ -197,7 +198,7 @@ func (r *runner) reopen(hangup <-chan os.Signal) func(ctx context.Context) error
 	}
 }
 
-// tellSignal logs the signal that ends us.
+// logSignal waits for shutdown and logs the signal that caused it, if any.
 func (r *runner) tellSignal(ctx context.Context) error {
 	select {
 	case <-r.ctx.Done():

@@ -30,17 +30,18 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// TestMain makes this test program testudo, wazuh-clusterd and cluster_control, too.
+// TestMain lets the scripts run this test binary as testudo and under the Wazuh program
+// names.
 func TestMain(m *testing.M) {
 	program := func() { os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr})) }
 	testscript.Main(m, map[string]func(){"testudo": program, "wazuh-clusterd": program, "wazuh-db": program, "cluster_control": program})
 }
 
-// TestCommandLine runs the scripts of testdata. Beside the usual commands they
-// have those of scriptCommands, and the condition [account]: we are root, and
-// the account that owns homes exists.
+// TestCommandLine runs the scripts in testdata. They can use the commands from
+// scriptCommands and the condition [account], which holds if the test runs as root and
+// the wazuh account exists.
 func TestCommandLine(t *testing.T) {
-	t.Setenv("TMPDIR", shortdir.Parent()) // homes with sockets are below it
+	t.Setenv("TMPDIR", shortdir.Parent()) // keeps the socket paths in the homes short
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata",
 		RequireExplicitExec: true,
@@ -54,7 +55,7 @@ func TestCommandLine(t *testing.T) {
 			return ok && os.Geteuid() == 0, nil
 		},
 		Setup: func(e *testscript.Env) error {
-			// A directory that any user can reach.
+			// $PUBLIC is a directory that every user can access.
 			public, err := os.MkdirTemp("", "testudo-public-")
 			if err != nil {
 				return err
@@ -64,7 +65,8 @@ func TestCommandLine(t *testing.T) {
 			e.Setenv("TMPDIR", e.WorkDir)
 			e.Setenv("TZ", "UTC")
 			e.Setenv("KEY", strings.Repeat("k", 32))
-			// Root checks a home with the rights of the account, which must reach it.
+			// Run as root, "node -t" checks a home as the wazuh account, which needs
+			// access to it.
 			return errors.Join(os.Chmod(public, 0o755), os.Chmod(filepath.Dir(e.WorkDir), 0o755))
 		},
 	})
@@ -88,11 +90,11 @@ func scriptCommands() map[string]func(ts *testscript.TestScript, neg bool, args 
 	}
 }
 
-// patience is longer than the 30 s for which a worker keeps a key that its master has
-// given and removed at once.
+// waitTimeout must exceed the 30 s for which a worker keeps a key that the master
+// issued and then removed at once.
 const patience = 2 * time.Minute
 
-// waitUntil looks until the condition holds.
+// waitUntil polls until holds returns true, and fails the script after waitTimeout.
 func waitUntil(ts *testscript.TestScript, what string, holds func() bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -107,7 +109,8 @@ func waitUntil(ts *testscript.TestScript, what string, holds func() bool) {
 	}
 }
 
-// exitCode: code N COMMAND ARG... runs a command that must end with that code.
+// exitCode implements "code N COMMAND ARG...", which runs a command and expects exit
+// code N.
 func exitCode(ts *testscript.TestScript, _ bool, args []string) {
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
@@ -124,7 +127,7 @@ func exitCode(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// ports: ports NAME... sets variables to free ports.
+// ports implements "ports NAME...", which sets each variable to a free port.
 func ports(ts *testscript.TestScript, _ bool, args []string) {
 	for _, name := range args {
 		port, release, err := freeport.Reserve()
@@ -134,7 +137,7 @@ func ports(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// ready: ready HOME waits until the node of the home is.
+// ready implements "ready HOME", which waits until the node's /readyz returns 200.
 func ready(ts *testscript.TestScript, _ bool, args []string) {
 	cfg, _ := config.Load(config.LoadOptions{Home: ts.MkAbs(args[0])})
 	waitUntil(ts, args[0]+" is ready", func() bool {
@@ -148,7 +151,7 @@ func ready(ts *testscript.TestScript, _ bool, args []string) {
 	})
 }
 
-// holder is the process that runs, or ran last, in a home.
+// lockHolder returns the process ID in a home's lock file.
 func holder(ts *testscript.TestScript, dir string) int {
 	number, _, _ := strings.Cut(strings.TrimSpace(ts.ReadFile(filepath.Join(dir, home.LockPath))), " ")
 	pid, err := strconv.Atoi(number)
@@ -156,7 +159,7 @@ func holder(ts *testscript.TestScript, dir string) int {
 	return pid
 }
 
-// sendSignal: signal NAME HOME sends it to the node of a home.
+// sendSignal implements "signal NAME HOME", which sends a signal to the node in HOME.
 func sendSignal(ts *testscript.TestScript, _ bool, args []string) {
 	signals := map[string]syscall.Signal{"TERM": syscall.SIGTERM, "INT": syscall.SIGINT, "HUP": syscall.SIGHUP, "KILL": syscall.SIGKILL, "STOP": syscall.SIGSTOP}
 	number, ok := signals[args[0]]
@@ -166,7 +169,7 @@ func sendSignal(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(syscall.Kill(holder(ts, args[1]), number))
 }
 
-// gone: gone HOME waits until no process runs in a home.
+// gone implements "gone HOME", which waits until no process holds the home's lock.
 func gone(ts *testscript.TestScript, _ bool, args []string) {
 	dir := ts.MkAbs(args[0])
 	waitUntil(ts, args[0]+" is at rest", func() bool {
@@ -178,7 +181,7 @@ func gone(ts *testscript.TestScript, _ bool, args []string) {
 	})
 }
 
-// arrives: arrives FILE FILE waits until the second is as the first.
+// arrives implements "arrives SRC DST", which waits until DST has the content of SRC.
 func arrives(ts *testscript.TestScript, _ bool, args []string) {
 	want := ts.ReadFile(args[0])
 	waitUntil(ts, args[1]+" has arrived", func() bool {
@@ -187,7 +190,7 @@ func arrives(ts *testscript.TestScript, _ bool, args []string) {
 	})
 }
 
-// logged: logged FILE TEXT waits until a file holds a text.
+// logged implements "logged FILE TEXT", which waits until FILE contains TEXT.
 func logged(ts *testscript.TestScript, _ bool, args []string) {
 	waitUntil(ts, args[1]+" is logged", func() bool {
 		text, err := os.ReadFile(ts.MkAbs(args[0]))
@@ -195,7 +198,8 @@ func logged(ts *testscript.TestScript, _ bool, args []string) {
 	})
 }
 
-// takeSocket: takes PATH replaces a socket by one that hangs up on every client.
+// takeSocket implements "takes PATH", which replaces a socket with one that closes
+// every connection.
 func takeSocket(ts *testscript.TestScript, _ bool, args []string) {
 	path := ts.MkAbs(args[0])
 	ln, err := net.Listen("unix", path+".new")
@@ -209,7 +213,8 @@ func takeSocket(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(os.Rename(path+".new", path))
 }
 
-// prints: prints TEXT COMMAND ARG... repeats a command until its output holds a text.
+// prints implements "prints TEXT COMMAND ARG...", which repeats a command until its
+// output contains TEXT.
 func prints(ts *testscript.TestScript, _ bool, args []string) {
 	waitUntil(ts, args[0]+" is printed", func() bool {
 		_ = ts.Exec(args[1], args[2:]...) // only the output counts
@@ -217,7 +222,7 @@ func prints(ts *testscript.TestScript, _ bool, args []string) {
 	})
 }
 
-// owned: owned FILE... wants files of the account.
+// owned implements "owned FILE...", which checks that the wazuh account owns the files.
 func owned(ts *testscript.TestScript, _ bool, args []string) {
 	uid, _, _ := home.Identity()
 	for _, name := range args {
@@ -229,9 +234,10 @@ func owned(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// picture: picture HOME ROLE [held] [killed] makes the database that a node of the
-// role would have, at noon: with files held back, or of one that had no time to
-// take down that it ended.
+// createFileStates implements "filestates HOME ROLE [held] [killed]", which creates the
+// file state database of a node with that role. With "held" the node is holding back a
+// loss of files. With "killed" the database looks as if the node hadn't shut down
+// cleanly.
 func picture(ts *testscript.TestScript, _ bool, args []string) {
 	ctx := context.Background()
 	path := filepath.Join(ts.MkAbs(args[0]), "queue/db/cluster.db")
@@ -274,7 +280,7 @@ func picture(ts *testscript.TestScript, _ bool, args []string) {
 	end()
 }
 
-// keepAsItIs reads files; what it returns puts back what they held.
+// saveFiles reads the named files and returns a function that restores their content.
 func keepAsItIs(ts *testscript.TestScript, names ...string) (putBack func()) {
 	held := make(map[string][]byte)
 	for _, name := range names {

@@ -18,7 +18,7 @@ type signalError struct{ signal syscall.Signal }
 
 func (s *signalError) Error() string { return s.signal.String() }
 
-// endingSignal is the signal that ended ctx, 0 when none did.
+// endingSignal returns the signal that cancelled ctx, or 0.
 func endingSignal(ctx context.Context) syscall.Signal {
 	if s, ok := errors.AsType[*signalError](context.Cause(ctx)); ok {
 		return s.signal
@@ -26,11 +26,11 @@ func endingSignal(ctx context.Context) syscall.Signal {
 	return 0
 }
 
-// signal is the signal that ended the program's work, 0 when none did.
+// signal returns the signal that interrupted the program, or 0.
 func (e *env) signal() syscall.Signal { return endingSignal(e.ctx) }
 
-// withSignals ends the context at the first SIGINT or SIGTERM. A second one
-// then has its usual effect: it ends the program at once.
+// withSignals returns a context that is cancelled by the first SIGINT or SIGTERM. A
+// second signal has its default effect and ends the program at once.
 func withSignals(parent context.Context) (ctx context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(parent)
 	arrived := make(chan os.Signal, 1)
@@ -51,7 +51,7 @@ func withSignals(parent context.Context) (ctx context.Context, stop func()) {
 	}
 }
 
-// signalText is what the log says about a signal.
+// signalText returns Wazuh's log line for a terminating signal.
 func signalText(s syscall.Signal) string {
 	if s == syscall.SIGINT {
 		return "SIGINT received. Bye!"
@@ -59,12 +59,12 @@ func signalText(s syscall.Signal) string {
 	return fmt.Sprintf("SIGNAL [(%d)-(%s)] received. Exit...", int(s), unix.SignalName(s))
 }
 
-// endBySignal ends this process as the signal would have done. Where the signal
-// is ignored it gives the exit code that a shell would show.
+// endBySignal kills this process with s. If s is ignored, it returns the exit code that
+// a shell would report for it.
 func endBySignal(s syscall.Signal) error {
 	signal.Reset(s)
 	if !signal.Ignored(s) && syscall.Kill(os.Getpid(), s) == nil {
-		<-time.After(time.Second) // the signal is on its way
+		<-time.After(time.Second) // wait for the signal to be delivered
 	}
 	return codeError(128 + int(s))
 }

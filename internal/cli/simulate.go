@@ -13,14 +13,16 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// simulateCmd makes load on a cluster.
+// simulateCmd groups the subcommands of "testudo simulate", which put load on a
+// cluster.
 type simulateCmd struct {
 	Agents simulateAgentsCmd `cmd:"" help:"Write states of simulated agents into the nodes' databases. Then check that the nodes agree."`
 	Enroll simulateEnrollCmd `cmd:"" help:"Enrol simulated agents at a given rate, and count the results."`
 	Fleet  simulateFleetCmd  `cmd:"" help:"Connect simulated agents, send events, and count what arrives."`
 }
 
-// simulateAgentsCmd simulates agents.
+// simulateAgentsCmd writes the states of simulated agents directly to the nodes'
+// databases.
 type simulateAgentsCmd struct {
 	Nodes       []string      `required:"" placeholder:"HOME" help:"Homes of all nodes on this machine, including the master's; or sockets of agent databases, which then get the agents and groups directly."`
 	Count       int           `default:"100000" help:"Agents."`
@@ -40,7 +42,7 @@ type simulateAgentsCmd struct {
 	churn float64
 }
 
-// Validate is called by the parser.
+// Validate parses --churn and rejects --remove combined with --cleanup.
 func (c *simulateAgentsCmd) Validate() (err error) {
 	if c.churn, err = parseShare(c.Churn); err != nil {
 		return fmt.Errorf("--churn: %w", err)
@@ -51,7 +53,7 @@ func (c *simulateAgentsCmd) Validate() (err error) {
 	return nil
 }
 
-// parseShare reads "1%" or "0.01".
+// parseShare parses a fraction between 0 and 1, written as "1%" or "0.01".
 func parseShare(text string) (float64, error) {
 	number, percent := strings.CutSuffix(text, "%")
 	value, err := strconv.ParseFloat(number, 64)
@@ -67,7 +69,7 @@ func parseShare(text string) (float64, error) {
 	return value, nil
 }
 
-// Run simulates.
+// Run runs the simulation or the cleanup and prints the report.
 func (c *simulateAgentsCmd) Run(e *env) error {
 	told := &simulationScreen{out: screen.New(e.err)}
 	o := simulate.Options{
@@ -113,8 +115,8 @@ func (c *simulateAgentsCmd) Run(e *env) error {
 	return nil
 }
 
-// simulate goes through a whole simulation. Ctrl-C ends the writing; what was
-// written is compared all the same.
+// simulate prepares and runs the simulation, then waits for the nodes to converge.
+// Ctrl-C stops the writes, but the databases are still compared.
 func (c *simulateAgentsCmd) simulate(ctx context.Context, o simulate.Options) (simulate.Report, error) {
 	s, err := simulate.New(ctx, o)
 	if err != nil {
@@ -149,20 +151,20 @@ func (c *simulateAgentsCmd) cleanup(e *env, o simulate.Options, told *simulation
 	return err
 }
 
-// tellStatus is how often a line is written where there is no terminal.
+// statusInterval is the time between status lines when the output isn't a terminal.
 const tellStatus = 5 * time.Second
 
-// simulationScreen shows how a simulation goes.
+// simulationScreen displays the progress of a simulation.
 type simulationScreen struct {
 	out *screen.Screen
 
 	mu   sync.Mutex
 	what string
 	bar  *screen.Progress
-	next time.Duration // of the next line
+	next time.Duration // elapsed time at which the next status line is due
 }
 
-// end takes a bar and the live line away.
+// end removes the progress bar and the status line.
 func (s *simulationScreen) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -196,7 +198,8 @@ func (s *simulationScreen) status(st simulate.Status) {
 	s.line(st.Elapsed, line)
 }
 
-// line shows how it goes, on a terminal in place of the line before.
+// line prints a status line. On a terminal it replaces the previous one; otherwise it
+// prints at most one line per statusInterval.
 func (s *simulationScreen) line(elapsed time.Duration, line string) {
 	if s.out.Terminal() {
 		if cells := []rune(line); len(cells) >= s.out.Width() {
@@ -218,7 +221,7 @@ func lagText(l simulate.Lag) string {
 	return fmt.Sprintf("p50 %.0f p99 %.0f ms", l.P50, l.P99)
 }
 
-// simulationTable lays a report out for people.
+// simulationTable formats a report as a table.
 func simulationTable(r simulate.Report, width int) string {
 	verdict := "yes"
 	if !r.Converged {

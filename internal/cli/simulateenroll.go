@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// simulateEnrollCmd has agents that do not exist enrol.
+// simulateEnrollCmd enrols simulated agents.
 type simulateEnrollCmd struct {
 	Servers      []string      `placeholder:"ADDR[:PORT]" help:"Enrolment ports of any nodes, or of a load balancer before them. The agents use them in turn."`
 	Rate         float64       `default:"200" help:"New agents a second, however long each takes; 0: each begins when another is done."`
@@ -32,7 +32,7 @@ type simulateEnrollCmd struct {
 	JSON         bool          `name:"json" help:"Write the result as JSON."`
 }
 
-// Validate is called by the parser.
+// Validate rejects missing, conflicting and negative flags.
 func (c *simulateEnrollCmd) Validate() error {
 	switch {
 	case c.Cleanup == "" && len(c.Servers) == 0:
@@ -45,7 +45,7 @@ func (c *simulateEnrollCmd) Validate() error {
 	return nil
 }
 
-// Run simulates.
+// Run enrols the agents, or removes them with --cleanup, and prints the report.
 func (c *simulateEnrollCmd) Run(e *env) error {
 	told := &simulationScreen{out: screen.New(e.err)}
 	if c.Cleanup != "" {
@@ -114,7 +114,7 @@ func (c *simulateEnrollCmd) cleanup(e *env, told *simulationScreen) error {
 	return err
 }
 
-// enrolStatus shows how agents enrol.
+// enrolStatus prints the status line of an enrolment simulation.
 func (s *simulationScreen) enrolStatus(st simulate.EnrolStatus) {
 	line := fmt.Sprintf("%4.0fs  %d begun, %d have keys (%.0f/s), %d ask; %s", st.Elapsed.Seconds(), st.Begun, st.Enrolled,
 		float64(st.Enrolled)/st.Elapsed.Seconds(), st.Open, latencyText(st.Latency))
@@ -131,7 +131,7 @@ func latencyText(l simulate.Latency) string {
 	return fmt.Sprintf("p50 %.1f, p90 %.1f, p99 %.1f, p99.9 %.1f, max %.1f ms", l.P50, l.P90, l.P99, l.P999, l.Max)
 }
 
-// enrolTable lays a report out for people.
+// enrolTable formats an enrolment report as a table.
 func enrolTable(r simulate.EnrolReport, width int) string {
 	asked := fmt.Sprintf("%.0f a second", r.Asked)
 	if r.Asked == 0 {

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// simulateFleetCmd has simulated agents connect to nodes.
+// simulateFleetCmd connects simulated agents to nodes and sends events.
 type simulateFleetCmd struct {
 	Servers       []string      `required:"" placeholder:"ADDR[:PORT]" help:"Nodes, or a load balancer before them. An agent that can't connect tries the next one."`
 	Enroll        []string      `xor:"keys" placeholder:"ADDR[:PORT]" help:"Enrol new agents first, at these ports."`
@@ -38,7 +38,7 @@ type simulateFleetCmd struct {
 	JSON          bool          `name:"json" help:"Write the result as JSON."`
 }
 
-// Validate is called by the parser.
+// Validate rejects missing, conflicting and out-of-range flags.
 func (c *simulateFleetCmd) Validate() error {
 	switch {
 	case len(c.Enroll) == 0 && c.Keys == "":
@@ -51,10 +51,10 @@ func (c *simulateFleetCmd) Validate() error {
 	return nil
 }
 
-// agentPort is where agents connect unless a server is given with another port.
+// agentPort is the default port for the addresses in --servers.
 const agentPort = "1514"
 
-// Run simulates.
+// Run runs the simulated agents and prints the report.
 func (c *simulateFleetCmd) Run(e *env) error {
 	told := &simulationScreen{out: screen.New(e.err)}
 	keys, err := c.keys(e, told)
@@ -105,7 +105,8 @@ func (c *simulateFleetCmd) Run(e *env) error {
 	return nil
 }
 
-// keys enrols agents, or finds those of an earlier run.
+// keys returns the agents' keys: those of an earlier run with --keys, or else newly
+// enrolled ones.
 func (c *simulateFleetCmd) keys(e *env, told *simulationScreen) ([]agent.Key, error) {
 	if c.Keys != "" {
 		return simulate.EnrolledKeys(c.Keys, c.Count)
@@ -133,7 +134,7 @@ func (c *simulateFleetCmd) keys(e *env, told *simulationScreen) ([]agent.Key, er
 	return run.Keys(), nil
 }
 
-// fleetStatus shows how a fleet fares.
+// fleetStatus prints the status line of a fleet simulation.
 func (s *simulationScreen) fleetStatus(st simulate.FleetStatus) {
 	line := fmt.Sprintf("%4.0fs  %d of %d agents connected, %d events sent (%.0f/s)", st.Elapsed.Seconds(), st.Connected, st.Agents, st.Sent,
 		float64(st.Sent)/st.Elapsed.Seconds())
@@ -149,7 +150,7 @@ func (s *simulationScreen) fleetStatus(st simulate.FleetStatus) {
 	s.line(st.Elapsed, line)
 }
 
-// fleetTable lays a report out for people.
+// fleetTable formats a fleet report as a table.
 func fleetTable(r simulate.FleetReport, width int) string {
 	rows := [][]string{
 		{"agents", fmt.Sprintf("%d, with %d connections; %d broke", r.Agents, r.Connections, r.Cuts)},

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
-// statusCmd says whether the node of a home runs.
+// statusCmd reports whether the node is running and ready.
 type statusCmd struct {
 	nodeFlags
 	Wait time.Duration `placeholder:"TIME" help:"Wait at most this long, such as 30s, until the node is ready."`
@@ -30,13 +30,13 @@ const (
 	exitDead     = 1
 	exitStopped  = 3
 	exitUnknown  = 4
-	exitNotReady = 150 // the first code that is left to applications
+	exitNotReady = 150 // the first code that the LSB reserves for applications
 )
 
 // statusTimeout bounds the wait for one answer of the node.
 const statusTimeout = 3 * time.Second
 
-// statusReport is what --json writes.
+// statusReport is the JSON output of "testudo status".
 type statusReport struct {
 	Home    string `json:"home"`
 	State   string `json:"state"` // running, stopped or dead
@@ -76,8 +76,8 @@ func (c *statusCmd) Run(e *env) error {
 	return nil
 }
 
-// warnUnlessWell reports trouble that leaves a node ready, such as an absent worker or
-// a lost master.
+// warnIfUnhealthy warns about problems that don't affect readiness, such as an absent
+// worker or a lost master.
 func warnUnlessWell(e *env, r statusReport) {
 	ctx, cancel := context.WithTimeout(e.ctx, statusTimeout)
 	defer cancel()

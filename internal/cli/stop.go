@@ -23,7 +23,7 @@ func (*stopCmd) Help() string {
 	return "The exit code is 0 if the node has ended or wasn't running. Stop a node that systemd runs with systemctl."
 }
 
-// Validate is called by the parser.
+// Validate checks that --timeout is positive.
 func (c *stopCmd) Validate() error {
 	if c.Timeout <= 0 {
 		return errors.New("--timeout must be positive")
@@ -31,10 +31,11 @@ func (c *stopCmd) Validate() error {
 	return nil
 }
 
-// killTimeout bounds the wait for a killed process, which a hanging disk can hold.
+// killTimeout bounds the wait after SIGKILL. A process blocked on a hung disk may not
+// exit.
 const killTimeout = 10 * time.Second
 
-// stopReport is what --json writes.
+// stopReport is the JSON output of "testudo stop".
 type stopReport struct {
 	Home   string `json:"home"`
 	State  string `json:"state"`
@@ -42,7 +43,7 @@ type stopReport struct {
 	Killed bool   `json:"killed"`
 }
 
-// Run stops the node and waits for its end.
+// Run stops the node and waits for its process to exit.
 func (c *stopCmd) Run(e *env) error {
 	dir, err := c.locateRunning(e.ctx)
 	if err != nil {

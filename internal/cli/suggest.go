@@ -40,7 +40,8 @@ func withSuggestion(wrong *kong.ParseError) string {
 	return text + spelling.Question(similarFlags(verb, strings.TrimLeft(word, "-")))
 }
 
-// similarVerbs returns the verbs below a verb, at any level, that word may stand for.
+// similarVerbs returns the subcommands of verb, at any depth, that word may be a
+// misspelling or synonym of.
 func similarVerbs(verb *kong.Node, word string) (similar []string) {
 	var names []string
 	paths := map[string][]string{}

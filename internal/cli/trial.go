@@ -9,16 +9,16 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// endTrial puts the configuration of a home back that a node had before it tried
-// another one and died (docs/nodefunctions.md §3). It comes before a node reads
-// its configuration; a home in which a node runs is left alone.
+// endTrial restores the previous ossec.conf if the last node died while it was
+// validating a new one (docs/nodefunctions.md §3). Call it before loading the
+// configuration. It does nothing while a node runs in the home.
 func endTrial(dir string) (told []config.Problem, err error) {
 	if !managerapi.Trial(dir) {
 		return nil, nil
 	}
 	lock, err := home.Reserve(dir)
 	if _, inUse := errors.AsType[*home.InUseError](err); inUse {
-		return nil, nil // who starts a second node is told so
+		return nil, nil // the caller reports this when it tries to lock the home
 	} else if err != nil {
 		return nil, err
 	}

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// A configuration that was on trial when a node died is taken back before the
-// next one reads it, but not under the hands of a node that runs.
+// If a node died while validating a new configuration, the old one is restored before
+// the next start, but never while a node is running.
 func TestEndTrial(t *testing.T) {
 	dir := t.TempDir()
 	conf := filepath.Join(dir, "etc/ossec.conf")

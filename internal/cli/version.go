@@ -13,14 +13,14 @@ type versionCmd struct {
 	JSON bool `name:"json" help:"Write JSON."`
 }
 
-// versionReport is what --json writes.
+// versionReport is the JSON output of "testudo version".
 type versionReport struct {
 	buildinfo.Info
-	Protocol string `json:"protocol"` // the version shown to other nodes, unless etc/testudo.yaml says otherwise
+	Protocol string `json:"protocol"` // the version announced to other nodes; etc/testudo.yaml can override it
 	Platform string `json:"platform"`
 }
 
-// Run prints it.
+// Run prints the version and build information.
 func (c *versionCmd) Run(e *env) error {
 	r := versionReport{
 		Info: buildinfo.Read(), Protocol: config.Default("").Testudo.Version, Platform: runtime.GOOS + "/" + runtime.GOARCH,

@@ -36,7 +36,8 @@ func TestOneLine(t *testing.T) {
 	}
 }
 
-// Root's files of the node go to the account; what may lead elsewhere does not.
+// handOver changes the owner of the node's own files, but not of unrelated files or the
+// targets of links.
 func TestHandOver(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root: the owner of files")
