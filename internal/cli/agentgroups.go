@@ -75,12 +75,12 @@ func (c *agentGroupsCmd) Run(e *env) error {
 		groups, err = storedGroups(e.ctx, dir, key.ID)
 	}
 	if err != nil {
-		return advised(err, dir)
+		return withRemedy(err, dir)
 	}
 	if c.JSON {
 		return writeJSON(e.out, membershipReport{reportOf(key), orEmpty(groups), changed})
 	}
-	return e.say(printable(fmt.Sprintf("Groups of agent %s, %s: %s", key.Text, key.Name, cmp.Or(strings.Join(groups, ", "), "(none)"))) + "\n")
+	return e.print(printable(fmt.Sprintf("Groups of agent %s, %s: %s", key.Text, key.Name, cmp.Or(strings.Join(groups, ", "), "(none)"))) + "\n")
 }
 
 // change applies the flags to an agent's groups and returns the new groups. It checks

@@ -32,7 +32,7 @@ type agentsListCmd struct {
 
 // minRefresh is the shortest refresh interval in watch mode. It limits the load on the
 // node.
-const shortestLook = 100 * time.Millisecond
+const minRefresh = 100 * time.Millisecond
 
 // Validate rejects invalid flag values, and filters combined with --count.
 func (c *agentsListCmd) Validate() error {
@@ -41,8 +41,8 @@ func (c *agentsListCmd) Validate() error {
 		return fmt.Errorf("--state must be one of %s", strings.Join(nodedb.Statuses(), ", "))
 	case c.Limit < 0:
 		return errors.New("--limit must not be negative")
-	case c.Every < shortestLook:
-		return fmt.Errorf("--every must be at least %s", shortestLook)
+	case c.Every < minRefresh:
+		return fmt.Errorf("--every must be at least %s", minRefresh)
 	case c.Count && (c.filtered() || c.After != ""):
 		return errors.New("--count counts all agents; leave the filters out, or see the total below a list")
 	}
@@ -86,7 +86,7 @@ func (c *agentsListCmd) Run(e *env) error {
 		return err
 	}
 	v := &agentView{filter: c.filter(), counts: c.Count, filtered: c.filtered(), home: dir}
-	c.warnOfMisspelling(e, dir)
+	c.warnUnknownNames(e, dir)
 	if c.Watch {
 		return c.watch(e, dir, v)
 	}
@@ -95,7 +95,7 @@ func (c *agentsListCmd) Run(e *env) error {
 		return err
 	}
 	defer reader.Close()
-	warnOfSource(e, dir, reader)
+	warnIfIncomplete(e, dir, reader)
 	switch {
 	case c.Count && c.JSON:
 		counts, err := reader.Counts(e.ctx)
@@ -116,7 +116,7 @@ func (c *agentsListCmd) Run(e *env) error {
 }
 
 // warnUnknownNames warns if --group names an unknown group or --node looks misspelt.
-func (c *agentsListCmd) warnOfMisspelling(e *env, dir string) {
+func (c *agentsListCmd) warnUnknownNames(e *env, dir string) {
 	if c.Group != "" && !slices.Contains(groupNames(dir), c.Group) {
 		fmt.Fprintf(e.err, "testudo: %s\n", oneLine(unknownGroup(dir, c.Group).Error()))
 	}

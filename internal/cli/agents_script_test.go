@@ -20,7 +20,7 @@ import (
 // createAgents implements the script command "agents HOME N", which creates an agent
 // database with N agents. IDs ending in 5 are disconnected. Odd IDs report to worker2
 // and are in group web.
-func herd(ts *testscript.TestScript, _ bool, args []string) {
+func createAgents(ts *testscript.TestScript, _ bool, args []string) {
 	ctx := context.Background()
 	count, err := strconv.Atoi(args[1])
 	ts.Check(err)

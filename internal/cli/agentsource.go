@@ -20,7 +20,7 @@ func (c *agentsListCmd) open(e *env, dir string) (*nodedb.Reader, error) {
 	switch {
 	case c.Cluster:
 		agents, err := ctl.New(dir).MasterAgents(e.ctx)
-		return nodedb.FromList(agents), advised(err, dir)
+		return nodedb.FromList(agents), withRemedy(err, dir)
 	case c.Keys, c.Removed:
 		agents, err := keyedAgents(e, dir, c.Removed)
 		return nodedb.FromList(agents), err
@@ -43,7 +43,7 @@ func openAgents(ctx context.Context, dir string) (*nodedb.Reader, error) {
 
 // warnIfIncomplete warns if the local database may be stale or incomplete, because the
 // node is stopped or is a worker.
-func warnOfSource(e *env, dir string, reader *nodedb.Reader) {
+func warnIfIncomplete(e *env, dir string, reader *nodedb.Reader) {
 	switch origin := reader.Origin(); {
 	case origin == nodedb.File:
 		fmt.Fprintf(e.err, "testudo: no node runs in %s; this is what its database says\n", dir)

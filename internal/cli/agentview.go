@@ -57,7 +57,7 @@ func (v *agentView) writeJSON(ctx context.Context, w io.Writer, r *nodedb.Reader
 		return err
 	}
 	fmt.Fprintf(out, "],\n\"total\":%d", total)
-	if v.more(count) {
+	if v.limitReached(count) {
 		fmt.Fprintf(out, ",\n\"next_after\":%q", last)
 	}
 	fmt.Fprint(out, "}\n")
@@ -69,7 +69,9 @@ func (v *agentView) writeJSON(ctx context.Context, w io.Writer, r *nodedb.Reader
 
 // limitReached reports whether the list was as long as the limit, so more agents may
 // follow.
-func (v *agentView) more(shown int) bool { return v.filter.Limit > 0 && shown == v.filter.Limit }
+func (v *agentView) limitReached(shown int) bool {
+	return v.filter.Limit > 0 && shown == v.filter.Limit
+}
 
 // writeText prints the agents as tables of at most pageRows rows.
 func (v *agentView) writeText(ctx context.Context, w io.Writer, r *nodedb.Reader) error {
@@ -101,7 +103,7 @@ func (v *agentView) writeText(ctx context.Context, w io.Writer, r *nodedb.Reader
 		fmt.Fprintln(out, "No such agents.")
 	case shown == 0:
 		fmt.Fprintln(out, "No agents.")
-	case v.more(shown) && shown < total:
+	case v.limitReached(shown) && shown < total:
 		fmt.Fprintf(out, "%d of %s; --after %s shows the next, --limit 0 all.\n", shown, plural(total, "agent"), last)
 	default:
 		fmt.Fprintln(out, plural(total, "agent")+".")
@@ -123,7 +125,7 @@ func agentRow(a nodedb.Agent) []string {
 	heard := "-"
 	if a.LastKeepalive > 0 {
 		t := time.Unix(a.LastKeepalive, 0)
-		heard = moment(&t)
+		heard = formatTime(&t)
 	}
 	return []string{
 		a.ID, a.Name, orDash(a.IP), orDash(a.Status), orDash(a.Node), orDash(strings.TrimPrefix(a.Version, "Wazuh ")),

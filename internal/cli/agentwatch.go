@@ -19,7 +19,7 @@ const watchRows = 20
 
 // agentSnapshot is the result of one --watch refresh. With --json it is printed as one
 // line.
-type picture struct {
+type agentSnapshot struct {
 	Time   time.Time      `json:"time"`
 	Counts *nodedb.Counts `json:"counts,omitempty"`
 	Total  int            `json:"total"`
@@ -33,10 +33,10 @@ func (c *agentsListCmd) watch(e *env, dir string, v *agentView) error {
 	v.filter.Limit = min(cmp.Or(v.filter.Limit, watchRows), watchRows) // --limit 0 means as many as fit
 	quiet := *e
 	quiet.err = io.Discard // warnings would repeat and garble the display
-	reader := &again{open: func() (*nodedb.Reader, error) { return c.open(&quiet, dir) }}
+	reader := &reopeningReader{open: func() (*nodedb.Reader, error) { return c.open(&quiet, dir) }}
 	defer reader.close()
-	look := func() picture { return v.look(e.ctx, reader) }
-	return live(e, c.Every, 0, look, func(out *screen.Screen, p picture) error {
+	fetch := func() agentSnapshot { return v.snapshot(e.ctx, reader) }
+	return refreshLoop(e, c.Every, 0, fetch, func(out *screen.Screen, p agentSnapshot) error {
 		switch {
 		case c.JSON:
 			return writeLine(e.out, p)
@@ -45,17 +45,17 @@ func (c *agentsListCmd) watch(e *env, dir string, v *agentView) error {
 		case p.Error != "":
 			fmt.Fprintf(e.err, "testudo: %s\n", p.Error)
 		case out.Terminal():
-			out.Live(v.layOut(p, out.Width()))
+			out.Live(v.render(p, out.Width()))
 		default:
-			out.Linef("%s", v.layOut(p, 0))
+			out.Linef("%s", v.render(p, 0))
 		}
 		return nil
 	})
 }
 
 // snapshot reads the counts and agents once. A failure is recorded in the Error field.
-func (v *agentView) look(ctx context.Context, r *again) picture {
-	p := picture{Time: time.Now().UTC().Truncate(time.Millisecond)}
+func (v *agentView) snapshot(ctx context.Context, r *reopeningReader) agentSnapshot {
+	p := agentSnapshot{Time: time.Now().UTC().Truncate(time.Millisecond)}
 	err := r.with(func(reader *nodedb.Reader) error {
 		counts, err := reader.Counts(ctx)
 		if err != nil {
@@ -79,7 +79,7 @@ func (v *agentView) look(ctx context.Context, r *again) picture {
 	return p
 }
 
-func (v *agentView) layOut(p picture, width int) string {
+func (v *agentView) render(p agentSnapshot, width int) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s  %s\n", p.Time.Local().Format("15:04:05"), v.home)
 	b.WriteString(countTable(*p.Counts, width))
@@ -98,12 +98,12 @@ func (v *agentView) layOut(p picture, width int) string {
 }
 
 // reopeningReader wraps a nodedb.Reader and reopens it after a failure.
-type again struct {
+type reopeningReader struct {
 	open   func() (*nodedb.Reader, error)
 	reader *nodedb.Reader
 }
 
-func (a *again) with(ask func(*nodedb.Reader) error) error {
+func (a *reopeningReader) with(ask func(*nodedb.Reader) error) error {
 	// Reopen a file each time, because a node may have started serving it. Reopen an
 	// in-memory list too, because it never changes.
 	if a.reader != nil && (a.reader.Origin() == nodedb.File || a.reader.Origin() == nodedb.Memory) {
@@ -123,7 +123,7 @@ func (a *again) with(ask func(*nodedb.Reader) error) error {
 	return err
 }
 
-func (a *again) close() {
+func (a *reopeningReader) close() {
 	if a.reader != nil {
 		a.reader.Close()
 		a.reader = nil

@@ -144,8 +144,8 @@ func (e *env) parse(grammar any, options ...kong.Option) (*kong.Context, error) 
 		return nil, nil
 	}
 	if err != nil {
-		if wrong, ok := errors.AsType[*kong.ParseError](err); ok {
-			return nil, usageOf(wrong.Context, usageError{text: withSuggestion(wrong)})
+		if parseErr, ok := errors.AsType[*kong.ParseError](err); ok {
+			return nil, usageOf(parseErr.Context, usageError{text: withSuggestion(parseErr)})
 		}
 		return nil, usageError{text: err.Error()}
 	}

@@ -58,13 +58,13 @@ func (e *env) runClusterd(name string, c clusterdCmd) error {
 	if err != nil {
 		return err
 	}
-	conf, err := absoluteOr(c.Conf)
+	conf, err := absolutePath(c.Conf)
 	if err != nil {
 		return err
 	}
-	var told []config.Problem
+	var warnings []config.Problem
 	if begins := c.Foreground || e.daemon != nil; begins && !c.Test && conf == "" {
-		if told, err = endTrial(dir); err != nil {
+		if warnings, err = endTrial(dir); err != nil {
 			return err
 		}
 	}
@@ -72,7 +72,7 @@ func (e *env) runClusterd(name string, c clusterdCmd) error {
 	// daemons, such as wazuh-db, still provide their services.
 	cfg, problems := config.Load(config.LoadOptions{Home: dir, ConfFile: conf, AgentDB: config.External, Enrolment: config.External, Listener: config.External, Analysis: config.External})
 	r := &runner{
-		env: e, cfg: cfg, problems: slices.Concat(told, problems), debug: c.Debug, stayRoot: c.Root, original: true, stderr: c.Foreground,
+		env: e, cfg: cfg, problems: slices.Concat(warnings, problems), debug: c.Debug, stayRoot: c.Root, original: true, stderr: c.Foreground,
 	}
 	switch {
 	case config.HasErrors(problems):
@@ -83,7 +83,7 @@ func (e *env) runClusterd(name string, c clusterdCmd) error {
 	case cfg.Cluster.Disabled:
 		return nil
 	case c.Test:
-		return r.tellProblems()
+		return r.reportProblems()
 	case !c.Foreground && e.daemon == nil:
 		return e.becomeDaemon()
 	case c.Foreground:

@@ -38,7 +38,7 @@ func (c *completionCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	return e.say(string(script))
+	return e.print(string(script))
 }
 
 // completeCmd prints the completions for the last word of a command line, one per line.
@@ -63,7 +63,7 @@ func (c *completeCmd) Run(e *env, run *kong.Context) error {
 			b.WriteString(line + "\n")
 		}
 	}
-	return e.say(b.String())
+	return e.print(b.String())
 }
 
 // separateValues turns --flag=value, which bash passes as three words, into two words.

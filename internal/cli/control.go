@@ -160,9 +160,9 @@ func (e *env) control(words []string) error {
 		return codeError(exitUsage)
 	}
 	if a.help {
-		return e.say(controlHelp)
+		return e.print(controlHelp)
 	}
-	cluster, client, err := e.controlled(a.home)
+	cluster, client, err := e.connectControl(a.home)
 	if err != nil {
 		return e.controlFailed(err)
 	}
@@ -189,10 +189,10 @@ func (e *env) control(words []string) error {
 		}
 		return nil
 	}
-	return e.say(text)
+	return e.print(text)
 }
 
-func (e *env) say(text string) error {
+func (e *env) print(text string) error {
 	if _, err := fmt.Fprint(e.out, text); err != nil {
 		return fmt.Errorf("write the answer: %w", err)
 	}
@@ -209,7 +209,7 @@ func (e *env) controlFailed(err error) error {
 
 // connectControl returns the cluster name and a client for the node in dir. It fails if
 // the node isn't running.
-func (e *env) controlled(dir string) (cluster string, client *ctl.Client, err error) {
+func (e *env) connectControl(dir string) (cluster string, client *ctl.Client, err error) {
 	if dir, err = (homeFlag{Home: dir}).locate(""); err != nil {
 		return "", nil, err
 	}
@@ -227,7 +227,7 @@ func (e *env) controlled(dir string) (cluster string, client *ctl.Client, err er
 		if fault.Has(err, fault.NotRunning) {
 			return "", nil, errNotRunning
 		}
-		return "", nil, advised(err, dir)
+		return "", nil, withRemedy(err, dir)
 	}
 	return cfg.Cluster.Name, client, nil
 }

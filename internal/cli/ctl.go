@@ -55,7 +55,7 @@ func (f *nodeFlags) client() (*ctl.Client, string, error) {
 }
 
 // withRemedy adds advice for the user to a known error from the node in dir.
-func advised(err error, dir string) error {
+func withRemedy(err error, dir string) error {
 	var f *fault.Error
 	switch {
 	case fault.Has(err, fault.NotRunning):
@@ -89,15 +89,15 @@ func (c *ctlNodesCmd) Run(e *env) error {
 	}
 	nodes, err := client.Nodes(e.ctx, c.Names)
 	if err == nil && len(c.Names) == 0 {
-		warnOfLostNodes(e, client)
+		warnLostNodes(e, client)
 	}
 	switch {
 	case err != nil:
-		return withNodeSuggestion(e.ctx, advised(err, dir), dir, c.Names...)
+		return withNodeSuggestion(e.ctx, withRemedy(err, dir), dir, c.Names...)
 	case c.JSON:
 		return writeJSON(e.out, map[string]any{"nodes": orEmpty(nodes)})
 	}
-	return e.say(ctl.NodesTable(nodes, screen.New(e.out).Width()))
+	return e.print(ctl.NodesTable(nodes, screen.New(e.out).Width()))
 }
 
 // orEmpty replaces a nil slice with an empty one, so that it is encoded as [] and not
@@ -124,11 +124,11 @@ func (c *ctlAgentsCmd) Run(e *env) error {
 	agents, err := client.Agents(e.ctx, c.Node, c.State)
 	switch {
 	case err != nil:
-		return advised(err, dir)
+		return withRemedy(err, dir)
 	case c.JSON:
 		return writeJSON(e.out, map[string]any{"agents": orEmpty(agents)})
 	}
-	return e.say(ctl.AgentsTable(agents, screen.New(e.out).Width()))
+	return e.print(ctl.AgentsTable(agents, screen.New(e.out).Width()))
 }
 
 type ctlHealthCmd struct {
@@ -145,24 +145,24 @@ func (c *ctlHealthCmd) Run(e *env) error {
 	}
 	h, err := client.Health(e.ctx, c.Names)
 	if err == nil && len(c.Names) == 0 {
-		warnOfLostNodes(e, client)
+		warnLostNodes(e, client)
 	}
 	if err == nil && len(h.Nodes) < len(c.Names) {
-		err = missing(h, c.Names)
+		err = missingNodeError(h, c.Names)
 	}
 	switch {
 	case err != nil:
-		return withNodeSuggestion(e.ctx, advised(err, dir), dir, c.Names...)
+		return withNodeSuggestion(e.ctx, withRemedy(err, dir), dir, c.Names...)
 	case c.JSON:
 		return writeJSON(e.out, json.RawMessage(h.AppendJSON(nil)))
 	case c.More:
-		return e.say(ctl.HealthText(h, time.Now()))
+		return e.print(ctl.HealthText(h, time.Now()))
 	}
-	return e.say(ctl.HealthTable(h, time.Now(), screen.New(e.out).Width()))
+	return e.print(ctl.HealthTable(h, time.Now(), screen.New(e.out).Width()))
 }
 
 // missingNodeError returns an error for the first name that isn't a node in h, or nil.
-func missing(h nodeinfo.Health, names []string) error {
+func missingNodeError(h nodeinfo.Health, names []string) error {
 	for _, name := range names {
 		found := false
 		for i := range h.Nodes {

@@ -21,13 +21,13 @@ func (c *ctlForgetCmd) Run(e *env) error {
 	result, err := client.Forget(e.ctx, c.Node)
 	switch {
 	case err != nil:
-		return advised(err, dir)
+		return withRemedy(err, dir)
 	case result.Outcome != why.Forgotten:
 		return notForgotten(result)
 	case c.JSON:
 		return writeJSON(e.out, result)
 	}
-	return e.say(fmt.Sprintf("Forgot %s. It can join again as long as it has the cluster's key.\n", printable(c.Node)))
+	return e.print(fmt.Sprintf("Forgot %s. It can join again as long as it has the cluster's key.\n", printable(c.Node)))
 }
 
 // notForgotten explains why the master kept a node.

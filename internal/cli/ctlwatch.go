@@ -20,14 +20,14 @@ type ctlWatchCmd struct {
 
 // Validate checks that --every is at least minRefresh.
 func (c *ctlWatchCmd) Validate() error {
-	if c.Every < shortestLook {
-		return fmt.Errorf("--every must be at least %s", shortestLook)
+	if c.Every < minRefresh {
+		return fmt.Errorf("--every must be at least %s", minRefresh)
 	}
 	return nil
 }
 
 // clusterSnapshot is the result of one refresh of "testudo ctl watch".
-type clusterPicture struct {
+type clusterSnapshot struct {
 	Time   time.Time       `json:"time"`
 	Lost   []why.Finding   `json:"lost,omitempty"`
 	Health json.RawMessage `json:"health,omitempty"`
@@ -46,21 +46,21 @@ func (c *ctlWatchCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	look := func() clusterPicture { return lookAt(e.ctx, client, dir) }
+	fetch := func() clusterSnapshot { return snapshotCluster(e.ctx, client, dir) }
 	lost := false
-	err = live(e, c.Every, c.Times, look, func(out *screen.Screen, p clusterPicture) error {
+	err = refreshLoop(e, c.Every, c.Times, fetch, func(out *screen.Screen, p clusterSnapshot) error {
 		lost = len(p.Lost) > 0
 		return c.show(e, out, p)
 	})
 	if err == nil && lost && e.signal() == 0 {
-		return codeError(exitTroubled)
+		return codeError(exitUnhealthy)
 	}
 	return err
 }
 
 // snapshotCluster queries the node once. A failure is recorded in the Error field.
-func lookAt(ctx context.Context, client *ctl.Client, dir string) clusterPicture {
-	p := clusterPicture{Time: time.Now().UTC().Truncate(time.Millisecond)}
+func snapshotCluster(ctx context.Context, client *ctl.Client, dir string) clusterSnapshot {
+	p := clusterSnapshot{Time: time.Now().UTC().Truncate(time.Millisecond)}
 	var err error
 	if p.States, err = client.Why(ctx, ""); err == nil {
 		p.Lost = why.Lost(p.States)
@@ -69,12 +69,12 @@ func lookAt(ctx context.Context, client *ctl.Client, dir string) clusterPicture 
 		}
 	}
 	if err != nil {
-		p.Error = oneLine(advised(err, dir).Error())
+		p.Error = oneLine(withRemedy(err, dir).Error())
 	}
 	return p
 }
 
-func (c *ctlWatchCmd) show(e *env, out *screen.Screen, p clusterPicture) error {
+func (c *ctlWatchCmd) show(e *env, out *screen.Screen, p clusterSnapshot) error {
 	if c.JSON {
 		return writeLine(e.out, p)
 	}
@@ -95,5 +95,5 @@ func (c *ctlWatchCmd) show(e *env, out *screen.Screen, p clusterPicture) error {
 		out.Live(e.hints.complete(text)) // complete the hints first: Live measures the line lengths
 		return nil
 	}
-	return e.say(text + "\n")
+	return e.print(text + "\n")
 }

@@ -25,7 +25,7 @@ type ctlWhyCmd struct {
 }
 
 // exitUnhealthy is the exit code when a node has a problem.
-const exitTroubled = 3
+const exitUnhealthy = 3
 
 // Run explains the state of a node. The exit code is 3 if the node isn't healthy.
 func (c *ctlWhyCmd) Run(e *env) error {
@@ -38,20 +38,20 @@ func (c *ctlWhyCmd) Run(e *env) error {
 	reports, err := client.Why(e.ctx, name)
 	switch {
 	case fault.Has(err, fault.NotRunning):
-		reports, err = atRest(dir, name), nil
+		reports, err = stoppedReport(dir, name), nil
 		if name == cfg.Cluster.NodeName {
 			cfg, problems = node.ReadAgain(e.ctx, cfg, problems)
-			reports[0].Findings = append(reports[0].Findings, obstacles(startProblems(e.ctx, cfg, problems, false))...)
+			reports[0].Findings = append(reports[0].Findings, startErrors(startProblems(e.ctx, cfg, problems, false))...)
 		}
 	case errors.Is(err, ctl.ErrSilent):
-		reports, err = mute(dir, name), nil
+		reports, err = silentReport(dir, name), nil
 	}
 	if err != nil {
-		return advised(err, dir)
+		return withRemedy(err, dir)
 	}
 	for i := range reports {
 		if reports[i].State == why.Unknown && err == nil {
-			err = takenDown(e.ctx, dir, &reports[i])
+			err = addStoredFindings(e.ctx, dir, &reports[i])
 		}
 	}
 	if err != nil {
@@ -60,14 +60,14 @@ func (c *ctlWhyCmd) Run(e *env) error {
 	if c.JSON {
 		err = writeJSON(e.out, map[string]any{"reports": orEmpty(reports)})
 	} else {
-		err = e.say(ctl.WhyText(reports, time.Now()))
+		err = e.print(ctl.WhyText(reports, time.Now()))
 	}
 	if err != nil {
 		return err
 	}
 	for _, r := range reports {
 		if r.State != why.Well {
-			return codeError(exitTroubled)
+			return codeError(exitUnhealthy)
 		}
 	}
 	return nil
@@ -76,7 +76,7 @@ func (c *ctlWhyCmd) Run(e *env) error {
 // warnLostNodes warns about known nodes that are missing from a list of connected
 // nodes. It writes to standard error, so that scripts don't mistake them for connected
 // nodes.
-func warnOfLostNodes(e *env, client *ctl.Client) {
+func warnLostNodes(e *env, client *ctl.Client) {
 	reports, _ := client.Why(e.ctx, "") // the list is right without the warning
 	for _, f := range why.Lost(reports) {
 		fmt.Fprintf(e.err, "testudo: %s\n", printable(f.Text))
@@ -85,23 +85,23 @@ func warnOfLostNodes(e *env, client *ctl.Client) {
 
 // stoppedReport returns the report on node name when the local node in dir isn't
 // running.
-func atRest(dir, name string) []why.Report {
-	return []why.Report{untold(name, fmt.Sprintf("No node runs in %s, so nobody can say how %s is.", dir, name), why.Finding{
+func stoppedReport(dir, name string) []why.Report {
+	return []why.Report{localReport(name, fmt.Sprintf("No node runs in %s, so nobody can say how %s is.", dir, name), why.Finding{
 		Severity: why.Critical, Text: "The node of this home does not run.", Code: fault.NotRunning,
 		Remedy: "Start it; 'testudo doctor' says what could keep it from running, logs/cluster.log why it ended.",
 	})}
 }
 
 // maxStartErrors is the maximum number of configuration errors in a report.
-const mostObstacles = 5
+const maxStartErrors = 5
 
 // startErrors converts the errors among problems to findings. It skips warnings.
-func obstacles(problems []config.Problem) (findings []why.Finding) {
+func startErrors(problems []config.Problem) (findings []why.Finding) {
 	for _, p := range problems {
 		if p.Severity != config.SeverityError {
 			continue
 		}
-		if len(findings) == mostObstacles {
+		if len(findings) == maxStartErrors {
 			return append(findings, why.Finding{Severity: why.Critical, Text: "There are more errors.", Remedy: "'testudo node -t' lists them."})
 		}
 		findings = append(findings, why.Finding{Severity: why.Critical, Text: "In its way: " + p.String()})
@@ -111,8 +111,8 @@ func obstacles(problems []config.Problem) (findings []why.Finding) {
 
 // silentReport returns the report on node name when the local node in dir accepts the
 // request but doesn't answer.
-func mute(dir, name string) []why.Report {
-	return []why.Report{untold(name, fmt.Sprintf("The node in %s does not answer, so nobody can say how %s is.", dir, name), why.Finding{
+func silentReport(dir, name string) []why.Report {
+	return []why.Report{localReport(name, fmt.Sprintf("The node in %s does not answer, so nobody can say how %s is.", dir, name), why.Finding{
 		Severity: why.Critical, Text: "The node of this home takes questions and does not answer.", Code: fault.RequestTimeout,
 		Remedy: "'testudo doctor' says whether it is stopped; see how busy the machine is, and logs/cluster.log.",
 	})}
@@ -120,13 +120,13 @@ func mute(dir, name string) []why.Report {
 
 // localReport returns a report that this command makes up itself because no node
 // answered.
-func untold(name, summary string, f why.Finding) why.Report {
+func localReport(name, summary string, f why.Finding) why.Report {
 	return why.Report{Node: name, ToldBy: "this program", State: why.Unknown, Summary: summary, Findings: []why.Finding{f}}
 }
 
 // addStoredFindings adds to r the information about r.Node in the local file state
 // database, which survives restarts.
-func takenDown(ctx context.Context, dir string, r *why.Report) error {
+func addStoredFindings(ctx context.Context, dir string, r *why.Report) error {
 	nodes, err := filestate.Nodes(ctx, filepath.Join(dir, stateFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // the node has never run
@@ -142,7 +142,7 @@ func takenDown(ctx context.Context, dir string, r *why.Report) error {
 			continue
 		}
 		f := why.Finding{
-			Severity: why.Note, Since: present(n.ConnectedSince),
+			Severity: why.Note, Since: optionalTime(n.ConnectedSince),
 			Text: fmt.Sprintf("The files of this node say that %s was connected once, as a %s of version %s at %s.", n.Node, n.Role, n.Version, cmp.Or(n.Address, "this machine")),
 		}
 		if !n.LastSync.IsZero() {

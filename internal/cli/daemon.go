@@ -45,11 +45,11 @@ func (e *env) becomeDaemon() error {
 	if err != nil {
 		return fmt.Errorf("become a daemon: %w", err)
 	}
-	said, err := io.ReadAll(read)
+	output, err := io.ReadAll(read)
 	if err != nil {
 		return fmt.Errorf("wait for the daemon: %w", err)
 	}
-	text, up := strings.CutSuffix(string(said), daemonUp)
+	text, up := strings.CutSuffix(string(output), daemonUp)
 	if _, err := io.WriteString(e.err, text); err != nil || up {
 		return nil
 	}

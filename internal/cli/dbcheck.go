@@ -121,15 +121,15 @@ func (r *dbReport) read(ctx context.Context) error {
 	}
 	defer db.Close()
 	return db.Read(ctx, func(c *sqlitedb.Conn) error {
-		if err := r.findings(c); err != nil || len(r.Problems) > 0 {
+		if err := r.checkIntegrity(c); err != nil || len(r.Problems) > 0 {
 			return err
 		}
-		return r.content(c)
+		return r.checkContent(c)
 	})
 }
 
 // checkIntegrity records the problems found by SQLite's integrity check.
-func (r *dbReport) findings(c *sqlitedb.Conn) error {
+func (r *dbReport) checkIntegrity(c *sqlitedb.Conn) error {
 	return sqlitedb.Select(c, fmt.Sprintf("PRAGMA integrity_check(%d)", maxProblems), func(s *sqlitedb.Stmt) error {
 		if text := s.ColumnText(0); text != "ok" {
 			r.Problems = append(r.Problems, text)
@@ -139,7 +139,7 @@ func (r *dbReport) findings(c *sqlitedb.Conn) error {
 }
 
 // checkOrphans records rows that refer to a missing agent or group.
-func (r *dbReport) orphans(c *sqlitedb.Conn) error {
+func (r *dbReport) checkOrphans(c *sqlitedb.Conn) error {
 	return sqlitedb.Select(c, "PRAGMA foreign_key_check", func(s *sqlitedb.Stmt) error {
 		if len(r.Problems) < maxProblems {
 			r.Problems = append(r.Problems, fmt.Sprintf("row %d of table %s belongs to a row of %s that is not there", s.ColumnInt64(1), s.ColumnText(0), s.ColumnText(2)))
@@ -150,7 +150,7 @@ func (r *dbReport) orphans(c *sqlitedb.Conn) error {
 
 // checkContent checks the schema version and tables, counts the agents and groups, and
 // looks for orphaned rows.
-func (r *dbReport) content(c *sqlitedb.Conn) error {
+func (r *dbReport) checkContent(c *sqlitedb.Conn) error {
 	version, err := agentdb.ReadVersion(c)
 	if version >= 0 {
 		r.Schema = strconv.Itoa(version)
@@ -184,5 +184,5 @@ func (r *dbReport) content(c *sqlitedb.Conn) error {
 	if err != nil || r.Older { // the upgrade removes orphans
 		return err
 	}
-	return r.orphans(c)
+	return r.checkOrphans(c)
 }

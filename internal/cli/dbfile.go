@@ -81,7 +81,7 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 	restore := func(s *agentdb.Store) error { return s.Restore(ctx, name, save) }
 	err = withFile(ctx, dir, restore)
 	unusable := sqlitedb.IsBroken(err) || errors.Is(err, agentdb.ErrNewSchema) || errors.Is(err, agentdb.ErrNotAgents)
-	if !unusable || !broken(ctx, path) {
+	if !unusable || !isUnusable(ctx, path) {
 		return "", err
 	}
 	save = false
@@ -101,7 +101,7 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 
 // isUnusable reports whether the database at path is damaged or has the wrong schema.
 // It distinguishes a bad database from a bad backup after a failed restore.
-func broken(ctx context.Context, path string) bool {
+func isUnusable(ctx context.Context, path string) bool {
 	report := dbReport{File: path}
 	err := report.read(ctx)
 	return sqlitedb.IsBroken(err) || err == nil && len(report.Problems) > 0

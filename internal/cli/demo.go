@@ -31,7 +31,7 @@ func (c *demoCmd) Run(e *env) error {
 		out = screen.New(e.err)
 	}
 	result, err := demo.Run(e.ctx, demo.Options{
-		Screen: out, Workers: c.Workers, Once: c.Once, Keep: c.Keep, Command: quoteArg(command(e.args[0])),
+		Screen: out, Workers: c.Workers, Once: c.Once, Keep: c.Keep, Command: quoteArg(programPath(e.args[0])),
 	})
 	if c.Once {
 		if err := writeLine(e.out, result); err != nil {
@@ -44,7 +44,7 @@ func (c *demoCmd) Run(e *env) error {
 }
 
 // programPath returns a form of argv[0] that works from any directory.
-func command(called string) string {
+func programPath(called string) string {
 	if filepath.Base(called) == called {
 		return called
 	}

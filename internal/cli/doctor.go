@@ -19,8 +19,8 @@ type doctorCmd struct {
 // The exit code of doctor depends on the most severe finding. It is 0 if there are no
 // problems.
 const (
-	exitWarned = 1
-	exitIll    = 2
+	exitWarnings = 1
+	exitErrors   = 2
 )
 
 // Run examines the home and prints the findings.
@@ -43,15 +43,15 @@ func (c *doctorCmd) Run(e *env) error {
 	if c.JSON {
 		err = writeJSON(e.out, report)
 	} else {
-		err = e.say(doctorText(report))
+		err = e.print(doctorText(report))
 	}
 	switch {
 	case err != nil:
 		return err
 	case report.Worst == doctor.Error:
-		return codeError(exitIll)
+		return codeError(exitErrors)
 	case report.Worst == doctor.Warning:
-		return codeError(exitWarned)
+		return codeError(exitWarnings)
 	}
 	return nil
 }

@@ -67,7 +67,7 @@ func (c *enrollCmd) Run(e *env) error {
 		}
 	}
 	if c.Out != "" && c.Out != "-" {
-		if err := canKeep(c.Out); err != nil {
+		if err := checkWritable(c.Out); err != nil {
 			return fmt.Errorf("keep a key in %s: %w", c.Out, err)
 		}
 	}
@@ -124,10 +124,10 @@ func (c *enrollCmd) request() (enrolment.Request, error) {
 		if err != nil {
 			return r, fmt.Errorf("find a name: %w", err)
 		}
-		r.Name = hostName(host)
+		r.Name = agentNameFromHost(host)
 	}
 	if c.Present != "" {
-		hash, err := presentHash(c.Present)
+		hash, err := currentKeyHash(c.Present)
 		if err != nil {
 			return r, fmt.Errorf("read the agent's present key: %w", err)
 		}
@@ -144,7 +144,7 @@ func (c *enrollCmd) request() (enrolment.Request, error) {
 
 // agentNameFromHost removes the characters that agent names don't allow from a host
 // name.
-func hostName(host string) string {
+func agentNameFromHost(host string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_.", r) {
 			return r
@@ -155,7 +155,7 @@ func hostName(host string) string {
 
 // currentKeyHash returns the hash of the key in an agent's client.keys. The server
 // receives only this hash, never the key.
-func presentHash(path string) (string, error) {
+func currentKeyHash(path string) (string, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return "", err
@@ -175,7 +175,7 @@ func presentHash(path string) (string, error) {
 
 // checkWritable checks that a key file can be written at path. It runs before
 // enrolment, so that a new key isn't lost.
-func canKeep(path string) error {
+func checkWritable(path string) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return errors.New("that is no file")
 	}

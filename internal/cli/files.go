@@ -64,7 +64,7 @@ func (c *filesCmd) Run(e *env) error {
 		return withNodeSuggestion(e.ctx, fmt.Errorf("no node %s is known in %s", c.Node, dir), dir, c.Node)
 	}
 	if ctl.New(dir).Running(e.ctx) != nil {
-		view.atRest()
+		view.markDisconnected()
 		fmt.Fprintf(e.err, "testudo: no node runs in %s; this is what was known when the last one ended\n", dir)
 	}
 	if c.JSON {

@@ -59,8 +59,8 @@ type fileRow struct {
 func summarise(n filestate.NodeState, counts map[filestate.State]int) nodeSummary {
 	s := nodeSummary{
 		Node: n.Node, Role: n.Role, Version: n.Version, Address: n.Address,
-		Connected: n.Connected, ConnectedSince: present(n.ConnectedSince), InStep: !n.InStepSince.IsZero(),
-		Files: n.Files, States: map[filestate.State]int{}, LastCheck: present(n.LastCheck), LastSync: present(n.LastSync),
+		Connected: n.Connected, ConnectedSince: optionalTime(n.ConnectedSince), InStep: !n.InStepSince.IsZero(),
+		Files: n.Files, States: map[filestate.State]int{}, LastCheck: optionalTime(n.LastCheck), LastSync: optionalTime(n.LastSync),
 		LagMS: n.Lag.Milliseconds(),
 	}
 	for _, state := range filestate.States() {
@@ -69,7 +69,7 @@ func summarise(n filestate.NodeState, counts map[filestate.State]int) nodeSummar
 	return s
 }
 
-func present(t time.Time) *time.Time {
+func optionalTime(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil
 	}
@@ -79,7 +79,7 @@ func present(t time.Time) *time.Time {
 
 // markDisconnected marks all nodes as disconnected. It is used when the local node
 // isn't running, since a killed node can't update its database.
-func (v *fileView) atRest() {
+func (v *fileView) markDisconnected() {
 	for i := range v.Nodes {
 		v.Nodes[i].Connected = false
 	}
@@ -167,7 +167,7 @@ func (v *fileView) writeText(ctx context.Context, w io.Writer) error {
 	width := screen.New(w).Width()
 	if v.Held != nil {
 		fmt.Fprintf(out, "HELD BACK since %s: %s. The workers keep what they have.\nTo go on: repair or restore the files, or 'testudo files --accept-shrink' when this is meant.\n\n",
-			moment(&v.Held.Since), v.Held.Detail)
+			formatTime(&v.Held.Since), v.Held.Detail)
 	}
 	fmt.Fprint(out, screen.Table(summaryColumns(), v.summaryRows(), width))
 	var page [][]string
@@ -180,7 +180,7 @@ func (v *fileView) writeText(ctx context.Context, w io.Writer) error {
 		page = page[:0]
 	}
 	more, err := v.walk(ctx, func(r filestate.Row) error {
-		page = append(page, []string{r.Node, r.File, string(r.State), moment(&r.Since), r.Reason})
+		page = append(page, []string{r.Node, r.File, string(r.State), formatTime(&r.Since), r.Reason})
 		if len(page) == pageRows {
 			flush()
 		}
@@ -214,7 +214,7 @@ func (v *fileView) summaryRows() [][]string {
 	for _, n := range v.Nodes {
 		connected, inStep := "no", "no"
 		if n.Connected {
-			connected = "since " + moment(n.ConnectedSince)
+			connected = "since " + formatTime(n.ConnectedSince)
 		}
 		if n.InStep {
 			inStep = "yes"
@@ -223,7 +223,7 @@ func (v *fileView) summaryRows() [][]string {
 		rows = append(rows, []string{
 			n.Node, n.Role, connected, inStep, strconv.Itoa(n.Files),
 			count(filestate.Synchronized), count(filestate.Pending), count(filestate.Failed), count(filestate.ToBeDeleted),
-			moment(n.LastSync), fmt.Sprintf("%d ms", n.LagMS),
+			formatTime(n.LastSync), fmt.Sprintf("%d ms", n.LagMS),
 		})
 	}
 	return rows
@@ -234,7 +234,7 @@ func fileColumns() []screen.Column {
 }
 
 // formatTime formats t as local time, or as "-" if t is nil or zero.
-func moment(t *time.Time) string {
+func formatTime(t *time.Time) string {
 	if t == nil || t.IsZero() {
 		return "-"
 	}

@@ -30,10 +30,10 @@ type groupsCmd struct {
 const sharedDir = "etc/shared"
 
 // mergedFile is the file that the node generates from a group's other files.
-const madeFile = "merged.mg"
+const mergedFile = "merged.mg"
 
 // errNotMaster is returned for an attempt to change groups on a worker.
-var errMasters = errors.New("groups belong to the master")
+var errNotMaster = errors.New("groups belong to the master")
 
 // groupsListCmd implements "testudo groups list".
 type groupsListCmd struct {
@@ -114,7 +114,7 @@ func countFiles(root confine.Dir, group string) (count int, err error) {
 		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
 			return err
-		case d.Type().IsRegular() && d.Name() != madeFile:
+		case d.Type().IsRegular() && d.Name() != mergedFile:
 			count++
 		}
 		return nil
@@ -160,7 +160,7 @@ func (c *changeFlags) open() (dir string, root confine.Dir, err error) {
 	case config.HasErrors(problems):
 		return "", nil, fmt.Errorf("whether %s is a master's home cannot be told, as its configuration has errors; 'testudo node -t' shows them", dir)
 	case !cfg.Cluster.Disabled && cfg.Cluster.Role != config.Master:
-		return "", nil, fmt.Errorf("%w, and %s is the home of a worker; change them there, and they come here by themselves", errMasters, dir)
+		return "", nil, fmt.Errorf("%w, and %s is the home of a worker; change them there, and they come here by themselves", errNotMaster, dir)
 	}
 	if root, err = confine.Open(dir); err != nil {
 		return "", nil, fmt.Errorf("open the home: %w", err)

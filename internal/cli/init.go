@@ -110,7 +110,7 @@ func (c *initCmd) Run(e *env) error {
 		})
 	}
 	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // "node -t" shows the problems
-	_, err = io.WriteString(e.out, account(dir, report, cfg))
+	_, err = io.WriteString(e.out, initSummary(dir, report, cfg))
 	return err
 }
 
@@ -183,7 +183,7 @@ func readSmall(name string) ([]byte, error) {
 
 // initSummary returns the output of "testudo init": the created files and the next
 // steps.
-func account(dir string, r home.Report, cfg *config.Config) string {
+func initSummary(dir string, r home.Report, cfg *config.Config) string {
 	c := &cfg.Cluster
 	var b strings.Builder
 	fmt.Fprintf(&b, "Home of %s %s: %s\n", c.Role, c.NodeName, dir)

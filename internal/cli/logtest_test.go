@@ -65,7 +65,7 @@ func TestLogtest_Prompt(t *testing.T) {
 	}
 	keys, want := new(strings.Reader), "no node answers"
 	editor := newLineEditor(keys, io.Discard)
-	err := s.converse(func() (string, error) {
+	err := s.promptLoop(func() (string, error) {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in\n%s", want, out)
 		}
@@ -111,7 +111,7 @@ func TestLogtest_Input(t *testing.T) {
 
 // Wazuh's logtest socket ignores the explain option, so logtest falls back to the
 // files.
-func TestLogtest_SocketOfTheOriginal(t *testing.T) {
+func TestLogtest_WazuhSocket(t *testing.T) {
 	dir := logtestHome(t)
 	listener, err := unixsock.Listen(filepath.Join(dir, testSocket), 0o660, -1, -1)
 	if err != nil {

@@ -47,7 +47,7 @@ func (s *logtestSession) prompt(in *os.File) error {
 	defer fmt.Fprint(screen, "\r\n")
 
 	s.out, s.err = editor, editor // the editor adds the carriage returns that a raw terminal needs
-	return s.converse(func() (string, error) {
+	return s.promptLoop(func() (string, error) {
 		if width, height, err := term.GetSize(fd); err == nil && width > 0 {
 			_ = editor.SetSize(width, height) // ReadLine notices a broken terminal
 		}
@@ -72,7 +72,7 @@ func newLineEditor(keys io.Reader, screen io.Writer) *term.Terminal {
 
 // promptLoop handles log lines and prompt commands until the input ends. It continues
 // after an error, so that the user can fix a broken rule and try again.
-func (s *logtestSession) converse(readLine func() (string, error)) error {
+func (s *logtestSession) promptLoop(readLine func() (string, error)) error {
 	loaded := s.stamp()
 	for {
 		line, err := readLine()

@@ -101,13 +101,13 @@ func (s *logtestSession) try(line string, number int) error {
 		return err
 	}
 	if s.JSON {
-		return errors.Join(s.say(a.JSON+"\n"), answerError(a))
+		return errors.Join(s.print(a.JSON+"\n"), answerError(a))
 	}
 	if err := answerError(a); err != nil {
 		return err
 	}
 	s.noteWarnings(a)
-	return s.say(s.text(a, line, number))
+	return s.print(s.text(a, line, number))
 }
 
 // ask sends a line to the logtest server. It falls back to the ruleset files if an

@@ -66,7 +66,7 @@ func (*manCmd) Run(e *env, run *kong.Context) error {
 		}
 		writeManVerb(&b, verb)
 	}
-	return e.say(b.String() + manTail)
+	return e.print(b.String() + manTail)
 }
 
 func writeManVerb(b *strings.Builder, verb *kong.Node) {

@@ -41,16 +41,16 @@ func (c *nodeCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	conf, err := absoluteOr(c.Conf)
+	conf, err := absolutePath(c.Conf)
 	if err != nil {
 		return err
 	}
 	if c.Daemon && e.daemon == nil {
 		return e.becomeDaemon()
 	}
-	var told []config.Problem
+	var warnings []config.Problem
 	if !c.Test && conf == "" {
-		if told, err = endTrial(dir); err != nil {
+		if warnings, err = endTrial(dir); err != nil {
 			return err
 		}
 	}
@@ -59,7 +59,7 @@ func (c *nodeCmd) Run(e *env) error {
 	if c.Test {
 		return e.check(cfg, startProblems(e.ctx, cfg, problems, c.Root), c.Verbose, c.JSON)
 	}
-	r := &runner{env: e, cfg: cfg, problems: slices.Concat(told, problems), debug: c.Debug, stayRoot: c.Root}
+	r := &runner{env: e, cfg: cfg, problems: slices.Concat(warnings, problems), debug: c.Debug, stayRoot: c.Root}
 	r.stderr = !c.Quiet && e.daemon == nil
 	switch {
 	case config.HasErrors(problems):
@@ -88,7 +88,7 @@ func confName(dir, conf string) string {
 }
 
 // absolutePath is filepath.Abs, except that an empty path stays empty.
-func absoluteOr(path string) (string, error) {
+func absolutePath(path string) (string, error) {
 	if path == "" {
 		return "", nil
 	}

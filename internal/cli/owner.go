@@ -99,14 +99,14 @@ func ownFiles() []string {
 // handOver changes the owner of the root-owned regular files that match ownFiles or the
 // extra patterns. It skips files with several hard links, which may point outside the
 // home.
-func handOver(dir string, to identity, more ...string) error {
+func handOver(dir string, to identity, extra ...string) error {
 	root, err := confine.Open(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
 	var failed []error
-	for _, pattern := range append(ownFiles(), more...) {
+	for _, pattern := range append(ownFiles(), extra...) {
 		names, err := fs.Glob(root.FS(), pattern)
 		if err != nil {
 			return fmt.Errorf("look for %s: %w", path.Base(pattern), err)

@@ -44,7 +44,7 @@ func (f *rulesetFlags) report(e *env, report fmt.Stringer, ok bool) (err error) 
 	if f.JSON {
 		err = writeJSON(e.out, report)
 	} else {
-		err = e.say(report.String())
+		err = e.print(report.String())
 	}
 	if err == nil && !ok {
 		return codeError(exitFailed)
@@ -53,7 +53,7 @@ func (f *rulesetFlags) report(e *env, report fmt.Stringer, ok bool) (err error) 
 }
 
 // fileMessage returns the line "FILE:LINE: TEXT", a format that editors can parse.
-func lineAbout(file string, line int, text string) string {
+func fileMessage(file string, line int, text string) string {
 	switch {
 	case line > 0:
 		text = fmt.Sprintf("%s:%d: %s", file, line, text)

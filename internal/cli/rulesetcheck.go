@@ -70,7 +70,7 @@ func (r *findingsReport) add(f *rulecheck.Finding) {
 func (r *findingsReport) String() string {
 	var b strings.Builder
 	for _, f := range r.Findings {
-		b.WriteString(lineAbout(f.File, f.Line, fmt.Sprintf("%s: %s [%s]", f.Severity, f.Text, f.Name)))
+		b.WriteString(fileMessage(f.File, f.Line, fmt.Sprintf("%s: %s [%s]", f.Severity, f.Text, f.Name)))
 		fmt.Fprintf(&b, "    %s\n", printable(f.Advice))
 	}
 	fmt.Fprintf(&b, "%s checked: %s, %s.\n", plural(r.Files, "file"), plural(r.Errors, "error"), plural(r.Warnings, "warning"))

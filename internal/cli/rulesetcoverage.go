@@ -76,10 +76,10 @@ func (c *coverageReport) count(tree *rule.Tree, results []ruletest.Result, selec
 func (c *coverageReport) String() string {
 	var b strings.Builder
 	for _, r := range c.Untested {
-		b.WriteString(lineAbout(r.File, r.Line, fmt.Sprintf("rule %d has no test (level %d: %s)", r.Rule, r.Level, r.Description)))
+		b.WriteString(fileMessage(r.File, r.Line, fmt.Sprintf("rule %d has no test (level %d: %s)", r.Rule, r.Level, r.Description)))
 	}
 	for _, m := range c.Errors {
-		b.WriteString(lineAbout(m.File, m.Line, m.Text))
+		b.WriteString(fileMessage(m.File, m.Line, m.Text))
 	}
 	if !c.loaded {
 		return b.String() + rulesetRefused

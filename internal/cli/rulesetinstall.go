@@ -41,5 +41,5 @@ func (c *rulesetInstallCmd) Run(e *env) error {
 	default:
 		b.WriteString("The ruleset is installed; a running node loads it by itself. Repeat this on the other nodes.\n")
 	}
-	return e.say(b.String())
+	return e.print(b.String())
 }

@@ -90,14 +90,14 @@ func (r *testReport) String() string {
 	var b strings.Builder
 	for _, c := range r.Cases {
 		if c.Status != ruletest.Failed && r.verbose {
-			b.WriteString(lineAbout(c.File, c.Line, "["+c.Name+"] "+c.Status))
+			b.WriteString(fileMessage(c.File, c.Line, "["+c.Name+"] "+c.Status))
 		}
 		for _, f := range c.Failures {
-			b.WriteString(lineAbout(c.File, f.Line, fmt.Sprintf("[%s] expected %s, got %s", c.Name, f.Expected, f.Got)))
+			b.WriteString(fileMessage(c.File, f.Line, fmt.Sprintf("[%s] expected %s, got %s", c.Name, f.Expected, f.Got)))
 		}
 	}
 	for _, m := range r.Errors {
-		b.WriteString(lineAbout(m.File, m.Line, m.Text))
+		b.WriteString(fileMessage(m.File, m.Line, m.Text))
 	}
 	if r.rules == nil {
 		return b.String() + rulesetRefused

@@ -42,7 +42,7 @@ type runner struct {
 
 // refuse reports the configuration problems and sets exit code 1.
 func (r *runner) refuse() error {
-	if err := r.tellProblems(); err != nil {
+	if err := r.reportProblems(); err != nil {
 		return err
 	}
 	return codeError(exitFailed)
@@ -50,7 +50,7 @@ func (r *runner) refuse() error {
 
 // reportProblems writes the configuration's errors and warnings to the log and to
 // standard error.
-func (r *runner) tellProblems() error {
+func (r *runner) reportProblems() error {
 	if !r.stderr {
 		for _, p := range r.problems {
 			fmt.Fprintln(r.err, p)
@@ -101,7 +101,7 @@ func (r *runner) run() (err error) {
 	for _, pid := range stale {
 		r.log.Logger().Info("Removed the pid file of a node that did not end properly.", slog.Int("pid", pid))
 	}
-	if err := r.live(lock); err != nil {
+	if err := r.serve(lock); err != nil {
 		return r.failed(err)
 	}
 	return nil
@@ -133,7 +133,7 @@ func (r *runner) inUse(e *home.InUseError) error {
 
 // serve runs the node. If the node yields a service to another process that has taken
 // its socket, serve rebuilds the node without that service.
-func (r *runner) live(lock *home.Hold) error {
+func (r *runner) serve(lock *home.Hold) error {
 	hangup := make(chan os.Signal, 1) // registered early, because an unhandled SIGHUP ends the process
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
@@ -164,7 +164,7 @@ func (r *runner) runNode(o node.Options, hangup <-chan os.Signal) error {
 	tasks.Add("log", r.log.Run)
 	tasks.Add("reopen log", r.reopen(hangup))
 	tasks.Add("node", built.Run)
-	tasks.Add("signal", r.tellSignal)
+	tasks.Add("signal", r.logSignal)
 	return tasks.Run(r.ctx)
 }
 
@@ -199,7 +199,7 @@ func (r *runner) reopen(hangup <-chan os.Signal) func(ctx context.Context) error
 }
 
 // logSignal waits for shutdown and logs the signal that caused it, if any.
-func (r *runner) tellSignal(ctx context.Context) error {
+func (r *runner) logSignal(ctx context.Context) error {
 	select {
 	case <-r.ctx.Done():
 	case <-ctx.Done():

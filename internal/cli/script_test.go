@@ -74,35 +74,35 @@ func TestCommandLine(t *testing.T) {
 
 func scriptCommands() map[string]func(ts *testscript.TestScript, neg bool, args []string) {
 	return map[string]func(ts *testscript.TestScript, neg bool, args []string){
-		"code":    exitCode,
-		"ports":   ports,
-		"ready":   ready,
-		"signal":  sendSignal,
-		"gone":    gone,
-		"arrives": arrives,
-		"logged":  logged,
-		"prints":  prints,
-		"picture": picture,
-		"takes":   takeSocket,
-		"owned":   owned,
-		"agents":  herd,
-		"watched": watched,
+		"code":       exitCode,
+		"ports":      ports,
+		"ready":      ready,
+		"signal":     sendSignal,
+		"gone":       gone,
+		"arrives":    arrives,
+		"logged":     logged,
+		"prints":     prints,
+		"filestates": createFileStates,
+		"takes":      takeSocket,
+		"owned":      owned,
+		"agents":     createAgents,
+		"watched":    watched,
 	}
 }
 
 // waitTimeout must exceed the 30 s for which a worker keeps a key that the master
 // issued and then removed at once.
-const patience = 2 * time.Minute
+const waitTimeout = 2 * time.Minute
 
 // waitUntil polls until holds returns true, and fails the script after waitTimeout.
 func waitUntil(ts *testscript.TestScript, what string, holds func() bool) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
-	turn := time.NewTicker(5 * time.Millisecond)
-	defer turn.Stop()
+	ticker := time.NewTicker(5 * time.Millisecond)
+	defer ticker.Stop()
 	for !holds() {
 		select {
-		case <-turn.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			ts.Fatalf("waited in vain: %s", what)
 		}
@@ -152,7 +152,7 @@ func ready(ts *testscript.TestScript, _ bool, args []string) {
 }
 
 // lockHolder returns the process ID in a home's lock file.
-func holder(ts *testscript.TestScript, dir string) int {
+func lockHolder(ts *testscript.TestScript, dir string) int {
 	number, _, _ := strings.Cut(strings.TrimSpace(ts.ReadFile(filepath.Join(dir, home.LockPath))), " ")
 	pid, err := strconv.Atoi(number)
 	ts.Check(err)
@@ -166,7 +166,7 @@ func sendSignal(ts *testscript.TestScript, _ bool, args []string) {
 	if !ok {
 		ts.Fatalf("no signal %s", args[0])
 	}
-	ts.Check(syscall.Kill(holder(ts, args[1]), number))
+	ts.Check(syscall.Kill(lockHolder(ts, args[1]), number))
 }
 
 // gone implements "gone HOME", which waits until no process holds the home's lock.
@@ -238,7 +238,7 @@ func owned(ts *testscript.TestScript, _ bool, args []string) {
 // file state database of a node with that role. With "held" the node is holding back a
 // loss of files. With "killed" the database looks as if the node hadn't shut down
 // cleanly.
-func picture(ts *testscript.TestScript, _ bool, args []string) {
+func createFileStates(ts *testscript.TestScript, _ bool, args []string) {
 	ctx := context.Background()
 	path := filepath.Join(ts.MkAbs(args[0]), "queue/db/cluster.db")
 	store, err := filestate.Open(ctx, path, slog.New(slog.DiscardHandler))
@@ -248,25 +248,25 @@ func picture(ts *testscript.TestScript, _ bool, args []string) {
 	row := func(file string, state filestate.State, reason string) filestate.Row {
 		return filestate.Row{File: file, State: state, Reason: reason, Digest: digest, Since: noon}
 	}
-	pictures := map[string][]filestate.Row{
+	rows := map[string][]filestate.Row{
 		"w1": {
 			row("etc/rules/a.xml", filestate.Synchronized, ""), row("etc/rules/b.xml", filestate.Pending, ""),
 			row("etc/rules/big.xml", filestate.Failed, "too large to be synced"), row("etc/rules/old.xml", filestate.ToBeDeleted, ""),
 		},
 	}
 	if args[1] == "master" {
-		pictures["m"] = []filestate.Row{row("etc/rules/a.xml", filestate.Synchronized, ""), row("etc/rules/b.xml", filestate.Synchronized, "")}
+		rows["m"] = []filestate.Row{row("etc/rules/a.xml", filestate.Synchronized, ""), row("etc/rules/b.xml", filestate.Synchronized, "")}
 	}
-	for _, name := range slices.Sorted(maps.Keys(pictures)) {
+	for _, name := range slices.Sorted(maps.Keys(rows)) {
 		n := filestate.NodeState{
 			Node: name, Role: "master", Version: "4.7.5", Connected: true, ConnectedSince: noon, LastSync: noon,
-			InStepSince: noon, Files: len(pictures[name]), ManifestSum: digest,
+			InStepSince: noon, Files: len(rows[name]), ManifestSum: digest,
 		}
 		if name == "w1" {
 			n.Role, n.Address, n.InStepSince, n.Lag = "worker", "127.0.0.1", time.Time{}, 1500*time.Millisecond
 		}
 		store.SetNode(n)
-		store.Set(name, slices.Values(pictures[name]))
+		store.Set(name, slices.Values(rows[name]))
 	}
 	if slices.Contains(args, "held") {
 		ts.Check(store.SetHeld(ctx, &filestate.Held{Since: noon, Detail: "7 of 9 synchronised files are gone"}))
@@ -274,14 +274,14 @@ func picture(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(store.Flush(ctx))
 	end := func() {}
 	if slices.Contains(args, "killed") {
-		end = keepAsItIs(ts, path, path+"-wal")
+		end = saveFiles(ts, path, path+"-wal")
 	}
 	ts.Check(store.Close())
 	end()
 }
 
 // saveFiles reads the named files and returns a function that restores their content.
-func keepAsItIs(ts *testscript.TestScript, names ...string) (putBack func()) {
+func saveFiles(ts *testscript.TestScript, names ...string) (restore func()) {
 	held := make(map[string][]byte)
 	for _, name := range names {
 		content, err := os.ReadFile(name)

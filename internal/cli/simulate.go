@@ -71,23 +71,23 @@ func parseShare(text string) (float64, error) {
 
 // Run runs the simulation or the cleanup and prints the report.
 func (c *simulateAgentsCmd) Run(e *env) error {
-	told := &simulationScreen{out: screen.New(e.err)}
+	display := &simulationScreen{out: screen.New(e.err)}
 	o := simulate.Options{
 		Nodes: c.Nodes, Count: c.Count, Keepalive: c.Keepalive, Light: c.Light, Churn: c.churn, Groups: c.Groups,
 		Duration: c.Duration, Seed: c.Seed, Connections: c.Connections, Patience: c.Patience, Setup: c.Setup,
-		Step: told.step, Progress: told.progress, Status: told.status,
+		Step: display.step, Progress: display.progress, Status: display.status,
 	}
 	if c.Cleanup {
-		return c.cleanup(e, o, told)
+		return c.cleanup(e, o, display)
 	}
 	report, err := c.simulate(e.ctx, o)
-	told.end()
+	display.end()
 	if errors.Is(err, simulate.ErrOptions) {
 		return usageError{text: err.Error()}
 	}
 	if c.Remove && len(report.Nodes) > 0 {
 		_, cleanErr := simulate.Cleanup(context.WithoutCancel(e.ctx), o)
-		told.end()
+		display.end()
 		err = errors.Join(err, cleanErr)
 	}
 	if err != nil && len(report.Nodes) == 0 {
@@ -104,7 +104,7 @@ func (c *simulateAgentsCmd) Run(e *env) error {
 		return fmt.Errorf("write the result: %w", err)
 	}
 	if !c.Remove {
-		told.out.Linef("The agents stay. To remove them: testudo simulate agents --cleanup --nodes %s", quoteArg(strings.Join(c.Nodes, ",")))
+		display.out.Linef("The agents stay. To remove them: testudo simulate agents --cleanup --nodes %s", quoteArg(strings.Join(c.Nodes, ",")))
 	}
 	switch {
 	case err != nil:
@@ -135,9 +135,9 @@ func (c *simulateAgentsCmd) simulate(ctx context.Context, o simulate.Options) (s
 	return s.Report(), nil
 }
 
-func (c *simulateAgentsCmd) cleanup(e *env, o simulate.Options, told *simulationScreen) error {
+func (c *simulateAgentsCmd) cleanup(e *env, o simulate.Options, display *simulationScreen) error {
 	removed, err := simulate.Cleanup(e.ctx, o)
-	told.end()
+	display.end()
 	if err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (c *simulateAgentsCmd) cleanup(e *env, o simulate.Options, told *simulation
 }
 
 // statusInterval is the time between status lines when the output isn't a terminal.
-const tellStatus = 5 * time.Second
+const statusInterval = 5 * time.Second
 
 // simulationScreen displays the progress of a simulation.
 type simulationScreen struct {
@@ -209,7 +209,7 @@ func (s *simulationScreen) line(elapsed time.Duration, line string) {
 		return
 	}
 	if elapsed >= s.next {
-		s.next = elapsed + tellStatus
+		s.next = elapsed + statusInterval
 		s.out.Linef("%s", line)
 	}
 }

@@ -47,13 +47,13 @@ func (c *simulateEnrollCmd) Validate() error {
 
 // Run enrols the agents, or removes them with --cleanup, and prints the report.
 func (c *simulateEnrollCmd) Run(e *env) error {
-	told := &simulationScreen{out: screen.New(e.err)}
+	display := &simulationScreen{out: screen.New(e.err)}
 	if c.Cleanup != "" {
-		return c.cleanup(e, told)
+		return c.cleanup(e, display)
 	}
 	o := simulate.EnrolOptions{
 		Servers: c.Servers, Rate: c.Rate, Count: c.Count, Clients: c.Clients, Duration: c.Duration, Tries: c.Tries, Pause: c.Pause,
-		Timeout: c.Timeout, Groups: c.Group, CA: c.CA, Mark: c.Mark, Status: told.enrolStatus,
+		Timeout: c.Timeout, Groups: c.Group, CA: c.CA, Mark: c.Mark, Status: display.enrolStatus,
 	}
 	if c.PasswordFile != "" {
 		var err error
@@ -69,9 +69,9 @@ func (c *simulateEnrollCmd) Run(e *env) error {
 		return err
 	}
 	run.Run(e.ctx)
-	told.end()
+	display.end()
 	if len(c.Check) > 0 && e.ctx.Err() == nil {
-		told.step("Looking for the keys in " + strings.Join(c.Check, ", "))
+		display.step("Looking for the keys in " + strings.Join(c.Check, ", "))
 		if err := run.CheckHomes(e.ctx, c.Check, c.Patience); err != nil && e.ctx.Err() == nil {
 			return fmt.Errorf("look for the keys: %w", err)
 		}
@@ -85,14 +85,14 @@ func (c *simulateEnrollCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	told.out.Linef("The agents stay. To remove them: testudo simulate enroll --mark %s --cleanup HOME", report.Mark)
+	display.out.Linef("The agents stay. To remove them: testudo simulate enroll --mark %s --cleanup HOME", report.Mark)
 	if report.Problem != "" {
 		return errors.New(report.Problem)
 	}
 	return nil
 }
 
-func (c *simulateEnrollCmd) cleanup(e *env, told *simulationScreen) error {
+func (c *simulateEnrollCmd) cleanup(e *env, display *simulationScreen) error {
 	dir, err := homeFlag{Home: c.Cleanup}.locate("")
 	if err != nil {
 		return err
@@ -102,8 +102,8 @@ func (c *simulateEnrollCmd) cleanup(e *env, told *simulationScreen) error {
 		return err
 	}
 	defer keys.Close()
-	removed, err := simulate.CleanupEnrolled(e.ctx, keys, c.Mark, func(done, total int) { told.progress("Agents removed", done, total) })
-	told.end()
+	removed, err := simulate.CleanupEnrolled(e.ctx, keys, c.Mark, func(done, total int) { display.progress("Agents removed", done, total) })
+	display.end()
 	if err != nil {
 		return err
 	}

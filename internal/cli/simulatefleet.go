@@ -56,8 +56,8 @@ const agentPort = "1514"
 
 // Run runs the simulated agents and prints the report.
 func (c *simulateFleetCmd) Run(e *env) error {
-	told := &simulationScreen{out: screen.New(e.err)}
-	keys, err := c.keys(e, told)
+	display := &simulationScreen{out: screen.New(e.err)}
+	keys, err := c.keys(e, display)
 	if errors.Is(err, simulate.ErrOptions) {
 		return usageError{text: err.Error()}
 	}
@@ -66,7 +66,7 @@ func (c *simulateFleetCmd) Run(e *env) error {
 	}
 	o := simulate.FleetOptions{
 		Keys: keys, Rate: c.Rate, Duration: c.Duration, Keepalive: c.Keepalive, Ramp: c.Ramp, Retries: c.Retries,
-		RetryInterval: c.RetryInterval, Homes: c.Check, Alerts: c.Alerts, Patience: c.Patience, Status: told.fleetStatus,
+		RetryInterval: c.RetryInterval, Homes: c.Check, Alerts: c.Alerts, Patience: c.Patience, Status: display.fleetStatus,
 	}
 	if c.Blowfish {
 		o.Cipher = envelope.Blowfish
@@ -84,9 +84,9 @@ func (c *simulateFleetCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	told.step(fmt.Sprintf("%s connect to %s", plural(len(keys), "agent"), strings.Join(c.Servers, ", ")))
+	display.step(fmt.Sprintf("%s connect to %s", plural(len(keys), "agent"), strings.Join(c.Servers, ", ")))
 	fleet.Run(e.ctx)
-	told.end()
+	display.end()
 	report := fleet.Report()
 	if c.JSON {
 		err = writeJSON(e.out, report)
@@ -97,7 +97,7 @@ func (c *simulateFleetCmd) Run(e *env) error {
 		return fmt.Errorf("write the result: %w", err)
 	}
 	if c.Keys == "" {
-		told.out.Linef("The agents stay. To use them again: --keys HOME; to remove them: 'testudo simulate enroll --cleanup HOME', with the home of the master")
+		display.out.Linef("The agents stay. To use them again: --keys HOME; to remove them: 'testudo simulate enroll --cleanup HOME', with the home of the master")
 	}
 	if report.Problem != "" {
 		return errors.New(report.Problem)
@@ -107,11 +107,11 @@ func (c *simulateFleetCmd) Run(e *env) error {
 
 // keys returns the agents' keys: those of an earlier run with --keys, or else newly
 // enrolled ones.
-func (c *simulateFleetCmd) keys(e *env, told *simulationScreen) ([]agent.Key, error) {
+func (c *simulateFleetCmd) keys(e *env, display *simulationScreen) ([]agent.Key, error) {
 	if c.Keys != "" {
 		return simulate.EnrolledKeys(c.Keys, c.Count)
 	}
-	o := simulate.EnrolOptions{Servers: c.Enroll, Count: c.Count, Tries: 3, Pause: time.Second, CA: c.CA, Status: told.enrolStatus}
+	o := simulate.EnrolOptions{Servers: c.Enroll, Count: c.Count, Tries: 3, Pause: time.Second, CA: c.CA, Status: display.enrolStatus}
 	if c.PasswordFile != "" {
 		var err error
 		if o.Password, err = readSecret(c.PasswordFile, "password"); err != nil {
@@ -122,9 +122,9 @@ func (c *simulateFleetCmd) keys(e *env, told *simulationScreen) ([]agent.Key, er
 	if err != nil {
 		return nil, err
 	}
-	told.step(fmt.Sprintf("%s enrol at %s", plural(c.Count, "agent"), strings.Join(c.Enroll, ", ")))
+	display.step(fmt.Sprintf("%s enrol at %s", plural(c.Count, "agent"), strings.Join(c.Enroll, ", ")))
 	run.Run(e.ctx)
-	told.end()
+	display.end()
 	if e.ctx.Err() != nil {
 		return nil, e.ctx.Err()
 	}

@@ -58,9 +58,9 @@ func (c *statusCmd) Run(e *env) error {
 		r.Conditions = orEmpty(r.Conditions)
 		err = writeJSON(e.out, r)
 	} else {
-		err = e.say(printable(r.summary()) + "\n" + ctl.ConditionsText(r.Conditions, time.Now()))
+		err = e.print(printable(r.summary()) + "\n" + ctl.ConditionsText(r.Conditions, time.Now()))
 		if r.ready() {
-			warnUnlessWell(e, r)
+			warnIfUnhealthy(e, r)
 		}
 	}
 	switch {
@@ -78,7 +78,7 @@ func (c *statusCmd) Run(e *env) error {
 
 // warnIfUnhealthy warns about problems that don't affect readiness, such as an absent
 // worker or a lost master.
-func warnUnlessWell(e *env, r statusReport) {
+func warnIfUnhealthy(e *env, r statusReport) {
 	ctx, cancel := context.WithTimeout(e.ctx, statusTimeout)
 	defer cancel()
 	reports, _ := ctl.New(r.Home).Why(ctx, r.Node) // the status is right without the warning
@@ -96,7 +96,7 @@ func (c *statusCmd) await(ctx context.Context) (statusReport, error) {
 	for deadline := time.Now().Add(c.Wait); ; {
 		r, err := readStatus(ctx, dir)
 		if err != nil || r.ready() || !time.Now().Before(deadline) {
-			return r, advised(err, dir)
+			return r, withRemedy(err, dir)
 		}
 		select {
 		case <-time.After(50 * time.Millisecond):

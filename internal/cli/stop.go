@@ -71,9 +71,9 @@ func (c *stopCmd) Run(e *env) error {
 	case c.JSON:
 		return writeJSON(e.out, r)
 	case r.PID == 0:
-		return e.say(fmt.Sprintf("No node runs in %s.\n", dir))
+		return e.print(fmt.Sprintf("No node runs in %s.\n", dir))
 	case r.Killed:
-		return e.say(fmt.Sprintf("Killed the node in %s, process %d.\n", dir, r.PID))
+		return e.print(fmt.Sprintf("Killed the node in %s, process %d.\n", dir, r.PID))
 	}
-	return e.say(fmt.Sprintf("Stopped the node in %s, process %d.\n", dir, r.PID))
+	return e.print(fmt.Sprintf("Stopped the node in %s, process %d.\n", dir, r.PID))
 }

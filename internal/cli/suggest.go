@@ -17,12 +17,12 @@ var synonyms = map[string]string{
 
 // withSuggestion replaces the suggestion in the parser's error about an unknown verb or
 // flag. The parser offers unrelated short flags, and only verbs of one level.
-func withSuggestion(wrong *kong.ParseError) string {
-	text, _, _ := strings.Cut(wrong.Error(), ", did you mean")
-	if wrong.Context == nil {
+func withSuggestion(parseErr *kong.ParseError) string {
+	text, _, _ := strings.Cut(parseErr.Error(), ", did you mean")
+	if parseErr.Context == nil {
 		return text
 	}
-	verb, rest := findVerb(wrong.Context.Model.Node, wrong.Context.Args)
+	verb, rest := findVerb(parseErr.Context.Model.Node, parseErr.Context.Args)
 	if word, ok := strings.CutPrefix(text, "unexpected argument "); ok {
 		return text + spelling.Question(similarVerbs(verb, word))
 	}

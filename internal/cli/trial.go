@@ -12,7 +12,7 @@ import (
 // endTrial restores the previous ossec.conf if the last node died while it was
 // validating a new one (docs/nodefunctions.md §3). Call it before loading the
 // configuration. It does nothing while a node runs in the home.
-func endTrial(dir string) (told []config.Problem, err error) {
+func endTrial(dir string) (warnings []config.Problem, err error) {
 	if !managerapi.Trial(dir) {
 		return nil, nil
 	}
@@ -25,10 +25,10 @@ func endTrial(dir string) (told []config.Problem, err error) {
 	defer func() { err = errors.Join(err, lock.Release()) }()
 	undone, err := managerapi.EndTrial(dir)
 	if undone {
-		told = []config.Problem{{
+		warnings = []config.Problem{{
 			Severity: config.SeverityWarning, File: filepath.Join(dir, config.ConfPath),
 			Text: "The last node ended while it tried a new configuration. The one before is back; make the change again.",
 		}}
 	}
-	return told, err
+	return warnings, err
 }

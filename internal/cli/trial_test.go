@@ -37,18 +37,18 @@ func TestEndTrial(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if told, err := endTrial(dir); len(told) > 0 || err != nil {
-		t.Errorf("while a node runs: %v, %v", told, err)
+	if warnings, err := endTrial(dir); len(warnings) > 0 || err != nil {
+		t.Errorf("while a node runs: %v, %v", warnings, err)
 	}
 	is(tried)
 	if err := running.Release(); err != nil {
 		t.Fatal(err)
 	}
-	if told, err := endTrial(dir); err != nil || len(told) != 1 || !strings.Contains(told[0].String(), "The one before is back") {
-		t.Errorf("told %v, %v", told, err)
+	if warnings, err := endTrial(dir); err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].String(), "The one before is back") {
+		t.Errorf("warnings %v, %v", warnings, err)
 	}
 	is(before)
-	if told, err := endTrial(dir); len(told) > 0 || err != nil {
-		t.Errorf("again: %v, %v", told, err)
+	if warnings, err := endTrial(dir); len(warnings) > 0 || err != nil {
+		t.Errorf("again: %v, %v", warnings, err)
 	}
 }

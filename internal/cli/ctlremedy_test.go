@@ -14,7 +14,7 @@ import (
 )
 
 // Each known error from a node is extended with advice for the user.
-func TestAdvised(t *testing.T) {
+func TestWithRemedy(t *testing.T) {
 	for name, c := range map[string]struct {
 		err  error
 		want string
@@ -28,7 +28,7 @@ func TestAdvised(t *testing.T) {
 		"node that is absent": {fault.New(fault.NodeAbsent, nil), "'testudo ctl nodes' lists"},
 		"anything else":       {errors.New("no number"), "no number"},
 	} {
-		err := advised(fmt.Errorf("asked: %w", c.err), "/home")
+		err := withRemedy(fmt.Errorf("asked: %w", c.err), "/home")
 		if !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -37,10 +37,10 @@ func TestAdvised(t *testing.T) {
 
 // If the local node is stopped or doesn't answer, "ctl why" writes a report that says
 // so.
-func TestWhy_NobodyTells(t *testing.T) {
+func TestWhy_NoAnswer(t *testing.T) {
 	for _, reports := range [][2]string{
-		{ctl.WhyText(atRest("/h", "w1"), time.Now()), "No node runs in /h, so nobody can say how w1 is. (this program says)\n!! The node of this home does not run."},
-		{ctl.WhyText(mute("/h", "w1"), time.Now()), "The node in /h does not answer, so nobody can say how w1 is. (this program says)\n!! The node of this home takes questions and does not answer."},
+		{ctl.WhyText(stoppedReport("/h", "w1"), time.Now()), "No node runs in /h, so nobody can say how w1 is. (this program says)\n!! The node of this home does not run."},
+		{ctl.WhyText(silentReport("/h", "w1"), time.Now()), "The node in /h does not answer, so nobody can say how w1 is. (this program says)\n!! The node of this home takes questions and does not answer."},
 	} {
 		if !strings.HasPrefix(reports[0], reports[1]) {
 			t.Errorf("got\n%s", reports[0])
@@ -49,17 +49,17 @@ func TestWhy_NobodyTells(t *testing.T) {
 }
 
 // The report on a stopped node lists the errors that would prevent it from starting.
-func TestWhy_Obstacles(t *testing.T) {
+func TestWhy_StartErrors(t *testing.T) {
 	problem := config.Problem{Severity: config.SeverityError, File: "etc/ossec.conf", Line: 7, Path: "remote.secure", Text: "agents can't connect: address already in use"}
 	problems := []config.Problem{problem, {Severity: config.SeverityWarning, Text: "harmless"}}
-	found := obstacles(problems)
+	found := startErrors(problems)
 	if len(found) != 1 || found[0].Text != "In its way: etc/ossec.conf:7: error: remote.secure: agents can't connect: address already in use" {
 		t.Errorf("%+v", found)
 	}
-	for range 2 * mostObstacles {
+	for range 2 * maxStartErrors {
 		problems = append(problems, problem)
 	}
-	if found = obstacles(problems); len(found) != mostObstacles+1 || !strings.Contains(found[mostObstacles].Remedy, "node -t") {
+	if found = startErrors(problems); len(found) != maxStartErrors+1 || !strings.Contains(found[maxStartErrors].Remedy, "node -t") {
 		t.Errorf("%d findings", len(found))
 	}
 }

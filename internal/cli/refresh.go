@@ -8,12 +8,12 @@ import (
 
 // refreshLoop calls fetch and show once per interval, the given number of times or
 // forever if times is 0. It returns nil if a signal ends the loop.
-func live[P any](e *env, every time.Duration, times int, look func() P, show func(*screen.Screen, P) error) error {
+func refreshLoop[P any](e *env, every time.Duration, times int, fetch func() P, show func(*screen.Screen, P) error) error {
 	out := screen.New(e.out)
-	turn := time.NewTicker(every)
-	defer turn.Stop()
+	ticker := time.NewTicker(every)
+	defer ticker.Stop()
 	for n := 1; ; n++ {
-		p := look()
+		p := fetch()
 		if e.ctx.Err() != nil {
 			break
 		}
@@ -24,7 +24,7 @@ func live[P any](e *env, every time.Duration, times int, look func() P, show fun
 			break
 		}
 		select {
-		case <-turn.C:
+		case <-ticker.C:
 			continue
 		case <-e.ctx.Done():
 		}
