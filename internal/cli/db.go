@@ -228,7 +228,7 @@ func (c *dbListCmd) Run(e *env) error {
 	case err != nil:
 		return err
 	case c.JSON:
-		return writeJSON(e.out, map[string]any{"backups": notNil(backups)})
+		return writeJSON(e.out, map[string]any{"backups": orEmpty(backups)})
 	case len(backups) == 0:
 		_, err = fmt.Fprintf(e.out, "No backups in %s.\n", filepath.Join(dir, backupDir))
 		return err

@@ -65,7 +65,7 @@ func (c *groupsListCmd) Run(e *env) error {
 		fmt.Fprintf(e.err, "testudo: how many agents are in each group is not known: %s\n", oneLine(err.Error()))
 	}
 	if c.JSON {
-		return writeJSON(e.out, map[string]any{"groups": notNil(list)})
+		return writeJSON(e.out, map[string]any{"groups": orEmpty(list)})
 	}
 	rows := make([][]string, 0, len(list))
 	for _, g := range list {

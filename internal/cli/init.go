@@ -106,7 +106,7 @@ func (c *initCmd) Run(e *env) error {
 		return err
 	case c.JSON:
 		return writeJSON(e.out, initReport{
-			Home: dir, Created: notNil(report.Created), Kept: notNil(report.Kept), Key: report.Key, Fingerprint: report.Fingerprint,
+			Home: dir, Created: orEmpty(report.Created), Kept: orEmpty(report.Kept), Key: report.Key, Fingerprint: report.Fingerprint,
 		})
 	}
 	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // "node -t" shows the problems
@@ -132,13 +132,6 @@ func (c *initCmd) create(ctx context.Context, dir string, force bool) (home.Repo
 		err = usageError{text: err.Error()}
 	}
 	return report, err
-}
-
-func notNil[T any](list []T) []T {
-	if list == nil {
-		return []T{}
-	}
-	return list
 }
 
 // keyVariable names the environment variable that may hold the key.
