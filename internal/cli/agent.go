@@ -27,7 +27,7 @@ type agentCmd struct {
 
 // keyVerbs are the subcommands that manage agent keys, like Wazuh's manage_agents.
 type keyVerbs struct {
-	Add    agentAddCmd    `cmd:"" help:"Add an agent on the master and make a key for it."`
+	Add    agentAddCmd    `cmd:"" help:"Add an agent on the master and generate its key."`
 	Remove agentRemoveCmd `cmd:"" help:"Remove agents and their keys on the master."`
 	Key    agentKeyCmd    `cmd:"" help:"Print an agent's key in the form that the agent imports."`
 	Import agentImportCmd `cmd:"" help:"Import agents with their keys on the master."`
@@ -40,12 +40,12 @@ func openKeys(e *env, dir string) (*nodekeys.Keys, error) {
 	keys, err := nodekeys.Open(e.ctx, dir)
 	switch {
 	case errors.Is(err, nodekeys.ErrWorker):
-		return nil, fmt.Errorf("%w, and %s is the home of a worker; do it at the master, and it comes here by itself. An agent may enrol at any node ('testudo enroll --server ADDR')", err, dir)
+		return nil, fmt.Errorf("%w, and %s is the home of a worker; run this on the master, which sends the change to the workers. Agents can enrol at any node ('testudo enroll --server ADDR')", err, dir)
 	case err != nil:
 		return nil, err
 	}
 	if keys.Origin() == nodekeys.File {
-		fmt.Fprintf(e.err, "testudo: nobody registers agents in %s, so its etc/client.keys is changed directly\n", dir)
+		fmt.Fprintf(e.err, "testudo: no registration service is running in %s; editing etc/client.keys directly\n", dir)
 	}
 	return keys, nil
 }
@@ -63,11 +63,11 @@ func reportOf(k agent.Key) agentReport { return agentReport{k.Text, k.Name, k.Ad
 type agentAddCmd struct {
 	homeFlag
 	Name    string   `arg:"" help:"Name of the agent: 2 to 128 letters, digits, '-', '_' and '.'."`
-	Address string   `default:"any" help:"Address or network of the agent; any for every address."`
-	ID      string   `name:"id" placeholder:"ID" help:"Id of the agent, at least three digits: 7 is 007. Default: the next free one."`
+	Address string   `default:"any" help:"Address or network that the agent may connect from, or any."`
+	ID      string   `name:"id" placeholder:"ID" help:"Agent ID, padded to three digits: 7 becomes 007. Default: the next free one."`
 	Group   []string `placeholder:"GROUP" help:"Groups of the agent. The node must be running."`
 	KeyFile string   `placeholder:"FILE" help:"Read the key from this file (- for standard input). Default: a new key."`
-	Replace bool     `help:"Remove an agent that has this name, address or id, whatever the node's settings say."`
+	Replace bool     `help:"Replace any agent with the same name, address or ID, regardless of the node's settings."`
 	JSON    bool     `name:"json" help:"Write JSON."`
 }
 
@@ -91,7 +91,7 @@ func fullID(text string) string {
 func checkIDs(ids ...string) error {
 	for _, id := range ids {
 		if _, err := agent.ParseID(id); err != nil {
-			return fmt.Errorf("%.20q is not the number of an agent", id)
+			return fmt.Errorf("%.20q is not an agent ID", id)
 		}
 	}
 	return nil
@@ -152,8 +152,8 @@ func readSecret(name, what string) (agent.Secret, error) {
 type agentRemoveCmd struct {
 	homeFlag
 	byFlag
-	Agents []string `arg:"" name:"agent" help:"Ids or names of the agents."`
-	Purge  bool     `help:"Delete their lines in client.keys instead of marking them as removed, whatever the node's settings say."`
+	Agents []string `arg:"" name:"agent" help:"IDs or names of the agents."`
+	Purge  bool     `help:"Delete their lines in client.keys instead of marking them as removed, regardless of the node's settings."`
 	JSON   bool     `name:"json" help:"Write JSON."`
 }
 

@@ -17,16 +17,16 @@ import (
 // agentGroupsCmd shows and changes the groups of one agent.
 type agentGroupsCmd struct {
 	nodeFlags
-	Agent  string   `arg:"" help:"Id or name of the agent."`
+	Agent  string   `arg:"" help:"ID or name of the agent."`
 	Set    []string `placeholder:"GROUP" xor:"add,remove" help:"Put the agent in exactly these groups, in this order."`
-	Add    []string `placeholder:"GROUP" xor:"add" help:"Add these groups after the others."`
-	Remove []string `placeholder:"GROUP" xor:"remove" help:"Take the agent out of these groups. If none is left, it joins default."`
+	Add    []string `placeholder:"GROUP" xor:"add" help:"Append these groups to the agent's groups."`
+	Remove []string `placeholder:"GROUP" xor:"remove" help:"Remove the agent from these groups. If none remains, it joins the group default."`
 	byFlag
 }
 
 // Help returns the details for the help and the man page.
 func (*agentGroupsCmd) Help() string {
-	return "The settings of a later group override those of an earlier one. A change works on any running node that reaches its master."
+	return "The settings of a later group override those of an earlier one. You can make changes on any running node that is connected to the master."
 }
 
 // Validate checks the group names in --set, --add and --remove.
@@ -71,7 +71,7 @@ func (c *agentGroupsCmd) Run(e *env) error {
 		groups, err = c.change(e.ctx, client, dir, key.ID.String(), old)
 		changed = !slices.Equal(old, groups)
 	case !change && (fault.Has(err, fault.NotRunning) || fault.Has(err, fault.NotConnected)):
-		fmt.Fprintf(e.err, "testudo: the master can't be asked; this is what the database of %s says\n", dir)
+		fmt.Fprintf(e.err, "testudo: can't reach the master; showing the groups from the database in %s\n", dir)
 		groups, err = storedGroups(e.ctx, dir, key.ID)
 	}
 	if err != nil {
@@ -88,7 +88,7 @@ func (c *agentGroupsCmd) Run(e *env) error {
 func (c *agentGroupsCmd) change(ctx context.Context, client *ctl.Client, dir, id string, old []string) ([]string, error) {
 	wanted := c.wanted(old)
 	if len(wanted) > agent.MaxGroups {
-		return nil, fmt.Errorf("an agent can be in %d groups at most, not in %d", agent.MaxGroups, len(wanted))
+		return nil, fmt.Errorf("an agent can be in at most %d groups; this change would make it %d", agent.MaxGroups, len(wanted))
 	}
 	for _, group := range c.named() {
 		if slices.Contains(old, group) {

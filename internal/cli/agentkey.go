@@ -15,7 +15,7 @@ import (
 type agentKeyCmd struct {
 	homeFlag
 	byFlag
-	Agent string `arg:"" help:"Id or name of the agent."`
+	Agent string `arg:"" help:"ID or name of the agent."`
 }
 
 // Validate checks that the argument is a valid ID if --by is id.
@@ -38,7 +38,7 @@ func (c *agentKeyCmd) Run(e *env) error {
 // agentExportCmd implements "testudo agents export".
 type agentExportCmd struct {
 	homeFlag
-	File string `arg:"" help:"New file with a line for each agent, as 'testudo agents key ID' prints it; - for standard output."`
+	File string `arg:"" help:"New file with one line per agent, as 'testudo agents key ID' prints it; - for standard output."`
 }
 
 // Run writes the keys of all agents to a new file or to standard output.
@@ -61,7 +61,7 @@ func (c *agentExportCmd) Run(e *env) error {
 	if err = errors.Join(err, file.Close()); err != nil {
 		return fmt.Errorf("export the keys: %w", errors.Join(err, os.Remove(c.File)))
 	}
-	_, err = fmt.Fprintf(e.out, "%s in %s, which only its owner can read.\n", plural(count, "key"), c.File)
+	_, err = fmt.Fprintf(e.out, "Exported %s to %s, readable only by its owner.\n", plural(count, "key"), c.File)
 	return err
 }
 
@@ -83,7 +83,7 @@ func exportKeys(e *env, dir string, w io.Writer) (count int, err error) {
 type agentImportCmd struct {
 	homeFlag
 	File    string `arg:"" help:"Output of 'testudo agents key ID' or 'testudo agents export FILE', or lines of a client.keys; - for standard input."`
-	Replace bool   `help:"Remove agents that have one of these names, addresses or ids, whatever the node's settings say."`
+	Replace bool   `help:"Replace any agents with the same name, address or ID, regardless of the node's settings."`
 	JSON    bool   `name:"json" help:"Write JSON."`
 }
 
@@ -153,7 +153,7 @@ func (c *agentImportCmd) read() (list []agent.Key, err error) {
 	}
 	err = nodekeys.Import(in, func(k agent.Key) { list = append(list, k) })
 	if err == nil && len(list) == 0 {
-		err = errors.New("there is no key in it")
+		err = errors.New("the input contains no keys")
 	}
 	return list, err
 }

@@ -16,7 +16,7 @@ import (
 type agentListCmd struct {
 	homeFlag
 	Name    string `placeholder:"TEXT" help:"Only agents whose name contains this text."`
-	Removed bool   `help:"Only removed agents whose line was kept."`
+	Removed bool   `help:"Only removed agents that still have a line in etc/client.keys."`
 	JSON    bool   `name:"json" help:"Write JSON."`
 }
 

@@ -19,14 +19,14 @@ type agentsListCmd struct {
 	Node    []string      `placeholder:"NODE" help:"Only agents that report to these nodes."`
 	Version string        `placeholder:"VERSION" help:"Only agents of this version, such as 4.7.5."`
 	Name    string        `placeholder:"TEXT" help:"Only agents whose name contains this text."`
-	Cluster bool          `xor:"source" help:"Ask the master. A worker knows only the states of its own agents."`
+	Cluster bool          `xor:"source" help:"Query the master. A worker knows only the states of its own agents."`
 	Keys    bool          `xor:"source" help:"List the agents of etc/client.keys, with the addresses that they may connect from."`
-	Removed bool          `xor:"source" help:"List the removed agents whose line in etc/client.keys was kept."`
-	After   string        `placeholder:"ID" help:"Only agents with higher ids: the next page."`
+	Removed bool          `xor:"source" help:"List the removed agents that still have a line in etc/client.keys."`
+	After   string        `placeholder:"ID" help:"Only agents with a higher ID; use this to get the next page."`
 	Limit   int           `default:"100" help:"Maximum number of agents; 0 for all."`
-	Count   bool          `help:"Only the number of agents by node and state."`
+	Count   bool          `help:"Show only the number of agents by node and state."`
 	Watch   bool          `help:"Refresh until Ctrl-C. With --json, print one line each time."`
-	Every   time.Duration `default:"2s" help:"Time between two refreshes of --watch, at least 100ms."`
+	Every   time.Duration `default:"2s" help:"Refresh interval of --watch, at least 100ms."`
 	JSON    bool          `name:"json" help:"Write JSON."`
 }
 
@@ -44,11 +44,11 @@ func (c *agentsListCmd) Validate() error {
 	case c.Every < minRefresh:
 		return fmt.Errorf("--every must be at least %s", minRefresh)
 	case c.Count && (c.filtered() || c.After != ""):
-		return errors.New("--count counts all agents; leave the filters out, or see the total below a list")
+		return errors.New("--count counts all agents; remove the filters, or omit --count and read the total below the list")
 	}
 	if c.After != "" {
 		if _, err := agent.ParseID(c.After); err != nil {
-			return errors.New("--after must be the number of an agent")
+			return errors.New("--after must be an agent ID")
 		}
 	}
 	return nil

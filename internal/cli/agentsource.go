@@ -36,7 +36,7 @@ func (c *agentsListCmd) open(e *env, dir string) (*nodedb.Reader, error) {
 func openAgents(ctx context.Context, dir string) (*nodedb.Reader, error) {
 	reader, err := nodedb.Open(ctx, dir)
 	if errors.Is(err, wdb.ErrNoServer) {
-		return nil, fmt.Errorf("nothing is known of the agents of %s: %w", dir, err)
+		return nil, fmt.Errorf("can't read the agents of %s: %w", dir, err)
 	}
 	return reader, err
 }
@@ -46,7 +46,7 @@ func openAgents(ctx context.Context, dir string) (*nodedb.Reader, error) {
 func warnIfIncomplete(e *env, dir string, reader *nodedb.Reader) {
 	switch origin := reader.Origin(); {
 	case origin == nodedb.File:
-		fmt.Fprintf(e.err, "testudo: no node runs in %s; this is what its database says\n", dir)
+		fmt.Fprintf(e.err, "testudo: no node is running in %s; showing the last state in its database\n", dir)
 		keys := len(agentNames(dir))
 		if counts, err := reader.Counts(e.ctx); err == nil && counts.Total != keys {
 			fmt.Fprintf(e.err, "testudo: etc/client.keys has %s; see 'testudo agents --keys'\n", plural(keys, "agent"))
@@ -74,7 +74,7 @@ func keyedAgents(e *env, dir string, removed bool) ([]nodedb.Agent, error) {
 	var stored map[string]nodedb.Agent
 	if len(keys) > 0 && !removed {
 		if stored, err = storedAgents(e.ctx, dir); err != nil && e.ctx.Err() == nil {
-			fmt.Fprintf(e.err, "testudo: how the agents are is not known: %s\n", oneLine(err.Error()))
+			fmt.Fprintf(e.err, "testudo: can't read the agents' states: %s\n", oneLine(err.Error()))
 		}
 	}
 	slices.SortStableFunc(keys, func(a, b agent.Key) int { return cmp.Compare(a.ID, b.ID) })

@@ -104,7 +104,7 @@ func (v *agentView) writeText(ctx context.Context, w io.Writer, r *nodedb.Reader
 	case shown == 0:
 		fmt.Fprintln(out, "No agents.")
 	case v.limitReached(shown) && shown < total:
-		fmt.Fprintf(out, "%d of %s; --after %s shows the next, --limit 0 all.\n", shown, plural(total, "agent"), last)
+		fmt.Fprintf(out, "%d of %s; --after %s shows the next page, --limit 0 shows all.\n", shown, plural(total, "agent"), last)
 	default:
 		fmt.Fprintln(out, plural(total, "agent")+".")
 	}

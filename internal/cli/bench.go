@@ -12,26 +12,26 @@ import (
 
 // benchCmd groups the subcommands of "testudo bench", which benchmark local clusters.
 type benchCmd struct {
-	Integrity benchIntegrityCmd `cmd:"" help:"Measure how files get from the master to its workers."`
+	Integrity benchIntegrityCmd `cmd:"" help:"Measure file synchronisation from the master to its workers."`
 	Agents    benchAgentsCmd    `cmd:"" help:"Measure agent databases, and the sync of states and groups."`
-	DAPI      benchDAPICmd      `cmd:"" name:"dapi" help:"Measure local sockets, and the distributed API behind them."`
+	DAPI      benchDAPICmd      `cmd:"" name:"dapi" help:"Measure the local sockets and the distributed API."`
 	Events    benchEventsCmd    `cmd:"" help:"Measure how fast the analysis turns events into alerts."`
 	Enroll    benchEnrollCmd    `cmd:"" help:"Measure enrolment at the master and through a worker."`
-	Line      benchLineCmd      `cmd:"" name:"agents-line" help:"Measure how fast events of connected agents become alerts. Also measure what idle agents cost."`
+	Line      benchLineCmd      `cmd:"" name:"agents-line" help:"Measure the whole path from connected agents to alerts. Also measure the cost of idle agents."`
 
-	BareSocket benchBareSocketCmd `cmd:"" name:"bare-socket" hidden:"" help:"Answer at the socket that is inherited; bench dapi starts it."`
+	BareSocket benchBareSocketCmd `cmd:"" name:"bare-socket" hidden:"" help:"Serve an inherited socket; used internally by bench dapi."`
 }
 
 // benchIntegrityCmd benchmarks file synchronisation.
 type benchIntegrityCmd struct {
-	Files          int           `default:"10000" help:"Files on the master."`
-	Size           string        `default:"2KiB" help:"Size of each."`
-	Workers        int           `default:"1" help:"Workers."`
-	Changes        int           `default:"20" help:"Files changed one after the other, each until all workers have it."`
-	Rounds         int           `default:"20" help:"Intervals of rest whose CPU time is measured."`
-	Interval       time.Duration `default:"1s" help:"Interval of the workers' checks, whole seconds."`
-	Runs           int           `default:"3" help:"Runs, each with a new cluster."`
-	Incompressible bool          `help:"Random bytes instead of text."`
+	Files          int           `default:"10000" help:"Number of files on the master."`
+	Size           string        `default:"2KiB" help:"Size of each file."`
+	Workers        int           `default:"1" help:"Number of workers."`
+	Changes        int           `default:"20" help:"Number of file changes. Each waits until all workers have the previous one."`
+	Rounds         int           `default:"20" help:"Number of idle intervals over which CPU time is measured."`
+	Interval       time.Duration `default:"1s" help:"Interval between the workers' integrity checks, in whole seconds."`
+	Runs           int           `default:"3" help:"Number of runs, each with a new cluster."`
+	Incompressible bool          `help:"Fill the files with random bytes instead of text."`
 	Dir            string        `placeholder:"DIR" help:"Put the homes below this directory."`
 	JSON           bool          `name:"json" help:"Write JSON."`
 }

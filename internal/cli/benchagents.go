@@ -13,14 +13,14 @@ import (
 
 // benchAgentsCmd benchmarks agent databases and their synchronisation.
 type benchAgentsCmd struct {
-	Count    int           `default:"100000" help:"Agents of all parts but queries."`
-	Many     int           `default:"1000000" help:"Agents of the part queries."`
+	Count    int           `default:"100000" help:"Number of agents in all parts except queries."`
+	Many     int           `default:"1000000" help:"Number of agents in the queries part."`
 	What     []string      `placeholder:"PART" values:"info-full,info-keepalive,groups,keepalive-rate,queries" help:"Only these parts: info-full, info-keepalive, groups, keepalive-rate, queries."`
-	Runs     int           `default:"5" help:"Runs of each exchange."`
-	Rate     int           `default:"20000" help:"Keep-alives a second, of keepalive-rate."`
-	Duration time.Duration `default:"1m" help:"How long keepalive-rate takes."`
-	Samples  int           `default:"200" help:"How often each query is asked."`
-	Dir      string        `placeholder:"DIR" help:"Put the homes below this directory; its path must be short, as sockets' are."`
+	Runs     int           `default:"5" help:"Number of runs of each synchronisation."`
+	Rate     int           `default:"20000" help:"Keep-alives per second in the keepalive-rate part."`
+	Duration time.Duration `default:"1m" help:"Duration of the keepalive-rate part."`
+	Samples  int           `default:"200" help:"Number of times to run each query."`
+	Dir      string        `placeholder:"DIR" help:"Put the homes below this directory. Keep the path short: socket paths have a length limit."`
 	JSON     bool          `name:"json" help:"Write JSON."`
 }
 
@@ -28,7 +28,7 @@ type benchAgentsCmd struct {
 func (c *benchAgentsCmd) Validate() error {
 	for _, part := range c.What {
 		if !slices.Contains(bench.AgentParts(), part) {
-			return fmt.Errorf("--what must be of %s", strings.Join(bench.AgentParts(), ", "))
+			return fmt.Errorf("--what must be one of %s", strings.Join(bench.AgentParts(), ", "))
 		}
 	}
 	if min(c.Count, c.Many, c.Runs, c.Rate, c.Samples) < 1 || c.Duration < time.Second {

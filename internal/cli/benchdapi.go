@@ -14,12 +14,12 @@ import (
 
 // benchDAPICmd benchmarks the local sockets and the distributed API.
 type benchDAPICmd struct {
-	Count    int           `default:"10000" help:"Agents that the nodes know."`
-	Many     int           `default:"100000" help:"Agents of the one large answer; 0 leaves it out."`
-	Clients  []int         `default:"1,10,50" help:"How many clients ask at a time."`
+	Count    int           `default:"10000" help:"Number of registered agents."`
+	Many     int           `default:"100000" help:"Number of agents in the large-response test; 0 skips it."`
+	Clients  []int         `default:"1,10,50" help:"Numbers of concurrent clients to measure."`
 	Duration time.Duration `default:"3s" help:"How long each call is measured."`
-	Socket   []string      `placeholder:"PATH" help:"Measure these sockets of nodes that run, of the original as well, instead of a new cluster."`
-	Dir      string        `placeholder:"DIR" help:"Put the homes below this directory; its path must be short, as sockets' are."`
+	Socket   []string      `placeholder:"PATH" help:"Measure these sockets of running Testudo or Wazuh nodes instead of a new cluster."`
+	Dir      string        `placeholder:"DIR" help:"Put the homes below this directory. Keep the path short: socket paths have a length limit."`
 	JSON     bool          `name:"json" help:"Write JSON."`
 }
 
@@ -61,7 +61,7 @@ func (*benchBareSocketCmd) Run(*env) error {
 	file := os.NewFile(inheritedFile, "listener")
 	ln, err := net.FileListener(file)
 	if err != nil {
-		return fmt.Errorf("bench bare-socket: it is for bench dapi to start: %w", err)
+		return fmt.Errorf("bench bare-socket: only bench dapi can start this command: %w", err)
 	}
 	_ = file.Close() // FileListener has duplicated the descriptor
 	return bench.BareSocket(ln, os.Stdin)

@@ -12,15 +12,15 @@ import (
 
 // benchEnrollCmd benchmarks agent enrolment.
 type benchEnrollCmd struct {
-	Many         int           `default:"100000" help:"Agents that the second cluster has at first; 0 leaves it out."`
-	Clients      []int         `default:"1,32" help:"How many agents ask at a time, each the next as soon as one is done."`
-	Rate         float64       `default:"200" help:"Measure also agents that begin at this rate, whose times count from when they should have begun; 0 leaves it out."`
-	Duration     time.Duration `default:"5s" help:"How long each measurement takes."`
-	Rounds       int           `default:"3" help:"How often all of them are made, in turn."`
-	Servers      []string      `name:"server" aliases:"servers" placeholder:"ADDR[:PORT]" help:"Measure these running servers, of the original as well, instead of new clusters. The agents stay; 'testudo simulate enroll --cleanup HOME' removes them."`
-	PID          int           `name:"pid" help:"Process of the --server, to tell what it costs."`
-	PasswordFile string        `placeholder:"FILE" help:"The password of the --server, from this file (- for standard input)."`
-	Dir          string        `placeholder:"DIR" help:"Put the homes below this directory; its path must be short, as sockets' are."`
+	Many         int           `default:"100000" help:"Also measure a cluster that starts with this many agents; 0 skips it."`
+	Clients      []int         `default:"1,32" help:"Numbers of concurrent clients to measure. Each enrols agents back to back."`
+	Rate         float64       `default:"200" help:"Also measure a fixed rate of enrolments per second, with latency counted from the scheduled start; 0 skips it."`
+	Duration     time.Duration `default:"5s" help:"Duration of each measurement."`
+	Rounds       int           `default:"3" help:"Number of times to repeat the series of measurements."`
+	Servers      []string      `name:"server" aliases:"servers" placeholder:"ADDR[:PORT]" help:"Measure these running Testudo or Wazuh servers instead of new clusters. The agents stay registered; 'testudo simulate enroll --cleanup HOME' removes them."`
+	PID          int           `name:"pid" help:"Process ID of the --server, to measure its resource use."`
+	PasswordFile string        `placeholder:"FILE" help:"Read the password for --server from this file (- for standard input)."`
+	Dir          string        `placeholder:"DIR" help:"Put the homes below this directory. Keep the path short: socket paths have a length limit."`
 	JSON         bool          `name:"json" help:"Write JSON."`
 }
 
@@ -31,9 +31,9 @@ func (c *benchEnrollCmd) Validate() error {
 	case c.Many < 0 || c.Rate < 0 || c.Rounds < 1 || len(c.Clients) == 0 || slices.Min(c.Clients) < 1 || c.Duration <= 0:
 		return errors.New("--clients and --rounds must be at least 1, --many and --rate not negative, --duration positive")
 	case len(c.Servers) != 1 && c.PID != 0:
-		return errors.New("--pid is of one --server")
+		return errors.New("--pid needs exactly one --server")
 	case len(c.Servers) == 0 && c.PasswordFile != "":
-		return errors.New("--password-file is of a --server")
+		return errors.New("--password-file needs --server")
 	}
 	return nil
 }

@@ -12,13 +12,13 @@ import (
 
 // benchEventsCmd benchmarks event analysis.
 type benchEventsCmd struct {
-	Home     []string      `placeholder:"DIR" help:"Measure the nodes in these homes, or the original, instead of a new node. They must be running."`
+	Home     []string      `placeholder:"DIR" help:"Measure the running Testudo or Wazuh nodes in these homes instead of a new node."`
 	Ruleset  string        `placeholder:"DIR" help:"Ruleset of the new node: a directory with decoders, rules and lists. Default: the rules of a new home."`
-	Mix      string        `default:"sshd:28,sudo:11,noise:20,web:41" help:"Kinds of events with their shares."`
-	Agents   int           `default:"100" help:"Agents that the events come from."`
-	Duration time.Duration `default:"10s" help:"How long each load is kept up."`
-	Runs     int           `default:"1" help:"How often each home is measured."`
-	Dir      string        `placeholder:"DIR" help:"Put the new node's home below this directory; its path must be short, as sockets' are."`
+	Mix      string        `default:"sshd:28,sudo:11,noise:20,web:41" help:"Event types and their relative weights."`
+	Agents   int           `default:"100" help:"Number of agents that the events come from."`
+	Duration time.Duration `default:"10s" help:"Duration of each load level."`
+	Runs     int           `default:"1" help:"Number of runs per home."`
+	Dir      string        `placeholder:"DIR" help:"Put the new node's home below this directory. Keep the path short: socket paths have a length limit."`
 	JSON     bool          `name:"json" help:"Write JSON."`
 }
 
@@ -28,7 +28,7 @@ func (c *benchEventsCmd) Validate() error {
 		return errors.New("--agents and --runs must be at least 1, --duration positive")
 	}
 	if len(c.Home) > 0 && c.Ruleset != "" {
-		return errors.New("--ruleset is for a new node, not for those of --home")
+		return errors.New("--ruleset applies only to a new node and can't be combined with --home")
 	}
 	_, err := eventmix.New(c.Mix, 1)
 	return err

@@ -12,13 +12,13 @@ import (
 
 // benchLineCmd benchmarks the whole path from connected agents to alerts.
 type benchLineCmd struct {
-	Agents   int           `default:"100" help:"Connected agents that send events."`
-	Idle     int           `default:"1000" help:"Further agents that only keep themselves alive, measured first; 0 leaves them out."`
+	Agents   int           `default:"100" help:"Number of connected agents that send events."`
+	Idle     int           `default:"1000" help:"Number of additional agents that send only keep-alives, measured first; 0 skips them."`
 	Ruleset  string        `placeholder:"DIR" help:"Ruleset of the node: a directory with decoders, rules and lists. Default: the rules of a new home."`
-	Mix      string        `default:"sshd:28,sudo:11,noise:20,web:41" help:"Kinds of events with their shares."`
-	Duration time.Duration `default:"10s" help:"How long each load is kept up."`
-	Runs     int           `default:"1" help:"How often all loads are measured."`
-	Dir      string        `placeholder:"DIR" help:"Put the node's home below this directory; its path must be short, as sockets' are."`
+	Mix      string        `default:"sshd:28,sudo:11,noise:20,web:41" help:"Event types and their relative weights."`
+	Duration time.Duration `default:"10s" help:"Duration of each load level."`
+	Runs     int           `default:"1" help:"Number of runs over all load levels."`
+	Dir      string        `placeholder:"DIR" help:"Put the node's home below this directory. Keep the path short: socket paths have a length limit."`
 	JSON     bool          `name:"json" help:"Write JSON."`
 }
 

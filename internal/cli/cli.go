@@ -45,26 +45,26 @@ type env struct {
 
 // root is the kong grammar of testudo. The help lists the commands in this order.
 type root struct {
-	Init   initCmd   `cmd:"" group:"Node" help:"Create the home of a new node."`
+	Init   initCmd   `cmd:"" group:"Node" help:"Create the home directory of a new node."`
 	Node   nodeCmd   `cmd:"" group:"Node" help:"Run a node of a cluster."`
-	Status statusCmd `cmd:"" group:"Node" help:"Say whether the node runs and is ready."`
-	Stop   stopCmd   `cmd:"" group:"Node" help:"Stop the node and wait until it has ended."`
-	Doctor doctorCmd `cmd:"" group:"Node" help:"Examine a home and its node, and say how to solve each problem."`
+	Status statusCmd `cmd:"" group:"Node" help:"Show whether the node is running and ready."`
+	Stop   stopCmd   `cmd:"" group:"Node" help:"Stop the node and wait for it to exit."`
+	Doctor doctorCmd `cmd:"" group:"Node" help:"Check a node and its home for problems, and suggest fixes."`
 	DB     dbCmd     `cmd:"" group:"Node" name:"db" help:"Back up, restore and check a node's agent database."`
 
-	Ctl   ctlCmd   `cmd:"" group:"Cluster" help:"Ask a running node about its cluster: nodes, health, problems."`
-	Files filesCmd `cmd:"" group:"Cluster" help:"Show what each node has of the synchronised files."`
+	Ctl   ctlCmd   `cmd:"" group:"Cluster" help:"Show the cluster's nodes, health and problems."`
+	Files filesCmd `cmd:"" group:"Cluster" help:"Show the synchronisation state of files on each node."`
 
-	Agents agentsCmd `cmd:"" group:"Agents" help:"List, add and remove agents; their keys and groups."`
+	Agents agentsCmd `cmd:"" group:"Agents" help:"Manage agents, their keys and their groups."`
 	Groups groupsCmd `cmd:"" group:"Agents" help:"List, create and remove groups of agents."`
-	Enroll enrollCmd `cmd:"" group:"Agents" help:"Ask a node for a key, as an agent does."`
+	Enroll enrollCmd `cmd:"" group:"Agents" help:"Request an agent key from a node, as an agent would."`
 
-	Logtest logtestCmd `cmd:"" group:"Rules" help:"Show which decoder, fields and rule a log line gets."`
+	Logtest logtestCmd `cmd:"" group:"Rules" help:"Show which decoder and rule match a log line."`
 	Ruleset rulesetCmd `cmd:"" group:"Rules" help:"Check and test rules and decoders."`
 
-	Demo     demoCmd     `cmd:"" group:"Try and measure" help:"Show a cluster at work on this machine."`
-	Simulate simulateCmd `cmd:"" group:"Try and measure" help:"Try a cluster with simulated agents."`
-	Bench    benchCmd    `cmd:"" group:"Try and measure" help:"Measure clusters on this machine."`
+	Demo     demoCmd     `cmd:"" group:"Try and measure" help:"Run a demonstration cluster on this machine."`
+	Simulate simulateCmd `cmd:"" group:"Try and measure" help:"Load-test a cluster with simulated agents."`
+	Bench    benchCmd    `cmd:"" group:"Try and measure" help:"Run benchmarks on this machine."`
 
 	Help       helpCmd       `cmd:"" group:"This program" help:"Describe a command."`
 	Completion completionCmd `cmd:"" group:"This program" help:"Print the completion script for bash, zsh or fish."`

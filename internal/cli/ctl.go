@@ -19,9 +19,9 @@ type ctlCmd struct {
 	Nodes  ctlNodesCmd  `cmd:"" help:"List the nodes."`
 	Agents ctlAgentsCmd `cmd:"" hidden:"" help:"List the agents of the cluster."`
 	Health ctlHealthCmd `cmd:"" help:"Show the health of the nodes."`
-	Why    ctlWhyCmd    `cmd:"" help:"Say why a node is behind or disconnected, and what to do."`
-	Watch  ctlWatchCmd  `cmd:"" help:"Show the cluster live."`
-	Forget ctlForgetCmd `cmd:"" help:"Forget a node that is gone for good."`
+	Why    ctlWhyCmd    `cmd:"" help:"Explain why a node is behind or disconnected, and what to do."`
+	Watch  ctlWatchCmd  `cmd:"" help:"Show the cluster's state and refresh it until Ctrl-C."`
+	Forget ctlForgetCmd `cmd:"" help:"Make the master forget a worker that has left permanently."`
 }
 
 // asControl returns the arguments after "ctl" if they use cluster_control's options, as
@@ -59,17 +59,17 @@ func withRemedy(err error, dir string) error {
 	var f *fault.Error
 	switch {
 	case fault.Has(err, fault.NotRunning):
-		return fmt.Errorf("no node answers in %s: start it, or see what is wrong with 'testudo doctor'", dir)
+		return fmt.Errorf("no node answers in %s: start it, or run 'testudo doctor' to find the problem", dir)
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("this user may not ask the node in %s (%w): ask as root, or as the account that runs the node", dir, fs.ErrPermission)
+		return fmt.Errorf("can't connect to the node in %s (%w): run this as root, or as the account that runs the node", dir, fs.ErrPermission)
 	case errors.Is(err, ctl.ErrSilent):
-		return fmt.Errorf("%w. The node in %s takes questions, but has not answered this one: 'testudo doctor' says whether it is stopped; see how busy the machine is, and logs/cluster.log", err, dir)
+		return fmt.Errorf("%w. The node in %s accepted the request but didn't answer: 'testudo doctor' shows whether it is suspended; also check the machine's load and logs/cluster.log", err, dir)
 	case errors.Is(err, ctl.ErrClosed):
-		return fmt.Errorf("%w. The node in %s closed the connection without an answer: it is ending, or too many programs ask it (local.connections in etc/testudo.yaml); its log says which", err, dir)
+		return fmt.Errorf("%w. The node in %s closed the connection without an answer: it is shutting down or has too many clients (local.connections in etc/testudo.yaml); see its log", err, dir)
 	case fault.Has(err, fault.NotConnected):
-		return fmt.Errorf("%w; 'testudo ctl why' says why", err)
+		return fmt.Errorf("%w; 'testudo ctl why' shows the reason", err)
 	case fault.Has(err, fault.NodeAbsent):
-		return fmt.Errorf("%w; 'testudo ctl nodes' lists those that are connected", err)
+		return fmt.Errorf("%w; 'testudo ctl nodes' lists the connected nodes", err)
 	case errors.As(err, &f) && f.Code.Advice() != "":
 		return fmt.Errorf("%w. %s", err, f.Code.Advice())
 	}
@@ -169,7 +169,7 @@ func missingNodeError(h nodeinfo.Health, names []string) error {
 			found = found || h.Nodes[i].Name == name
 		}
 		if !found {
-			return fmt.Errorf("no node %s is connected; 'testudo ctl why %[1]s' says what is known of it", name)
+			return fmt.Errorf("no node %s is connected; 'testudo ctl why %[1]s' shows its last known state", name)
 		}
 	}
 	return nil

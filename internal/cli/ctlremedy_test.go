@@ -20,11 +20,11 @@ func TestWithRemedy(t *testing.T) {
 		want string
 	}{
 		"no node":             {fault.New(fault.NotRunning, nil), "no node answers in /home: start it"},
-		"no permission":       {fault.Wrap(fault.DistributedAPI, nil, &fs.PathError{Op: "connect", Path: "s", Err: fs.ErrPermission}), "this user may not ask the node in /home (permission denied): ask as root"},
-		"stopped node":        {errors.Join(ctl.ErrSilent, fault.New(fault.RequestTimeout, "t_why")), "The node in /home takes questions, but has not answered this one: 'testudo doctor'"},
-		"full node":           {errors.Join(ctl.ErrClosed, fault.New(fault.DistributedAPI, nil)), "too many programs ask it (local.connections"},
+		"no permission":       {fault.Wrap(fault.DistributedAPI, nil, &fs.PathError{Op: "connect", Path: "s", Err: fs.ErrPermission}), "can't connect to the node in /home (permission denied): run this as root"},
+		"stopped node":        {errors.Join(ctl.ErrSilent, fault.New(fault.RequestTimeout, "t_why")), "The node in /home accepted the request but didn't answer: 'testudo doctor'"},
+		"full node":           {errors.Join(ctl.ErrClosed, fault.New(fault.DistributedAPI, nil)), "too many clients (local.connections"},
 		"other node is late":  {fault.New(fault.RequestTimeout, "t_why"), "The other node is overloaded"},
-		"no master":           {fault.New(fault.NotConnected, nil), "'testudo ctl why' says why"},
+		"no master":           {fault.New(fault.NotConnected, nil), "'testudo ctl why' shows the reason"},
 		"node that is absent": {fault.New(fault.NodeAbsent, nil), "'testudo ctl nodes' lists"},
 		"anything else":       {errors.New("no number"), "no number"},
 	} {
@@ -39,8 +39,8 @@ func TestWithRemedy(t *testing.T) {
 // so.
 func TestWhy_NoAnswer(t *testing.T) {
 	for _, reports := range [][2]string{
-		{ctl.WhyText(stoppedReport("/h", "w1"), time.Now()), "No node runs in /h, so nobody can say how w1 is. (this program says)\n!! The node of this home does not run."},
-		{ctl.WhyText(silentReport("/h", "w1"), time.Now()), "The node in /h does not answer, so nobody can say how w1 is. (this program says)\n!! The node of this home takes questions and does not answer."},
+		{ctl.WhyText(stoppedReport("/h", "w1"), time.Now()), "No node is running in /h, so the state of w1 is unknown. (this program says)\n!! The local node isn't running."},
+		{ctl.WhyText(silentReport("/h", "w1"), time.Now()), "The node in /h doesn't answer, so the state of w1 is unknown. (this program says)\n!! The local node accepts requests but doesn't answer them."},
 	} {
 		if !strings.HasPrefix(reports[0], reports[1]) {
 			t.Errorf("got\n%s", reports[0])
@@ -53,7 +53,7 @@ func TestWhy_StartErrors(t *testing.T) {
 	problem := config.Problem{Severity: config.SeverityError, File: "etc/ossec.conf", Line: 7, Path: "remote.secure", Text: "agents can't connect: address already in use"}
 	problems := []config.Problem{problem, {Severity: config.SeverityWarning, Text: "harmless"}}
 	found := startErrors(problems)
-	if len(found) != 1 || found[0].Text != "In its way: etc/ossec.conf:7: error: remote.secure: agents can't connect: address already in use" {
+	if len(found) != 1 || found[0].Text != "Prevents the start: etc/ossec.conf:7: error: remote.secure: agents can't connect: address already in use" {
 		t.Errorf("%+v", found)
 	}
 	for range 2 * maxStartErrors {

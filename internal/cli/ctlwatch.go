@@ -14,8 +14,8 @@ import (
 
 type ctlWatchCmd struct {
 	nodeFlags
-	Every time.Duration `default:"2s" help:"Time between two refreshes, at least 100ms."`
-	Times int           `help:"End after this number of refreshes; 0 is never."`
+	Every time.Duration `default:"2s" help:"Refresh interval, at least 100ms."`
+	Times int           `help:"Exit after this many refreshes; 0 runs until Ctrl-C."`
 }
 
 // Validate checks that --every is at least minRefresh.

@@ -86,9 +86,9 @@ func warnLostNodes(e *env, client *ctl.Client) {
 // stoppedReport returns the report on node name when the local node in dir isn't
 // running.
 func stoppedReport(dir, name string) []why.Report {
-	return []why.Report{localReport(name, fmt.Sprintf("No node runs in %s, so nobody can say how %s is.", dir, name), why.Finding{
-		Severity: why.Critical, Text: "The node of this home does not run.", Code: fault.NotRunning,
-		Remedy: "Start it; 'testudo doctor' says what could keep it from running, logs/cluster.log why it ended.",
+	return []why.Report{localReport(name, fmt.Sprintf("No node is running in %s, so the state of %s is unknown.", dir, name), why.Finding{
+		Severity: why.Critical, Text: "The local node isn't running.", Code: fault.NotRunning,
+		Remedy: "Start it. 'testudo doctor' checks for problems that would prevent that; logs/cluster.log shows why it stopped.",
 	})}
 }
 
@@ -104,7 +104,7 @@ func startErrors(problems []config.Problem) (findings []why.Finding) {
 		if len(findings) == maxStartErrors {
 			return append(findings, why.Finding{Severity: why.Critical, Text: "There are more errors.", Remedy: "'testudo node -t' lists them."})
 		}
-		findings = append(findings, why.Finding{Severity: why.Critical, Text: "In its way: " + p.String()})
+		findings = append(findings, why.Finding{Severity: why.Critical, Text: "Prevents the start: " + p.String()})
 	}
 	return findings
 }
@@ -112,9 +112,9 @@ func startErrors(problems []config.Problem) (findings []why.Finding) {
 // silentReport returns the report on node name when the local node in dir accepts the
 // request but doesn't answer.
 func silentReport(dir, name string) []why.Report {
-	return []why.Report{localReport(name, fmt.Sprintf("The node in %s does not answer, so nobody can say how %s is.", dir, name), why.Finding{
-		Severity: why.Critical, Text: "The node of this home takes questions and does not answer.", Code: fault.RequestTimeout,
-		Remedy: "'testudo doctor' says whether it is stopped; see how busy the machine is, and logs/cluster.log.",
+	return []why.Report{localReport(name, fmt.Sprintf("The node in %s doesn't answer, so the state of %s is unknown.", dir, name), why.Finding{
+		Severity: why.Critical, Text: "The local node accepts requests but doesn't answer them.", Code: fault.RequestTimeout,
+		Remedy: "'testudo doctor' shows whether it is suspended; also check the machine's load and logs/cluster.log.",
 	})}
 }
 
@@ -143,7 +143,7 @@ func addStoredFindings(ctx context.Context, dir string, r *why.Report) error {
 		}
 		f := why.Finding{
 			Severity: why.Note, Since: optionalTime(n.ConnectedSince),
-			Text: fmt.Sprintf("The files of this node say that %s was connected once, as a %s of version %s at %s.", n.Node, n.Role, n.Version, cmp.Or(n.Address, "this machine")),
+			Text: fmt.Sprintf("According to this node's records, %s was last connected as a %s of version %s at %s.", n.Node, n.Role, n.Version, cmp.Or(n.Address, "this machine")),
 		}
 		if !n.LastSync.IsZero() {
 			f.Text += fmt.Sprintf(" It was last sent files at %s.", n.LastSync.UTC().Format(time.DateTime+" MST"))

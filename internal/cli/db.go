@@ -20,7 +20,7 @@ import (
 // dbCmd groups the subcommands of "testudo db", which maintain the agent database.
 type dbCmd struct {
 	Backup  dbBackupCmd  `cmd:"" help:"Back up the agent database. The node may be running."`
-	Restore dbRestoreCmd `cmd:"" help:"Replace the agent database by a backup. The node may be running."`
+	Restore dbRestoreCmd `cmd:"" help:"Replace the agent database with a backup. The node may be running."`
 	List    dbListCmd    `cmd:"" help:"List the backups."`
 	Check   dbCheckCmd   `cmd:"" help:"Check the agent database for damage. The exit code is 1 if there is any."`
 }
@@ -81,7 +81,7 @@ func makeBackup(ctx context.Context, dir string) (path string, err error) {
 	}
 	var paths []string
 	if err := json.Unmarshal(payload, &paths); err != nil || len(paths) != 1 {
-		return "", fmt.Errorf("the node answers %.60q", payload)
+		return "", fmt.Errorf("unexpected answer from the node: %.60q", payload)
 	}
 	return paths[0], nil
 }
@@ -105,7 +105,7 @@ type restoreReport struct {
 // Validate checks that the argument has the form of a backup name.
 func (c *dbRestoreCmd) Validate() error {
 	if c.Name != "" && !agentdb.IsBackupName(filepath.Base(c.Name)) {
-		return fmt.Errorf("%s is not called like a backup; 'testudo db list' shows them", c.Name)
+		return fmt.Errorf("%s is not a backup name; 'testudo db list' shows the backups", c.Name)
 	}
 	return nil
 }
@@ -128,10 +128,10 @@ func (c *dbRestoreCmd) Run(e *env) error {
 	}
 	text := fmt.Sprintf("Restored %s in %s.\n", report.Restored, dir)
 	if report.Running {
-		text += "The node goes on with it; what agents have reported since comes back with their next keep-alives.\n"
+		text += "The running node now uses it. Agent states will be updated by their next keep-alives.\n"
 	}
 	if report.Damaged != "" {
-		text += fmt.Sprintf("The database that was there could not be used; it is %s now.\n", report.Damaged)
+		text += fmt.Sprintf("The previous database was unusable and was moved to %s.\n", report.Damaged)
 	}
 	_, err = fmt.Fprint(e.out, text)
 	return err
@@ -152,7 +152,7 @@ func (c *dbRestoreCmd) choose(dir string) (string, error) {
 	}
 	name := filepath.Base(c.Name)
 	if !slices.ContainsFunc(backups, func(b backup) bool { return b.Name == name }) {
-		return "", fmt.Errorf("there is no backup %s in %s; 'testudo db list' shows what there is", name, filepath.Join(dir, backupDir))
+		return "", fmt.Errorf("there is no backup %s in %s; 'testudo db list' shows the backups", name, filepath.Join(dir, backupDir))
 	}
 	return name, nil
 }

@@ -72,17 +72,17 @@ func (r *dbReport) write(e *env) error {
 		return nil
 	}
 	if !r.OK {
-		fmt.Fprintf(e.err, "testudo: %s is not sound; stop the node and put a backup in its place with 'testudo db restore', or move the file away: a worker's is filled again by the master, a master's from etc/client.keys, without the groups of the agents\n", r.File)
+		fmt.Fprintf(e.err, "testudo: %s is damaged. Stop the node and restore a backup with 'testudo db restore', or move the file away. A worker then refills its database from the master; a master rebuilds it from etc/client.keys and loses the agents' group assignments.\n", r.File)
 		return nil
 	}
-	state := "no node runs"
+	state := "no node is running"
 	if r.Served {
-		state = "a node runs"
+		state = "a node is running"
 	}
 	if r.Older {
-		state += ".\nThe schema is an older one; a Testudo node backs it up and upgrades it when it starts"
+		state += ".\nThe schema is outdated; a Testudo node backs it up and upgrades it when it starts"
 	}
-	_, err := fmt.Fprintf(e.out, "%s is sound: schema %s, %s, %s, %s; %s.\n",
+	_, err := fmt.Fprintf(e.out, "%s is intact: schema %s, %s, %s, %s; %s.\n",
 		r.File, r.Schema, plural(r.Agents, "agent"), plural(r.Groups, "group"), screen.Size(r.Bytes), state)
 	return err
 }
@@ -93,7 +93,7 @@ func checkDatabase(ctx context.Context, dir string) (*dbReport, error) {
 	report := &dbReport{File: filepath.Join(dir, nodedb.FilePath), Problems: []string{}}
 	info, err := os.Stat(report.File)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s is not there; the node has not run", report.File)
+		return nil, fmt.Errorf("%s does not exist; the node has never run", report.File)
 	}
 	if err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func (r *dbReport) checkIntegrity(c *sqlitedb.Conn) error {
 func (r *dbReport) checkOrphans(c *sqlitedb.Conn) error {
 	return sqlitedb.Select(c, "PRAGMA foreign_key_check", func(s *sqlitedb.Stmt) error {
 		if len(r.Problems) < maxProblems {
-			r.Problems = append(r.Problems, fmt.Sprintf("row %d of table %s belongs to a row of %s that is not there", s.ColumnInt64(1), s.ColumnText(0), s.ColumnText(2)))
+			r.Problems = append(r.Problems, fmt.Sprintf("row %d of table %s refers to a missing row of table %s", s.ColumnInt64(1), s.ColumnText(0), s.ColumnText(2)))
 		}
 		return nil
 	})

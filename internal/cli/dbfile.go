@@ -58,7 +58,7 @@ func backupFile(ctx context.Context, dir string) (path string, err error) {
 	file := filepath.Join(dir, nodedb.FilePath)
 	version, err := agentdb.FileVersion(ctx, file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%s is not there; the node has not run", nodedb.FilePath)
+		return "", fmt.Errorf("%s does not exist; the node has never run", nodedb.FilePath)
 	}
 	if errors.Is(err, agentdb.ErrNewSchema) || err == nil && version >= 0 && version < agentdb.SchemaVersion {
 		path, err = agentdb.BackupFile(ctx, file) // don't upgrade it: the release that wrote it may still need it

@@ -11,9 +11,9 @@ import (
 
 // demoCmd implements "testudo demo".
 type demoCmd struct {
-	Once    bool `help:"End after the show. The exit code is 1 if the nodes aren't in step. The last line on standard output is JSON; everything else goes to standard error."`
-	Workers int  `default:"2" help:"Workers beside the master, 2 to 50."`
-	Keep    bool `help:"Keep the nodes' homes."`
+	Once    bool `help:"Exit when the demonstration ends. The exit code is 1 if the nodes aren't in sync. The last line on standard output is JSON; everything else goes to standard error."`
+	Workers int  `default:"2" help:"Number of workers, 2 to 50."`
+	Keep    bool `help:"Keep the nodes' home directories afterwards."`
 }
 
 // Validate checks the range of --workers.

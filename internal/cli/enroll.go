@@ -18,7 +18,7 @@ import (
 
 // enrollCmd asks a server for a key, as an agent does.
 type enrollCmd struct {
-	Server       string        `required:"" placeholder:"ADDR[:PORT]" help:"Any node, Testudo or 4.7.5. Default port: 1515."`
+	Server       string        `required:"" placeholder:"ADDR[:PORT]" help:"Address of any Testudo or Wazuh 4.7.5 node. Default port: 1515."`
 	Name         string        `help:"Name of the agent. Default: the name of this machine."`
 	Group        []string      `placeholder:"NAME" help:"Groups of the agent."`
 	Address      string        `placeholder:"ADDR" help:"Address that the agent may connect from: an address, a network, any, or src for the one that the server sees."`
@@ -37,7 +37,7 @@ type enrollCmd struct {
 func (c *enrollCmd) Validate() error {
 	switch {
 	case (c.Cert == "") != (c.CertKey == ""):
-		return errors.New("--cert and --cert-key need each other")
+		return errors.New("--cert and --cert-key must be used together")
 	case c.Timeout <= 0:
 		return errors.New("--timeout must be positive")
 	case c.Out == "-" && c.JSON:
@@ -68,7 +68,7 @@ func (c *enrollCmd) Run(e *env) error {
 	}
 	if c.Out != "" && c.Out != "-" {
 		if err := checkWritable(c.Out); err != nil {
-			return fmt.Errorf("keep a key in %s: %w", c.Out, err)
+			return fmt.Errorf("can't write the key to %s: %w", c.Out, err)
 		}
 	}
 	ctx, cancel := context.WithTimeout(e.ctx, c.Timeout)
@@ -87,7 +87,7 @@ func (c *enrollCmd) Run(e *env) error {
 	}
 	if c.Out != "" {
 		if err := writeKeyFile(c.Out, key); err != nil {
-			return fmt.Errorf("agent %s has a key now, but it could not be kept: %w", key.Text, err)
+			return fmt.Errorf("agent %s was enrolled, but saving its key failed: %w", key.Text, err)
 		}
 	}
 	if c.JSON {
@@ -97,7 +97,7 @@ func (c *enrollCmd) Run(e *env) error {
 	if c.Out != "" {
 		text += fmt.Sprintf(" The key is in %s.", c.Out)
 	} else {
-		text += " The key is not shown; --out FILE would keep it."
+		text += " The key was not saved; use --out FILE to save it."
 	}
 	_, err = fmt.Fprintln(e.out, text)
 	return err
@@ -109,9 +109,9 @@ func withAdvice(err error, password bool) error {
 	refused, ok := errors.AsType[*enrolport.RefusedError](err)
 	switch {
 	case ok && password && refused.Reason() == enrolment.TextInvalidRequest:
-		return fmt.Errorf("%w (a server that wants no password says so when it gets one)", err)
+		return fmt.Errorf("%w (the server may not expect a password; try without --password-file)", err)
 	case ok && !password && refused.Reason() == enrolment.TextInvalidPassword:
-		return fmt.Errorf("%w (--password-file gives one)", err)
+		return fmt.Errorf("%w (pass the password with --password-file)", err)
 	}
 	return err
 }
@@ -122,14 +122,14 @@ func (c *enrollCmd) request() (enrolment.Request, error) {
 	if r.Name == "" {
 		host, err := os.Hostname()
 		if err != nil {
-			return r, fmt.Errorf("find a name: %w", err)
+			return r, fmt.Errorf("get the name of this machine: %w", err)
 		}
 		r.Name = agentNameFromHost(host)
 	}
 	if c.Present != "" {
 		hash, err := currentKeyHash(c.Present)
 		if err != nil {
-			return r, fmt.Errorf("read the agent's present key: %w", err)
+			return r, fmt.Errorf("read the agent's current key: %w", err)
 		}
 		r.KeyHash = hash
 	}
@@ -177,7 +177,7 @@ func currentKeyHash(path string) (string, error) {
 // enrolment, so that a new key isn't lost.
 func checkWritable(path string) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return errors.New("that is no file")
+		return errors.New("not a regular file")
 	}
 	probe, err := os.CreateTemp(filepath.Dir(path), ".enroll-*.tmp")
 	if err != nil {

@@ -20,7 +20,7 @@ type filesCmd struct {
 	Prefix       string `placeholder:"PATH" help:"Only files whose path begins with this, such as etc/shared/."`
 	Limit        int    `default:"100" help:"Maximum number of files; 0 for all."`
 	Summary      bool   `help:"Only a summary for each node."`
-	AcceptShrink bool   `help:"Tell a master that holds back lost or broken files to pass them on. Valid for ten minutes."`
+	AcceptShrink bool   `help:"Let the master propagate deleted or damaged files that it is holding back. Valid for ten minutes."`
 	JSON         bool   `name:"json" help:"Write JSON."`
 }
 
@@ -55,7 +55,7 @@ func (c *filesCmd) Run(e *env) error {
 	view, err := c.view(e.ctx, path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("nothing is known of the files yet: %s is not there; the node has not run", path)
+		return fmt.Errorf("no file states yet: %s does not exist; the node has never run", path)
 	case err != nil:
 		return err
 	case c.AcceptShrink:
@@ -65,7 +65,7 @@ func (c *filesCmd) Run(e *env) error {
 	}
 	if ctl.New(dir).Running(e.ctx) != nil {
 		view.markDisconnected()
-		fmt.Fprintf(e.err, "testudo: no node runs in %s; this is what was known when the last one ended\n", dir)
+		fmt.Fprintf(e.err, "testudo: no node is running in %s; showing the last recorded state\n", dir)
 	}
 	if c.JSON {
 		return view.writeJSON(e.ctx, e.out)
@@ -85,11 +85,11 @@ func (c *filesCmd) accept(e *env, path string, v *fileView) error {
 	if c.JSON {
 		return writeJSON(e.out, map[string]any{"accepted_until": until.UTC().Truncate(time.Second), "held_back": v.Held})
 	}
-	what := "Nothing is known to be held back at the moment."
+	what := "No change is currently held back."
 	if v.Held != nil {
 		what = "Held back: " + v.Held.Detail + "."
 	}
-	_, err := fmt.Fprintf(e.out, "%s\nAccepted: the master lets the change pass at its next look, until %s.\n", what, until.Format("15:04:05"))
+	_, err := fmt.Fprintf(e.out, "%s\nAccepted: the master will propagate the change at its next scan. This approval expires at %s.\n", what, until.Format("15:04:05"))
 	return err
 }
 

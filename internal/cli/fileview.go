@@ -166,7 +166,7 @@ func (v *fileView) writeText(ctx context.Context, w io.Writer) error {
 	out := bufio.NewWriter(w)
 	width := screen.New(w).Width()
 	if v.Held != nil {
-		fmt.Fprintf(out, "HELD BACK since %s: %s. The workers keep what they have.\nTo go on: repair or restore the files, or 'testudo files --accept-shrink' when this is meant.\n\n",
+		fmt.Fprintf(out, "HELD BACK since %s: %s. The workers keep their copies.\nRepair or restore the files, or run 'testudo files --accept-shrink' if the change is intended.\n\n",
 			formatTime(&v.Held.Since), v.Held.Detail)
 	}
 	fmt.Fprint(out, screen.Table(summaryColumns(), v.summaryRows(), width))
@@ -191,7 +191,7 @@ func (v *fileView) writeText(ctx context.Context, w io.Writer) error {
 	}
 	flush()
 	if more {
-		fmt.Fprintf(out, "\nThe first %d files; --limit 0 shows all, --state and --node fewer.\n", shown)
+		fmt.Fprintf(out, "\nThe first %d files; --limit 0 shows all, --state and --node filter the list.\n", shown)
 	} else if shown == 0 && !v.summary {
 		fmt.Fprint(out, "\nNo such files.\n")
 	}

@@ -21,7 +21,7 @@ import (
 
 // groupsCmd groups the subcommands of "testudo groups", which manage agent groups.
 type groupsCmd struct {
-	List   groupsListCmd   `cmd:"" default:"withargs" help:"List the groups with the numbers of their agents and files."`
+	List   groupsListCmd   `cmd:"" default:"withargs" help:"List the groups with their agent and file counts."`
 	Create groupsCreateCmd `cmd:"" help:"Create a group on the master."`
 	Remove groupsRemoveCmd `cmd:"" help:"Remove a group and its files on the master. Its agents leave it."`
 }
@@ -62,7 +62,7 @@ func (c *groupsListCmd) Run(e *env) error {
 		if e.ctx.Err() != nil {
 			return err
 		}
-		fmt.Fprintf(e.err, "testudo: how many agents are in each group is not known: %s\n", oneLine(err.Error()))
+		fmt.Fprintf(e.err, "testudo: can't count the agents in each group: %s\n", oneLine(err.Error()))
 	}
 	if c.JSON {
 		return writeJSON(e.out, map[string]any{"groups": orEmpty(list)})
@@ -158,9 +158,9 @@ func (c *changeFlags) open() (dir string, root confine.Dir, err error) {
 	cfg, problems := config.Load(config.LoadOptions{Home: dir})
 	switch {
 	case config.HasErrors(problems):
-		return "", nil, fmt.Errorf("whether %s is a master's home cannot be told, as its configuration has errors; 'testudo node -t' shows them", dir)
+		return "", nil, fmt.Errorf("can't determine the role of the node in %s because its configuration has errors; 'testudo node -t' shows them", dir)
 	case !cfg.Cluster.Disabled && cfg.Cluster.Role != config.Master:
-		return "", nil, fmt.Errorf("%w, and %s is the home of a worker; change them there, and they come here by themselves", errNotMaster, dir)
+		return "", nil, fmt.Errorf("%w, and %s is the home of a worker; run this on the master, which sends the change to the workers", errNotMaster, dir)
 	}
 	if root, err = confine.Open(dir); err != nil {
 		return "", nil, fmt.Errorf("open the home: %w", err)
@@ -241,7 +241,7 @@ func (c *groupsRemoveCmd) Run(e *env) error {
 	}
 	text := fmt.Sprintf("Removed group %s.", c.Name)
 	if was[0].Agents != nil {
-		text += fmt.Sprintf(" Agents that leave it: %d.", *was[0].Agents)
+		text += fmt.Sprintf(" Agents removed from it: %d.", *was[0].Agents)
 	}
 	_, err = fmt.Fprintln(e.out, text)
 	return err

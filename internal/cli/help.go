@@ -9,8 +9,8 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-const about = `A cluster of security monitoring nodes. Agents connect to any node; their events
-become alerts. It speaks the protocols of Wazuh 4.7.5.`
+const about = `Runs a cluster of security monitoring nodes. Agents connect to any node, which
+turns their events into alerts. Compatible with Wazuh 4.7.5.`
 
 // helpWidth is the maximum line length of the help.
 const helpWidth = 80

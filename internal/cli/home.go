@@ -15,11 +15,11 @@ import (
 
 // homeFlag is the --home flag, which selects the node's home directory.
 type homeFlag struct {
-	Home string `placeholder:"DIR" help:"Home of the node. Default: $$TESTUDO_HOME, else the parent of this program's bin/ directory if it has an etc/ossec.conf, else /var/ossec."`
+	Home string `placeholder:"DIR" help:"Home directory of the node. Default: $$TESTUDO_HOME, else the parent of this program's bin/ directory if it has an etc/ossec.conf, else /var/ossec."`
 }
 
 // errNoHome is returned when a directory is missing or isn't a node's home.
-var errNoHome = errors.New("no home of a node")
+var errNoHome = errors.New("not a node's home")
 
 // locate returns the home directory and checks that it contains etc/ossec.conf. That
 // file isn't required if confFile names a replacement.
@@ -28,7 +28,7 @@ func (h homeFlag) locate(confFile string) (string, error) {
 	info, err := os.Stat(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return "", fmt.Errorf("%s (%s) does not exist: %w; make one with 'testudo init --role master --name NAME' or say where it is with --home", dir, why, errNoHome)
+		return "", fmt.Errorf("%s (%s) does not exist: %w; create one with 'testudo init --role master --name NAME' or give its path with --home", dir, why, errNoHome)
 	case err != nil:
 		return "", fmt.Errorf("look for the home: %w", err)
 	case !info.IsDir():
@@ -38,7 +38,7 @@ func (h homeFlag) locate(confFile string) (string, error) {
 		return dir, nil
 	}
 	if _, err := os.Stat(filepath.Join(dir, config.ConfPath)); errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%s (%s) holds no %s: %w; make one with 'testudo init --role master --name NAME' or say where it is with --home", dir, why, config.ConfPath, errNoHome)
+		return "", fmt.Errorf("%s (%s) has no %s: %w; create one with 'testudo init --role master --name NAME' or give its path with --home", dir, why, config.ConfPath, errNoHome)
 	}
 	return dir, nil
 }

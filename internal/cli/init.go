@@ -26,10 +26,10 @@ type initCmd struct {
 	Master  string `placeholder:"ADDR" help:"Address or host name of the master. Required for workers."`
 	Port    int    `default:"1516" help:"Port of the cluster, 1025 to 65534."`
 	Bind    string `default:"0.0.0.0" placeholder:"ADDR" help:"Address on which a master listens. Default: 0.0.0.0."`
-	Metrics string `placeholder:"HOST:PORT" help:"Address of metrics and health checks; off for none. Default: 127.0.0.1:9616."`
-	Enrol   int    `name:"enrol-port" default:"1515" placeholder:"PORT" help:"Port for agents that enrol; 0 for none. Default: 1515."`
-	Agents  *int   `name:"agent-port" placeholder:"PORT" help:"Port for agents' events; 0 for none. Default: 1514, or a free one if the cluster is on loopback and --enrol-port isn't 1515."`
-	Force   bool   `help:"Add what is missing in a directory that isn't empty, and change nothing else. A home with etc/ossec.conf needs no other flags."`
+	Metrics string `placeholder:"HOST:PORT" help:"Listen address for metrics and health checks; off disables them. Default: 127.0.0.1:9616."`
+	Enrol   int    `name:"enrol-port" default:"1515" placeholder:"PORT" help:"Port for agent enrolment; 0 disables it. Default: 1515."`
+	Agents  *int   `name:"agent-port" placeholder:"PORT" help:"Port for agent connections; 0 disables it. Default: 1514, or a free one if the cluster is on loopback and --enrol-port isn't 1515."`
+	Force   bool   `help:"Add missing files to a non-empty directory; existing files are kept. A home with etc/ossec.conf needs no other flags."`
 	JSON    bool   `name:"json" help:"Write JSON."`
 
 	Unattended bool `help:"For services and containers: create the home only if there is none, and don't print the key. The default is a master named after this machine."`
@@ -48,19 +48,19 @@ type initReport struct {
 // Validate rejects missing, conflicting and out-of-range flags.
 func (c *initCmd) Validate() error {
 	if c.Unattended && (c.Force || c.JSON) {
-		return errors.New("--unattended excludes --force and --json")
+		return errors.New("--unattended can't be used with --force or --json")
 	}
 	if !c.Force && !c.Unattended && (c.Role == "" || c.Name == "") {
 		return errors.New("missing flags: --name=STRING, --role=master|worker")
 	}
 	if c.Key != "" && c.KeyFile != "" {
-		return errors.New("--key and --key-file exclude each other")
+		return errors.New("--key and --key-file can't be used together")
 	}
 	if c.Enrol < 0 || c.Enrol > 65535 {
-		return fmt.Errorf("--enrol-port: %d is no port", c.Enrol)
+		return fmt.Errorf("--enrol-port: %d is not a valid port", c.Enrol)
 	}
 	if c.Agents != nil && (*c.Agents < 0 || *c.Agents > 65535) {
-		return fmt.Errorf("--agent-port: %d is no port", *c.Agents)
+		return fmt.Errorf("--agent-port: %d is not a valid port", *c.Agents)
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (c *initCmd) Run(e *env) error {
 	report, err := c.create(e.ctx, dir, c.Force)
 	switch {
 	case errors.Is(err, home.ErrNotEmpty):
-		return fmt.Errorf("%w; nothing was changed; --force makes what is missing and changes nothing that is there", err)
+		return fmt.Errorf("%w; nothing was changed; --force adds missing files and keeps existing ones", err)
 	case err != nil:
 		return err
 	case c.JSON:
@@ -198,14 +198,14 @@ func initSummary(dir string, r home.Report, cfg *config.Config) string {
 		fmt.Fprintf(&b, "\nAgents connect to port %d.\n", agents.Port)
 	}
 	if r.Key != "" {
-		fmt.Fprintf(&b, "\nNew key of cluster %s, shown this once (it is in etc/ossec.conf):\n\n  %s\n", c.Name, r.Key)
+		fmt.Fprintf(&b, "\nNew key of cluster %s, shown only once (it is stored in etc/ossec.conf):\n\n  %s\n", c.Name, r.Key)
 	}
 	if r.Fingerprint != "" {
 		fmt.Fprintf(&b, "\nSHA-256 fingerprint of the new certificate for agents, etc/sslmanager.cert:\n\n  %s\n", r.Fingerprint)
 	}
 	fmt.Fprintf(&b, "\nNext:\n  testudo node --home %s -t    check the configuration\n  testudo node --home %s       run the node\n", quoteArg(dir), quoteArg(dir))
 	if c.Role == config.Master {
-		fmt.Fprintf(&b, "\nFor each worker, on its machine (TESTUDO_KEY holds the key):\n"+
+		fmt.Fprintf(&b, "\nFor each worker, on its machine (with the key in TESTUDO_KEY):\n"+
 			"  testudo init --home DIR --role worker --name NAME --cluster %s --master ADDR --port %d\n", quoteArg(c.Name), c.Port)
 	}
 	return b.String()

@@ -18,13 +18,13 @@ import (
 type logtestCmd struct {
 	homeFlag
 	Line     string `arg:"" optional:"" help:"The log line. Without it and --file, lines come from standard input or a prompt."`
-	File     string `short:"f" placeholder:"FILE" help:"Try every line of this file; - is standard input."`
-	Location string `default:"/var/log/test" placeholder:"FILE" help:"The file that the log line is from."`
+	File     string `short:"f" placeholder:"FILE" help:"Analyse every line of this file; - is standard input."`
+	Location string `default:"/var/log/test" placeholder:"FILE" help:"Name of the log file that the line is from."`
 	Explain  bool   `short:"e" help:"Show which decoders and rules were tried, which condition failed, and why the rule won."`
-	All      bool   `help:"Like --explain, with every failure instead of the likeliest."`
-	Rule     *int   `placeholder:"ID" help:"Say why this rule fired or didn't."`
-	Source   string `enum:"auto,node,files" default:"auto" help:"Ask the running node, or load the files; auto loads them if no node answers."`
-	JSON     bool   `name:"json" help:"Print the answers as JSON, one a line."`
+	All      bool   `help:"Like --explain, but show every failed match instead of only the closest."`
+	Rule     *int   `placeholder:"ID" help:"Explain why this rule did or didn't fire."`
+	Source   string `enum:"auto,node,files" default:"auto" help:"Ruleset to use: node (the running node's), files (load it from disk), or auto (files if no node answers)."`
+	JSON     bool   `name:"json" help:"Print the answers as JSON, one per line."`
 }
 
 // Run analyses all lines in one session, so that frequency rules can count them.

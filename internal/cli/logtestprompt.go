@@ -14,12 +14,12 @@ import (
 	"testudo/internal/analysis/ruleset"
 )
 
-const promptHelp = `  :explain        show the steps, or stop showing them
-  :all            the same with every failure
-  :rule [ID]      say why this rule fires or doesn't, or stop saying it
+const promptHelp = `  :explain        show or hide the matching steps
+  :all            like :explain, with every failed match
+  :rule [ID]      explain why this rule does or doesn't fire; no ID stops it
   :location FILE  set the file that the lines are from
   :reset          forget the earlier lines
-  :quit           end; so do Ctrl-D and Ctrl-C
+  :quit           exit (also Ctrl-D or Ctrl-C)
 `
 
 // maxTyped is the line length beyond which package term drops typed characters. The
@@ -121,10 +121,10 @@ func (s *logtestSession) command(line string) bool {
 		s.note("Steps are shown.")
 	case name == ":rule" && argument == "":
 		s.Rule = nil
-		s.note("No rule is followed.")
+		s.note("No longer explaining a rule.")
 	case name == ":rule" && err == nil:
 		s.Rule = &id
-		s.note("Each answer says why rule %d fires or doesn't.", id)
+		s.note("Each answer explains why rule %d does or doesn't fire.", id)
 	case name == ":location" && argument != "":
 		s.Location = argument
 		s.note("Lines are from %s.", argument)

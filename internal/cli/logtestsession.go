@@ -49,7 +49,7 @@ func (c *logtestCmd) open(e *env) (s *logtestSession, err error) {
 		s.note("Asking the running node at %s.", path)
 		return s, nil
 	case c.Source == "node" && absent:
-		return nil, fmt.Errorf("no analysis answers at %s; start the node, and see that <rule_test> is enabled", path)
+		return nil, fmt.Errorf("no logtest service answers at %s; start the node and check that <rule_test> is enabled", path)
 	case c.Source == "node":
 		return nil, err
 	case absent:

@@ -33,10 +33,10 @@ A node keeps all its files in one directory, its home.
 const manTail = `.SH ENVIRONMENT
 .TP
 .B TESTUDO_HOME
-The home, unless \-\-home names one.
+The home directory, unless \-\-home is given.
 .TP
 .B TESTUDO_KEY
-The key of the cluster, for init.
+The cluster key that init uses.
 .SH FILES
 .TP
 .I /var/ossec
@@ -51,7 +51,7 @@ The log of the node.
 .I logs/alerts/alerts.json
 The alerts.
 .SH EXIT STATUS
-0 on success, 1 on failure, 2 for wrong usage, unless the command's description says otherwise.
+0 on success, 1 on failure, 2 for a usage error, unless the command's description says otherwise.
 `
 
 // Run prints the page in roff.

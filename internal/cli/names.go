@@ -19,7 +19,7 @@ import (
 
 // byFlag is the --by flag, which selects whether an argument is an agent's ID or name.
 type byFlag struct {
-	By nodekeys.By `enum:"any,id,name" default:"${by=any}" placeholder:"id|name" help:"Read the argument only as an id or only as a name, in case one agent's name is another's id."`
+	By nodekeys.By `enum:"any,id,name" default:"${by=any}" placeholder:"id|name" help:"Treat the argument only as an ID or only as a name, in case one agent's name is another's ID."`
 }
 
 // check returns an error if --by is id and a word isn't a valid ID.

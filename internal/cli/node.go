@@ -15,12 +15,12 @@ import (
 type nodeCmd struct {
 	homeFlag
 	Conf    string `short:"c" placeholder:"FILE" help:"Read this file instead of etc/ossec.conf."`
-	Test    bool   `short:"t" help:"Check the configuration, list all problems and end. The exit code is 1 if the node can't start."`
+	Test    bool   `short:"t" help:"Check the configuration, list all problems and exit. The exit code is 1 if the node can't start."`
 	Verbose bool   `short:"v" help:"With -t: print each setting and the line that sets it."`
 	JSON    bool   `name:"json" help:"With -t: write JSON."`
 	Debug   int    `short:"d" type:"counter" help:"Log more; -dd even more. The option wazuh_clusterd.debug takes precedence."`
-	Daemon  bool   `help:"Run in the background. This command returns when the node is up, or says why it isn't."`
-	Root    bool   `short:"r" help:"Stay root. By default a node that root starts becomes the user wazuh, if there is one."`
+	Daemon  bool   `help:"Run in the background. The command returns once the node is up or has failed to start."`
+	Root    bool   `short:"r" help:"Stay root. By default a node started as root switches to the user wazuh, if it exists."`
 	Quiet   bool   `short:"q" help:"Don't copy the log to standard error."`
 }
 
@@ -28,9 +28,9 @@ type nodeCmd struct {
 func (c *nodeCmd) Validate() error {
 	switch {
 	case (c.Verbose || c.JSON) && !c.Test:
-		return errors.New("-v and --json are for -t")
+		return errors.New("-v and --json require -t")
 	case c.Daemon && c.Test:
-		return errors.New("-t and --daemon exclude each other")
+		return errors.New("-t and --daemon can't be used together")
 	}
 	return nil
 }

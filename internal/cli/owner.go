@@ -52,12 +52,12 @@ func handOverHome(cfg *config.Config, to identity) error {
 	var keys []string
 	if cfg.EnrolmentEmbedded() {
 		if err := makeTimestamps(cfg); err != nil {
-			return fmt.Errorf("make the file of the times of enrolment: %w", err)
+			return fmt.Errorf("create queue/agents-timestamp: %w", err)
 		}
 		keys = keyFiles()
 	}
 	if err := handOver(cfg.Home, to, keys...); err != nil {
-		return fmt.Errorf("hand files over to user %s: %w", home.Account, err)
+		return fmt.Errorf("change the owner of files to %s: %w", home.Account, err)
 	}
 	return nil
 }

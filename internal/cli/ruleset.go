@@ -11,10 +11,10 @@ import (
 // rulesetCmd groups the subcommands of "testudo ruleset", for rule authors
 // (docs/writing-rules.md). They read files and need no running node.
 type rulesetCmd struct {
-	Check    rulesetCheckCmd    `cmd:"" help:"Find errors and known traps in rules and decoders."`
+	Check    rulesetCheckCmd    `cmd:"" help:"Find errors and common mistakes in rules and decoders."`
 	Test     rulesetTestCmd     `cmd:"" help:"Run the test files (NAME.ini) beside rules and decoders."`
-	Coverage rulesetCoverageCmd `cmd:"" help:"Name the rules that have no test."`
-	Install  rulesetInstallCmd  `cmd:"" help:"Install or renew the rules and decoders that come with Testudo."`
+	Coverage rulesetCoverageCmd `cmd:"" help:"List the rules that have no test."`
+	Install  rulesetInstallCmd  `cmd:"" help:"Install or update Testudo's bundled rules and decoders."`
 }
 
 // rulesetFlags are common to the verbs of ruleset.

@@ -11,9 +11,9 @@ import (
 // rulesetCheckCmd finds mistakes in rules and decoders.
 type rulesetCheckCmd struct {
 	rulesetFlags
-	All    bool             `help:"Report on all files, also those in the home's ruleset/ directory."`
+	All    bool             `help:"Report on all files, including those in the home's ruleset/ directory."`
 	Strict bool             `help:"Fail on warnings too."`
-	Ignore []rulecheck.Name `placeholder:"NAME" help:"Leave out the findings with these names."`
+	Ignore []rulecheck.Name `placeholder:"NAME" help:"Ignore the findings with these names."`
 }
 
 // findingsReport has the findings about the selected files.
@@ -75,7 +75,7 @@ func (r *findingsReport) String() string {
 	}
 	fmt.Fprintf(&b, "%s checked: %s, %s.\n", plural(r.Files, "file"), plural(r.Errors, "error"), plural(r.Warnings, "warning"))
 	if !r.Loads {
-		b.WriteString("The ruleset doesn't load. Check again when it does: there may be more.\n")
+		b.WriteString("The ruleset doesn't load. Fix these errors and check again: there may be more.\n")
 	} else if r.Hidden > 0 {
 		fmt.Fprintf(&b, "Other files have %s; see --all.\n", plural(r.Hidden, "finding"))
 	}

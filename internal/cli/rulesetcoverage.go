@@ -11,7 +11,7 @@ import (
 // rulesetCoverageCmd lists the rules that have no test.
 type rulesetCoverageCmd struct {
 	rulesetFlags
-	All bool    `help:"Report on all rules, also those in the home's ruleset/ directory."`
+	All bool    `help:"Report on all rules, including those in the home's ruleset/ directory."`
 	Min float64 `default:"100" placeholder:"PERCENT" help:"Fail if a smaller share of the rules is tested. Default: 100."`
 }
 

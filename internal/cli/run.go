@@ -82,7 +82,7 @@ func (r *runner) run() (err error) {
 	defer func() { err = errors.Join(err, lock.Release()) }()
 	stale, err := home.ClearPIDs(r.cfg.Home)
 	if inUse, ok := errors.AsType[*home.InUseError](err); ok {
-		return fmt.Errorf("a cluster daemon of the original runs in %s (process %d); stop it first", inUse.Home, inUse.PID)
+		return fmt.Errorf("Wazuh's cluster daemon is running in %s (process %d); stop it first", inUse.Home, inUse.PID)
 	} else if err != nil {
 		return err
 	}
@@ -126,9 +126,9 @@ func (r *runner) inUse(e *home.InUseError) error {
 		return fmt.Errorf("another command, such as an import of agents, is changing %s; start the node when it has ended", e.Home)
 	}
 	if e.PID == 0 {
-		return fmt.Errorf("another node runs in %s; one home is for one node", e.Home)
+		return fmt.Errorf("another node runs in %s; each node needs its own home", e.Home)
 	}
-	return fmt.Errorf("another node runs in %s (process %d); one home is for one node", e.Home, e.PID)
+	return fmt.Errorf("another node runs in %s (process %d); each node needs its own home", e.Home, e.PID)
 }
 
 // serve runs the node. If the node yields a service to another process that has taken
@@ -190,10 +190,10 @@ func (r *runner) reopen(hangup <-chan os.Signal) func(ctx context.Context) error
 				return nil
 			}
 			if err := r.log.Reopen(); err != nil {
-				r.log.Logger().Error("The log cannot be opened again; the old file stays in use.", slog.Any("err", err))
+				r.log.Logger().Error("Can't reopen the log; still writing to the old file.", slog.Any("err", err))
 				continue
 			}
-			r.log.Logger().Info("The log was opened again.")
+			r.log.Logger().Info("Reopened the log.")
 		}
 	}
 }

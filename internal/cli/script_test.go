@@ -104,7 +104,7 @@ func waitUntil(ts *testscript.TestScript, what string, holds func() bool) {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			ts.Fatalf("waited in vain: %s", what)
+			ts.Fatalf("timed out waiting until %s", what)
 		}
 	}
 }
@@ -172,7 +172,7 @@ func sendSignal(ts *testscript.TestScript, _ bool, args []string) {
 // gone implements "gone HOME", which waits until no process holds the home's lock.
 func gone(ts *testscript.TestScript, _ bool, args []string) {
 	dir := ts.MkAbs(args[0])
-	waitUntil(ts, args[0]+" is at rest", func() bool {
+	waitUntil(ts, args[0]+" is unlocked", func() bool {
 		lock, err := home.LockAs(dir, home.StartedAs(dir))
 		if err != nil {
 			return false

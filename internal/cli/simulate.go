@@ -17,24 +17,24 @@ import (
 // cluster.
 type simulateCmd struct {
 	Agents simulateAgentsCmd `cmd:"" help:"Write states of simulated agents into the nodes' databases. Then check that the nodes agree."`
-	Enroll simulateEnrollCmd `cmd:"" help:"Enrol simulated agents at a given rate, and count the results."`
-	Fleet  simulateFleetCmd  `cmd:"" help:"Connect simulated agents, send events, and count what arrives."`
+	Enroll simulateEnrollCmd `cmd:"" help:"Enrol simulated agents at a given rate and report the results."`
+	Fleet  simulateFleetCmd  `cmd:"" help:"Connect simulated agents, send events and check their arrival."`
 }
 
 // simulateAgentsCmd writes the states of simulated agents directly to the nodes'
 // databases.
 type simulateAgentsCmd struct {
-	Nodes       []string      `required:"" placeholder:"HOME" help:"Homes of all nodes on this machine, including the master's; or sockets of agent databases, which then get the agents and groups directly."`
-	Count       int           `default:"100000" help:"Agents."`
+	Nodes       []string      `required:"" placeholder:"HOME" help:"Homes of all nodes on this machine, including the master's. Or sockets of agent databases, to write the agents and groups to them directly."`
+	Count       int           `default:"100000" help:"Number of agents."`
 	Keepalive   time.Duration `default:"10s" help:"Time between two keep-alives of an agent."`
 	Light       bool          `help:"Keep-alives write only time and state. By default each writes all data of the agent, as 4.7.5 does."`
-	Churn       string        `default:"1%" placeholder:"SHARE" help:"Share of the agents that move to another node, leave and return, or change groups in each minute."`
-	Groups      int           `default:"50" help:"Groups besides default."`
-	Duration    time.Duration `default:"1m" help:"Duration; 0 until Ctrl-C."`
+	Churn       string        `default:"1%" placeholder:"SHARE" help:"Share of the agents per minute that move to another node, leave and return, or change groups."`
+	Groups      int           `default:"50" help:"Number of groups in addition to default."`
+	Duration    time.Duration `default:"1m" help:"How long to run; 0 runs until Ctrl-C."`
 	Seed        uint64        `default:"1" help:"Seed of the random numbers."`
-	Connections int           `default:"16" help:"Connections to each database."`
+	Connections int           `default:"16" help:"Number of connections to each database."`
 	Patience    time.Duration `default:"1m" help:"Time limit for the nodes to agree, and for a write to become visible."`
-	Setup       time.Duration `default:"10m" help:"Time limit for the workers to learn of the agents and groups."`
+	Setup       time.Duration `default:"10m" help:"Time limit for the agents and groups to reach the workers."`
 	Remove      bool          `help:"Remove agents and groups at the end."`
 	Cleanup     bool          `help:"Only remove the agents and groups of earlier simulations."`
 	JSON        bool          `name:"json" help:"Write the result as JSON."`
@@ -48,7 +48,7 @@ func (c *simulateAgentsCmd) Validate() (err error) {
 		return fmt.Errorf("--churn: %w", err)
 	}
 	if c.Remove && c.Cleanup {
-		return errors.New("--cleanup does nothing but remove; leave --remove out")
+		return errors.New("--cleanup can't be used with --remove")
 	}
 	return nil
 }
@@ -58,7 +58,7 @@ func parseShare(text string) (float64, error) {
 	number, percent := strings.CutSuffix(text, "%")
 	value, err := strconv.ParseFloat(number, 64)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no share; write 1%% or 0.01", text)
+		return 0, fmt.Errorf("%q is not a fraction; write 1%% or 0.01", text)
 	}
 	if percent {
 		value /= 100
@@ -104,7 +104,7 @@ func (c *simulateAgentsCmd) Run(e *env) error {
 		return fmt.Errorf("write the result: %w", err)
 	}
 	if !c.Remove {
-		display.out.Linef("The agents stay. To remove them: testudo simulate agents --cleanup --nodes %s", quoteArg(strings.Join(c.Nodes, ",")))
+		display.out.Linef("The agents stay registered. To remove them: testudo simulate agents --cleanup --nodes %s", quoteArg(strings.Join(c.Nodes, ",")))
 	}
 	switch {
 	case err != nil:
@@ -146,7 +146,7 @@ func (c *simulateAgentsCmd) cleanup(e *env, o simulate.Options, display *simulat
 	}
 	_, err = fmt.Fprintf(e.out, "Removed %s and %s.\n", plural(removed.Agents, "agent"), plural(removed.Groups, "group"))
 	for _, name := range removed.Left {
-		fmt.Fprintf(e.err, "testudo: etc/shared/%s holds files of somebody else and stays\n", name)
+		fmt.Fprintf(e.err, "testudo: kept etc/shared/%s because it contains files that the simulation didn't create\n", name)
 	}
 	return err
 }
@@ -189,7 +189,7 @@ func (s *simulationScreen) progress(what string, done, total int) {
 }
 
 func (s *simulationScreen) status(st simulate.Status) {
-	line := fmt.Sprintf("%4.0fs  %.0f of %.0f keep-alives/s, %d missed; %d moved, %d left, %d back, %d changed groups; lag %s, groups %s; %d looked for",
+	line := fmt.Sprintf("%4.0fs  %.0f of %.0f keep-alives/s, %d missed; %d moved, %d left, %d back, %d changed groups; lag %s, groups %s; %d pending",
 		st.Elapsed.Seconds(), st.Achieved, st.Asked, st.Missed, st.Moved, st.Left, st.Returned, st.Groups,
 		lagText(st.StateLag), lagText(st.GroupLag), st.Awaited)
 	if st.Refused > 0 {

@@ -14,18 +14,18 @@ import (
 
 // simulateEnrollCmd enrols simulated agents.
 type simulateEnrollCmd struct {
-	Servers      []string      `placeholder:"ADDR[:PORT]" help:"Enrolment ports of any nodes, or of a load balancer before them. The agents use them in turn."`
-	Rate         float64       `default:"200" help:"New agents a second, however long each takes; 0: each begins when another is done."`
-	Count        int           `default:"20000" help:"Agents."`
-	Clients      int           `default:"256" help:"Maximum number of agents that enrol at the same time. If all are busy the next one begins late, and its time counts from when it should have begun."`
+	Servers      []string      `placeholder:"ADDR[:PORT]" help:"Enrolment ports of any nodes, or of a load balancer in front of them. The agents use them in turn."`
+	Rate         float64       `default:"200" help:"Enrolments to start per second, regardless of latency; 0 starts each as soon as a client is free."`
+	Count        int           `default:"20000" help:"Number of agents."`
+	Clients      int           `default:"256" help:"Maximum number of agents that enrol at the same time. If all clients are busy, the next agent starts late and the delay counts towards its latency."`
 	Duration     time.Duration `help:"Stop after this time. Default: when all agents are done."`
-	Tries        int           `default:"1" help:"Attempts of an agent that gets no key, each at the next server."`
+	Tries        int           `default:"1" help:"Maximum number of attempts per agent, each at the next server."`
 	Pause        time.Duration `default:"1s" help:"Time between two attempts."`
 	Timeout      time.Duration `default:"10s" help:"Time limit of one attempt."`
 	Group        []string      `placeholder:"NAME" help:"Groups of each agent."`
 	PasswordFile string        `placeholder:"FILE" help:"Read the enrolment password from this file (- for standard input)."`
 	CA           string        `name:"ca" placeholder:"FILE" help:"CA certificate, or the servers' own, to verify them with. Default: don't verify them."`
-	Mark         string        `placeholder:"HEX" help:"Hexadecimal digits in the names of the agents, sim-enrol-HEX-N. Default: random."`
+	Mark         string        `placeholder:"HEX" help:"Hexadecimal tag for the agent names, which have the form sim-enrol-HEX-N. Default: random."`
 	Check        []string      `placeholder:"HOME" help:"Homes of nodes on this machine: wait until their client.keys contain all new keys."`
 	Patience     time.Duration `default:"1m" help:"Time limit of --check."`
 	Cleanup      string        `placeholder:"HOME" help:"Only remove the agents of earlier runs from the master with this home; with --mark, only those of that run."`
@@ -36,9 +36,9 @@ type simulateEnrollCmd struct {
 func (c *simulateEnrollCmd) Validate() error {
 	switch {
 	case c.Cleanup == "" && len(c.Servers) == 0:
-		return errors.New("--servers must say where to enrol, or --cleanup what to remove")
+		return errors.New("give --servers to enrol agents, or --cleanup to remove them")
 	case c.Cleanup != "" && len(c.Servers)+len(c.Check) > 0:
-		return errors.New("--cleanup does nothing but remove; leave --servers and --check out")
+		return errors.New("--cleanup can't be used with --servers or --check")
 	case c.Patience < 0:
 		return errors.New("--patience must not be negative")
 	}
@@ -85,7 +85,7 @@ func (c *simulateEnrollCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	display.out.Linef("The agents stay. To remove them: testudo simulate enroll --mark %s --cleanup HOME", report.Mark)
+	display.out.Linef("The agents stay registered. To remove them: testudo simulate enroll --mark %s --cleanup HOME", report.Mark)
 	if report.Problem != "" {
 		return errors.New(report.Problem)
 	}
@@ -116,7 +116,7 @@ func (c *simulateEnrollCmd) cleanup(e *env, display *simulationScreen) error {
 
 // enrolStatus prints the status line of an enrolment simulation.
 func (s *simulationScreen) enrolStatus(st simulate.EnrolStatus) {
-	line := fmt.Sprintf("%4.0fs  %d begun, %d have keys (%.0f/s), %d ask; %s", st.Elapsed.Seconds(), st.Begun, st.Enrolled,
+	line := fmt.Sprintf("%4.0fs  %d started, %d have keys (%.0f/s), %d in progress; %s", st.Elapsed.Seconds(), st.Begun, st.Enrolled,
 		float64(st.Enrolled)/st.Elapsed.Seconds(), st.Open, latencyText(st.Latency))
 	if st.Failed > 0 {
 		line += fmt.Sprintf("; %d tries FAILED", st.Failed)
@@ -143,7 +143,7 @@ func enrolTable(r simulate.EnrolReport, width int) string {
 		{"got a key", fmt.Sprintf("%d, %.1f a second for %.1f s", r.Enrolled, r.Achieved, r.Seconds)},
 		{"gave up", fmt.Sprint(r.GaveUp)},
 		{"time to the key", latencyText(r.Latency)},
-		{"latest beginning", fmt.Sprintf("%.0f ms after its time", r.Late)},
+		{"latest beginning", fmt.Sprintf("%.0f ms behind schedule", r.Late)},
 	}
 	if len(r.Servers) > 1 {
 		for _, s := range r.Servers {

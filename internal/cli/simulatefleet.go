@@ -18,23 +18,23 @@ import (
 
 // simulateFleetCmd connects simulated agents to nodes and sends events.
 type simulateFleetCmd struct {
-	Servers       []string      `required:"" placeholder:"ADDR[:PORT]" help:"Nodes, or a load balancer before them. An agent that can't connect tries the next one."`
+	Servers       []string      `required:"" placeholder:"ADDR[:PORT]" help:"Nodes, or a load balancer in front of them. An agent that can't connect tries the next one."`
 	Enroll        []string      `xor:"keys" placeholder:"ADDR[:PORT]" help:"Enrol new agents first, at these ports."`
 	Keys          string        `xor:"keys" placeholder:"HOME" help:"Use agents that earlier simulations have enrolled. HOME is the home of a node."`
-	Count         int           `default:"100" help:"Agents."`
-	Rate          float64       `default:"1000" help:"Events a second of all agents together."`
-	Duration      time.Duration `default:"1m" help:"Duration; 0 until Ctrl-C."`
+	Count         int           `default:"100" help:"Number of agents."`
+	Rate          float64       `default:"1000" help:"Total events per second from all agents."`
+	Duration      time.Duration `default:"1m" help:"How long to run; 0 runs until Ctrl-C."`
 	Keepalive     time.Duration `default:"10s" help:"Time between two keep-alives of an agent."`
-	Ramp          float64       `default:"1000" help:"Agents that connect in each second at first; 0 for all at once."`
-	Retries       int           `default:"5" help:"Failed attempts until an agent tries the next server."`
+	Ramp          float64       `default:"1000" help:"New connections per second at the start; 0 connects all agents at once."`
+	Retries       int           `default:"5" help:"Number of failed attempts before an agent tries the next server."`
 	RetryInterval time.Duration `default:"1s" help:"Time between two attempts; real agents wait 10s."`
 	UDP           bool          `name:"udp" help:"Connect over UDP. Events may be lost then."`
 	Blowfish      bool          `help:"Encrypt like agents before 3.5."`
 	Check         []string      `placeholder:"HOME" help:"Homes of the nodes on this machine: look for every event in their archives. They need <logall_json>yes</logall_json> in etc/ossec.conf."`
-	Alerts        bool          `help:"Send only logins, each of which raises an alert, and let --check look among the alerts."`
+	Alerts        bool          `help:"Send only logins, each of which raises an alert, and make --check search the alerts instead of the archives."`
 	Patience      time.Duration `default:"30s" help:"Time limit of --check."`
 	PasswordFile  string        `placeholder:"FILE" help:"Read the enrolment password from this file (- for standard input)."`
-	CA            string        `name:"ca" placeholder:"FILE" help:"CA certificate, or the servers' own, to verify those of --enroll with. Default: don't verify them."`
+	CA            string        `name:"ca" placeholder:"FILE" help:"CA certificate, or the servers' own, to verify the --enroll servers with. Default: don't verify them."`
 	JSON          bool          `name:"json" help:"Write the result as JSON."`
 }
 
@@ -42,9 +42,9 @@ type simulateFleetCmd struct {
 func (c *simulateFleetCmd) Validate() error {
 	switch {
 	case len(c.Enroll) == 0 && c.Keys == "":
-		return errors.New("--enroll must say where the agents get keys, or --keys who has them")
+		return errors.New("give --enroll to enrol new agents, or --keys to reuse existing ones")
 	case len(c.Enroll) == 0 && c.PasswordFile+c.CA != "":
-		return errors.New("--password-file and --ca are for --enroll")
+		return errors.New("--password-file and --ca require --enroll")
 	case c.Count < 1 || c.Retries < 1:
 		return errors.New("--count and --retries must be at least 1")
 	}
@@ -97,7 +97,7 @@ func (c *simulateFleetCmd) Run(e *env) error {
 		return fmt.Errorf("write the result: %w", err)
 	}
 	if c.Keys == "" {
-		display.out.Linef("The agents stay. To use them again: --keys HOME; to remove them: 'testudo simulate enroll --cleanup HOME', with the home of the master")
+		display.out.Linef("The agents stay registered. To use them again: --keys HOME; to remove them: 'testudo simulate enroll --cleanup HOME', with the home of the master")
 	}
 	if report.Problem != "" {
 		return errors.New(report.Problem)
@@ -142,7 +142,7 @@ func (s *simulationScreen) fleetStatus(st simulate.FleetStatus) {
 		line += fmt.Sprintf(", %d arrived (p50 %.0f, p99 %.0f ms)", st.Arrived, st.Latency.P50, st.Latency.P99)
 	}
 	if st.Waiting > 0 {
-		line += fmt.Sprintf("; %d wait", st.Waiting)
+		line += fmt.Sprintf("; %d waiting", st.Waiting)
 	}
 	if st.Cuts > 0 || st.Failed > 0 {
 		line += fmt.Sprintf("; %d connections broke, %d attempts failed", st.Cuts, st.Failed)
@@ -165,9 +165,9 @@ func fleetTable(r simulate.FleetReport, width int) string {
 	}
 	if r.Checked {
 		rows = append(rows, [][]string{
-			{"events arrived", fmt.Sprintf("%d; %d came twice", r.Arrived, r.Twice)},
+			{"events arrived", fmt.Sprintf("%d; %d duplicates", r.Arrived, r.Twice)},
 			{"event to file", latencyText(r.Latency)},
-			{"lost", fmt.Sprintf("%d, and %d of the last second before a connection broke", r.Lost, r.Excused)},
+			{"lost", fmt.Sprintf("%d, plus %d sent in the last second before a connection broke", r.Lost, r.Excused)},
 		}...)
 		for _, a := range r.Archives {
 			rows = append(rows, []string{"  in " + a.Home, fmt.Sprintf("%d events", a.Events)})

@@ -21,8 +21,8 @@ type statusCmd struct {
 
 // Help returns the details for the help and the man page.
 func (*statusCmd) Help() string {
-	return "Exit codes are those of init scripts: 0 running, 1 not running but its pid file is left, 3 not running, 4 unknown. " +
-		"With --wait, 150 is running but not ready."
+	return "Exit codes follow the convention for init scripts: 0 running, 1 not running but a pid file remains, 3 not running, 4 unknown. " +
+		"With --wait, 150 means running but not ready."
 }
 
 // Exit codes of status, as in the Linux Standard Base.

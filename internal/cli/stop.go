@@ -14,13 +14,13 @@ import (
 // stopCmd stops the node of a home.
 type stopCmd struct {
 	nodeFlags
-	Timeout time.Duration `default:"1m" help:"Time limit for the node to end."`
-	Kill    bool          `help:"Kill the node if it hasn't ended by then. Events that it hasn't analysed are lost."`
+	Timeout time.Duration `default:"1m" help:"How long to wait for the node to exit."`
+	Kill    bool          `help:"Kill the node if it hasn't exited within --timeout. Events that it hasn't analysed are lost."`
 }
 
 // Help returns the details for the help and the man page.
 func (*stopCmd) Help() string {
-	return "The exit code is 0 if the node has ended or wasn't running. Stop a node that systemd runs with systemctl."
+	return "The exit code is 0 if the node has exited or wasn't running. If systemd manages the node, use systemctl instead."
 }
 
 // Validate checks that --timeout is positive.
@@ -71,7 +71,7 @@ func (c *stopCmd) Run(e *env) error {
 	case c.JSON:
 		return writeJSON(e.out, r)
 	case r.PID == 0:
-		return e.print(fmt.Sprintf("No node runs in %s.\n", dir))
+		return e.print(fmt.Sprintf("No node is running in %s.\n", dir))
 	case r.Killed:
 		return e.print(fmt.Sprintf("Killed the node in %s, process %d.\n", dir, r.PID))
 	}

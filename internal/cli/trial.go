@@ -27,7 +27,7 @@ func endTrial(dir string) (warnings []config.Problem, err error) {
 	if undone {
 		warnings = []config.Problem{{
 			Severity: config.SeverityWarning, File: filepath.Join(dir, config.ConfPath),
-			Text: "The last node ended while it tried a new configuration. The one before is back; make the change again.",
+			Text: "The node stopped while it was validating a new configuration. The previous configuration was restored; make the change again.",
 		}}
 	}
 	return warnings, err

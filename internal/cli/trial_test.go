@@ -44,8 +44,8 @@ func TestEndTrial(t *testing.T) {
 	if err := running.Release(); err != nil {
 		t.Fatal(err)
 	}
-	if warnings, err := endTrial(dir); err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].String(), "The one before is back") {
-		t.Errorf("warnings %v, %v", warnings, err)
+	if warnings, err := endTrial(dir); err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].String(), "The previous configuration was restored") {
+		t.Errorf("got warnings %v, error %v", warnings, err)
 	}
 	is(before)
 	if warnings, err := endTrial(dir); len(warnings) > 0 || err != nil {
