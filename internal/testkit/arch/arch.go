@@ -1,7 +1,7 @@
-// Package arch is the rules of this house as a test: which package may import
-// which (folders.txt), who owns a third-party library (libraries.txt), a doc
-// comment for every package, sizes of files and functions, names that say
-// nothing, and habits that make tests slow or packages hard to reason about.
+// Package arch enforces the project's structural rules as a test: which package may
+// import which (folders.txt), which package may use a third-party library
+// (libraries.txt), package comments and names, size limits for files and functions, and
+// a ban on init functions and on sleeping in tests.
 package arch
 
 import (
@@ -33,15 +33,15 @@ type pkg struct {
 	files []*source
 }
 
-// house is a whole module.
+// project is a parsed Go module.
 type house struct {
 	module   string
 	set      *token.FileSet
 	packages []*pkg
 }
 
-// load parses all Go files below root, whose module has that path. Folders
-// that the Go tool leaves out are left out.
+// load parses all Go files below root, the directory of the named module. It skips the
+// folders that the go tool ignores.
 func load(root fs.FS, module string) (*house, error) {
 	h := &house{module: module, set: token.NewFileSet()}
 	byDir := make(map[string]*pkg)
@@ -105,7 +105,7 @@ func modulePath(root string) (string, error) {
 	return "", errors.New("go.mod names no module")
 }
 
-// position is FILE:LINE of a node.
+// position returns the position of a syntax node as FILE:LINE.
 func (h *house) position(n ast.Node) string {
 	p := h.set.Position(n.Pos())
 	return fmt.Sprintf("%s:%d", p.Filename, p.Line)

@@ -9,7 +9,7 @@ import (
 	"testing/fstest"
 )
 
-// TestHouse holds the whole module to the rules.
+// TestRules checks the whole module against the rules.
 func TestHouse(t *testing.T) {
 	const root = "../../.."
 	module, err := modulePath(root)
@@ -54,7 +54,8 @@ func TestHouse(t *testing.T) {
 	}
 }
 
-// TestArchitecture_NamesEveryPackage holds the table of ARCHITECTURE.md to the folders.
+// TestArchitecture_NamesEveryPackage checks that the table in ARCHITECTURE.md lists
+// every package.
 func TestArchitecture_NamesEveryPackage(t *testing.T) {
 	const root = "../../.."
 	text, err := os.ReadFile(root + "/ARCHITECTURE.md")
@@ -89,7 +90,7 @@ func TestArchitecture_NamesEveryPackage(t *testing.T) {
 	}
 }
 
-// build makes a house of these files, in module m.
+// build parses the given files as a module named m.
 func build(t *testing.T, files map[string]string) *house {
 	t.Helper()
 	root := fstest.MapFS{}

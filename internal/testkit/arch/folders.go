@@ -9,9 +9,9 @@ import (
 // testFolder holds packages that only test files may import.
 const testFolder = "testkit"
 
-// plan is the content of folders.txt.
+// folderRules is the parsed content of folders.txt.
 type plan struct {
-	level      map[string]int       // folder -> line, counted from the bottom of the architecture
+	level      map[string]int       // folder -> its line in folders.txt; lower layers come first
 	exceptions map[[2]string]string // importer, imported -> reason
 }
 
@@ -50,8 +50,8 @@ func (p *plan) add(line string, number int) error {
 	return nil
 }
 
-// checkFolders finds packages outside the listed folders, imports that go up or
-// sideways, and imports of test packages by the program.
+// checkFolders reports packages outside the listed folders, imports of a higher or
+// sibling layer, and imports of test packages by non-test code.
 func (h *house) checkFolders(p *plan) (problems []string) {
 	for _, one := range h.packages {
 		name, inside := strings.CutPrefix(one.dir, "internal/")
@@ -79,8 +79,8 @@ func (h *house) checkFolders(p *plan) (problems []string) {
 	return problems
 }
 
-// judge returns what is wrong with an import, or "". inside is false for
-// packages outside internal, which may import everything but test packages.
+// checkImport returns why package name may not import target, or "". inside is false
+// for packages outside internal, which may import everything but test packages.
 func (p *plan) judge(name string, inside bool, target string) string {
 	from, to := folderOf(name), folderOf(target)
 	switch {

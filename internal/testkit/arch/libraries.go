@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// forTests is the owner of libraries that only tests import.
+// forTests marks a library in libraries.txt that only tests may import.
 const forTests = "tests"
 
-// owners is the content of libraries.txt: module path without version, to the
-// packages that may import it.
+// owners is the parsed content of libraries.txt. It maps a module path without version
+// to the packages that may import it.
 type owners map[string][]string
 
 func parseOwners(text string) (owners, error) {
@@ -41,8 +41,7 @@ func (o owners) of(imported string) []string {
 	return nil
 }
 
-// checkLibraries finds third-party imports that nobody owns, or in a package
-// that does not own them.
+// checkLibraries reports third-party imports that libraries.txt doesn't allow.
 func (h *house) checkLibraries(o owners) (problems []string) {
 	for _, one := range h.packages {
 		name := strings.TrimPrefix(one.dir, "internal/")

@@ -8,16 +8,16 @@ import (
 	"strings"
 )
 
-// Limits of what one can read at once.
+// Size limits for source files and functions.
 const (
 	maxFileLines     = 500
 	maxFunctionLines = 80
 )
 
-// empty are names that do not say what is in a package.
+// vagueNames are package names that don't describe the package's content.
 var empty = []string{"util", "utils", "common", "helper", "helpers", "misc", "base", "types", "models"}
 
-// checkDocs finds packages without a doc comment, and names that say nothing.
+// checkDocs reports packages that have no doc comment or a vague name.
 func (h *house) checkDocs() (problems []string) {
 	for _, one := range h.packages {
 		name := one.files[0].tree.Name.Name
@@ -63,9 +63,9 @@ func (h *house) checkSizes() (problems []string) {
 	return problems
 }
 
-// checkHabits finds functions that run when a package is merely imported, and
-// tests that wait for a time instead of an event. In a package whose tests use
-// synctest a sleep costs no time, and is taken to be in a bubble.
+// checkHabits reports init functions and calls of time.Sleep in tests. Sleeping is
+// allowed in packages whose tests import testing/synctest, where the clock is assumed
+// to be fake.
 func (h *house) checkHabits() (problems []string) {
 	for _, one := range h.packages {
 		bubbles := slices.ContainsFunc(one.files, func(s *source) bool {

@@ -1,6 +1,6 @@
-// Package chaos holds tests of whole nodes as real processes that have a hard
-// time: killed at any instant, with a full disk, with files they cannot read.
-// It holds nothing but tests; the processes are this test binary itself.
+// Package chaos tests real node processes under faults: kills at random moments, full
+// disks and unreadable files. It contains only tests; the nodes are copies of the test
+// binary.
 package chaos
 
 import (
@@ -27,8 +27,8 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// TestMain is the node as well: called as "testudo" this binary is that
-// program.
+// TestMain runs the testudo program instead of the tests if the binary is called
+// "testudo".
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "testudo" {
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
@@ -36,10 +36,10 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// quick are intervals that make a failure heal while a test waits for it.
+// fastIntervals is a cluster.json with short intervals, so that nodes recover quickly.
 const quick = `{"intervals": {"worker": {"sync_integrity": 1, "connection_retry": 1}, "master": {"recalculate_integrity": 1}}}`
 
-// cluster makes the homes of a master and workers and starts nothing.
+// newCluster creates the homes of a master and its workers without starting them.
 func cluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 	t.Helper()
 	if o.ClusterJSON == "" {
@@ -60,7 +60,7 @@ func cluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 	return f
 }
 
-// started makes a cluster and waits until all of it is ready.
+// startCluster starts a cluster and waits until all nodes are ready.
 func started(t *testing.T, o fleet.Options) *fleet.Fleet {
 	t.Helper()
 	f := cluster(t, o)
@@ -76,7 +76,7 @@ func within(t *testing.T, limit time.Duration) context.Context {
 	return ctx
 }
 
-// tree is what a node's synchronised directories hold.
+// tree returns the manifest of a node's synchronised directories.
 func tree(t *testing.T, n *fleet.Node) *manifest.Manifest {
 	t.Helper()
 	open, err := filetree.Open(n.Home, filetree.Options{Items: manifest.DefaultItems(), UID: -1, GID: -1})
@@ -91,7 +91,8 @@ func tree(t *testing.T, n *fleet.Node) *manifest.Manifest {
 	return scan.Manifest
 }
 
-// eventually polls until nothing is wrong any more, or fails with what is.
+// eventually polls until check returns "". After limit it fails the test with the last
+// result.
 func eventually(t *testing.T, limit time.Duration, wrong func() string) {
 	t.Helper()
 	ctx := within(t, limit)
@@ -110,7 +111,7 @@ func eventually(t *testing.T, limit time.Duration, wrong func() string) {
 	}
 }
 
-// pause waits; a kill at a random instant is an event of its own.
+// pause sleeps for d, for example to kill a node at a random moment.
 func pause(t *testing.T, d time.Duration) {
 	t.Helper()
 	select {
@@ -138,7 +139,7 @@ func differences(t *testing.T, f *fleet.Fleet) string {
 	return ""
 }
 
-// put saves a file of a node whole, below its home.
+// put writes a file atomically below a node's home.
 func put(t *testing.T, n *fleet.Node, path, content string) {
 	t.Helper()
 	if err := save(n.Home, path, []byte(content)); err != nil {
@@ -146,8 +147,8 @@ func put(t *testing.T, n *fleet.Node, path, content string) {
 	}
 }
 
-// save writes beside the synchronised directories and renames into them, so
-// that a half-written file is never a master's will.
+// save writes a temporary file outside the synchronised directories and renames it into
+// place, so that the master never distributes a half-written file.
 func save(home, path string, content []byte) error {
 	full := filepath.Join(home, path)
 	if err := os.MkdirAll(filepath.Dir(full), 0o770); err != nil {
@@ -160,7 +161,7 @@ func save(home, path string, content []byte) error {
 	return os.Rename(aside, full)
 }
 
-// logText is a node's cluster.log.
+// logText returns a node's cluster.log.
 func logText(n *fleet.Node) string {
 	text, err := os.ReadFile(filepath.Join(n.Home, "logs/cluster.log"))
 	if err != nil {
@@ -174,8 +175,8 @@ func tail(n *fleet.Node, lines int) string {
 	return strings.Join(all[max(0, len(all)-lines):], "\n")
 }
 
-// verify stops all nodes and checks what must hold in the end: equal trees,
-// whole files, sound databases, nothing left behind.
+// verify stops all nodes and checks the final state: equal file trees, intact databases
+// and no leftover files.
 func verify(t *testing.T, f *fleet.Fleet) {
 	t.Helper()
 	for _, n := range f.Nodes() {
@@ -197,7 +198,7 @@ func verify(t *testing.T, f *fleet.Fleet) {
 	}
 }
 
-// sound checks the structure of a node's database.
+// checkFileStateDB runs SQLite's integrity check on a node's cluster.db.
 func sound(t *testing.T, n *fleet.Node) {
 	t.Helper()
 	path := filepath.Join(n.Home, "queue/db/cluster.db")
@@ -206,7 +207,8 @@ func sound(t *testing.T, n *fleet.Node) {
 		t.Errorf("%s: cluster.db: %d bytes, %v", n.Name, len(head), err)
 		return
 	}
-	// The marks are those of the file itself: its structure is what counts here.
+	// Take the schema version and application ID from the file's own header, so that
+	// only its integrity is checked.
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{
 		Path: path, ReadOnly: true, Migrations: make([]string, binary.BigEndian.Uint32(head[60:])),
 		AppID: int32(binary.BigEndian.Uint32(head[68:])),
@@ -229,7 +231,8 @@ func sound(t *testing.T, n *fleet.Node) {
 	}
 }
 
-// leftovers lists files that a node that was ended properly must not leave.
+// leftovers lists the temporary and pid files that a clean shutdown should have
+// removed.
 func leftovers(t *testing.T, n *fleet.Node) (left []string) {
 	t.Helper()
 	err := filepath.WalkDir(n.Home, func(path string, d fs.DirEntry, err error) error {

@@ -22,7 +22,7 @@ import (
 	"testudo/internal/lab/simulate"
 )
 
-// arrival tells when an agent has connected.
+// connectWatcher closes its channel when an agent first connects.
 type arrival struct {
 	agentline.NopWatcher
 	once      sync.Once
@@ -33,7 +33,7 @@ func (a *arrival) Connected(agentline.Server, time.Duration) {
 	a.once.Do(func() { close(a.connected) })
 }
 
-// newKeys returns the keys of new agents.
+// newKeys enrols agents at a node and returns their keys.
 func newKeys(t *testing.T, at *fleet.Node, agents int) []agent.Key {
 	t.Helper()
 	e, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: []string{enrolAddress(at)}, Count: agents, Tries: 3})
@@ -48,7 +48,7 @@ func newKeys(t *testing.T, at *fleet.Node, agents int) []agent.Key {
 	return nil
 }
 
-// Agents that have enrolled at one node connect to another one at once.
+// An agent that has enrolled at one node can connect to another one immediately.
 func TestLine_KeyIsKnownEverywhere(t *testing.T) {
 	t.Parallel()
 	f := started(t, fleet.Options{Workers: 2})
@@ -76,15 +76,15 @@ func TestLine_KeyIsKnownEverywhere(t *testing.T) {
 	}
 }
 
-// company are peers of the agents' port that misbehave.
+// badPeers opens connections to the agent port that misbehave.
 type company struct {
 	t       *testing.T
 	address string
-	key     agent.Key // of the one that is an agent
+	key     agent.Key // valid agent key, for messages that must decrypt
 	tasks   sync.WaitGroup
 }
 
-// frame returns a message of the agent as it goes over TCP.
+// frame returns an encrypted agent message with its TCP length prefix.
 func (c *company) frame(count uint32, secret agent.Secret, message string) []byte {
 	key := envelope.NewKey(c.key.Text, c.key.Name, secret)
 	wire, err := key.SealAs(make([]byte, 4), c.key.Text, envelope.AES, envelope.Counter{Global: 1, Local: count}, []byte(message))
@@ -95,7 +95,7 @@ func (c *company) frame(count uint32, secret agent.Secret, message string) []byt
 	return wire
 }
 
-// stay sends pieces on a connection of its own that stays open.
+// send writes pieces to a new connection and leaves it open.
 func (c *company) stay(pieces ...[]byte) net.Conn {
 	conn, err := net.Dial("tcp", c.address) //nolint:noctx // loopback
 	if err != nil {
@@ -110,7 +110,8 @@ func (c *company) stay(pieces ...[]byte) net.Conn {
 	return conn
 }
 
-// visit sends pieces, too. The node has to close the connection.
+// sendExpectClose is like send, but fails the test unless the node closes the
+// connection.
 func (c *company) visit(who string, pieces ...[]byte) {
 	conn := c.stay(pieces...)
 	c.tasks.Go(func() {
@@ -121,8 +122,8 @@ func (c *company) visit(who string, pieces ...[]byte) {
 	})
 }
 
-// A node serves its agents while others send garbage, nothing, single bytes, messages of
-// a wrong key and old ones. The log stays short.
+// A node keeps serving its agents while other peers stay silent or send garbage, single
+// bytes, replayed messages or messages with a wrong key. The log stays short.
 func TestLine_BadCompany(t *testing.T) {
 	t.Parallel()
 	visits := 1000
@@ -156,7 +157,7 @@ func TestLine_BadCompany(t *testing.T) {
 	c.visit("old message", c.frame(1, c.key.Secret, "#!-agent startup "), event, event)
 	c.visit("malformed id", []byte("\x02\x00\x00\x00!x"))
 	c.tasks.Wait() // before garbage reaches the log's limit for malformed messages
-	c.stay()       // silent
+	c.stay()       // a peer that sends nothing
 	slow := c.frame(1, c.key.Secret, "#!-agent startup ")
 	c.stay(slices.Collect(slices.Chunk(slow[:len(slow)-1], 1))...)
 	random := rand.New(rand.NewPCG(1, 2))

@@ -24,23 +24,24 @@ import (
 )
 
 const (
-	reporters = 5  // connections that write at a time
-	enrolled  = 2  // new agents of each of them, each time
-	askedAt   = 60 // agents asked for in one statement
+	reporters = 5  // concurrent writing connections
+	enrolled  = 2  // new agents per reporter and round
+	askedAt   = 60 // agents per SELECT statement
 )
 
-// written is what the database must hold of an agent: the values of the writes
-// that were answered. A nil value was never written.
+// dbRow is an agent's database row, either as read or as expected from the acknowledged
+// writes. In an expected row, a nil field was never written.
 type written struct {
 	Key    *string `json:"internal_key"`
 	Added  int64   `json:"date_add"`
 	Sum    *string `json:"config_sum"`
 	Status *string `json:"connection_status"`
-	Alive  int64   `json:"last_keepalive"` // not before this
+	Alive  int64   `json:"last_keepalive"` // in an expected row, a lower bound
 	Groups *string `json:"group"`
 }
 
-// lacks says what a row does not have of what was written; empty for nothing.
+// mismatch describes the first field in which row differs from the expected w, or
+// returns "".
 func (w written) lacks(row written) string {
 	for _, f := range []struct {
 		name      string
@@ -69,26 +70,27 @@ func shown(text *string) string {
 	return *text
 }
 
-// reporter is one connection to a node's database that enrols agents of its own
-// and writes what they report.
+// reporter is a database client that inserts its own agents, writes random updates for
+// them and remembers which writes were acknowledged.
 type reporter struct {
 	*rand.Rand
-	onWorker bool  // where groups are the master's to set
-	fresh    []int // agents to be enrolled first
+	onWorker bool  // don't write groups: only the master sets them
+	fresh    []int // agents to insert before any update
 	agents   []int
-	answered map[int]written // what was answered "ok"
-	doubt    *written        // of inDoubt, if the write without an answer was carried out
+	answered map[int]written // expected rows, from the writes answered "ok"
+	doubt    *written        // the row of agent inDoubt if the last, unanswered write took effect
 	inDoubt  int
-	touched  map[int]bool // since the last look
+	touched  map[int]bool // agents written since the last check
 	writes   int
 }
 
-// groupLists are what agents are assigned, one after the other.
+// groupLists returns the group assignments that reporters cycle through.
 func groupLists() []string {
 	return []string{"g0", "g1", "g0,g1", "g2", "g1,g2", "g3,g0", "g3", "g2,g3,g1"}
 }
 
-// next is the next write: the agent, its command, what it leaves there.
+// next returns a random write: the agent's ID, the command and the row expected
+// afterwards.
 func (r *reporter) next() (id int, command string, after written) {
 	r.writes++
 	now := time.Now().Unix()
@@ -122,7 +124,8 @@ func (r *reporter) next() (id int, command string, after written) {
 	return id, command, after
 }
 
-// report writes until the node is gone; each answered write is counted.
+// report writes until the connection is lost, and calls count for each acknowledged
+// write.
 func (r *reporter) report(ctx context.Context, home string, count func()) error {
 	conn, err := dialDatabase(ctx, home)
 	if err != nil {
@@ -144,8 +147,8 @@ func (r *reporter) report(ctx context.Context, home string, count func()) error 
 	}
 }
 
-// check compares a row with what was answered. The write that had no answer may
-// have been carried out or not; from now on it is as the row says.
+// check compares a row with the acknowledged writes. An unanswered write may or may not
+// have taken effect; if it did, it becomes part of the expected row.
 func (r *reporter) check(id int, row written) string {
 	why := r.answered[id].lacks(row)
 	if r.doubt != nil && r.inDoubt == id && why != "" && r.doubt.lacks(row) == "" {
@@ -173,7 +176,8 @@ func dialDatabase(ctx context.Context, home string) (*wdb.Conn, error) {
 
 func agentName(id int) string { return fmt.Sprintf("host-%d", id) }
 
-// keys gives agents up to a number their keys: those without lose their rows.
+// writeKeys writes a client.keys with the agents 1 to last. A node deletes the rows of
+// agents that have no key.
 func keys(t *testing.T, n *fleet.Node, last int) {
 	t.Helper()
 	var b strings.Builder
@@ -183,7 +187,7 @@ func keys(t *testing.T, n *fleet.Node, last int) {
 	put(t, n, "etc/client.keys", b.String())
 }
 
-// groupsMissing says that agents cannot be given all groups yet.
+// groupsMissing returns "" once the groups g0 to g3 are in the node's database.
 func groupsMissing(t *testing.T, n *fleet.Node) string {
 	t.Helper()
 	conn, err := dialDatabase(within(t, time.Minute), n.Home)
@@ -200,7 +204,7 @@ func groupsMissing(t *testing.T, n *fleet.Node) string {
 	return ""
 }
 
-// asked returns rows of agents as the node answers.
+// mustQueryRows reads the rows of the given agents, or fails the test.
 func asked(t *testing.T, conn *wdb.Conn, ids []int) map[int]written {
 	t.Helper()
 	rows, err := ask(t.Context(), conn, ids)
@@ -233,8 +237,8 @@ func ask(ctx context.Context, conn *wdb.Conn, ids []int) (map[int]written, error
 	return rows, nil
 }
 
-// look checks that a node that was started again has all that was answered: of
-// the agents written to since the last look, or of all.
+// checkRows checks that a node's database has all acknowledged writes. Unless all is
+// set, it checks only the agents written since the last check.
 func look(t *testing.T, n *fleet.Node, crowd []*reporter, all bool) {
 	t.Helper()
 	if err := lookFor(t, n, crowd, all); err != nil {
@@ -242,7 +246,7 @@ func look(t *testing.T, n *fleet.Node, crowd []*reporter, all bool) {
 	}
 }
 
-// lookFor is look. It returns an error if the node refuses to answer.
+// tryCheckRows is like checkRows, but returns an error if the node refuses the query.
 func lookFor(t *testing.T, n *fleet.Node, crowd []*reporter, all bool) error {
 	t.Helper()
 	conn, err := dialDatabase(within(t, time.Minute), n.Home)
@@ -275,7 +279,8 @@ func lookFor(t *testing.T, n *fleet.Node, crowd []*reporter, all bool) error {
 	return nil
 }
 
-// burst has all reporters write, and kills the node after so many answers.
+// burst runs all reporters and kills the node after the given number of acknowledged
+// writes.
 func burst(t *testing.T, n *fleet.Node, crowd []*reporter, answers int64) (answered int64) {
 	t.Helper()
 	var count atomic.Int64
@@ -292,7 +297,7 @@ func burst(t *testing.T, n *fleet.Node, crowd []*reporter, answers int64) (answe
 	}
 	select {
 	case <-enough:
-	case <-ctx.Done(): // Wait says why
+	case <-ctx.Done(): // g.Wait returns the cause
 	}
 	if err := n.Kill(); err != nil {
 		t.Error(err)
@@ -303,9 +308,8 @@ func burst(t *testing.T, n *fleet.Node, crowd []*reporter, answers int64) (answe
 	return count.Load()
 }
 
-// externalListener leaves the agents' port to the test, whose reporters write to the
-// database as a listener does. The node's own listener would set all agents to
-// disconnected when it starts.
+// externalListener disables a node's agent listener, so that the reporters can play its
+// part. The real listener would mark all agents as disconnected when it starts.
 func externalListener(n *fleet.Node) error {
 	path := filepath.Join(n.Home, config.SettingsPath)
 	content, err := os.ReadFile(path)
@@ -319,10 +323,10 @@ func externalListener(n *fleet.Node) error {
 	return os.WriteFile(path, []byte(changed), 0o640)
 }
 
-// A node that is killed in the middle of writes to its database of agents: what
-// was answered "ok" is there when it is started again, and the file is sound.
+// If a node is killed during writes to its agent database, every write answered "ok"
+// survives the restart and the file is intact.
 func TestDatabase_KilledInWriteBursts(t *testing.T) {
-	t.Parallel() // half of the time they wait for a node to start
+	t.Parallel() // much of the time is spent waiting for a node to start
 	kills := 200
 	if testing.Short() {
 		kills = 15
@@ -351,7 +355,8 @@ func TestDatabase_KilledInWriteBursts(t *testing.T) {
 	last, doubts, total := 0, 0, int64(0)
 	for i := range kills {
 		for _, r := range crowd {
-			// A row that follows its key, made before a crash, is as good as enrolled.
+			// The node may already have created a row from the agent's key before a
+			// crash; inserting it again is fine.
 			r.fresh = r.fresh[:0]
 			for range enrolled {
 				last++
@@ -381,8 +386,8 @@ func TestDatabase_KilledInWriteBursts(t *testing.T) {
 	soundAgents(t, boss)
 }
 
-// soundAgents checks the structure of a node's database of agents, which nobody
-// has open, with what a killed node left beside it.
+// checkAgentDB runs SQLite's integrity check on the agent database of a stopped node,
+// including any journal that a kill left behind.
 func soundAgents(t *testing.T, n *fleet.Node) {
 	t.Helper()
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{

@@ -15,20 +15,20 @@ import (
 	"testudo/internal/testkit/keyhistory"
 )
 
-// authSocket is where local programs ask for keys.
+// authSocket is the master's socket for adding and removing agents.
 const authSocket = "queue/sockets/auth"
 
-// enrolling is a fleet at which agents enrol while it has a hard time.
+// enrolTest is a cluster at which agents enrol while faults are injected.
 type enrolling struct {
 	t    *testing.T
 	f    *fleet.Fleet
 	h    *keyhistory.History
-	ways map[string]*way // of the workers, by name
+	ways map[string]*way // each worker's proxy to the master, by worker name
 
 	mu     sync.Mutex
 	chance *rand.Rand
-	done   []keyhistory.Entry // that clients were told of
-	fresh  int                // number of the next agent
+	done   []keyhistory.Entry // registrations that were acknowledged
+	fresh  int                // number of the most recent agent
 }
 
 func (e *enrolling) below(n int) int {
@@ -37,7 +37,7 @@ func (e *enrolling) below(n int) int {
 	return e.chance.IntN(n)
 }
 
-// nap waits for a random time, and says whether the time is not over.
+// nap sleeps for a random time below limit. It returns false if ctx ends first.
 func (e *enrolling) nap(ctx context.Context, most time.Duration) bool {
 	select {
 	case <-time.After(time.Duration(e.below(int(most)))):
@@ -65,7 +65,7 @@ func newEnrolling(t *testing.T, workers int, seed uint64) *enrolling {
 	return e
 }
 
-// keepRemoved makes a master's home keep lines of removed agents.
+// keepRemoved configures a master to keep the lines of removed agents in client.keys.
 func keepRemoved(n *fleet.Node) error {
 	path := filepath.Join(n.Home, "etc/ossec.conf")
 	content, err := os.ReadFile(path)
@@ -83,7 +83,7 @@ func enrolAddress(n *fleet.Node) string { return fmt.Sprintf("127.0.0.1:%d", n.E
 
 func (e *enrolling) node() *fleet.Node { return e.f.Nodes()[e.below(len(e.f.Nodes()))] }
 
-// attempt has an agent ask a node once.
+// attempt sends one enrolment request to a random node.
 func (e *enrolling) attempt(ctx context.Context, r keyhistory.Registration) *keyhistory.Registration {
 	n := e.node()
 	r.Node = n.Name
@@ -92,7 +92,7 @@ func (e *enrolling) attempt(ctx context.Context, r keyhistory.Registration) *key
 	return e.tell(e.h.Enrol(ctx, enrolAddress(n), r))
 }
 
-// tell keeps in mind whom there is to be removed.
+// remember records a successful registration as a candidate for removal, and returns r.
 func (e *enrolling) tell(r *keyhistory.Registration) *keyhistory.Registration {
 	if r.Outcome == keyhistory.Done {
 		e.mu.Lock()
@@ -102,8 +102,8 @@ func (e *enrolling) tell(r *keyhistory.Registration) *keyhistory.Registration {
 	return r
 }
 
-// next is the next agent: most have a name of their own, some one that others
-// want as well, some an address that others want.
+// next returns a new registration. Most have a unique name; some share a name or an
+// address with other agents, and then own is false.
 func (e *enrolling) next() (r keyhistory.Registration, own bool) {
 	kind := e.below(10)
 	shared, address := e.below(40), e.below(40)
@@ -121,8 +121,9 @@ func (e *enrolling) next() (r keyhistory.Registration, own bool) {
 	return r, own
 }
 
-// agents enrol one after the other, until there were enough of them. One that has
-// no answer comes again; nobody but the nodes may be the reason.
+// agents enrols agents one after another until the function until returns true. It
+// retries requests that get no answer, and fails the test if an agent with a unique
+// name is refused.
 func (e *enrolling) agents(ctx context.Context, until func() bool) {
 	for !until() && ctx.Err() == nil {
 		agent, own := e.next()
@@ -132,7 +133,7 @@ func (e *enrolling) agents(ctx context.Context, until func() bool) {
 				break
 			}
 			if r.Outcome == keyhistory.Refused && r.Text != "" {
-				e.t.Errorf("%s: %s", agent.Name, r.Text) // Check says more
+				e.t.Errorf("%s: %s", agent.Name, r.Text) // History.Check reports the details
 				return
 			}
 			if !e.nap(ctx, 300*time.Millisecond) {
@@ -143,7 +144,8 @@ func (e *enrolling) agents(ctx context.Context, until func() bool) {
 	}
 }
 
-// administrate removes agents, and puts others into their places, at the master.
+// administrate removes and replaces random agents through the master's socket until ctx
+// ends.
 func (e *enrolling) administrate(ctx context.Context) {
 	socket := filepath.Join(e.f.Master().Home, authSocket)
 	for e.nap(ctx, 60*time.Millisecond) {
@@ -173,7 +175,8 @@ func (e *enrolling) someID() string {
 	return e.done[e.chance.IntN(len(e.done))].ID
 }
 
-// harm kills some nodes and cuts their ways until ctx ends.
+// injectFaults kills random nodes, or cuts or stalls their connections to the master,
+// until ctx ends.
 func (e *enrolling) harm(ctx context.Context, most time.Duration, nodes []*fleet.Node) (kills, cuts int) {
 	for e.nap(ctx, most) {
 		n := nodes[e.below(len(nodes))]
@@ -200,7 +203,8 @@ func (e *enrolling) harm(ctx context.Context, most time.Duration, nodes []*fleet
 	return kills, cuts
 }
 
-// kill ends a node at once and starts it again, mostly; some are asked to end.
+// kill kills a node and restarts it. One time in five it stops the node cleanly
+// instead.
 func (e *enrolling) kill(n *fleet.Node) {
 	var err error
 	if e.below(5) == 0 {
@@ -221,12 +225,12 @@ func (e *enrolling) kill(n *fleet.Node) {
 	}
 }
 
-// Agents enrol at all nodes, and are removed and replaced at the master, while
-// masters and workers are killed and ways are cut. No id is given twice, no key
-// that was answered is lost, nobody is shut out; in the end all nodes have the
-// same keys, and their databases the same agents.
+// Agents enrol at all nodes and are removed and replaced at the master, while nodes are
+// killed and connections are cut. No ID is issued twice, no issued key is lost and no
+// agent is locked out. In the end all nodes have the same keys and the same agents in
+// their databases.
 func TestEnrolment_History(t *testing.T) {
-	t.Parallel() // much of the time they wait for a node
+	t.Parallel() // much of the time is spent waiting for nodes
 	span, clients := 25*time.Second, 24
 	if testing.Short() {
 		span, clients = 6*time.Second, 12
@@ -255,7 +259,7 @@ func TestEnrolment_History(t *testing.T) {
 	verify(t, e.f)
 }
 
-// While agents enrol without a pause, other nodes learn of their keys all the same.
+// New keys reach the other nodes even while agents enrol continuously.
 func TestEnrolment_KeysSpreadMeanwhile(t *testing.T) {
 	t.Parallel()
 	e := newEnrolling(t, 2, 1)

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/testkit/keyhistory"
 )
 
-// final is what a node has: its keys and the agents of its database.
+// finalState returns a node's client.keys and the agents in its database.
 func final(ctx context.Context, n *fleet.Node) (keyhistory.Final, error) {
 	keys, err := os.ReadFile(filepath.Join(n.Home, "etc/client.keys"))
 	if err != nil {
@@ -56,8 +56,8 @@ func agentRows(ctx context.Context, n *fleet.Node) ([]keyhistory.Entry, error) {
 	}
 }
 
-// verdict waits until the nodes agree, judges the history by what they have, and
-// returns that.
+// verdict waits until the state of all nodes is consistent with the recorded history,
+// and returns that state. It fails the test after a minute.
 func (e *enrolling) verdict() []keyhistory.Final {
 	e.t.Helper()
 	for _, n := range e.f.Nodes() {
@@ -66,7 +66,7 @@ func (e *enrolling) verdict() []keyhistory.Final {
 		}
 	}
 	var findings []keyhistory.Finding
-	patience := time.Now().Add(time.Minute) // a worker may hold on to a key that it has learnt for half of that
+	patience := time.Now().Add(time.Minute) // a worker may keep a removed key for up to 30 s
 	for {
 		var finals []keyhistory.Final
 		var failed error
@@ -93,8 +93,8 @@ func (e *enrolling) verdict() []keyhistory.Final {
 	return nil
 }
 
-// sees looks whether the verdict would find that a key is lost which nobody has
-// asked to be removed.
+// checkDetectsLoss tests the checker itself: it deletes one key from a copy of the
+// final state and expects a finding.
 func (e *enrolling) sees(finals []keyhistory.Final) {
 	e.t.Helper()
 	for _, gone := range slices.Backward(e.done) {

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// small mounts a file system of so many KiB, with room to grow, or skips.
+// mountTmpfs mounts a tmpfs of the given size in KiB on dir, or skips the test.
 func small(t *testing.T, dir string, kib int) {
 	t.Helper()
 	if err := unix.Mount("none", dir, "tmpfs", 0, fmt.Sprintf("size=%dk", kib)); err != nil {
@@ -36,8 +36,8 @@ func grow(t *testing.T, dir string, kib int) {
 	}
 }
 
-// mounted makes a cluster of a master and a worker, one of which has only so
-// much space for one of its directories ("." for all of it).
+// clusterWithSmallDisk creates a master and a worker, and mounts a small file system on
+// directory sub of the named node. If sub is ".", it holds the whole home.
 func mounted(t *testing.T, name, sub string, kib int) (f *fleet.Fleet, n *fleet.Node, dir string) {
 	t.Helper()
 	top := shortdir.New(t)
@@ -70,14 +70,14 @@ func bytesOf(t *testing.T, size int) []byte {
 	return b
 }
 
-// A full disk costs a worker nothing it has: its files stay whole, log and file
-// states say what is wrong, and all is well when there is space again.
+// A worker with a full disk loses nothing: its files stay intact, the log and the file
+// states report the cause, and it recovers when space is available again.
 func TestFull_DiskOfTheWorker(t *testing.T) {
 	for _, tc := range []struct {
 		name, sub string
 		kib       int
 		ownLog    bool // the worker can still write its log
-		states    bool // and the states of its files
+		states    bool // the worker can still write its file states
 	}{
 		{"all of it", ".", 2048, false, false},
 		{"where packages arrive", "queue/cluster", 512, true, false},
@@ -126,7 +126,7 @@ func fullDisk(t *testing.T, f *fleet.Fleet, dir string, ownLog, states bool) {
 			t.Errorf("lost: %v", err)
 		}
 	}
-	pause(t, 2*time.Second) // some rounds with a full disk
+	pause(t, 2*time.Second) // let a few synchronisation rounds fail
 	grow(t, dir, 64<<10)
 	waitEqual(t, f, 30*time.Second)
 	eventually(t, 10*time.Second, func() string {
@@ -138,8 +138,8 @@ func fullDisk(t *testing.T, f *fleet.Fleet, dir string, ownLog, states bool) {
 	verify(t, f)
 }
 
-// failedRow is what a node says of a file that failed at a node; a zero row
-// when it has not.
+// failedRow returns the failed state that the node at has recorded for a file on node,
+// or a zero row.
 func failedRow(t *testing.T, at *fleet.Node, node, file string) filestate.Row {
 	t.Helper()
 	rows, err := filestate.Query(t.Context(), filepath.Join(at.Home, "queue/db/cluster.db"),

@@ -20,15 +20,14 @@ import (
 )
 
 const (
-	diskKiB    = 6 << 10 // of the small file system
+	diskKiB    = 6 << 10 // size of the small file system
 	roomyKiB   = 64 << 10
 	fullAgents = 60
 	unable     = "The agent database cannot be written."
 	ableAgain  = "The agent database can be written again."
 )
 
-// fill takes all space that a file system has left; the space comes back when
-// the test says so, by growing it.
+// fill uses up all free space on a file system. The test frees space by growing it.
 func fill(t *testing.T, dir string) {
 	t.Helper()
 	f, err := os.OpenFile(filepath.Join(dir, "ballast"), os.O_WRONLY|os.O_CREATE, 0o600)
@@ -51,8 +50,8 @@ func ignore(err, what error) error {
 	return err
 }
 
-// press writes to a node's database until so many writes were refused for want
-// of space, or as many answered when none is to be refused.
+// writeUntil writes to a node's database until the given numbers of writes have been
+// acknowledged and refused for lack of space. A refusal beyond that number is an error.
 func (r *reporter) press(ctx context.Context, home string, answers, refusals int) error {
 	conn, err := dialDatabase(ctx, home)
 	if err != nil {
@@ -80,8 +79,8 @@ func (r *reporter) press(ctx context.Context, home string, answers, refusals int
 	return fmt.Errorf("%d answers and %d refusals still awaited: %w", answers, refusals, ctx.Err())
 }
 
-// noRoom tells whether an answer speaks of a disk that is full. Two requests of
-// the original have texts of their own for whatever goes wrong.
+// isDiskFull reports whether an error reply may be caused by a full disk. As in Wazuh,
+// setting groups has one generic reply for all failures.
 func noRoom(text string) bool {
 	return strings.Contains(text, "database or disk is full") || strings.Contains(text, "disk I/O error") ||
 		text == "An error occurred during the set of the groups"
@@ -98,9 +97,8 @@ func pressAll(t *testing.T, n *fleet.Node, crowd []*reporter, answers, refusals 
 	}
 }
 
-// said returns what a node has said: its log, and the lines that went to standard
-// error because the log could not be written. A line of which only a part is in the
-// log is there too.
+// fullLog returns the complete lines of a node's log plus its standard error, which
+// receives the lines that couldn't be written to the log.
 func said(n *fleet.Node) string {
 	output, err := os.ReadFile(filepath.Join(filepath.Dir(n.Home), n.Name+".out"))
 	if err != nil {
@@ -110,9 +108,9 @@ func said(n *fleet.Node) string {
 	return log[:strings.LastIndexByte(log, '\n')+1] + string(output)
 }
 
-// A disk that is full under a node: what is not written is not answered "ok",
-// what there is can be read and stays whole, the node goes on and says what is
-// wrong, and all is well by itself when there is space again.
+// When a node's disk is full, failed writes aren't acknowledged and existing data stays
+// readable and intact. The node keeps running, logs the problem and recovers when space
+// is available again.
 func TestFull_DiskOfTheNode(t *testing.T) {
 	for _, tc := range []struct{ name, node, sub string }{
 		{"a worker's databases", "worker1", "queue/db"},
@@ -121,7 +119,7 @@ func TestFull_DiskOfTheNode(t *testing.T) {
 		{"all of a master", "master", "."},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			t.Parallel() // mostly they wait
+			t.Parallel() // most of the time is spent waiting
 			f, n, dir := mounted(t, tc.node, tc.sub, diskKiB)
 			full := &fullNode{Fleet: f, node: n, dir: dir, all: tc.sub == "."}
 			full.begin(t)
@@ -131,21 +129,21 @@ func TestFull_DiskOfTheNode(t *testing.T) {
 	}
 }
 
-// fullNode is a cluster, one of its nodes and that node's small disk.
+// fullNode is a cluster in which one node has a small disk.
 type fullNode struct {
 	*fleet.Fleet
 	node  *fleet.Node
 	dir   string
-	all   bool // the disk holds all of the node, and not the databases alone
+	all   bool // the small disk holds the whole home, not only the databases
 	crowd []*reporter
 	pid   int
 	old   string // client.keys before the disk was full
-	large string // a file that finds no room at the worker
+	large string // path of a file that doesn't fit on the worker's disk
 }
 
 func (f *fullNode) onWorker() bool { return f.node.Role == "worker" }
 
-// begin starts the nodes and has agents report while there is space.
+// begin starts the nodes and writes agent data while there is still space.
 func (f *fullNode) begin(t *testing.T) {
 	t.Helper()
 	boss, seed := f.Master(), seedOf(t)
@@ -166,7 +164,7 @@ func (f *fullNode) begin(t *testing.T) {
 			if f.onWorker() {
 				r.agents = append(r.agents, id)
 			} else {
-				r.fresh = append(r.fresh, id) // enrolment follows the key
+				r.fresh = append(r.fresh, id) // inserted by the reporter; the key exists already
 			}
 		}
 		f.crowd = append(f.crowd, r)
@@ -206,13 +204,13 @@ func content(t *testing.T, n *fleet.Node, path string) string {
 	return string(text)
 }
 
-// endure fills the disk and looks at what goes on.
+// runFull fills the disk and checks how the node behaves.
 func (f *fullNode) endure(t *testing.T) {
 	t.Helper()
 	boss, worker := f.Master(), f.Workers()[0]
 	fill(t, f.dir)
 	pressAll(t, f.node, f.crowd, 0, 25)
-	f.read(t) // nothing refused was written
+	f.read(t) // refused writes must have had no effect
 	f.change(t)
 	pressAll(t, f.node, f.crowd, 0, 25)
 	if f.onWorker() && f.all {
@@ -227,7 +225,7 @@ func (f *fullNode) endure(t *testing.T) {
 		}
 	}
 	checkWhole(t, worker)
-	// A small write may find room in between.
+	// A small write may succeed in between, so both messages can repeat.
 	text := said(f.node)
 	if times, ends := strings.Count(text, unable), strings.Count(text, ableAgain); times < 1 || times > ends+1 {
 		t.Errorf("it was said %d times that %q, and %d times that %q:\n%s", times, unable, ends, ableAgain, text)
@@ -238,8 +236,8 @@ func (f *fullNode) endure(t *testing.T) {
 	}
 }
 
-// read looks at the node while its disk is full. Rows that are behind what was
-// answered cannot follow then, and a reading of them says that.
+// read checks the rows while the disk is full. A disk-full error is acceptable, because
+// a query first has to flush acknowledged writes to the tables.
 func (f *fullNode) read(t *testing.T) {
 	t.Helper()
 	err := lookFor(t, f.node, f.crowd, true)
@@ -251,7 +249,8 @@ func (f *fullNode) read(t *testing.T) {
 	}
 }
 
-// change changes the master's files, as far as it has room for that.
+// change modifies the master's files. If the master's own disk is full, it only renames
+// a file.
 func (f *fullNode) change(t *testing.T) {
 	t.Helper()
 	boss := f.Master()
@@ -267,7 +266,7 @@ func (f *fullNode) change(t *testing.T) {
 	put(t, boss, f.large, string(describe(f.large, bytesOf(t, 1<<20))))
 }
 
-// heal makes room again.
+// heal grows the disk and checks that the node recovers.
 func (f *fullNode) heal(t *testing.T) {
 	t.Helper()
 	grow(t, f.dir, roomyKiB)
@@ -300,7 +299,8 @@ func (f *fullNode) heal(t *testing.T) {
 	}
 }
 
-// reportsMissing says which agent's data have not reached the master.
+// reportsMissing describes an agent whose data hasn't reached the master, or returns
+// "".
 func (f *fullNode) reportsMissing(t *testing.T) string {
 	t.Helper()
 	conn, err := dialDatabase(within(t, time.Minute), f.Master().Home)
@@ -311,7 +311,7 @@ func (f *fullNode) reportsMissing(t *testing.T) string {
 	for _, r := range f.crowd {
 		rows := asked(t, conn, r.agents)
 		for id, want := range r.answered {
-			want.Alive = 0 // a keep-alive need not come at once
+			want.Alive = 0 // keep-alive times may lag
 			if why := want.lacks(rows[id]); why != "" {
 				return fmt.Sprintf("agent %d at the master: %s", id, why)
 			}

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/lab/fleet"
 )
 
-// seedOf is the seed of a test's chances: TESTUDO_CHAOS_SEED, else a new one.
-// It is printed, so that a failure can be had again.
+// seedOf returns the random seed from TESTUDO_CHAOS_SEED, or a new one. It logs the
+// seed, so that a failure can be reproduced.
 func seedOf(t *testing.T) uint64 {
 	seed := uint64(time.Now().UnixNano())
 	if text := os.Getenv("TESTUDO_CHAOS_SEED"); text != "" {
@@ -27,7 +27,8 @@ func seedOf(t *testing.T) uint64 {
 	return seed
 }
 
-// write lets a writer change files until ctx ends, and gives how it ended.
+// write changes files in the background until ctx ends. The channel receives the
+// result.
 func (w *writer) write(ctx context.Context) <-chan error {
 	ended := make(chan error, 1)
 	go func() {
@@ -49,7 +50,8 @@ func (w *writer) write(ctx context.Context) <-chan error {
 	return ended
 }
 
-// inTheMiddle says what a killed node was about, by what it left behind.
+// transferPhase reports whether a node has a package in queue/cluster, and whether it
+// has started to unpack it.
 func inTheMiddle(n *fleet.Node) (receiving, applying bool) {
 	for _, pattern := range []string{"*.zip", "*dir"} {
 		found, err := filepath.Glob(filepath.Join(n.Home, "queue/cluster/*", pattern))
@@ -60,17 +62,17 @@ func inTheMiddle(n *fleet.Node) (receiving, applying bool) {
 	return receiving, applying
 }
 
-// killer kills nodes and counts what it hit.
+// killer kills nodes and counts the phases in which it hit them.
 type killer struct {
 	*rand.Rand
-	until                      time.Time // when the last kill is to be over
-	left                       int       // kills to come
+	until                      time.Time // target time for the last kill
+	left                       int       // remaining kills
 	receiving, applying, early int
 }
 
-// wait lets a random time pass: half of the times it waits for a transfer to
-// be under way at the node or for a package to be opened, otherwise for
-// nothing, the start included.
+// wait chooses the moment of the next kill. Half of the time it sleeps for a random
+// duration, which may end during start-up. Otherwise it waits until the node is
+// receiving or unpacking a package.
 func (k *killer) wait(t *testing.T, n *fleet.Node) {
 	t.Helper()
 	longest := min(max(2*time.Until(k.until)/time.Duration(k.left), 50*time.Millisecond), time.Second)
@@ -98,8 +100,8 @@ func (k *killer) wait(t *testing.T, n *fleet.Node) {
 	pause(t, time.Duration(k.Int64N(int64(more))))
 }
 
-// kill kills a node after a random time, looks at the worker's files and starts
-// the node again.
+// kill kills a node at a random moment, checks the worker's files and restarts the
+// node.
 func (k *killer) kill(t *testing.T, n, worker *fleet.Node) {
 	t.Helper()
 	k.wait(t, n)
@@ -115,10 +117,10 @@ func (k *killer) kill(t *testing.T, n, worker *fleet.Node) {
 	}
 }
 
-// Nodes that are killed at any instant of their work, start-up included, and
-// started again at once: no file is ever torn, and all is well in the end.
+// Nodes are killed at random moments, including start-up, and restarted at once. No
+// file is ever partly written, and the cluster converges in the end.
 func TestKill_AtRandomInstants(t *testing.T) {
-	t.Parallel() // half of the time they wait for a node to start
+	t.Parallel() // much of the time is spent waiting for a node to start
 	kills, span := 200, 75*time.Second
 	if testing.Short() {
 		kills, span = 20, 7*time.Second

@@ -16,8 +16,8 @@ import (
 	"testudo/internal/lab/fleet"
 )
 
-// A node cleans what a crash left in queue/cluster, even when the cleaning
-// itself is cut off again and again.
+// A node removes crash leftovers from queue/cluster, even if it is repeatedly killed
+// while doing so.
 func TestLife_KilledWhileCleaning(t *testing.T) {
 	f := cluster(t, fleet.Options{})
 	boss := f.Master()
@@ -55,7 +55,7 @@ func TestLife_KilledWhileCleaning(t *testing.T) {
 	verify(t, f)
 }
 
-// run runs this program for a home and returns what it printed.
+// run runs testudo with args and returns its combined output.
 func run(ctx context.Context, args ...string) (string, error) {
 	program, err := os.Executable()
 	if err != nil {
@@ -89,7 +89,7 @@ func TestLife_SecondInstanceIsRefused(t *testing.T) {
 	verify(t, f)
 }
 
-// SIGTERM in the middle of a synchronisation ends either end within seconds.
+// A master or worker exits within seconds of a SIGTERM during a synchronisation.
 func TestLife_TerminatedDuringASync(t *testing.T) {
 	f := started(t, fleet.Options{Workers: 1})
 	boss, worker := f.Master(), f.Workers()[0]

@@ -18,8 +18,8 @@ import (
 	"testudo/internal/lab/simulate"
 )
 
-// balancer is a TCP load balancer: each connection goes to the next address that
-// takes it.
+// balancer is a round-robin TCP load balancer that skips backends that refuse the
+// connection.
 type balancer struct {
 	listener *net.TCPListener
 	backends []string
@@ -52,7 +52,8 @@ func (b *balancer) serve() {
 	}
 }
 
-// carry joins a client with a node until both have closed, or one broke off.
+// forward connects a client to a node and copies data until both sides close or one
+// fails.
 func (b *balancer) carry(client *net.TCPConn) {
 	defer client.Close()
 	for range b.backends {
@@ -71,8 +72,8 @@ func (b *balancer) carry(client *net.TCPConn) {
 	}
 }
 
-// pass copies one direction. The end of the data is passed on; after an error nothing
-// more goes in either direction.
+// pass copies data in one direction and propagates EOF. An error closes both
+// connections.
 func pass(to, from *net.TCPConn) {
 	if _, err := io.Copy(to, from); err != nil {
 		_ = to.Close()
@@ -84,7 +85,7 @@ func pass(to, from *net.TCPConn) {
 
 func agentAddress(n *fleet.Node) string { return fmt.Sprintf("127.0.0.1:%d", n.AgentPort) }
 
-// archive has a node keep all events.
+// enableArchives configures a node to archive all events.
 func archive(n *fleet.Node) error {
 	path := filepath.Join(n.Home, "etc/ossec.conf")
 	content, err := os.ReadFile(path)
@@ -98,10 +99,9 @@ func archive(n *fleet.Node) error {
 	return os.WriteFile(path, []byte(changed), 0o640)
 }
 
-// Agents send numbered events through a load balancer, nginx if it is here, to three
-// nodes, of which one is killed and another one restarted. Each event that an agent
-// considers sent is in exactly one archive, but for those at the end of a broken
-// connection.
+// Agents send numbered events through a load balancer (nginx if installed) to three
+// nodes. One node is killed and another restarted. Every sent event must be in exactly
+// one archive, except for those sent just before a connection broke.
 func TestLine_ThroughLoadBalancer(t *testing.T) {
 	t.Parallel()
 	balance := balance

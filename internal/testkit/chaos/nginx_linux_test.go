@@ -17,8 +17,8 @@ import (
 	"testudo/internal/testkit/keyhistory"
 )
 
-// findNginx returns an nginx that balances TCP connections, and the line of its
-// configuration that loads the module for that, if it needs one.
+// findNginx returns the path of an nginx with the stream module, and the configuration
+// line that loads the module if it isn't built in.
 func findNginx() (program, load string, err error) {
 	for _, name := range []string{"nginx", "/usr/sbin/nginx"} {
 		if path, err := exec.LookPath(name); err == nil {
@@ -55,7 +55,7 @@ func findNginx() (program, load string, err error) {
 	return program, "load_module " + module + ";\n", nil
 }
 
-// needNginx skips a test where findNginx finds none.
+// needNginx is like findNginx, but skips the test if there is no suitable nginx.
 func needNginx(t *testing.T) (program, load string) {
 	t.Helper()
 	program, load, err := findNginx()
@@ -65,8 +65,7 @@ func needNginx(t *testing.T) (program, load string) {
 	return program, load
 }
 
-// balance runs nginx as a TCP load balancer before the addresses of nodes, and returns
-// its own.
+// balance runs nginx as a TCP load balancer in front of nodes and returns its address.
 func balance(t *testing.T, nodes []string) string {
 	t.Helper()
 	program, load := needNginx(t)
@@ -85,7 +84,7 @@ func balance(t *testing.T, nodes []string) string {
 	}
 	user := ""
 	if os.Geteuid() == 0 {
-		user = "user root;\n" // else it wants a user of its own
+		user = "user root;\n" // otherwise nginx switches to a user that may not exist
 	}
 	config := filepath.Join(dir, "nginx.conf")
 	err = os.WriteFile(config, []byte(load+user+fmt.Sprintf(`daemon off;
@@ -133,9 +132,8 @@ stream {
 	return address
 }
 
-// Agents enrol through nginx at three nodes, of which a worker is killed half-way.
-// Whoever has an answer has a key that works everywhere, and all others get one
-// when they try again.
+// Agents enrol through nginx at three nodes, and one worker is killed half-way. Every
+// issued key reaches all nodes, and agents that got no answer succeed when they retry.
 func TestEnrolment_ThroughNginx(t *testing.T) {
 	needNginx(t)
 	t.Parallel()
@@ -195,8 +193,8 @@ func TestEnrolment_ThroughNginx(t *testing.T) {
 	verify(t, e.f)
 }
 
-// A key is known on the worker that answered, at once: nobody waits for the next
-// look at the master's files.
+// The worker that answers an enrolment knows the new key immediately, without waiting
+// for the next file synchronisation.
 func TestEnrolment_KnownAtOnce(t *testing.T) {
 	t.Parallel()
 	e := newEnrolling(t, 1, 1)
@@ -219,7 +217,8 @@ func TestEnrolment_KnownAtOnce(t *testing.T) {
 		})
 		late += count(looks > 1)
 	}
-	// One may be missing for a moment when a file of before has just come in.
+	// A key may be missing briefly if an older client.keys has just arrived from the
+	// master.
 	if late > 10 {
 		t.Errorf("%d of 100 keys were not known at once", late)
 	}

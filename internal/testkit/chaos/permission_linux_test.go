@@ -15,7 +15,7 @@ import (
 	"testudo/internal/lab/fleet"
 )
 
-// asAccount gives a program that runs nodes as the account that owns homes.
+// asAccount returns the path of a script that runs testudo as the wazuh account.
 func asAccount(t *testing.T) string {
 	t.Helper()
 	setpriv, err := exec.LookPath("setpriv")
@@ -23,7 +23,7 @@ func asAccount(t *testing.T) string {
 		t.Skip("no other user to run as: needs root, setpriv and the user " + home.Account)
 	}
 	dir := t.TempDir()
-	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // above the homes, too
+	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // also the parent of the homes
 		t.Fatal(err)
 	}
 	binary := filepath.Join(dir, "testudo")
@@ -58,8 +58,8 @@ func copyProgram(to string) error {
 	return f.Close()
 }
 
-// Files and directories that the node's user may not read or write: nothing is
-// lost at the workers, the reason is known, and it heals.
+// If a node can't read or write a file or directory, the workers lose nothing, the file
+// state gives the reason, and synchronisation resumes once access is restored.
 func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 	uid, gid, _ := home.Identity()
 	f := started(t, fleet.Options{Workers: 1, Program: asAccount(t), Prepare: func(n *fleet.Node) error {
@@ -93,7 +93,7 @@ func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 	chmod(t, boss, "etc/rules/a.txt", 0o644)
 	chmod(t, boss, "etc/shared/group", 0o755)
 
-	// Now the worker may not write where the file belongs.
+	// Now make the worker's target directory unwritable.
 	rules := filepath.Join(worker.Home, "etc/rules")
 	if err := os.Chown(rules, 0, 0); err != nil {
 		t.Fatal(err)
@@ -117,7 +117,8 @@ func chmod(t *testing.T, n *fleet.Node, path string, mode os.FileMode) {
 	}
 }
 
-// failed waits until a node says that a file has failed at a node, and why.
+// waitFailed waits until the node at records a file on node as failed with the given
+// reason.
 func failed(t *testing.T, at *fleet.Node, node, file, why string) {
 	t.Helper()
 	eventually(t, 15*time.Second, func() string {

@@ -17,21 +17,22 @@ import (
 	"testudo/internal/lab/fleet"
 )
 
-// chaosDirs are where the files of a writer are, below the home.
+// chaosDirs are the directories in which a writer creates files, relative to the home.
 var chaosDirs = []string{"etc/rules", "etc/decoders", "etc/lists", "etc/shared/one", "etc/shared/two/below"}
 
-// magic begins each file of a writer.
+// magic is the prefix of the name and of the content of each file that a writer
+// creates.
 const magic = "chaos"
 
-// describe gives a file that tells whether it is whole: its first line holds
-// the path, the length of the rest and its digest.
+// withHeader returns body preceded by a line with the path, length and digest, so that
+// a partly written file can be detected.
 func describe(path string, body []byte) []byte {
 	sum := sha256.Sum256(body)
 	header := fmt.Sprintf("%s %s %d %s\n", magic, path, len(body), hex.EncodeToString(sum[:]))
 	return append([]byte(header), body...)
 }
 
-// torn says what is wrong with a file that describes itself.
+// torn describes how content differs from its header, or returns "" if it is intact.
 func torn(path string, content []byte) string {
 	header, body, ok := bytes.Cut(content, []byte{'\n'})
 	fields := strings.Fields(string(header))
@@ -50,8 +51,8 @@ func torn(path string, content []byte) string {
 	return ""
 }
 
-// checkWhole fails for each torn file of a node, whether it runs or not. It
-// returns how many files it saw.
+// checkWhole fails the test for each partly written file in a node's home, and returns
+// the number of files checked. The node may be running.
 func checkWhole(t *testing.T, n *fleet.Node) (seen int) {
 	t.Helper()
 	for _, dir := range chaosDirs {
@@ -103,7 +104,7 @@ func newWriter(home string, seed uint64) *writer {
 	return w
 }
 
-// step makes, replaces or removes a few files.
+// step creates, replaces or removes a few random files.
 func (w *writer) step() error {
 	for range 1 + w.rand.IntN(12) {
 		path := w.names[w.rand.IntN(len(w.names))]
@@ -122,7 +123,8 @@ func (w *writer) step() error {
 	return nil
 }
 
-// remove deletes a file on purpose, so that the master doesn't take it for an accident.
+// remove deletes a file and announces the removal, so that the master doesn't hold it
+// back as an accidental loss.
 func (w *writer) remove(path string) error {
 	home, err := os.OpenRoot(w.home)
 	if err != nil {
@@ -133,7 +135,8 @@ func (w *writer) remove(path string) error {
 	return home.Remove(path)
 }
 
-// body is mostly small and now and then a megabyte that does not shrink.
+// body returns random, incompressible content: usually under 4 KiB, sometimes about 1
+// MiB.
 func (w *writer) body() []byte {
 	size := w.rand.IntN(4 << 10)
 	if w.rand.IntN(25) == 0 {

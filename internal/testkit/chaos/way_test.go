@@ -14,16 +14,17 @@ import (
 	"testudo/internal/lab/fleet"
 )
 
-// way is a worker's way to its master, which can be cut.
+// proxy is a TCP proxy between a worker and its master that can cut or stall
+// connections.
 type way struct {
 	listener net.Listener
 	serving  sync.WaitGroup
 
 	mu     sync.Mutex
 	target string
-	closed bool // nobody gets through
+	closed bool // refuse new connections
 	conns  map[net.Conn]bool
-	held   chan struct{} // when set, what comes waits until it is closed
+	held   chan struct{} // if not nil, forwarding blocks until this is closed
 }
 
 func newWay(t *testing.T) *way {
@@ -45,7 +46,8 @@ func newWay(t *testing.T) *way {
 	return w
 }
 
-// lead makes a worker's home, and not yet its node, go this way to its master.
+// route configures a worker to connect to its master through the proxy. Call it before
+// the worker starts.
 func (w *way) lead(n *fleet.Node) error {
 	w.mu.Lock()
 	w.target = fmt.Sprintf("127.0.0.1:%d", n.Port)
@@ -96,7 +98,7 @@ func (w *way) add(conns ...net.Conn) bool {
 	return !w.closed
 }
 
-// carry takes bytes from one side to the other until either ends.
+// forward copies bytes in one direction until either connection ends.
 func (w *way) carry(to, from net.Conn) {
 	defer from.Close()
 	defer to.Close()
@@ -115,23 +117,24 @@ func (w *way) carry(to, from net.Conn) {
 	}
 }
 
-// cut ends all connections; closed, there are no new ones.
+// cut resets all connections. If closed is true, new ones are refused until the next
+// call.
 func (w *way) cut(closed bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.closed = closed
 	for c := range w.conns {
 		if tcp, ok := c.(*net.TCPConn); ok {
-			_ = tcp.SetLinger(0) // what is under way is lost
+			_ = tcp.SetLinger(0) // reset, so that data in flight is lost
 		}
 		if err := c.Close(); err != nil && !errors.Is(err, net.ErrClosed) && !errors.Is(err, io.EOF) {
-			continue // it was going anyway
+			continue // the connection is being dropped anyway
 		}
 	}
 	clear(w.conns)
 }
 
-// hold lets nothing through, without a word, or lets go of what waits.
+// hold stalls or resumes forwarding, without closing any connection.
 func (w *way) hold(on bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -41,18 +41,18 @@ type Cluster struct {
 	T       *testing.T
 	Dir     string
 	Network *memnet.Network
-	Faults  *faultnet.Control // on the workers' connections
-	Config  *config.Config    // what all nodes share; change it before Start
-	Plain   bool              // workers speak 4.7.5 only
-	Package bundle.Limits     // of what workers take; change it before StartWorker
-	Checker integrity.Checker // of all nodes; nil: no content is judged
-	Rescue  bool              // workers save the files that they lose
+	Faults  *faultnet.Control // injects faults into the workers' connections
+	Config  *config.Config    // shared by all nodes; change it before starting them
+	Plain   bool              // workers use only Wazuh 4.7.5's protocol, without extensions
+	Package bundle.Limits     // limits on the packages that workers accept; set before StartWorker
+	Checker integrity.Checker // content checker of all nodes; nil disables the checks
+	Rescue  bool              // workers archive files before deleting them
 
 	key   *wire.Key
 	nodes map[string]*Node
 }
 
-// New makes a cluster without nodes, with the default configuration.
+// New returns a cluster with the default configuration and no nodes.
 func New(t *testing.T) *Cluster {
 	t.Helper()
 	key, err := wire.NewKey(Key)
@@ -66,13 +66,13 @@ func New(t *testing.T) *Cluster {
 	}
 }
 
-// Node is one node. Its home stays when it stops.
+// Node is a master or worker. Its home is kept when it stops, so it can be restarted.
 type Node struct {
 	Name   string
-	Alias  string // the node name it gives itself, when that is not Name
+	Alias  string // node name to announce instead of Name, if not empty
 	Home   string
-	Master *integrity.Master // of the master
-	Worker *integrity.Worker // of a worker
+	Master *integrity.Master // set on the master
+	Worker *integrity.Worker // set on a worker
 	Tree   *filetree.Tree
 	Store  *States
 	Board  *status.Board
@@ -84,7 +84,7 @@ type Node struct {
 	close   []func()
 }
 
-// Node returns a node by name, with an empty home when it is new.
+// Node returns the named node, creating it with an empty home if necessary.
 func (c *Cluster) Node(name string) *Node {
 	c.T.Helper()
 	if n := c.nodes[name]; n != nil {
@@ -195,7 +195,7 @@ func (n *Node) run(ctx context.Context, task func(context.Context) error) {
 	})
 }
 
-// Stop stops a node and waits for all of it.
+// Stop stops a node and waits for its goroutines to finish.
 func (n *Node) Stop() {
 	if n.cancel == nil {
 		return
@@ -235,7 +235,7 @@ func (n *Node) Remove(path string) {
 	}
 }
 
-// Read returns a file's content, or what went wrong in angle brackets.
+// Read returns a file's content, or the error text in angle brackets.
 func (n *Node) Read(path string) string {
 	content, err := os.ReadFile(filepath.Join(n.Home, path))
 	if err != nil {

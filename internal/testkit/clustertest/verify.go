@@ -18,11 +18,11 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// WaitEqual waits until the synchronised files of all nodes are the master's,
-// and fails the test when they are not within limit.
+// WaitEqual waits until all nodes have the master's synchronised files. It fails the
+// test after limit.
 func (c *Cluster) WaitEqual(limit time.Duration) {
 	c.T.Helper()
-	// Trees are read less often: a bubble's time is cheap, hashing is not.
+	// Poll less often than Wait: fake time is free, but hashing the trees isn't.
 	c.poll(limit, 500*time.Millisecond, func() string {
 		want := c.manifest(MasterName)
 		for name := range c.nodes {
@@ -34,7 +34,8 @@ func (c *Cluster) WaitEqual(limit time.Duration) {
 	})
 }
 
-// Wait polls until a condition holds; it returns what is still wrong.
+// Wait polls until check returns "". After limit it fails the test with the last
+// result.
 func (c *Cluster) Wait(limit time.Duration, wrong func() string) {
 	c.T.Helper()
 	c.poll(limit, 100*time.Millisecond, wrong)
@@ -85,9 +86,9 @@ func describe(d manifest.Difference) string {
 	return strings.Join(parts, ", ")
 }
 
-// Verify stops the cluster and checks what must hold at the end of every test:
-// all homes equal, no temporary file left, no error line but the expected. That
-// connections end while the nodes stop is expected.
+// Verify stops the cluster and checks that all homes are equal, no temporary file is
+// left and every error in the logs matches an expected pattern. Connection errors
+// during shutdown are ignored.
 func (c *Cluster) Verify(expected ...string) {
 	c.T.Helper()
 	for _, n := range c.nodes {
@@ -214,10 +215,10 @@ func (l *Lines) Errors(expected ...string) []string {
 	return bad
 }
 
-// Has says whether a line matches a pattern.
+// Has reports whether any line matches a regular expression.
 func (l *Lines) Has(pattern string) bool { return l.Count(pattern) > 0 }
 
-// Count is how many lines match a pattern.
+// Count returns the number of lines that match a regular expression.
 func (l *Lines) Count(pattern string) int {
 	re := regexp.MustCompile(pattern)
 	count := 0
@@ -229,7 +230,7 @@ func (l *Lines) Count(pattern string) int {
 	return count
 }
 
-// States keeps what the exchanges say of files, in memory.
+// States is an in-memory implementation of integrity.States.
 type States struct {
 	mu       sync.Mutex
 	files    map[string]map[string]filestate.Row
@@ -262,7 +263,7 @@ func (s *States) SetNode(n filestate.NodeState) {
 	s.nodes[n.Node] = n
 }
 
-// SetHeld takes down what is held back, nil when nothing is.
+// SetHeld records the change that the master is holding back; nil clears it.
 func (s *States) SetHeld(_ context.Context, held *filestate.Held) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -273,28 +274,28 @@ func (s *States) SetHeld(_ context.Context, held *filestate.Held) error {
 // Epoch implements integrity.States.
 func (s *States) Epoch() uint64 { return 0 }
 
-// Held is the change held back, nil when none is.
+// Held returns the change that is being held back, or nil.
 func (s *States) Held() *filestate.Held {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.held
 }
 
-// File returns what is known of a file at a node.
+// File returns the recorded state of a file on a node.
 func (s *States) File(node, file string) filestate.Row {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.files[node][file]
 }
 
-// NodeState returns what is known of a node.
+// NodeState returns the recorded state of a node.
 func (s *States) NodeState(node string) filestate.NodeState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.nodes[node]
 }
 
-// AcceptShrink is the operator's word.
+// AcceptShrink approves a held-back change, like "testudo files --accept-shrink".
 func (s *States) AcceptShrink() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

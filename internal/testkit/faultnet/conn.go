@@ -13,26 +13,26 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// Conn is a connection with faults.
+// Conn is a net.Conn into which faults can be injected.
 type Conn struct {
 	control *Control
 	inner   net.Conn
-	writing chan struct{} // held by the one write that goes on
+	writing chan struct{} // semaphore that serialises writes
 	closed  chan struct{} // closed by Close
 
 	mu        sync.Mutex
-	ways      [2]way // by Direction
-	cut       bool   // the connection has been ended by a fault
-	dead      bool   // it is half-open
+	ways      [2]way // indexed by Direction
+	cut       bool   // a fault has closed the connection
+	dead      bool   // the connection is half-open
 	finished  bool   // Close was called
 	deadlines [2]time.Time
 	moved     wakeup.Broadcast // notified when a deadline or dead changes
 }
 
-// way is the state of one direction.
+// flow is the state of one direction.
 type way struct {
-	passed int64   // bytes that have passed
-	faults []Fault // to come, by byte; `at` counts from the start of the connection
+	passed int64   // bytes transferred so far
+	faults []Fault // pending faults, sorted by offset from the start of the connection
 	delay  time.Duration
 }
 
@@ -43,7 +43,7 @@ func newConn(control *Control, inner net.Conn) *Conn {
 	}
 }
 
-// Inject adds faults; their bytes count from now.
+// Inject adds faults. Their byte offsets count from the current position.
 func (c *Conn) Inject(faults ...Fault) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -57,7 +57,7 @@ func (c *Conn) Inject(faults ...Fault) {
 	c.fireLocked(Write)
 }
 
-// fireLocked lets the faults happen whose byte has come.
+// fireLocked triggers the faults whose offset has been reached.
 func (c *Conn) fireLocked(d Direction) {
 	w := &c.ways[d]
 	w.faults = slices.DeleteFunc(w.faults, func(f Fault) bool {
@@ -74,10 +74,11 @@ func (c *Conn) happenLocked(f Fault) {
 	case f.kind == slow:
 		c.ways[f.direction].delay = f.delay
 	case c.dead || c.cut:
-		// The other end cannot be told any more.
+		// The connection is already broken; further faults have no effect.
 	case f.kind == halfOpen:
 		c.dead = true
-		// Who waits in the connection below must come back to be told nothing.
+		// Interrupt calls blocked on the inner connection, so that they see it is
+		// half-open.
 		_ = c.inner.SetDeadline(time.Unix(1, 0))
 		c.moved.Notify()
 	case f.kind == cut:
@@ -89,7 +90,8 @@ func (c *Conn) happenLocked(f Fault) {
 	}
 }
 
-// corruptLocked corrupts what is to be corrupted in p, which comes next.
+// corruptLocked applies the Corrupt faults that fall within p, the next bytes to
+// transfer.
 func (c *Conn) corruptLocked(d Direction, p []byte) {
 	w := &c.ways[d]
 	for _, f := range w.faults {
@@ -99,7 +101,7 @@ func (c *Conn) corruptLocked(d Direction, p []byte) {
 	}
 }
 
-// passLocked counts n bytes as passed, and lets happen what then happens.
+// passLocked advances the position by n bytes and triggers the faults that are now due.
 func (c *Conn) passLocked(d Direction, n int) {
 	w := &c.ways[d]
 	w.passed += int64(n)
@@ -109,7 +111,8 @@ func (c *Conn) passLocked(d Direction, n int) {
 	c.fireLocked(d)
 }
 
-// state is what a read or write must know before it begins.
+// state returns how many of size bytes may be transferred before the next fault, the
+// current delay, and whether the connection is half-open.
 func (c *Conn) state(d Direction, size int) (limit int, delay time.Duration, dead bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -190,7 +193,7 @@ func (c *Conn) Write(p []byte) (int, error) {
 	}
 }
 
-// writeSome writes p, which reaches no further than the next fault, below.
+// writeSome writes p to the inner connection. p must not extend past the next fault.
 func (c *Conn) writeSome(p []byte) (int, error) {
 	sent := slices.Clone(p)
 	c.mu.Lock()
@@ -206,7 +209,7 @@ func (c *Conn) writeSome(p []byte) (int, error) {
 	return n, err
 }
 
-// swallow takes all of p and does nothing with it, unless the time is up.
+// swallow discards p and reports success, unless the write deadline has passed.
 func (c *Conn) swallow(p []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -216,7 +219,8 @@ func (c *Conn) swallow(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// silence waits, on a half-open connection, for the deadline or the close.
+// waitHalfOpen blocks on a half-open connection until the deadline passes or it is
+// closed.
 func (c *Conn) silence(d Direction) error {
 	for {
 		c.mu.Lock()
@@ -228,7 +232,8 @@ func (c *Conn) silence(d Direction) error {
 	}
 }
 
-// silent waits until at (never, when zero) or the close, or until moved.
+// waitOnce blocks until time at (forever if zero), until Close, or until moved is
+// signalled. In the last case over is false.
 func (c *Conn) silent(at time.Time, moved <-chan struct{}) (err error, over bool) {
 	var timeout <-chan time.Time
 	if !at.IsZero() {
@@ -246,7 +251,7 @@ func (c *Conn) silent(at time.Time, moved <-chan struct{}) (err error, over bool
 	}
 }
 
-// pause waits for the delay, or the close.
+// pause sleeps for delay or until the connection is closed.
 func (c *Conn) pause(delay time.Duration) {
 	if delay <= 0 {
 		return
@@ -259,8 +264,8 @@ func (c *Conn) pause(delay time.Duration) {
 	}
 }
 
-// Close implements net.Conn. Below a half-open connection nothing is closed
-// until Control.Close, so that the peer goes on waiting.
+// Close implements net.Conn. If the connection is half-open, the inner connection stays
+// open until Control.Close, so that the peer keeps waiting.
 func (c *Conn) Close() error {
 	c.mu.Lock()
 	if c.finished {
@@ -293,14 +298,14 @@ func (c *Conn) isDead() bool {
 	return c.dead
 }
 
-// Passed tells how many bytes have passed in the direction.
+// Passed returns the number of bytes transferred in a direction.
 func (c *Conn) Passed(d Direction) int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.ways[d].passed
 }
 
-// SetLinger is passed on to a connection that has it.
+// SetLinger calls SetLinger on the inner connection, if it has that method.
 func (c *Conn) SetLinger(seconds int) error {
 	if l, ok := c.inner.(interface{ SetLinger(seconds int) error }); ok {
 		return l.SetLinger(seconds)

@@ -9,41 +9,42 @@ import (
 	"syscall"
 )
 
-// DialFunc dials as net.Dialer.DialContext does.
+// DialFunc has the signature of net.Dialer.DialContext.
 type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
-// Control makes and rules faulty connections. It is safe for concurrent use.
+// Control wraps connections and injects faults into them. It is safe for concurrent
+// use.
 type Control struct {
 	mu      sync.Mutex
 	script  func(n int) []Fault
 	made    int
-	conns   []*Conn // open ones, and half-open ones that were closed
+	conns   []*Conn // open connections, and closed ones that are half-open
 	refuses bool
 	silent  bool
 }
 
-// New makes a control without faults.
+// New returns a Control with no faults.
 func New() *Control { return new(Control) }
 
-// Script sets the faults with which connections begin from now on; n counts the
-// connections of this control from 0. nil ends the script.
+// Script sets a function that returns the initial faults of each new connection. n
+// numbers this Control's connections from 0. A nil function removes the script.
 func (c *Control) Script(faults func(n int) []Fault) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.script = faults
 }
 
-// Refuse makes dials fail as if nobody listened, and accepted connections end
-// with a reset at once, until it is called with false.
+// Refuse makes dials fail with ECONNREFUSED and resets accepted connections at once,
+// until it is called with false.
 func (c *Control) Refuse(on bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.refuses = on
 }
 
-// Partition is a network that has gone: all connections become half-open and
-// dials wait for the end of their context. Partition(false) lets new dials
-// through; the connections stay dead.
+// Partition simulates a network partition: all connections become half-open and dials
+// block until their context ends. Partition(false) allows new dials; the old
+// connections stay half-open.
 func (c *Control) Partition(on bool) {
 	c.mu.Lock()
 	c.silent = on
@@ -67,15 +68,15 @@ func (c *Control) Inject(faults ...Fault) {
 	}
 }
 
-// Close ends all connections, also those below half-open ones that the wrapped
-// end has closed already. A test calls it at its end.
+// Close closes all connections, including the inner ones of half-open connections. Call
+// it at the end of a test.
 func (c *Control) Close() {
 	c.mu.Lock()
 	conns := c.conns
 	c.conns = nil
 	c.mu.Unlock()
 	for _, conn := range conns {
-		// Errors say that a connection is closed already.
+		// Errors only mean that a connection was already closed.
 		_ = conn.Close()
 		_ = conn.inner.Close()
 	}
@@ -101,7 +102,7 @@ func (c *Control) forget(conn *Conn) {
 	c.conns = slices.DeleteFunc(c.conns, func(other *Conn) bool { return other == conn })
 }
 
-// Dialer wraps what dial connects.
+// Dialer returns a DialFunc that wraps the connections made by dial.
 func (c *Control) Dialer(dial DialFunc) DialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		c.mu.Lock()
@@ -122,7 +123,7 @@ func (c *Control) Dialer(dial DialFunc) DialFunc {
 	}
 }
 
-// Listener wraps what l accepts.
+// Listener returns a listener that wraps the connections accepted by l.
 func (c *Control) Listener(l net.Listener) net.Listener { return &listener{l, c} }
 
 type listener struct {
@@ -152,10 +153,10 @@ func (l *listener) Accept() (net.Conn, error) {
 	}
 }
 
-// abort closes a connection with a reset where it knows how.
+// abort closes a connection with a reset, if the connection supports SetLinger.
 func abort(conn net.Conn) {
 	if l, ok := conn.(interface{ SetLinger(seconds int) error }); ok {
-		_ = l.SetLinger(0) // without it the close is only more polite
+		_ = l.SetLinger(0) // on failure the close is merely orderly
 	}
 	_ = conn.Close()
 }

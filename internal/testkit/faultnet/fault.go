@@ -1,7 +1,7 @@
-// Package faultnet wraps connections, listeners and dialers of tests in faults:
-// connections that are cut or reset at a byte, slow, corrupted at a byte, or
-// half-open, by script or at the test's word. It works over any net.Conn and
-// inside a testing/synctest bubble when what it wraps does.
+// Package faultnet injects faults into the connections of a test. At a chosen byte
+// offset a connection can be cut, reset, delayed, corrupted or left half-open. It wraps
+// any net.Conn, and works inside a testing/synctest bubble if the wrapped connection
+// does.
 //
 //	faults := faultnet.New()
 //	defer faults.Close()
@@ -13,18 +13,18 @@ package faultnet
 
 import "time"
 
-// Direction is the way of bytes, as seen from the end that is wrapped.
+// Direction is the direction of data, as seen from the wrapped end.
 type Direction int
 
 const (
-	// Read is what the wrapped end receives.
+	// Read is the data that the wrapped end receives.
 	Read Direction = iota
-	// Write is what the wrapped end sends.
+	// Write is the data that the wrapped end sends.
 	Write
 )
 
-// Fault is one thing that goes wrong once a number of bytes has passed in one
-// direction, counted from when the fault was injected.
+// Fault is a failure that occurs after a number of bytes in one direction, counted from
+// when the fault is injected.
 type Fault struct {
 	direction Direction
 	at        int64
@@ -43,27 +43,26 @@ const (
 	corrupt
 )
 
-// Cut ends the connection after so many bytes: the peer reads these and then
-// the end of file, the wrapped end gets a reset.
+// Cut closes the connection after the given number of bytes. The peer reads those bytes
+// and then EOF; the wrapped end gets ECONNRESET.
 func Cut(d Direction, after int64) Fault { return Fault{direction: d, at: after, kind: cut} }
 
-// Reset ends the connection after so many bytes with a reset for both ends;
-// what is on its way is lost.
+// Reset resets the connection for both ends after the given number of bytes. Data in
+// flight is lost.
 func Reset(d Direction, after int64) Fault { return Fault{direction: d, at: after, kind: reset} }
 
-// HalfOpen makes the connection dead after so many bytes without either end
-// being told: what the wrapped end writes is swallowed, and it reads nothing
-// more. The peer is not told either when the wrapped end closes.
+// HalfOpen silently drops all traffic after the given number of bytes: the wrapped
+// end's writes are discarded and its reads block. The peer doesn't notice, even when
+// the wrapped end closes.
 func HalfOpen(d Direction, after int64) Fault { return Fault{direction: d, at: after, kind: halfOpen} }
 
-// Delay makes each read or write after so many bytes take that much longer; 0
-// ends an earlier delay. A deadline does not shorten it, a close does.
+// Delay slows down each read or write after the given number of bytes; a delay of 0
+// cancels an earlier one. Close interrupts the delay, but a deadline doesn't.
 func Delay(d Direction, after int64, by time.Duration) Fault {
 	return Fault{direction: d, at: after, kind: slow, delay: by}
 }
 
-// Corrupt changes the byte with that number, counted from 0: the bits of mask
-// are turned over, all of them when mask is 0.
+// Corrupt XORs the byte at the given offset with mask. A mask of 0 flips all bits.
 func Corrupt(d Direction, number int64, mask byte) Fault {
 	if mask == 0 {
 		mask = 0xff

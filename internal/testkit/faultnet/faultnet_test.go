@@ -19,7 +19,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// wrapped gives a wrapped end, its plain peer, and what rules it.
+// wrapped returns a wrapped connection, its plain peer and its Control.
 func wrapped(t *testing.T) (*Conn, *memnet.Conn, *Control) {
 	t.Helper()
 	control := New()
@@ -38,7 +38,7 @@ func write(t *testing.T, w io.Writer, text string) {
 	}
 }
 
-// read reads what is there, and demands that it is this.
+// read fails the test unless the next bytes from r are want.
 func read(t *testing.T, r io.Reader, want string) {
 	t.Helper()
 	got := make([]byte, len(want))
@@ -192,7 +192,7 @@ func TestConn_HalfOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, peer, control := wrapped(t)
 		c.Inject(HalfOpen(Write, 3))
-		write(t, c, "hello") // taken, but only three bytes travel
+		write(t, c, "hello") // succeeds, but only three bytes arrive
 		write(t, c, strings.Repeat("x", 2*memnet.BufferSize))
 		read(t, peer, "hel")
 		write(t, peer, "lost")
@@ -210,7 +210,7 @@ func TestConn_HalfOpen(t *testing.T) {
 		writeError(t, c, "x", 0, os.ErrDeadlineExceeded)
 
 		_ = c.SetDeadline(time.Time{})
-		c.Inject(Cut(Write, 0)) // the peer cannot be told
+		c.Inject(Cut(Write, 0)) // has no effect on a half-open connection
 		time.AfterFunc(time.Second, func() { _ = c.Close() })
 		readError(t, c, net.ErrClosed)
 		_ = peer.SetReadDeadline(time.Now().Add(time.Hour))
@@ -293,7 +293,7 @@ func TestControl_Refuse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The side that listens refuses.
+	// Now refuse on the listening side.
 	master := New()
 	defer master.Close()
 	master.Refuse(true)
@@ -351,7 +351,7 @@ func TestControl_Partition(t *testing.T) {
 	})
 }
 
-// Over real sockets the faults are the same.
+// The faults also work on real TCP connections.
 func TestConn_OverTCP(t *testing.T) {
 	control := New()
 	defer control.Close()

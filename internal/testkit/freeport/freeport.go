@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// The ports lie below those that the system and lab/fleet choose.
+// The port range is below the ranges used by the kernel and by lab/fleet.
 const lowest, count = 5000, 4500
 
 // Reserve returns a free loopback port. No test, in any process, gets the same one

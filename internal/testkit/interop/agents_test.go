@@ -5,35 +5,35 @@ import (
 	"testing"
 )
 
-// What both makers' workers write about groups.
+// Log lines about group synchronisation, written by both Testudo and Wazuh workers.
 const (
 	askedForAll = `INFO: \[Worker [^\]]+\] \[Agent-groups recv\] Sent request to obtain all agent-groups information from the master node\.`
-	// Ours also say whose groups they were.
+	// Only Testudo workers also name the agents whose groups differed.
 	namesDiffering = `WARNING: \[Worker [^\]]+\] \[Agent-groups recv full\] Groups of \d+ agents differed from the master's: \d{3,} \(was \S+, is \S+\)`
 	gotAll         = `INFO: \[Worker [^\]]+\] \[Agent-groups recv full\] Finished in \d+\.\d{3}s\. Updated [1-9]\d* chunks\.`
 )
 
-// Agents report to workers, and the master knows it; groups are assigned on the
-// master, and the workers know it.
+// Agent data reported to workers reaches the master, and groups assigned on the master
+// reach the workers.
 func TestAgents(t *testing.T) {
 	each(t, func(t *testing.T, p plan) { testAgents(t, p, 60) },
 		theirsUnderOurs, oursUnderTheirs, mixedUnder(ours), mixedUnder(theirs))
 }
 
-// The same with more agents than fit into a few messages.
+// Agent data and groups are also synchronised when they need many chunks.
 func TestAgents_Many(t *testing.T) {
 	each(t, func(t *testing.T, p plan) { testAgents(t, p, 5000) }, theirsUnderOurs, oursUnderTheirs,
 		theirsOverOurs,
 		oursOverTheirs)
 }
 
-// Real cluster daemons, in both roles, with our database below them.
+// Wazuh's cluster daemons, as master and worker, work with Testudo's agent database.
 func TestAgents_OverOurDatabase(t *testing.T) {
 	each(t, func(t *testing.T, p plan) { testAgents(t, p, 60) },
 		theirsOverOurs)
 }
 
-// Our nodes as clients of real database daemons.
+// Testudo nodes work as clients of Wazuh's wazuh-db.
 func TestAgents_BesideRealDatabase(t *testing.T) {
 	each(t, func(t *testing.T, p plan) { testAgents(t, p, 60) },
 		plan{master: ours, workers: []maker{theirs}, keeping: external},
@@ -60,7 +60,7 @@ func testAgents(t *testing.T, p plan, count int) {
 	k.verify()
 }
 
-// steps is what happens to agents, one thing after the other.
+// steps returns a sequence of changes to the agents' data and groups.
 func (k *crowd) steps() []step {
 	all := k.ids(nil)
 	count := len(all)
@@ -84,8 +84,8 @@ func (k *crowd) steps() []step {
 	}
 }
 
-// mismatch spoils the groups of each worker, or of the master, and waits until
-// the workers have asked for everything and got it.
+// mismatch calls spoil to make each worker's groups differ from the master's, then
+// waits until every worker has requested and received all groups.
 func (k *crowd) mismatch(spoil func(w *node)) {
 	k.c.t.Helper()
 	asked, got, named := map[*node]int{}, map[*node]int{}, map[*node]int{}

@@ -7,16 +7,17 @@ import (
 	"time"
 )
 
-// A transfer of each exchange has begun on both ends' logs.
+// Log lines about the progress and failures of agent-info and agent-groups transfers.
 const (
-	infoArrives   = `INFO: \[Worker [^\]]+\] \[Agent-info sync\] Starting\.` // at the master
+	infoArrives   = `INFO: \[Worker [^\]]+\] \[Agent-info sync\] Starting\.` // logged by the master
 	groupsArrive  = `INFO: \[Worker [^\]]+\] \[Agent-groups recv\] Starting\.`
 	infoStored    = `INFO: \[Worker w1\] \[Agent-info sync\] Finished in \d+\.\d{3}s\. Updated [1-9]\d* chunks\.`
 	databaseGone  = `ERROR: .*Could not obtain data from wazuh-db: `
 	databaseBreak = `(ERROR|WARNING): .*(Error 200[57]|wazuh-db|wdb socket)`
 )
 
-// Either end is killed in the middle of either exchange, and comes back.
+// The databases converge after the master or a worker is killed during an agent-info or
+// agent-groups transfer and restarted.
 func TestAgents_Killed(t *testing.T) {
 	each(t, testAgentsKilled, oursUnderTheirs, theirsUnderOurs,
 		oursOverTheirs)
@@ -40,7 +41,7 @@ func testAgentsKilled(t *testing.T, p plan) {
 		k.report(round, all)
 		c.master.waitFor(before, infoArrives)
 		c.killSoon(n)
-		if w.maker == theirs { // what a real worker has read out it does not send again
+		if w.maker == theirs { // a Wazuh worker doesn't resend rows that it has already read out
 			k.stayAlive(all)
 		}
 		k.waitAlike()
@@ -56,7 +57,7 @@ func testAgentsKilled(t *testing.T, p plan) {
 	k.verify()
 }
 
-// killSoon ends a node at a random instant that is near, and starts it again.
+// killSoon kills a node within the next 200 ms and restarts it.
 func (c *cluster) killSoon(n *node) {
 	c.t.Helper()
 	<-time.After(time.Duration(rand.IntN(200)) * time.Millisecond)
@@ -64,15 +65,16 @@ func (c *cluster) killSoon(n *node) {
 	c.comeBack(n)
 }
 
-// interruptedAgents explains the lines of the two exchanges whose peer has gone.
+// interruptedAgents returns the warnings expected from the agent exchanges after a peer
+// is killed.
 func interruptedAgents() []explanation {
 	return []explanation{
 		{"our worker", namesDiffering, "after a restart it gets everything, before or instead of what has changed"},
 	}
 }
 
-// Agents go to another worker, and what the old one says of them afterwards is
-// old.
+// After agents move to another worker, the master ignores stale reports from their old
+// worker.
 func TestAgents_Move(t *testing.T) {
 	each(t, testAgentsMove, plan{master: ours, workers: []maker{theirs, theirs}}, mixedUnder(ours))
 }
@@ -90,10 +92,10 @@ func testAgentsMove(t *testing.T, p plan) {
 		for _, id := range moving {
 			k.at[id] = to
 		}
-		<-time.After(1100 * time.Millisecond) // their times are in seconds
+		<-time.After(1100 * time.Millisecond) // keep-alive times have a resolution of one second
 		k.report(round, moving)
 		k.waitAlike()
-		// The old worker finds them silent, and says so.
+		// The old worker reports the agents as disconnected.
 		stored := `\[Worker ` + from.name + `\] \[Agent-info sync\] Finished in .* Updated [1-9]\d* chunks\.`
 		before := c.master.count(stored)
 		for _, id := range moving {
@@ -107,7 +109,7 @@ func testAgentsMove(t *testing.T, p plan) {
 	k.verify()
 }
 
-// A real database daemon ends beside our node, and comes back.
+// A Testudo node recovers when the wazuh-db that it uses stops and restarts.
 func TestAgents_DatabaseAway(t *testing.T) {
 	each(t, testDatabaseAway, plan{master: theirs, workers: []maker{ours}, keeping: external},
 		plan{master: ours, workers: []maker{theirs}, keeping: external})

@@ -12,16 +12,16 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 )
 
-// tables is what a database holds of agents.
+// tables holds the agent data of one database.
 type tables struct {
 	agents map[int]row
 	labels map[int][]string
-	groups map[int][]string // by priority
-	names  []string         // of groups
-	hash   string           // over all groups
+	groups map[int][]string // ordered by priority
+	names  []string         // names of all groups
+	hash   string           // checksum of all group assignments
 }
 
-// readTables reads a database by statements, which both makers' take.
+// readTables reads a node's database with SQL queries that both implementations accept.
 func (n *node) readTables() (*tables, error) {
 	c, err := n.dialDatabase()
 	if err != nil {
@@ -53,17 +53,17 @@ func (n *node) readTables() (*tables, error) {
 	return t, err
 }
 
-// askHash asks for the checksum over all groups.
+// askHash is the request for the checksum of all group assignments.
 const askHash = `global sync-agent-groups-get {"get_global_hash": true}`
 
-// waitAlike waits until all databases say the same of the agents.
+// waitAlike waits until all databases agree about the agents.
 func (k *crowd) waitAlike() {
 	k.c.t.Helper()
 	wait(k.c.t, patience, func() string {
 		began := time.Now()
 		why := k.differ()
 		if why != "" {
-			<-time.After(2 * time.Since(began)) // looking takes time from the nodes
+			<-time.After(2 * time.Since(began)) // back off: the queries slow the nodes down
 			for _, n := range k.c.nodes() {
 				why += n.tail()
 			}
@@ -72,7 +72,8 @@ func (k *crowd) waitAlike() {
 	})
 }
 
-// differ says where the databases differ from each other, or from what was done.
+// differ describes a difference between the databases, or from the groups that the test
+// assigned. It returns "" if there is none.
 func (k *crowd) differ() string {
 	if why := k.differAtFirstSight(); why != "" {
 		return why
@@ -96,7 +97,7 @@ func (k *crowd) differ() string {
 	return ""
 }
 
-// differAtFirstSight looks at what can be seen without reading all.
+// quickDiffer compares only the group checksums and the number of unsent agents.
 func (k *crowd) differAtFirstSight() string {
 	first := ""
 	for _, n := range k.c.nodes() {
@@ -111,7 +112,8 @@ func (k *crowd) differAtFirstSight() string {
 	return ""
 }
 
-// firstSight is how many agents are marked as to be sent, and the checksum.
+// syncSummary returns the number of agents waiting to be synchronised and the group
+// checksum.
 func (n *node) firstSight() (marked int, hash string, err error) {
 	c, err := n.dialDatabase()
 	if err != nil {
@@ -128,7 +130,7 @@ func (n *node) firstSight() (marked int, hash string, err error) {
 
 // differAt compares the master's tables with those of one worker.
 func (k *crowd) differAt(w *node, m, got *tables) string {
-	for id := range k.at { // each node has its own time of first seeing a key
+	for id := range k.at { // date_add is local: it is when each node first saw the key
 		delete(m.agents[id], "date_add")
 		delete(got.agents[id], "date_add")
 	}
@@ -141,14 +143,14 @@ func (k *crowd) differAt(w *node, m, got *tables) string {
 	for id, n := range k.at {
 		want, have := m.agents[id], got.agents[id]
 		switch {
-		case n != w: // another worker's states are none of this one's business
+		case n != w: // a worker doesn't get the states of other workers' agents
 			want, have = identity(want), identity(have)
 		case !slices.Equal(m.labels[id], got.labels[id]):
 			return fmt.Sprintf("labels of agent %d: %s", id, gocmp.Diff(m.labels[id], got.labels[id]))
 		case want["node_name"] != w.name:
 			return fmt.Sprintf("agent %d is at %v", id, want["node_name"])
 		}
-		if !maps.Equal(want, have) { // a plain comparison: there are many
+		if !maps.Equal(want, have) { // gocmp.Equal is too slow for thousands of agents
 			return fmt.Sprintf("agent %d: %s", id, gocmp.Diff(want, have))
 		}
 		if want["group_sync_status"] != "synced" || want["sync_status"] != "synced" && n == w {
@@ -158,7 +160,7 @@ func (k *crowd) differAt(w *node, m, got *tables) string {
 	return ""
 }
 
-// identity is what all nodes know of all agents.
+// identity returns the columns of an agent row that are the same on all nodes.
 func identity(r row) row {
 	known := row{}
 	for _, column := range []string{"id", "name", "register_ip", "internal_key", "group", "group_hash", "group_sync_status"} {
@@ -169,13 +171,13 @@ func identity(r row) row {
 	return known
 }
 
-// short is the first lines of a difference.
+// short truncates a diff to 24 lines.
 func short(diff string) string {
 	lines := strings.SplitN(diff, "\n", 25)
 	return strings.Join(lines[:min(24, len(lines))], "\n")
 }
 
-// verify ends the test: the databases are alike, and all that ends every test.
+// verify checks that the databases agree and stay that way, then calls cluster.verify.
 func (k *crowd) verify() {
 	k.c.t.Helper()
 	k.waitAlike()

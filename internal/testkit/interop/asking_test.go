@@ -20,16 +20,16 @@ import (
 	"testudo/internal/cluster/session"
 )
 
-// localSocket is where a node answers local programs, whoever made it.
+// localSocket is the socket on which Testudo and Wazuh nodes answer local programs.
 const localSocket = "queue/cluster/c-internal.sock"
 
-// asker asks nodes as local programs do. Both makers' ask the same way.
+// localClient is Testudo's or Wazuh's client for the local socket.
 type asker struct {
 	maker maker
 	ask   func(n *node, command, payload string) string
 }
 
-// askers are our client and, where the reference has it, the original's.
+// localClients returns Testudo's client, and Wazuh's if the reference includes it.
 func (c *cluster) askers() []asker {
 	list := []asker{{ours, (*node).askByOurs}}
 	if c.offers("ask") {
@@ -38,7 +38,7 @@ func (c *cluster) askers() []asker {
 	return list
 }
 
-// offers says whether the reference has a program that not every one has.
+// offers reports whether the reference directory has an optional program.
 func (c *cluster) offers(program string) bool {
 	_, err := os.Stat(filepath.Join(c.reference, program))
 	if err != nil {
@@ -47,7 +47,8 @@ func (c *cluster) offers(program string) bool {
 	return err == nil
 }
 
-// askByOurs gives the answer to a command, or the error's JSON.
+// askByOurs sends a command with Testudo's client and returns the answer, or the error
+// as JSON.
 func (n *node) askByOurs(command, payload string) string {
 	n.cluster.t.Helper()
 	answer, err := localsock.Ask(n.cluster.t.Context(), filepath.Join(n.home, localSocket), localsock.ClientOptions{}, command, []byte(payload))
@@ -60,19 +61,19 @@ func (n *node) askByOurs(command, payload string) string {
 	return string(answer)
 }
 
-// askByTheirs is that through the original's client.
+// askByTheirs is like askByOurs, but uses Wazuh's client.
 func (n *node) askByTheirs(command, payload string) string {
 	n.cluster.t.Helper()
 	return strings.TrimSuffix(n.reference("ask", payload, command), "\n")
 }
 
-// call does with a request what an API process of the node's installation does.
+// call runs a distributed API request the way a Wazuh API process on this node would.
 func (n *node) call(request string) string {
 	n.cluster.t.Helper()
 	return strings.TrimSuffix(n.reference("call", request), "\n")
 }
 
-// reference runs a program of the reference for the node's home.
+// reference runs a reference program on the node's home and returns its output.
 func (n *node) reference(program, input string, args ...string) string {
 	n.cluster.t.Helper()
 	cmd := exec.CommandContext(n.cluster.t.Context(), filepath.Join(n.cluster.reference, program), append([]string{n.home}, args...)...)
@@ -86,13 +87,13 @@ func (n *node) reference(program, input string, args ...string) string {
 	return string(output)
 }
 
-// control is what the original's tool prints of a node.
+// control returns the output of Wazuh's cluster_control for the node.
 func (n *node) control(args ...string) string {
 	n.cluster.t.Helper()
 	return n.reference("control", "", args...)
 }
 
-// ourControl is what ours prints under the name of the original's.
+// ourControl returns the output of Testudo's cluster_control for the node.
 func (n *node) ourControl(args ...string) string {
 	n.cluster.t.Helper()
 	cmd := exec.CommandContext(n.cluster.t.Context(), n.cluster.program, args...)
@@ -105,7 +106,7 @@ func (n *node) ourControl(args ...string) string {
 	return string(output)
 }
 
-// request is one of the distributed API.
+// request is a request to the distributed API.
 type request struct {
 	module, function string
 	kind             string
@@ -122,7 +123,7 @@ func (r request) String() string {
 	return r.module + "." + r.function + " " + r.kind + " " + text(r.args)
 }
 
-// json is the request as it is sent.
+// json returns the request in its wire format.
 func (r request) json() string {
 	last := r.function[strings.LastIndexByte(r.function, '.')+1:]
 	m := map[string]any{
@@ -144,7 +145,7 @@ func (r request) json() string {
 	return text(m)
 }
 
-// names are those of all nodes, as an API process knows them.
+// names returns the names of all nodes.
 func (c *cluster) names() (list []string) {
 	for _, n := range c.nodes() {
 		list = append(list, n.name)
@@ -152,9 +153,9 @@ func (c *cluster) names() (list []string) {
 	return list
 }
 
-// fakeDaemons says by their pid files that the other daemons of an installation
-// run with a node of ours, as the reference does for its nodes: an API process
-// refuses to work without them.
+// fakeDaemons creates pid files for Wazuh's other daemons in a Testudo node's home,
+// because Wazuh's API refuses to work without them. The reference does the same for
+// Wazuh nodes.
 func (n *node) fakeDaemons() {
 	n.cluster.t.Helper()
 	if n.maker == theirs {
@@ -170,8 +171,8 @@ func (n *node) fakeDaemons() {
 	}
 }
 
-// plainly gives JSON in one form, whoever wrote it, with times as "time" unless
-// they say that there is none.
+// normalise returns JSON in a canonical form, with timestamps replaced by "time". Other
+// text is returned unchanged.
 func plainly(answer string) string {
 	var v any
 	d := json.NewDecoder(strings.NewReader(answer))
@@ -182,8 +183,8 @@ func plainly(answer string) string {
 	return text(timeless(v))
 }
 
-// outline is JSON with the kind of each value in the place of the value, for
-// answers that differ from one moment to the next.
+// outline replaces each value in a JSON answer with its type, so that answers with
+// changing values can be compared.
 func outline(answer string) string {
 	var v any
 	if json.Unmarshal([]byte(answer), &v) != nil {
@@ -226,8 +227,8 @@ func timeless(v any) any {
 	return v
 }
 
-// serveDaemon is a daemon of the node's installation that gives one answer to all
-// messages. It tells what it heard.
+// serveDaemon runs a fake daemon on a socket in the node's home that gives the same
+// answer to every message. The returned channel receives the messages.
 func (n *node) serveDaemon(path, answer string) <-chan string {
 	t := n.cluster.t
 	t.Helper()
@@ -261,7 +262,7 @@ func (n *node) serveDaemon(path, answer string) <-chan string {
 	return heard
 }
 
-// takeMessage reads a length and as many bytes.
+// readMessage reads a message with a 4-byte little-endian length prefix.
 func takeMessage(r io.Reader) (string, error) {
 	var size [4]byte
 	if _, err := io.ReadFull(r, size[:]); err != nil {
@@ -272,11 +273,11 @@ func takeMessage(r io.Reader) (string, error) {
 	return string(message), err
 }
 
-// toAgents is where a node's programs leave messages for agents.
+// toAgents is the socket to which a node's programs send messages for agents.
 const toAgents = "queue/alerts/ar"
 
-// listenToAgents takes the messages for the agents of the node, in the place of
-// the daemon that would send them.
+// listenToAgents records the node's messages for agents in n.sent, in place of
+// wazuh-remoted.
 func (n *node) listenToAgents() {
 	t := n.cluster.t
 	t.Helper()
@@ -307,8 +308,8 @@ func (n *node) listenToAgents() {
 	})
 }
 
-// checkSent looks at what the node has sent since the last look: something to its
-// own agents, and nothing else.
+// checkSent checks the messages since its last call: there must be at least one, and
+// each must contain what and be addressed to one of agents.
 func (n *node) checkSent(what string, agents []int) {
 	t := n.cluster.t
 	t.Helper()

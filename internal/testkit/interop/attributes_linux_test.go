@@ -2,7 +2,8 @@ package interop
 
 import "syscall"
 
-// attributes end a node when this test is killed.
+// attributes returns process attributes that terminate the child if the test process
+// dies.
 func attributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 }

@@ -15,19 +15,21 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// key is the key of all clusters here.
+// key is the cluster key in all tests.
 const key = "0123456789abcdefGHIJKLMNOPQRSTUV"
 
-// plan says whose nodes a cluster has.
+// plan describes a test cluster: which implementation each node runs, and which
+// services.
 type plan struct {
 	master  maker
 	workers []maker
-	keeping keeping // of the agent databases; usually each node has its maker's
+	keeping keeping // by default each node uses its own implementation's database
 	enrols  bool    // agents enrol at all nodes
 	listens bool    // agents connect to all nodes
 }
 
-// The ways in which two makers meet.
+// The common combinations of the two implementations. "Under" names the master; "over"
+// names the implementation of the agent database.
 var (
 	oursUnderTheirs = plan{master: theirs, workers: []maker{ours}}
 	theirsUnderOurs = plan{master: ours, workers: []maker{theirs}}
@@ -48,7 +50,7 @@ func (p plan) String() string {
 	return text
 }
 
-// each runs a test for some plans, beside other tests.
+// each runs test once per plan, in parallel with other tests.
 func each(t *testing.T, test func(t *testing.T, p plan), plans ...plan) {
 	t.Helper()
 	needReference(t)
@@ -56,7 +58,8 @@ func each(t *testing.T, test func(t *testing.T, p plan), plans ...plan) {
 	eachAlone(t, test, plans...)
 }
 
-// eachAlone is each for what needs a machine that has time: no other tests run.
+// eachAlone is like each, but doesn't run in parallel with other tests. It is for tests
+// that are sensitive to timing.
 func eachAlone(t *testing.T, test func(t *testing.T, p plan), plans ...plan) {
 	t.Helper()
 	needReference(t)
@@ -75,17 +78,18 @@ type cluster struct {
 	program   string
 	dir       string
 	port      int
-	settings  map[string]string // of cluster.json, by path
+	settings  map[string]string // cluster.json settings by dotted path
 	keeping   keeping
 	enrols    bool
 	listens   bool
 	master    *node
 	workers   []*node
-	made      []*node // all of them, to be removed
+	made      []*node // every node created, for cleanup
 	known     []explanation
 }
 
-// quick are the settings of all nodes: seconds instead of minutes.
+// fastIntervals returns the cluster.json settings of all nodes, with intervals cut to
+// seconds.
 func quick() map[string]string {
 	return map[string]string{
 		"intervals.worker.sync_integrity":              "1",
@@ -100,15 +104,15 @@ func quick() map[string]string {
 	}
 }
 
-// newCluster makes the homes of a cluster. change may alter the settings. The
-// workers begin with no synchronised file at all.
+// newCluster creates the homes of a cluster. The change functions may modify the
+// settings first. The workers start without any synchronised files.
 func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)) *cluster {
 	t.Helper()
 	executable, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A short name: the sockets of real nodes are below it.
+	// Keep the path short: the nodes' sockets are below it.
 	dir, err := os.MkdirTemp(shortdir.Parent(), "interop")
 	if err != nil {
 		t.Fatal(err)
@@ -126,11 +130,11 @@ func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)
 	return c
 }
 
-// addWorker makes the home of a worker that has no synchronised file yet.
+// addWorker creates the home of a worker without any synchronised files.
 func (c *cluster) addWorker(m maker, name string) *node { return c.addWorkerIn(name, m, name) }
 
-// addWorkerIn is addWorker with a home of another name. The node is not yet one
-// of the cluster's.
+// addWorkerIn is like addWorker, but puts the home in dir. It doesn't add the node to
+// c.workers.
 func (c *cluster) addWorkerIn(dir string, m maker, name string) *node {
 	c.t.Helper()
 	n := c.add(m, worker, name, dir)
@@ -175,9 +179,9 @@ func (c *cluster) makeOurs(n *node) error {
 	return os.WriteFile(filepath.Join(n.home, "etc/cluster.json"), c.clusterJSON(), 0o640)
 }
 
-// makeExternal makes a home of theirs for a node of ours. One that leaves the
-// database to the daemon there is told so by a setting as a master, and by its
-// name as a worker.
+// makeExternal creates a Wazuh home for a Testudo node. To use wazuh-db, a master gets
+// a setting, and a worker is started under the name wazuh-clusterd; this tests both
+// methods.
 func (c *cluster) makeExternal(n *node) error {
 	if err := c.makeTheirs(n); err != nil {
 		return err
@@ -211,7 +215,7 @@ func (c *cluster) makeTheirs(n *node) error {
 	return nil
 }
 
-// clusterJSON writes the settings as the file that our nodes read.
+// clusterJSON returns the settings as a cluster.json for Testudo nodes.
 func (c *cluster) clusterJSON() []byte {
 	sections := map[string][]string{}
 	for path, value := range c.settings {
@@ -225,10 +229,10 @@ func (c *cluster) clusterJSON() []byte {
 	return []byte(`{"intervals": {` + strings.Join(text, ", ") + "}}\n")
 }
 
-// explain takes it as right that nodes of a kind write a line.
+// explain adds warnings and errors that the test expects in the logs.
 func (c *cluster) explain(e ...explanation) { c.known = append(c.known, e...) }
 
-// nodes is all of them, the master first.
+// nodes returns all nodes, the master first.
 func (c *cluster) nodes() []*node { return append([]*node{c.master}, c.workers...) }
 
 // start starts all nodes, the master first, and waits until all workers are
@@ -244,7 +248,7 @@ func (c *cluster) start() {
 	}
 }
 
-// What both makers' nodes write.
+// Log lines that both Testudo and Wazuh nodes write.
 const (
 	serving   = `INFO: \[Master\] \[Main\] Serving on \('127\.0\.0\.1', \d+\)`
 	connected = `INFO: \[Worker [^\]]+\] \[Main\] Successfully connected to master\.`
@@ -259,7 +263,8 @@ func (c *cluster) startMaster() {
 	c.master.waitFor(before, serving)
 }
 
-// close ends all nodes and removes their homes; a failed test shows the logs.
+// close stops all nodes and removes their homes. If the test failed, it prints the
+// logs.
 func (c *cluster) close() {
 	for _, n := range slices.Backward(c.made) {
 		n.stop()
@@ -282,8 +287,7 @@ func (c *cluster) close() {
 	}
 }
 
-// freePort finds a port that nobody listens on, below those that the system
-// gives to outgoing connections.
+// freePort returns an unused port below the kernel's ephemeral range.
 func freePort(t *testing.T) int {
 	t.Helper()
 	for range 100 {

@@ -9,19 +9,20 @@ import (
 	"strings"
 )
 
-// crowd is the agents of a cluster: to which worker each reports, and which
-// groups each was given on the master.
+// agentSet tracks the agents of a test cluster: the node that each reports to, and the
+// groups that the master has assigned to it.
 type crowd struct {
 	c      *cluster
 	at     map[int]*node
 	groups map[int][]string
 }
 
-// groupNames are the groups of all clusters here.
+// groupNames returns the groups that the tests use.
 func groupNames() []string { return []string{"default", "web", "db_1", "Paris.2"} }
 
-// newCrowd gives a cluster that does not run yet agents, spread over its workers
-// or, without any, at the master: the master's files say so.
+// newAgentSet writes the keys of count agents and the group directories to the master's
+// home. It spreads the agents over the workers, or puts them on the master if there are
+// none. Call it before the cluster starts.
 func newCrowd(c *cluster, count int) *crowd {
 	k := &crowd{c: c, at: map[int]*node{}, groups: map[int][]string{}}
 	var keys strings.Builder
@@ -42,7 +43,7 @@ func newCrowd(c *cluster, count int) *crowd {
 func agentName(id int) string { return fmt.Sprintf("agent-%04d.example", id) }
 func agentKey(id int) string  { return fmt.Sprintf("%064x", id) }
 
-// ids are those of the agents at a worker, or of all.
+// ids returns the sorted IDs of the agents on a node, or of all agents if at is nil.
 func (k *crowd) ids(at *node) []int {
 	var ids []int
 	for id, n := range k.at {
@@ -54,8 +55,8 @@ func (k *crowd) ids(at *node) []int {
 	return ids
 }
 
-// enrol waits until the rows of all agents and groups are in all databases. Where
-// other daemons of an installation would insert them, it does.
+// enrol waits until all databases have rows for all agents and groups. It inserts the
+// rows itself on nodes that rely on Wazuh's other daemons for that.
 func (k *crowd) enrol() {
 	k.c.t.Helper()
 	k.c.waitEqual()
@@ -97,16 +98,16 @@ func (k *crowd) hasRows(n *node) string {
 	return ""
 }
 
-// text is a value as JSON, with characters as they are.
+// text encodes v as JSON without HTML escaping.
 func text(v any) string {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // nothing here that has no JSON
+	_ = e.Encode(v) // the tests pass only encodable values
 	return strings.TrimSpace(b.String())
 }
 
-// report has agents tell all of themselves to the workers that they are at.
+// report writes each agent's full data to the database of its node.
 func (k *crowd) report(round int, ids []int) {
 	k.c.t.Helper()
 	requests := map[*node][]string{}
@@ -119,7 +120,8 @@ func (k *crowd) report(round int, ids []int) {
 	}
 }
 
-// data is what an agent tells, with all that can be difficult in a text.
+// data returns the data that an agent reports. It includes quotes, backslashes and
+// non-ASCII text.
 func (k *crowd) data(id, round int) map[string]any {
 	data := map[string]any{
 		"id": id, "os_name": "Débian GNU/Linux", "os_version": "12", "os_major": "12", "os_platform": "debian",
@@ -128,10 +130,10 @@ func (k *crowd) data(id, round int) map[string]any {
 		"manager_host": "host of " + k.at[id].name, "node_name": k.at[id].name, "agent_ip": fmt.Sprintf("10.%d.%d.%d", round, id/250, id%250),
 		"connection_status": "active", "sync_status": "syncreq", "group_config_status": "synced",
 	}
-	if k.at[id].role == master { // which has nobody to tell
+	if k.at[id].role == master { // a master's own agents need no synchronisation
 		data["sync_status"] = "synced"
 	}
-	if id%7 == 0 { // one that tells less
+	if id%7 == 0 { // some agents omit a field
 		delete(data, "os_codename")
 		data["group_config_status"] = "not synced"
 	}
@@ -141,13 +143,13 @@ func (k *crowd) data(id, round int) map[string]any {
 	return data
 }
 
-// stayAlive is the agents' report of every ten seconds.
+// stayAlive writes a keep-alive for each agent.
 func (k *crowd) stayAlive(ids []int) {
 	k.c.t.Helper()
 	k.update("update-keepalive", ids, map[string]any{"connection_status": "active", "sync_status": "syncreq"})
 }
 
-// sayGoodbye is that of agents that end.
+// disconnect marks the agents as disconnected, as after a clean agent shutdown.
 func (k *crowd) sayGoodbye(ids []int) {
 	k.c.t.Helper()
 	k.update("update-connection-status", ids, map[string]any{"connection_status": "disconnected", "sync_status": "syncreq", "status_code": 3})
@@ -166,15 +168,14 @@ func (k *crowd) update(verb string, ids []int, members map[string]any) {
 	}
 }
 
-// assign gives agents groups on the master, which is told of it as the API and
-// the enrolment tell it.
+// assign sets agents' groups in the master's database, as the API and enrolment do.
 func (k *crowd) assign(groups map[int][]string) {
 	k.c.t.Helper()
 	k.setGroups(k.c.master, "syncreq", groups)
 	maps.Copy(k.groups, groups)
 }
 
-// setGroups gives agents groups in one database.
+// setGroups sets agents' groups in one node's database, with the given sync status.
 func (k *crowd) setGroups(n *node, sync string, groups map[int][]string) {
 	k.c.t.Helper()
 	for ids := range slices.Chunk(slices.Sorted(maps.Keys(groups)), 400) {
@@ -186,7 +187,7 @@ func (k *crowd) setGroups(n *node, sync string, groups map[int][]string) {
 	}
 }
 
-// someGroups gives each agent one of six combinations, other ones with each turn.
+// someGroups maps each agent to one of six group combinations, depending on turn.
 func someGroups(ids []int, turn int) map[int][]string {
 	all := groupNames()
 	combinations := [][]string{all[:1], all[1:2], all[:2], {all[2], all[0]}, all, {all[3], all[1]}}

@@ -35,7 +35,7 @@ func (n *node) startDaemon(program string, args ...string) (stop func()) {
 			t.Errorf("%s of %s ignores SIGTERM", program, n)
 		}
 	})
-	t.Cleanup(func() { // before the node ends
+	t.Cleanup(func() { // runs before the node is stopped
 		stop()
 		if t.Failed() {
 			t.Logf("--- %s of %s:\n%s", program, n, lastLines(output.Name(), 20))

@@ -16,40 +16,39 @@ import (
 	"testudo/internal/agents/wdb"
 )
 
-// keeping says who keeps the agent databases of the nodes of one maker, where it
-// is not the usual.
+// dbMode selects a non-default way to provide the nodes' agent databases.
 type keeping string
 
 const (
-	// Ours is a client of a real database daemon.
+	// Testudo nodes are clients of Wazuh's wazuh-db.
 	external keeping = "beside a real database"
-	// Real cluster daemons are clients of our database.
+	// Wazuh's cluster daemons are clients of Testudo's database.
 	served keeping = "over our database"
-	// Ours stands in an installation's home, with its own database.
+	// Testudo nodes run in a Wazuh home, with their own database.
 	installed keeping = "in an installation"
 )
 
-// database is what runs beside a node for it to have an agent database.
+// database is an agent database server that runs separately from its node.
 type database struct {
 	end func(t *testing.T)
 }
 
-// isExternal says whether a node of ours has a real database daemon.
+// isExternal reports whether n is a Testudo node that uses wazuh-db.
 func (n *node) isExternal() bool { return n.maker == ours && n.keeping == external }
 
-// isServed says whether a real node has our database.
+// isServed reports whether n is a Wazuh node that uses Testudo's database.
 func (n *node) isServed() bool { return n.maker == theirs && n.keeping == served }
 
-// isInstalled says whether a node of ours stands in an installation's home and
-// has its own database.
+// isInstalled reports whether n is a Testudo node in a Wazuh home, with its own
+// database.
 func (n *node) isInstalled() bool { return n.maker == ours && n.keeping == installed }
 
-// followsFiles says whether the node itself makes rows of what client.keys and
-// etc/shared say. Where it does not, the installation's other daemons would, and
-// the test does.
+// followsFiles reports whether the node creates database rows from client.keys and
+// etc/shared itself. Otherwise the test inserts them, in place of Wazuh's other
+// daemons.
 func (n *node) followsFiles() bool { return n.maker == ours && !n.isExternal() }
 
-// startDatabase starts what the node needs beside it.
+// startDatabase starts the node's separate database server, if it needs one.
 func (n *node) startDatabase() {
 	n.cluster.t.Helper()
 	switch {
@@ -68,7 +67,7 @@ func (n *node) stopDatabase() {
 	}
 }
 
-// runRealDatabase starts the database daemon that stands in a real home.
+// runRealDatabase starts the wazuh-db in the node's home.
 func (n *node) runRealDatabase() *database {
 	t := n.cluster.t
 	t.Helper()
@@ -83,7 +82,7 @@ func (n *node) runRealDatabase() *database {
 		t.Fatalf("start the database of %s: %v", n, err)
 	}
 	ended := make(chan struct{})
-	go func() { // ended by end
+	go func() { // returns once database.end has stopped the process
 		defer close(ended)
 		_ = cmd.Wait()
 	}()
@@ -107,8 +106,8 @@ func (n *node) runRealDatabase() *database {
 	}}
 }
 
-// realDatabaseOutput is the file for what a real database daemon writes to its
-// outputs: its log lines among them.
+// realDatabaseOutput is the file that receives wazuh-db's output, including its log
+// lines.
 const realDatabaseOutput = "logs/wazuh-db.out"
 
 // serveOurDatabase serves the database of a home in this process.
@@ -148,12 +147,11 @@ func (n *node) serveOurDatabase() *database {
 	}}
 }
 
-// databaseComplaints gives the warnings and errors of the real database daemon of
-// a home.
+// databaseErrors returns the unexpected warnings and errors in wazuh-db's output.
 func (n *node) databaseComplaints(known []explanation) []string {
 	content, err := os.ReadFile(filepath.Join(n.home, realDatabaseOutput))
 	if err != nil {
-		return nil // there is none
+		return nil // the node has no wazuh-db
 	}
 	var bad []string
 	for line := range strings.Lines(string(content)) {

@@ -18,20 +18,20 @@ import (
 	"testudo/internal/testkit/keyhistory"
 )
 
-// wish is what an agent asks for.
+// enrolRequest is an agent's enrolment request.
 type wish struct {
 	name, address string
 	groups        []string
-	has           keyhistory.Entry // a key that it has already
+	has           keyhistory.Entry // the agent's current key, if any
 }
 
-// told is what it was told.
+// enrolResult is the server's answer to an enrolment request.
 type told struct {
 	entry keyhistory.Entry
-	texts []string // errors
+	texts []string // error messages, if refused
 }
 
-// enrolee is a program that enrols agents.
+// enrolClient is Testudo's or Wazuh's enrolment client.
 type enrolee struct {
 	maker maker
 	ask   func(n *node, w wish) told
@@ -41,7 +41,7 @@ func enrolees() []enrolee {
 	return []enrolee{{ours, (*node).enrolOurs}, {theirs, (*node).enrolTheirs}}
 }
 
-// enrolOurs is our client.
+// enrolOurs enrols an agent at n with Testudo's client.
 func (n *node) enrolOurs(w wish) told {
 	request := enrolment.Request{Name: w.name, Version: "v4.7.5", Groups: w.groups, Address: w.address}
 	if w.has.ID != "" {
@@ -57,7 +57,8 @@ func (n *node) enrolOurs(w wish) told {
 	return told{entry: keyhistory.Entry{ID: key.Text, Name: key.Name, Address: key.Address, Key: key.Secret.Reveal()}}
 }
 
-// enrolTheirs is the original's client, with a home for each agent.
+// enrolTheirs enrols an agent at n with Wazuh's agent-auth, using a separate home per
+// agent.
 func (n *node) enrolTheirs(w wish) told {
 	t := n.cluster.t
 	home := filepath.Join(n.cluster.dir, "a", w.name)
@@ -95,17 +96,18 @@ func (n *node) enrolTheirs(w wish) told {
 	return told{entry: keyhistory.Entry{ID: part[0], Name: part[1], Address: part[2], Key: part[3]}}
 }
 
-// missingRows is why a real worker does not know the groups of new agents.
+// missingRows explains why a Wazuh worker can't store the groups of new agents in these
+// tests.
 const missingRows = "none of the installation's other daemons makes rows from client.keys and etc/shared"
 
-// signUp is the enrolment of agents at a cluster, and what they were told.
+// enrolTest is a cluster with enrolment, and the history of all requests and answers.
 type signUp struct {
 	*cluster
 	h *keyhistory.History
-	// atOnce says that many enrol at a time: the server of a real master then forgets
-	// rows (docs/enrolment.md §15).
+	// atOnce is set if many agents enrol concurrently. Wazuh's enrolment server then
+	// loses database rows (docs/enrolment.md §15).
 	atOnce bool
-	late   atomic.Int64 // keys that a node of ours did not know at the first look
+	late   atomic.Int64 // keys that weren't yet in a Testudo node's client.keys when it answered
 }
 
 func newSignUp(c *cluster) *signUp {
@@ -132,7 +134,7 @@ func newSignUp(c *cluster) *signUp {
 	return s
 }
 
-// ask has an agent ask a node, and remembers what it was told.
+// ask sends an enrolment request to a node and records the answer in the history.
 func (s *signUp) ask(e enrolee, n *node, w wish) told {
 	s.t.Helper()
 	stored := w.address
@@ -152,7 +154,7 @@ func (s *signUp) ask(e enrolee, n *node, w wish) told {
 	return got
 }
 
-// accepted is ask of an agent that must get a key.
+// accepted is like ask, but fails the test unless the agent gets a key.
 func (s *signUp) accepted(e enrolee, n *node, w wish) keyhistory.Entry {
 	s.t.Helper()
 	got := s.ask(e, n, w)
@@ -170,8 +172,8 @@ func (s *signUp) accepted(e enrolee, n *node, w wish) keyhistory.Entry {
 	return got.entry
 }
 
-// unknown says that a node of ours did not know a key when its agent had the
-// answer. That is right for a moment only: the master's file of before came in.
+// waitForKey waits up to 5 s for a new key to appear in a Testudo node's client.keys. A
+// key may be missing briefly if an older file has just arrived from the master.
 func (s *signUp) unknown(n *node, e keyhistory.Entry) {
 	began := time.Now()
 	for !strings.Contains(n.read(keysFile), e.Key) {
@@ -184,7 +186,7 @@ func (s *signUp) unknown(n *node, e keyhistory.Entry) {
 	s.late.Add(1)
 }
 
-// refused is ask of one that must not, for a reason that reads differently on a
+// refused is like ask, but expects a refusal. The text differs between master and
 // worker.
 func (s *signUp) refused(e enrolee, n *node, w wish, atMaster, atWorker string) {
 	s.t.Helper()
@@ -197,7 +199,8 @@ func (s *signUp) refused(e enrolee, n *node, w wish, atMaster, atWorker string) 
 	}
 }
 
-// visit has agents of a maker enrol at a node in all ways.
+// exercise sends a set of valid and invalid enrolment requests to a node with one
+// client.
 func (s *signUp) visit(e enrolee, n *node, number int) {
 	s.t.Helper()
 	name := fmt.Sprintf("%s-%s", n.name, e.maker)
@@ -206,7 +209,7 @@ func (s *signUp) visit(e enrolee, n *node, number int) {
 	s.accepted(e, n, wish{name: name + "-g", groups: []string{"default", "web"}, address: fmt.Sprintf("10.%d.0.0/16", number)})
 	s.accepted(e, n, wish{name: name + "-a", address: fmt.Sprintf("10.0.0.%d", number)})
 	duplicate := "Duplicate agent name: " + name
-	s.refused(e, n, plain, duplicate, "Duplicate name") // which has this very key
+	s.refused(e, n, plain, duplicate, "Duplicate name") // the agent presents the key it was just given
 	s.refused(e, n, wish{name: name}, duplicate, "Duplicate name")
 	s.refused(e, n, wish{name: name + "-b", address: fmt.Sprintf("10.0.0.%d", number)},
 		fmt.Sprintf("Duplicate IP: 10.0.0.%d", number), "Duplicate IP")
@@ -214,7 +217,8 @@ func (s *signUp) visit(e enrolee, n *node, number int) {
 		"Invalid group: unheard-of", "Invalid Group(s) Name(s)")
 }
 
-// refusedLines are request lines that no node takes, and what it says.
+// refusedLines maps invalid request lines to the error texts of a master and of a
+// worker.
 func refusedLines(t *testing.T) map[string][2]string {
 	t.Helper()
 	host, err := os.Hostname()
@@ -240,7 +244,7 @@ func refusedLines(t *testing.T) map[string][2]string {
 	}
 }
 
-// refusesAll puts them to a node.
+// checkRefusedLines sends each of refusedLines to a node and checks the reply.
 func (s *signUp) refusesAll(n *node) {
 	s.t.Helper()
 	for line, texts := range refusedLines(s.t) {
@@ -255,8 +259,7 @@ func (s *signUp) refusesAll(n *node) {
 	}
 }
 
-// administrate removes an agent by the master's socket and puts another into the
-// place of one.
+// administrate removes one agent and replaces another through the master's socket.
 func (s *signUp) administrate(remove, replace keyhistory.Entry) {
 	s.t.Helper()
 	socket := filepath.Join(s.master.home, "queue/sockets/auth")
@@ -267,7 +270,7 @@ func (s *signUp) administrate(remove, replace keyhistory.Entry) {
 	if r := s.h.RemoveAt(ctx, socket, remove.ID, true); r.Outcome != keyhistory.Refused {
 		s.t.Errorf("second removal of %s: %v", remove.ID, r.Outcome)
 	}
-	wait(s.t, patience, func() string { // an agent without row stays
+	wait(s.t, patience, func() string { // an agent can't be replaced until it has a database row
 		rows, err := s.master.rows("SELECT id FROM agent WHERE name = '" + replace.Name + "' ORDER BY 1")
 		if err != nil || len(rows) != 1 {
 			return fmt.Sprintf("%s has %d rows of %s, %v", s.master, len(rows), replace.Name, err)
@@ -279,7 +282,8 @@ func (s *signUp) administrate(remove, replace keyhistory.Entry) {
 	}
 }
 
-// verdict waits until all nodes agree and looks at what they have.
+// verdict waits until the keys and databases of all nodes are consistent with the
+// history.
 func (s *signUp) verdict() {
 	s.t.Helper()
 	wait(s.t, patience, func() string {
@@ -324,7 +328,7 @@ func (n *node) agentRows() ([]keyhistory.Entry, error) {
 	return entries, err
 }
 
-// checkGroups looks at the groups of those that asked for some.
+// checkGroups waits until the agents that requested groups have them in n's database.
 func (s *signUp) checkGroups(n *node) {
 	s.t.Helper()
 	wait(s.t, patience, func() string {

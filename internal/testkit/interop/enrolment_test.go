@@ -8,17 +8,15 @@ import (
 	"testudo/internal/testkit/keyhistory"
 )
 
-// Agents of both makers enrol at the nodes of both.
-
-// enrolling is a plan with enrolment at all nodes.
+// enrolling returns p with enrolment enabled on all nodes.
 func enrolling(p plan) plan {
 	p.enrols = true
 	return p
 }
 
-// Agents of both makers enrol at masters and workers of both, under masters of
-// both; with theirs the original's own server works beside the node, which takes
-// what it asks its master through the cluster.
+// Both enrolment clients work at masters and workers of both implementations. In a
+// Wazuh home, wazuh-authd runs beside the node and reaches the master through the
+// cluster.
 func TestEnrolment(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		s := newSignUp(newCluster(t, p))
@@ -32,7 +30,7 @@ func TestEnrolment(t *testing.T) {
 				some = append(some, s.accepted(e, n, wish{name: fmt.Sprintf("some-%d", number)}))
 			}
 		}
-		for i, n := range []int{0, 2, 4} { // of each node one is removed, one replaced
+		for i, n := range []int{0, 2, 4} { // remove one agent of each node and replace another
 			s.administrate(some[n], some[n+1])
 			s.accepted(enrolees()[i%2], s.nodes()[i], wish{name: some[n].Name})
 		}
@@ -42,8 +40,8 @@ func TestEnrolment(t *testing.T) {
 	}, enrolling(mixedUnder(ours)), enrolling(mixedUnder(theirs)), enrolling(inInstallations(ours)), enrolling(inInstallations(theirs)))
 }
 
-// Many agents enrol at once at all nodes. The original's server takes one after
-// the other.
+// Many agents enrol concurrently at all nodes. Wazuh's server handles them one at a
+// time.
 func TestEnrolment_ManyAtOnce(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		s := newSignUp(newCluster(t, p))
@@ -65,8 +63,8 @@ func TestEnrolment_ManyAtOnce(t *testing.T) {
 	}, enrolling(mixedUnder(ours)), enrolling(mixedUnder(theirs)))
 }
 
-// The original's server on a master ends and comes back: a worker of either maker
-// tries for a while, and its agents get their keys.
+// While the master's wazuh-authd restarts, workers of both implementations keep
+// retrying, and their agents get keys.
 func TestEnrolment_ServerAway(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		s := newSignUp(newCluster(t, p))

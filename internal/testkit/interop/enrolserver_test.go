@@ -9,7 +9,8 @@ import (
 	"strconv"
 )
 
-// authSection is that of a node in a home of theirs, much as shipped.
+// authSection is the <auth> configuration for a Wazuh home. It is close to Wazuh's
+// default.
 const authSection = `
 <ossec_config>
   <auth>
@@ -28,7 +29,7 @@ const authSection = `
 </ossec_config>
 `
 
-// addAuth says in a home of theirs where agents enrol.
+// addAuth picks an enrolment port and appends authSection to the node's ossec.conf.
 func (n *node) addAuth() error {
 	n.enrolPort = freePort(n.cluster.t)
 	f, err := os.OpenFile(filepath.Join(n.home, "etc/ossec.conf"), os.O_WRONLY|os.O_APPEND, 0)
@@ -39,10 +40,10 @@ func (n *node) addAuth() error {
 	return errors.Join(err, f.Close())
 }
 
-// enrolAddress is where agents enrol at the node.
+// enrolAddress returns the address of the node's enrolment port.
 func (n *node) enrolAddress() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(n.enrolPort)) }
 
-// enrolledBy is whose program takes agents in at the node.
+// enrolledBy returns the implementation of the node's enrolment server.
 func (n *node) enrolledBy() maker {
 	if n.maker == ours && !n.isExternal() && !n.isInstalled() {
 		return ours
@@ -50,8 +51,8 @@ func (n *node) enrolledBy() maker {
 	return theirs
 }
 
-// startEnrolment starts the original's enrolment server beside each node that has
-// none of its own, and waits until agents can enrol at all of them.
+// startEnrolment starts wazuh-authd beside each node that needs it, and waits until all
+// enrolment ports accept connections.
 func (c *cluster) startEnrolment() {
 	c.t.Helper()
 	for _, n := range c.nodes() {
@@ -69,7 +70,7 @@ func (n *node) startAuthd() {
 	n.stopAuthd = n.startDaemon("authd", strconv.Itoa(n.enrolPort), "-d")
 }
 
-// needEnrolment skips a test where the reference has no enrolment programs.
+// needEnrolment skips the test if the reference lacks Wazuh's enrolment programs.
 func (c *cluster) needEnrolment() {
 	c.t.Helper()
 	if !c.offers("authd") || !c.offers("agent-auth") {

@@ -21,9 +21,8 @@ import (
 	"testudo/internal/agents/enrolment"
 )
 
-// TestEnrolmentWords: whatever an agent or a local program asks for, our words
-// say of it what the real enrolment service answers. The questions are made up
-// at random, from what is right and what is nearly right.
+// TestEnrolmentParser sends random valid and almost valid requests to wazuh-authd, and
+// checks that package enrolment accepts and refuses the same ones with the same texts.
 func TestEnrolmentWords(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(needReference(t), "authd")); err != nil {
 		t.Skip("the reference has no enrolment service")
@@ -48,7 +47,7 @@ func TestEnrolmentWords(t *testing.T) {
 	}
 }
 
-// service is a real enrolment service.
+// service is a running wazuh-authd.
 type service struct {
 	*testing.T
 	socket, port      string
@@ -63,7 +62,7 @@ func startService(t *testing.T, c *cluster) *service {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { // before the cluster ends
+	t.Cleanup(func() { // runs before the cluster is stopped
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
@@ -81,12 +80,13 @@ func startService(t *testing.T, c *cluster) *service {
 	return s
 }
 
-// askPort sends a line, which the service must take or refuse as we do.
+// askPort sends a request line to the TLS port and compares the reply with Testudo's
+// parser.
 func (s *service) askPort(line string, groups []string) {
 	s.Helper()
 	conn, err := tls.Dial("tcp", "127.0.0.1:"+s.port, &tls.Config{
-		InsecureSkipVerify:          true, // its certificate is its own
-		DynamicRecordSizingDisabled: true, // it reads one record
+		InsecureSkipVerify:          true, // the certificate is self-signed
+		DynamicRecordSizingDisabled: true, // wazuh-authd reads only one TLS record
 	})
 	if err != nil {
 		s.Fatal(err)
@@ -107,7 +107,7 @@ func (s *service) askPort(line string, groups []string) {
 	}
 	s.accepted++
 	if ours := enrolment.DuplicateAddress("127.0.0.1").Line(); answer == string(ours)+enrolment.TextUnable && request.Address == "127.0.0.1" {
-		return // only one agent can have the address of this connection
+		return // only one agent can register 127.0.0.1
 	}
 	key, err := enrolment.ParseAccepted([]byte(answer))
 	if err != nil || key.Name != request.Name || key.Address != request.Address {
@@ -115,7 +115,7 @@ func (s *service) askPort(line string, groups []string) {
 	}
 }
 
-// missing is what is said of groups of which only some are there.
+// groupRefusal returns the refusal for too many or unknown groups, or nil.
 func missing(asked, there []string) *enrolment.Refusal {
 	for i, name := range asked {
 		switch {
@@ -128,8 +128,9 @@ func missing(asked, there []string) *enrolment.Refusal {
 	return nil
 }
 
-// askSocket sends a message. What it is refused for by itself must be the same;
-// what the store says to it is another matter.
+// askSocket sends a message to the local socket and compares the error code with
+// Testudo's parser. For a well-formed message it accepts any error that depends on the
+// stored keys.
 func (s *service) askSocket(message string) {
 	s.Helper()
 	conn, err := net.Dial("unix", s.socket)
@@ -163,7 +164,7 @@ func (s *service) askSocket(message string) {
 	}
 }
 
-// exchange writes and reads to the end.
+// exchange writes a request and reads the reply until EOF.
 func (s *service) exchange(conn net.Conn, question []byte) string {
 	s.Helper()
 	if err := conn.SetDeadline(time.Now().Add(30 * time.Second)); err != nil {
@@ -179,12 +180,12 @@ func (s *service) exchange(conn net.Conn, question []byte) string {
 	return string(answer)
 }
 
-// speaker makes up questions.
+// generator produces random enrolment requests.
 type speaker struct{ *rand.Rand }
 
 func (r *speaker) pick(words ...string) string { return words[r.IntN(len(words))] }
 
-// mostly is the first word, or now and then another one.
+// mostly returns usual nine times in ten, and otherwise one of other.
 func (r *speaker) mostly(usual string, other ...string) string {
 	if r.IntN(10) > 0 {
 		return usual
@@ -192,13 +193,13 @@ func (r *speaker) mostly(usual string, other ...string) string {
 	return r.pick(other...)
 }
 
-// quoted is a value as it stands in a line.
+// quoted returns one of values in single quotes, sometimes malformed.
 func (r *speaker) quoted(values ...string) string {
 	v := r.pick(values...)
 	return r.mostly("'"+v+"'", v+"'", "'"+v+" '", "' "+v+"'", " '"+v+"'", "x'")
 }
 
-// line is the n-th line. Its name and its addresses are its own.
+// line returns a random request line. n makes its name and addresses unique.
 func (r *speaker) line(n int) string {
 	long := strings.Repeat
 	var b strings.Builder
@@ -210,7 +211,8 @@ func (r *speaker) line(n int) string {
 			b.WriteString(r.mostly(" ", "", "  ", "\t") + name + ":" + r.quoted(values...))
 		}
 	}
-	// Of longer ones without a second point the service reads what it should not.
+	// Avoid longer versions without a second dot: wazuh-authd reads out of bounds on
+	// them.
 	part("V", "", "v4.7.5", "v4.7.9", "4.7", "v4.8.0", "v5", "junk", "v 5.0", "v.5", "..5.1", "v4.7.5-rc1", "v4.10", "-1", long(".", 2048), long(".", 2049))
 	part("G", "", "default", "a,b,a", "a,,b", ",", ",,", "a,", "a b", "a,b c", "a@b", "x.y", "nope", "a/b", "a,b?", "é",
 		long("a,", 200)+"a", long("a,b,", 40)+"web", long("g", 256), long("g", 256)+",a", "a,"+long("g", 256), long("no,", 4000)+"no")
@@ -222,8 +224,8 @@ func (r *speaker) line(n int) string {
 	return b.String() + r.mostly("\n", "", "x")
 }
 
-// message is the n-th message. It says nothing that would end the service, nor
-// what we refuse on purpose.
+// message returns a random socket message. It avoids messages that would crash
+// wazuh-authd and those that Testudo deliberately treats differently.
 func (r *speaker) message(n int) string {
 	object := func(members ...string) string {
 		r.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })

@@ -15,7 +15,7 @@ const (
 	shared = "etc/shared/"
 )
 
-// noise is incompressible and the same each time.
+// noise returns size incompressible bytes that depend only on seed.
 func noise(seed uint64, size int) string {
 	b := make([]byte, size)
 	random := rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8)})
@@ -23,7 +23,7 @@ func noise(seed uint64, size int) string {
 	return string(b)
 }
 
-// Many ways in which files can change, one after the other in one cluster.
+// Workers follow a long sequence of file changes on the master.
 func TestFiles(t *testing.T) {
 	each(t, testFiles, mixedUnder(theirs), mixedUnder(ours))
 }
@@ -39,7 +39,7 @@ func testFiles(t *testing.T, p plan) {
 	}
 	for _, w := range c.workers {
 		gone := []string{shared + "web"}
-		if w.maker == ours { // a real worker leaves directories of directories
+		if w.maker == ours { // a Wazuh worker leaves nested empty directories behind
 			gone = append(gone, shared+"deep", shared+"thousand")
 		}
 		for _, path := range gone {
@@ -48,7 +48,7 @@ func testFiles(t *testing.T, p plan) {
 			}
 		}
 	}
-	c.master.remove(shared + "default/x.tmp") // not left behind by anybody
+	c.master.remove(shared + "default/x.tmp") // the test created it; verify would report it as a leftover
 	c.explain(mergedAnew(), explanation{
 		who: "our master", line: `Changes are held back from all workers: |The operator has accepted the held-back files`,
 		why: "a thousand of its files have gone at once, which an operator has to confirm",
@@ -59,7 +59,7 @@ func testFiles(t *testing.T, p plan) {
 	c.verify()
 }
 
-// mergedAnew explains a line of our master where the files of groups change.
+// mergedAnew returns the warning that a Testudo master may log when group files change.
 func mergedAnew() explanation {
 	return explanation{
 		who: "our master", line: `'etc/shared/[^']+/merged\.mg': \['changed while it was read; the next round sends it'\]`,
@@ -67,7 +67,7 @@ func mergedAnew() explanation {
 	}
 }
 
-// step is one change and its name. Steps build on one another.
+// step is a named change. Each step depends on the earlier ones.
 type step struct {
 	name string
 	do   func()
@@ -108,7 +108,7 @@ func fewFiles(c *cluster) []step {
 
 func oddNames(c *cluster) []step {
 	m := c.master
-	// A real node takes such a file from a real one for a bundle of others.
+	// Between two Wazuh nodes, a file named *.merged is mistaken for a bundle of files.
 	merged := "x.merged"
 	if m.maker == theirs && slices.ContainsFunc(c.workers, func(w *node) bool { return w.maker == theirs }) {
 		merged = "x.merge"
@@ -159,8 +159,8 @@ func manyFiles(m *node) []step {
 	}
 }
 
-// acceptShrink is the operator's word that so many files were meant to go. Only
-// our master asks for it.
+// acceptShrink confirms the deletion of many files. Only a Testudo master requires
+// that.
 func (n *node) acceptShrink() {
 	t := n.cluster.t
 	t.Helper()
@@ -175,7 +175,8 @@ func (n *node) acceptShrink() {
 	}
 }
 
-// ruleFile returns a valid rule file: nodes of ours load each one that changes.
+// ruleFile returns a rule file. It must be valid, because Testudo nodes load changed
+// rules.
 func ruleFile(description string) string {
 	return `<group name="interop"><rule id="100900" level="0"><match>^interop</match><description>` + description + "</description></rule></group>\n"
 }

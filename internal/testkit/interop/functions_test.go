@@ -10,10 +10,8 @@ import (
 	"testing"
 )
 
-// The same function gives the same kind of answer on nodes of both makers.
-
-// alike are functions about the node that runs them, which any node can be asked
-// for.
+// nodeRequests returns requests for the API functions that describe the node that runs
+// them.
 func alike() []request {
 	f := func(module, function string, args map[string]any) request {
 		return request{module: module, function: function, kind: anyNode, args: args}
@@ -27,7 +25,7 @@ func alike() []request {
 		f(manager, "read_ossec_conf", nil),
 		f(manager, "read_ossec_conf", map[string]any{"section": "ruleset"}),
 		f(manager, "read_ossec_conf", map[string]any{"section": "nonsense"}),
-		f(manager, "get_config", map[string]any{"component": "mail", "config": "global"}), // runs at neither node
+		f(manager, "get_config", map[string]any{"component": "mail", "config": "global"}), // neither node runs this component
 		f("wazuh.stats", "hourly", nil),
 		f("wazuh.rule", "get_rules", map[string]any{"rule_ids": []int{5716, 100001, 7}, "select": []string{"id", "level", "groups"}}),
 		f("wazuh.rule", "get_rules_files", map[string]any{"limit": 3}),
@@ -38,8 +36,7 @@ func alike() []request {
 	}
 }
 
-// itemsInOrder is an answer with its items sorted: a real node lists files in the
-// order in which its directories hold them.
+// itemsInOrder sorts the items of an answer. Wazuh lists files in directory order.
 func itemsInOrder(answer string) string {
 	const member = "affected_items"
 	var v struct {
@@ -56,7 +53,7 @@ func itemsInOrder(answer string) string {
 	return text(v.Result.Object)
 }
 
-// What differs from node to node without a meaning.
+// anyWorkerName replaces the workers' names, so that their answers can be compared.
 var ownWords = strings.NewReplacer(`"w1"`, `"NODE"`, `"w2"`, `"NODE"`)
 
 func TestRequests_Alike(t *testing.T) {
@@ -86,8 +83,8 @@ func TestRequests_Alike(t *testing.T) {
 	}, inInstallations(ours))
 }
 
-// ownRuleset puts the ruleset into the home, where the reference has only linked
-// it from there: nodes of ours do not follow links out of their homes.
+// copyRuleset replaces the reference's symbolic link to the ruleset with a copy.
+// Testudo nodes don't follow such links out of their homes.
 func (n *node) ownRuleset() {
 	t := n.cluster.t
 	t.Helper()
@@ -104,8 +101,8 @@ func (n *node) ownRuleset() {
 	}
 }
 
-// A node of ours that stands in an installation leaves what it does not have to
-// the framework there.
+// A Testudo node in a Wazuh home passes API functions that it lacks to Wazuh's Python
+// framework.
 func TestRequests_Executor(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
@@ -125,7 +122,7 @@ func TestRequests_Executor(t *testing.T) {
 			n.fakeDaemons()
 		}
 		var answers []string
-		for _, id := range []string{"002", "001"} { // at our worker, at theirs
+		for _, id := range []string{"002", "001"} { // 002 is on the Testudo worker, 001 on the Wazuh worker
 			r := request{module: "wazuh.syscollector", function: "get_item_agent", kind: distributed, nodes: c.names(),
 				args: map[string]any{"agent_list": []string{id}, "element_type": "hardware"}, complete: true}
 			answer := ownWords.Replace(answerInOrder(plainly(w.askByOurs("dapi", r.json()))))

@@ -7,8 +7,7 @@ const (
 	groupsSent = `INFO: \[Worker w1\] \[Agent-groups send\] Finished in \d+\.\d{3}s\. Updated 1 chunks\.`
 )
 
-// Nodes that have nothing to do stay together, quietly: keep-alives, agents'
-// data, round after round.
+// An idle cluster stays connected through many keep-alive and synchronisation rounds.
 func TestLongLife(t *testing.T) {
 	eachAlone(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p, func(s map[string]string) {
@@ -25,7 +24,7 @@ func TestLongLife(t *testing.T) {
 			}
 		}
 		if c.master.maker == theirs {
-			c.master.waitFor(2, groupsSent) // the checksum, to our worker
+			c.master.waitFor(2, groupsSent) // it sends the group checksum to the Testudo worker
 		}
 		c.master.write(rules, ruleFile("late"))
 		c.verify()

@@ -6,20 +6,18 @@ import (
 	"testing"
 )
 
-// Each maker's local programs ask the nodes of both.
-
-// inInstallations are clusters whose nodes all stand in an installation's home,
-// where the original's programs find what they need.
+// inInstallations returns a plan in which all nodes run in Wazuh homes, which Wazuh's
+// client programs need.
 func inInstallations(m maker) plan {
 	p := mixedUnder(m)
 	p.keeping = installed
 	return p
 }
 
-// timesOfHealth are what changes between one look at health and the next.
+// timesOfHealth matches the parts of the health output that change between calls.
 var timesOfHealth = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z|\d+\.\d+s|n/a|chunks: \d+|(agent-info|integrity): (True|False)`)
 
-// What the original's cluster_control prints of any node, ours prints of it too.
+// Testudo's cluster_control prints the same as Wazuh's, on every node.
 func TestLocalPrograms_ClusterControl(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
@@ -56,14 +54,14 @@ func TestLocalPrograms_ClusterControl(t *testing.T) {
 	}, inInstallations(theirs), inInstallations(ours))
 }
 
-// question is one to a local socket.
+// question is a request to the local socket, with the expected answer.
 type question struct {
 	command, payload string
-	at               func(*node) bool // nil: all nodes
-	want             []string         // parts of the answer
-	differ           bool             // the nodes' answers, since each tells of itself
-	moving           bool             // answers differ from one moment to the next
-	both             bool             // the original's client asks, too, which takes its time
+	at               func(*node) bool // selects the nodes to ask; nil means all
+	want             []string         // substrings that the answer must contain
+	differ           bool             // each node answers about itself, so don't compare between nodes
+	moving           bool             // the values change over time, so compare only the structure
+	both             bool             // also ask with Wazuh's client, which is slow
 }
 
 func onMaster(n *node) bool { return n.role == master }
@@ -88,8 +86,8 @@ func questions() []question {
 	}
 }
 
-// Every question to a local socket is answered alike by the nodes of both makers,
-// to the clients of both.
+// Nodes of both implementations give the same answers on the local socket, to both
+// clients.
 func TestLocalPrograms_Commands(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
@@ -108,7 +106,8 @@ func TestLocalPrograms_Commands(t *testing.T) {
 	}, inInstallations(theirs), inInstallations(ours))
 }
 
-// put asks all nodes the question by all clients.
+// run sends the question to the selected nodes with each client and compares the
+// answers.
 func (q question) put(c *cluster) {
 	c.t.Helper()
 	first := ""
@@ -140,7 +139,8 @@ func (q question) put(c *cluster) {
 	c.t.Logf("%s %.60s: %.300s", q.command, q.payload, first)
 }
 
-// A worker's programs reach daemons of the other maker's master, or hear why not.
+// Through sendsync, programs on a worker reach the daemons of a master of the other
+// implementation, or get the right error.
 func TestLocalPrograms_Sendsync(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
@@ -153,7 +153,7 @@ func TestLocalPrograms_Sendsync(t *testing.T) {
 		for _, a := range c.askers() {
 			for _, command := range []string{"sendsync", "sendasync"} {
 				if command == "sendsync" && a.maker == theirs {
-					continue // it reads no late answer to this one; programs in C do
+					continue // Wazuh's Python client doesn't read the delayed reply; only its C programs do
 				}
 				if got := a.ask(w, command, message); plainly(got) != `{"data":{"id":"001","key":"Köln"},"error":0}` {
 					t.Errorf("%s at %s, by %s client: %s", command, w, a.maker, got)

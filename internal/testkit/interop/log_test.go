@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-// explanation says why a line at level warning or error is right.
+// explanation describes a warning or error that a test expects in the logs, and why.
 type explanation struct {
-	who  string // "our master", "their worker", …; a prefix of it is enough
+	who  string // prefix of node.kind, such as "our master"; "" matches all nodes
 	line string // regular expression
 	why  string
 }
 
-// lines is the node's log so far.
+// lines returns the lines of the node's log.
 func (n *node) lines() []string {
 	content, err := os.ReadFile(filepath.Join(n.home, "logs/cluster.log"))
 	if err != nil {
@@ -25,7 +25,7 @@ func (n *node) lines() []string {
 	return strings.Split(strings.TrimRight(string(content), "\n"), "\n")
 }
 
-// count is how many lines of the log match.
+// count returns the number of log lines that match a regular expression.
 func (n *node) count(pattern string) int {
 	re := regexp.MustCompile(pattern)
 	count := 0
@@ -37,7 +37,7 @@ func (n *node) count(pattern string) int {
 	return count
 }
 
-// waitFor waits until a line has been written more than before times.
+// waitFor waits until the number of log lines that match pattern exceeds before.
 func (n *node) waitFor(before int, pattern string) {
 	n.cluster.t.Helper()
 	wait(n.cluster.t, patience, func() string {
@@ -48,7 +48,7 @@ func (n *node) waitFor(before int, pattern string) {
 	})
 }
 
-// tail is the end of the log and of the output, for a failure.
+// tail returns the end of the node's log and output, for failure messages.
 func (n *node) tail() string {
 	return "\n--- " + n.String() + ":\n" + lastLines(filepath.Join(n.home, "logs/cluster.log"), 15) +
 		"\n--- its output:\n" + lastLines(n.outputPath(), 5)
@@ -57,17 +57,17 @@ func (n *node) tail() string {
 var (
 	logLine = regexp.MustCompile(`^\d{4}/\d\d/\d\d \d\d:\d\d:\d\d ([A-Z]+2?): `)
 	fatal   = regexp.MustCompile(`panic:|goroutine \d|DATA RACE`)
-	// What a real database daemon complains of.
+	// databaseTrouble matches wazuh-db's warnings and errors.
 	databaseTrouble = regexp.MustCompile(`(ERROR|WARNING|CRITICAL): `)
 	unhandled       = regexp.MustCompile(`^Unhandled exception|never retrieved`)
 )
 
-// unexplained gives the lines that need an explanation and have none: those at
-// level warning and error, those that are no log lines (a traceback belongs to
-// the line before it), and what looks like a crash in the output.
+// unexplained returns the suspicious lines that known doesn't cover: warnings, errors,
+// malformed log lines and signs of a crash in the output. A traceback counts as part of
+// the log line before it.
 func (n *node) unexplained(known []explanation) []string {
 	var bad []string
-	explained := false // the last log line
+	explained := false // whether the previous log line was an expected warning or error
 	for i, line := range n.lines() {
 		if n.leaving > 0 && i == n.leaving {
 			known = append(slices.Clone(known), parting()...)
@@ -89,8 +89,8 @@ func (n *node) unexplained(known []explanation) []string {
 	return append(append(bad, n.crashes(known)...), n.databaseComplaints(known)...)
 }
 
-// incompleteRuleset explains the lines of a worker whose ruleset refers to lists and
-// rules that it doesn't have.
+// incompleteRuleset returns the warnings expected from a worker whose ruleset refers to
+// lists and rules that it doesn't have.
 func incompleteRuleset() []explanation {
 	return []explanation{
 		{"our worker", `WARNING: .*Could not open file 'etc/lists/`, "a worker begins without lists, and a real master has other ones"},
@@ -98,7 +98,7 @@ func incompleteRuleset() []explanation {
 	}
 }
 
-// parting explains the lines of nodes that are being ended, or whose peer is.
+// shutdownErrors returns the errors expected while a node or its peer is being stopped.
 func parting() []explanation {
 	return []explanation{
 		{
@@ -113,8 +113,7 @@ func parting() []explanation {
 	}
 }
 
-// crashes gives the lines of the output, outside the log, that tell of one. A
-// real node writes a traceback of many lines for each, all with the same text.
+// crashes returns the distinct lines in the node's output that indicate a crash.
 func (n *node) crashes(known []explanation) []string {
 	output, err := os.ReadFile(n.outputPath())
 	if err != nil {
@@ -139,8 +138,8 @@ func (n *node) isKnown(line string, known []explanation) bool {
 	})
 }
 
-// patience is how long anything may take. Things take a second or two; the
-// machine may be busy.
+// waitTimeout bounds every wait. Most take a second or two, but the machine may be
+// busy.
 const patience = 2 * time.Minute
 
 func matches(pattern, text string) bool { return regexp.MustCompile(pattern).MatchString(text) }

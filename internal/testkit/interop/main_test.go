@@ -12,15 +12,15 @@ import (
 	"testudo/internal/cli"
 )
 
-// The names under which this test binary is ours: its own, and those of the
-// programs that it takes the place of.
+// Called under one of these names, the test binary runs Testudo instead of the tests.
 const (
 	program  = "testudo"
 	replaced = "wazuh-clusterd"
 	tool     = "cluster_control"
 )
 
-// clusters is how many run at a time, at least, unless -parallel says otherwise.
+// clusters is the minimum number of clusters that run in parallel, unless -parallel is
+// set.
 const clusters = 4
 
 func TestMain(m *testing.M) {
@@ -28,7 +28,7 @@ func TestMain(m *testing.M) {
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
 	}
 	flag.Parse()
-	// Nodes mostly wait for their intervals.
+	// The nodes are mostly idle, so more clusters than CPUs can run at once.
 	if at := flag.Lookup("test.parallel"); at.Value.String() == at.DefValue && runtime.GOMAXPROCS(0) < clusters {
 		if err := flag.Set("test.parallel", strconv.Itoa(clusters)); err != nil {
 			panic(err)
@@ -37,10 +37,10 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// reference is where the real nodes come from.
+// reference is the environment variable that names the directory of Wazuh's programs.
 const reference = "TESTUDO_REFERENCE_HOME"
 
-// needReference skips a test where there are no real nodes.
+// needReference returns the reference directory, or skips the test if it isn't set.
 func needReference(t *testing.T) string {
 	t.Helper()
 	dir := os.Getenv(reference)

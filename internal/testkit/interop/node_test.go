@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// maker says whose program a node is.
+// impl names an implementation: Testudo (ours) or Wazuh (theirs).
 type maker string
 
 const (
@@ -27,7 +27,8 @@ const (
 	worker = "worker"
 )
 
-// node is how explanations name all nodes of a maker.
+// node returns the explanation.who prefix that matches all nodes of this
+// implementation.
 func (m maker) node() string { return string(m) + " " }
 
 // node is one node of a cluster: a home, and a process when it runs.
@@ -39,32 +40,32 @@ type node struct {
 	keeping keeping
 	cluster *cluster
 
-	enrolPort    int    // where agents enrol, when they do
-	stopAuthd    func() // ends the original's enrolment server
-	agentPort    int    // where agents connect, when they do
-	stopListener func() // ends the original's listener and analysis
+	enrolPort    int    // 0 if enrolment is off
+	stopAuthd    func() // stops wazuh-authd
+	agentPort    int    // 0 if the agent listener is off
+	stopListener func() // stops Wazuh's listener and analysis daemons
 
 	process  *process
-	leaving  int       // how long the log was when the test began to end the nodes; 0 before
-	database *database // nil where the node itself, or its program, sees to it
+	leaving  int       // number of log lines when the final shutdown began; 0 until then
+	database *database // nil unless the test runs a separate database server
 
 	sentMu sync.Mutex
-	sent   []string // to agents
+	sent   []string // messages for agents; see listenToAgents
 }
 
 // process is one run of a node.
 type process struct {
 	cmd   *exec.Cmd
-	ended chan struct{} // closed when it has ended and was waited for
+	ended chan struct{} // closed when the process has exited
 }
 
-// String is "our worker ours1".
+// String returns a description such as "our worker w1".
 func (n *node) String() string { return n.kind() + " " + n.name }
 
-// kind is "our worker", as explanations name it.
+// kind returns the implementation and role, such as "our worker".
 func (n *node) kind() string { return string(n.maker) + " " + n.role }
 
-// start starts the node's process and waits until it has begun its log.
+// start starts the node's process, and its database server if it needs one.
 func (n *node) start() {
 	t := n.cluster.t
 	t.Helper()
@@ -82,7 +83,7 @@ func (n *node) start() {
 	if err := p.cmd.Start(); err != nil {
 		t.Fatalf("start %s: %v", n, err)
 	}
-	go func() { // ended by stop or kill at the end of the test
+	go func() { // returns once node.end has stopped the process
 		defer close(p.ended)
 		_ = p.cmd.Wait()
 	}()
@@ -107,7 +108,7 @@ func (n *node) command() *exec.Cmd {
 	return cmd
 }
 
-// environment is that of what the reference runs for a home.
+// environment returns the environment variables for the reference programs.
 func (n *node) environment() []string {
 	env := append(os.Environ(), "REFERENCE_DAEMONS=fake")
 	if n.isServed() || n.isInstalled() {
@@ -118,10 +119,11 @@ func (n *node) environment() []string {
 
 func (n *node) outputPath() string { return n.home + ".out" }
 
-// stop asks the process to end, and waits.
+// stop sends SIGTERM and waits for the process to exit.
 func (n *node) stop() { n.end(syscall.SIGTERM) }
 
-// end sends a signal and waits for the end.
+// end sends a signal and waits for the process to exit. It kills the process after 20
+// s.
 func (n *node) end(signal syscall.Signal) {
 	t := n.cluster.t
 	t.Helper()
@@ -143,8 +145,8 @@ func (n *node) end(signal syscall.Signal) {
 	<-p.ended
 }
 
-// write saves a file in the node's home, whole at once, as an editor does: a real
-// master that looks at a file during its last write never looks again.
+// write writes a file atomically in the node's home. A Wazuh master that hashes a file
+// during its last write would keep the wrong digest.
 func (n *node) write(path, content string) {
 	t := n.cluster.t
 	t.Helper()
@@ -152,7 +154,7 @@ func (n *node) write(path, content string) {
 	if err := os.MkdirAll(filepath.Dir(full), 0o770); err != nil {
 		t.Fatal(err)
 	}
-	beside := full + ".tmp" // which no node synchronises
+	beside := full + ".tmp" // nodes don't synchronise *.tmp files
 	if err := os.WriteFile(beside, []byte(content), 0o660); err != nil {
 		t.Fatal(err)
 	}
@@ -161,8 +163,8 @@ func (n *node) write(path, content string) {
 	}
 }
 
-// remove deletes a file or directory of the node's home. Our master may write the
-// merged file of a group while its directory goes.
+// remove deletes a file or directory in the node's home. It retries, because a Testudo
+// master may write merged.mg into a group directory that is being deleted.
 func (n *node) remove(path string) {
 	n.cluster.t.Helper()
 	wait(n.cluster.t, patience, func() string {
@@ -173,7 +175,7 @@ func (n *node) remove(path string) {
 	})
 }
 
-// read gives a file of the node's home, or what is wrong with it.
+// read returns the content of a file in the node's home, or the error text.
 func (n *node) read(path string) string {
 	content, err := os.ReadFile(filepath.Join(n.home, path))
 	if err != nil {
@@ -182,13 +184,13 @@ func (n *node) read(path string) string {
 	return string(content)
 }
 
-// has says whether a path is there.
+// has reports whether a path exists in the node's home.
 func (n *node) has(path string) bool {
 	_, err := os.Lstat(filepath.Join(n.home, path))
 	return err == nil
 }
 
-// replace changes a text of a file of the node's home.
+// replace replaces all occurrences of old in a file in the node's home.
 func (n *node) replace(path, old, by string) {
 	t := n.cluster.t
 	t.Helper()
@@ -206,8 +208,8 @@ func (n *node) replace(path, old, by string) {
 	}
 }
 
-// removeHome removes all of an ended node. A real node leaves a process behind
-// that clears up after it, for which this waits.
+// removeHome deletes the home of a stopped node. It first waits for the cleanup process
+// that a Wazuh node leaves behind.
 func (n *node) removeHome() error {
 	var err error
 	for deadline := time.Now().Add(15 * time.Second); time.Now().Before(deadline); pause() {
@@ -224,12 +226,13 @@ func (n *node) removeHome() error {
 	return err
 }
 
-// turn is how often a condition is looked at.
+// pollInterval is the time between two checks of a condition.
 const turn = 50 * time.Millisecond
 
 func pause() { <-time.After(turn) }
 
-// wait polls until nothing is wrong any more.
+// wait polls until check returns "". After limit it fails the test with the last
+// result.
 func wait(t *testing.T, limit time.Duration, wrong func() string) {
 	t.Helper()
 	deadline := time.Now().Add(limit)

@@ -14,14 +14,14 @@ import (
 	"time"
 )
 
-// realAgent is an agent of the original.
+// realAgent is a running Wazuh agent.
 type realAgent struct {
 	c         *cluster
-	home, log string // its home; the file that it follows
+	home, log string // the agent's home, and the log file that it monitors
 }
 
-// startAgent starts an agent of the original, which enrols at the master and
-// connects to the first of the nodes that takes it.
+// startAgent starts a Wazuh agent that enrols at the master and connects to the first
+// available node in nodes.
 func (c *cluster) startAgent(name string, nodes ...*node) *realAgent {
 	c.t.Helper()
 	a := &realAgent{c: c, home: filepath.Join(c.dir, name), log: filepath.Join(c.dir, name+".log")}
@@ -62,8 +62,8 @@ func (a *realAgent) starts() int {
 	return strings.Count(a.read("logs/ossec.log"), "wazuh-logcollector: INFO: Started (pid")
 }
 
-// settle waits until the agent has started so many times, has the files of its
-// group and reports to a node.
+// settle waits until the agent has started the given number of times, has the files of
+// its group and reports to the node at.
 func (a *realAgent) settle(starts int, group string, at *node) {
 	a.c.t.Helper()
 	wait(a.c.t, agentPatience, func() string {
@@ -102,8 +102,8 @@ func (a *realAgent) failLogin(user string, at *node) {
 	})
 }
 
-// startListeners starts the original's listener and analysis beside each real node.
-// It inserts the groups there, as the database module of an installation would.
+// startListeners starts Wazuh's listener and analysis daemons beside each Wazuh node.
+// It also inserts the groups there, in place of Wazuh's database module.
 func (c *cluster) startListeners(groups ...string) {
 	c.t.Helper()
 	for _, n := range c.nodes() {
@@ -119,8 +119,8 @@ func (c *cluster) startListeners(groups ...string) {
 	}
 }
 
-// insertFirstAgent waits for the first key at each real worker and inserts the
-// agent's row, as the database module of an installation would.
+// insertFirstAgent waits for the first key on each Wazuh worker and inserts the agent's
+// row, in place of Wazuh's database module.
 func (c *cluster) insertFirstAgent() {
 	c.t.Helper()
 	for _, w := range c.workers {
@@ -140,12 +140,11 @@ func (c *cluster) insertFirstAgent() {
 	}
 }
 
-// agentPatience covers a restart of the agent, or its way to the next node.
+// agentTimeout is long enough for an agent to restart or fail over to the next node.
 const agentPatience = 2 * time.Minute
 
-// An agent of the original enrols, gets its files, sends events, follows a change
-// of its group, restarts on command and moves to another node when its own is
-// killed.
+// A Wazuh agent enrols, gets its files, sends events, follows a change of its group,
+// restarts on command and moves to another node when its own is killed.
 func TestRealAgent(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
@@ -169,7 +168,7 @@ func TestRealAgent(t *testing.T) {
 
 		a := c.startAgent("real", w1, w2)
 		c.insertFirstAgent()
-		a.settle(2, "default", w1) // new files make it start again
+		a.settle(2, "default", w1) // the agent restarts when it receives new files
 		a.failLogin("first", w1)
 
 		c.master.tell(`global set-agent-groups {"mode":"override","sync_status":"syncreq","source":"remote","data":[{"id":1,"groups":["web"]}]}`)
@@ -177,7 +176,7 @@ func TestRealAgent(t *testing.T) {
 		a.failLogin("second", w1)
 
 		restart := request{module: "wazuh.agent", function: "restart_agents", kind: distributed, args: map[string]any{"agent_list": []string{"001"}}, nodes: c.names()}
-		// Ask at a worker: the socket of a real master can't distribute a request.
+		// Ask a worker: a Wazuh master's socket can't distribute a request.
 		if answer := w1.askByOurs("dapi", restart.json()); !strings.Contains(answer, `"total_affected_items":1`) && !strings.Contains(answer, `"total_affected_items": 1`) {
 			t.Errorf("restart: %s", answer)
 		}

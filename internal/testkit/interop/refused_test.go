@@ -2,12 +2,12 @@ package interop
 
 import "testing"
 
-// refusal is a worker that must not get in.
+// refusal is a misconfiguration for which the master must refuse a worker.
 type refusal struct {
 	name string
-	// spoil makes it one, and repair undoes that.
+	// spoil introduces the misconfiguration, and repair undoes it.
 	spoil, repair func(c *cluster, w *node)
-	// What the ends write, whoever made them.
+	// master and worker match the lines that each side logs, in both implementations.
 	master, worker string
 }
 
@@ -29,7 +29,7 @@ func refusals() []refusal {
 	}
 }
 
-// refused is a refusal that the master gives a reason for.
+// refused returns a refusal whose reason the master sends to the worker.
 func refused(name, reason string, spoil, repair func(*cluster, *node)) refusal {
 	return refusal{
 		name: name, spoil: spoil, repair: repair,
@@ -38,7 +38,8 @@ func refused(name, reason string, spoil, repair func(*cluster, *node)) refusal {
 	}
 }
 
-// Only our nodes can pretend to be of another version.
+// otherVersion makes the Testudo nodes announce version 4.7.4. Wazuh nodes can't do
+// that.
 func otherVersion(c *cluster, _ *node) {
 	for _, n := range c.nodes() {
 		if n.maker == ours {
@@ -63,8 +64,8 @@ func sameVersion(c *cluster, _ *node) {
 	}
 }
 
-// A worker that does not belong to the cluster gets nothing, both ends say why,
-// and it gets in once the cause is mended.
+// A misconfigured worker gets no files and both sides log why. It joins once the
+// configuration is fixed.
 func TestRefused(t *testing.T) {
 	each(t, testRefused, oursUnderTheirs, theirsUnderOurs)
 }
@@ -80,7 +81,7 @@ func testRefused(t *testing.T, p plan) {
 		w.start()
 		w.waitFor(atWorker, r.worker)
 		c.master.waitFor(atMaster, r.master)
-		if w.maker == theirs { // ours write it once and go on trying
+		if w.maker == theirs { // a Wazuh worker logs every attempt; a Testudo worker only the first
 			w.waitFor(atWorker+1, r.worker)
 		}
 		c.explain(
@@ -109,8 +110,8 @@ func testRefused(t *testing.T, p plan) {
 	c.verify()
 }
 
-// A second worker of the same name is kept out while the first one lives, and
-// gets in when it has gone.
+// A second worker with the same name is refused while the first is connected, and joins
+// after it stops.
 func TestDuplicateName(t *testing.T) {
 	each(t, testDuplicateName, oursUnderTheirs, theirsUnderOurs)
 }
@@ -134,7 +135,7 @@ func testDuplicateName(t *testing.T, p plan) {
 	second.start()
 	second.waitFor(0, r.worker)
 	c.master.waitFor(0, r.master)
-	c.waitInStep() // the first one, undisturbed
+	c.waitInStep() // the first worker is unaffected
 	if files := second.files(); len(files) > 0 || first.count(connected) != 1 {
 		t.Errorf("the second got %q; the first has connected %d times", files, first.count(connected))
 	}

@@ -7,16 +7,13 @@ import (
 	"testing"
 )
 
-// API requests in clusters of both makers' nodes: whoever is asked, the node that
-// knows answers, and the answers of several nodes become one.
-
-// asked is a request and what the cluster's answer holds.
+// requestCase is a distributed API request with the expected answer.
 type asked struct {
 	request
-	want   []string // parts of the answer, whoever is asked
-	once   bool     // it is put once to each node only by our client, not also by an API process
-	moving bool     // answers differ from one moment to the next
-	sent   string   // what each node sends to its agents, whoever is asked
+	want   []string // substrings that every node's answer must contain
+	once   bool     // send only with Testudo's client, not also through Wazuh's API code
+	moving bool     // the values change over time, so compare only the structure
+	sent   string   // text that each node must send to its agents as a result
 }
 
 const (
@@ -26,8 +23,7 @@ const (
 	distributed  = "distributed_master"
 )
 
-// requestsFor are requests of the three types. Those about nodes are the
-// functions that every node has.
+// requestsFor returns requests about nodes, covering all three request types.
 func requestsFor(c *cluster) []asked {
 	names := c.names()
 	to := func(nodes ...string) map[string]any { return map[string]any{"node_list": nodes} }
@@ -67,7 +63,7 @@ func requestsFor(c *cluster) []asked {
 	}
 }
 
-// hashes are those of the master's ruleset, as its socket tells them.
+// hashes returns the digests of the master's ruleset files, from its local socket.
 func (c *cluster) hashes() map[string]string {
 	c.t.Helper()
 	var hashes map[string]string
@@ -77,8 +73,8 @@ func (c *cluster) hashes() map[string]string {
 	return hashes
 }
 
-// A request is answered alike by whichever node is asked, through its socket and
-// by an API process of the original beside it.
+// Every node gives the same answer to a request, both through its socket and through
+// Wazuh's API code.
 func TestRequests(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
@@ -98,7 +94,7 @@ func TestRequests(t *testing.T) {
 	}, inInstallations(theirs), inInstallations(ours))
 }
 
-// put asks all nodes, and compares.
+// run sends the request to every node and compares the answers.
 func (r asked) put(c *cluster) {
 	c.t.Helper()
 	first := ""
@@ -120,7 +116,7 @@ func (r asked) put(c *cluster) {
 		}
 	}
 	for _, n := range c.nodes() {
-		if n.role == worker || r.kind != distributed || n.maker == ours { // a real master's socket takes no such request
+		if n.role == worker || r.kind != distributed || n.maker == ours { // a Wazuh master's socket can't distribute a request
 			check("asked of "+n.String(), n.askByOurs("dapi", r.json()))
 		}
 		if !r.once && c.offers("call") {
@@ -130,9 +126,9 @@ func (r asked) put(c *cluster) {
 	c.t.Logf("%.200s: %.600s", r, first)
 }
 
-// answerInOrder is an answer with its failed items and the lists of ids, which have
-// no order, sorted, and without what differs between a daemon and an API process: the names of
-// their logs.
+// answerInOrder sorts the failed items of an answer and their IDs, whose order is
+// unspecified. It also removes the log file name, which differs between a daemon and an
+// API process.
 func answerInOrder(answer string) string {
 	var v map[string]any
 	if json.Unmarshal([]byte(answer), &v) != nil {
@@ -169,8 +165,8 @@ func inOrder(name string, v any) any {
 	return v
 }
 
-// Agents that are spread over all nodes, and one request for them: each node does
-// its part, and there is one answer.
+// A request about agents on several nodes runs on each of them, and the results are
+// merged into one answer.
 func TestRequests_Agents(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)

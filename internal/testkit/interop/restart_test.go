@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Either end ends, asked to or killed, between transfers and in the middle of
-// one, and comes back.
+// The cluster recovers after the master or worker is stopped or killed, between
+// transfers or during one.
 func TestRestart(t *testing.T) {
 	each(t, testRestart, oursUnderTheirs, theirsUnderOurs)
 }
@@ -43,7 +43,7 @@ func testRestart(t *testing.T, p plan) {
 	c.verify()
 }
 
-// comeBack starts a node again and waits until both are connected.
+// restart starts a stopped node and waits until the affected workers have reconnected.
 func (c *cluster) comeBack(n *node) {
 	c.t.Helper()
 	before := make([]int, len(c.workers))
@@ -62,7 +62,7 @@ func (c *cluster) comeBack(n *node) {
 	}
 }
 
-// endInTransfer ends a node at a random instant of a transfer of many files.
+// endInTransfer signals a node at a random moment during a transfer of many files.
 func (c *cluster) endInTransfer(n *node, signal syscall.Signal, number int) {
 	c.t.Helper()
 	const begun = `\[Integrity sync\] Starting\.`
@@ -76,7 +76,8 @@ func (c *cluster) endInTransfer(n *node, signal syscall.Signal, number int) {
 	n.end(signal)
 }
 
-// interrupted explains the lines of nodes whose peer has gone.
+// interrupted returns the warnings and errors expected after a peer is stopped or
+// killed.
 func interrupted() []explanation {
 	return append(parting(), []explanation{
 		{"our master", `WARNING: .*Invalid shared file`, "files of random bytes stay out of merged.mg"},
@@ -93,7 +94,8 @@ func interrupted() []explanation {
 	}...)
 }
 
-// Either end stands still for longer than the other is patient, and goes on.
+// The cluster recovers after the master or worker is suspended for longer than its
+// peer's timeout.
 func TestFrozen(t *testing.T) {
 	eachAlone(t, testFrozen, oursUnderTheirs, theirsUnderOurs)
 }
@@ -126,7 +128,7 @@ func testFrozen(t *testing.T, p plan) {
 	c.verify()
 }
 
-// frozen explains the lines of nodes whose peer stands still.
+// frozen returns the warnings and errors expected while a peer is suspended.
 func frozen() []explanation {
 	const timeout = `Error 3020 - Timeout sending request: `
 	return []explanation{

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// snapshot is all that a database says.
+// snapshot is the schema and content of a node's databases.
 type snapshot struct {
 	Tables    *tables
 	Schema    []row
@@ -25,8 +25,8 @@ func (k *crowd) snapshot(n *node) *snapshot {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Tables of our own would have such names.
-	// Tables of our own are of no concern to the real daemon (docs/agentdb.md §8).
+	// Skip Testudo's own tables, named t_*, which wazuh-db ignores
+	// (docs/agentdb.md §8).
 	schema, err := n.rows("SELECT type, name, tbl_name, sql FROM sqlite_master WHERE substr(tbl_name, 1, 2) <> 't_' ORDER BY type, name")
 	if err != nil {
 		t.Fatal(err)
@@ -45,7 +45,8 @@ func (k *crowd) sameAs(before *snapshot, who string) {
 	}
 }
 
-// change writes something of each kind into the master's database.
+// change writes agent data, keep-alives, groups and inventory to the master's
+// databases, and returns a snapshot.
 func (k *crowd) change(round int) *snapshot {
 	k.c.t.Helper()
 	all := k.ids(nil)
@@ -62,8 +63,8 @@ func (k *crowd) change(round int) *snapshot {
 	return k.snapshot(k.c.master)
 }
 
-// embed makes an external node one that keeps its database itself, in the same
-// home, and back.
+// embed switches a Testudo node between its embedded database and wazuh-db, in the same
+// home.
 func (n *node) embed(embedded bool) {
 	n.cluster.t.Helper()
 	who := "external"
@@ -77,8 +78,8 @@ func (n *node) embed(embedded bool) {
 	}
 }
 
-// One file, and the real daemon and our node in turns, each reading what the
-// other wrote.
+// wazuh-db and a Testudo node take turns on the same database file, and each reads what
+// the other wrote.
 func TestSameFile(t *testing.T) {
 	each(t, testSameFile, plan{master: ours, keeping: external})
 }
@@ -114,7 +115,7 @@ func testSameFile(t *testing.T, p plan) {
 	c.checkLogs()
 }
 
-// Our node does not open a database that a real daemon has open.
+// A Testudo node refuses to open a database that wazuh-db has open.
 func TestSameFile_InUse(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)

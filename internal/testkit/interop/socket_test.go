@@ -13,11 +13,11 @@ import (
 	"time"
 )
 
-// socket is where a node's agent database answers, whoever serves it.
+// socket is the path of the agent database's socket, relative to the home.
 const socket = "queue/db/wdb"
 
-// conversation is a connection to an agent database. The framing stands here a
-// second time on purpose (docs/agentdb.md §2).
+// dbConn is a connection to an agent database. It implements the framing itself, to
+// stay independent of the code under test (docs/agentdb.md §2).
 type conversation struct{ conn net.Conn }
 
 func (n *node) dialDatabase() (*conversation, error) {
@@ -52,7 +52,8 @@ func (c *conversation) ask(request string) (word, payload string, err error) {
 // errRefused is returned for an answer that is not "ok".
 var errRefused = errors.New("the database refuses")
 
-// tell sends a request that must be answered "ok" and returns what is behind it.
+// exec sends a request and returns the payload of its "ok" answer. Any other answer is
+// an error.
 func (c *conversation) tell(request string) (string, error) {
 	word, payload, err := c.ask(request)
 	if err == nil && word != "ok" {
@@ -64,7 +65,8 @@ func (c *conversation) tell(request string) (string, error) {
 	return payload, nil
 }
 
-// tell is that for a single request.
+// exec sends one request to the node's database and fails the test unless the answer is
+// "ok".
 func (n *node) tell(request string) string {
 	n.cluster.t.Helper()
 	c, err := n.dialDatabase()
@@ -79,7 +81,7 @@ func (n *node) tell(request string) string {
 	return payload
 }
 
-// tellAll sends many requests over a few connections.
+// execAll is like exec for many requests, which it spreads over a few connections.
 func (n *node) tellAll(requests []string) {
 	t := n.cluster.t
 	t.Helper()
@@ -96,7 +98,7 @@ func (n *node) tellAll(requests []string) {
 			}
 			for request := range work {
 				if err != nil {
-					continue // so that nobody waits for this one
+					continue // keep draining the channel, so that the sender doesn't block
 				}
 				if _, err = c.tell(request); err != nil {
 					t.Errorf("%s: %v", n, err)
@@ -117,7 +119,7 @@ func (n *node) tellAll(requests []string) {
 // row is one row of a table, by column; a column that is NULL is absent.
 type row map[string]any
 
-// rows reads the rows of a statement.
+// rows runs an SQL query on the node's database.
 func (n *node) rows(statement string) ([]row, error) {
 	c, err := n.dialDatabase()
 	if err != nil {
@@ -138,8 +140,8 @@ func (c *conversation) rows(statement string) (rows []row, err error) {
 	return rows, nil
 }
 
-// rowsOfAgents calls f with the rows of a statement, which holds AGENTS as its
-// condition on the column id, for some agents at a time.
+// rowsOfAgents runs an SQL query for one range of agent IDs at a time and calls f for
+// each row. The word AGENTS in statement is replaced by "BETWEEN x AND y".
 func (c *conversation) rowsOfAgents(statement string, f func(id int, r row)) error {
 	last, err := c.rows("SELECT max(id) AS id FROM agent")
 	if err != nil {

@@ -15,8 +15,8 @@ const (
 	pathSeparator = "|//@@//|"
 )
 
-// withSeparators are contents that compress to themselves, with what divides a
-// package inside.
+// withSeparators returns file contents that contain the package format's separators.
+// They are incompressible, so the separators survive compression.
 func withSeparators() map[string]string {
 	return map[string]string{
 		"one":        noise(3, 40) + fileSeparator + noise(4, 5000),
@@ -28,7 +28,7 @@ func withSeparators() map[string]string {
 	}
 }
 
-// What divides the files of a package may stand in a file of our master's.
+// A Testudo master can send files that contain the package separators.
 func TestSeparators_FromOurs(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
@@ -43,8 +43,8 @@ func TestSeparators_FromOurs(t *testing.T) {
 	}, mixedUnder(ours))
 }
 
-// A real master does not keep its files apart, so that its own workers cannot
-// read such a package. Ours reads each file to its own end.
+// A Wazuh master doesn't escape the separators, so Wazuh workers can't read such a
+// package. A Testudo worker can, because it reads each compressed file to its end.
 func TestSeparators_FromTheirs(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
@@ -59,9 +59,8 @@ func TestSeparators_FromTheirs(t *testing.T) {
 	}, oursUnderTheirs)
 }
 
-// A real master does not look at a file whose time is the same, and goes on
-// announcing an old digest. Our worker gets the file all the same, and says what
-// helps.
+// A Wazuh master keeps announcing an old digest if a file's modification time is
+// unchanged. A Testudo worker still accepts the file and logs a warning.
 func TestOldDigest(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		const file = lists + "old"
@@ -88,8 +87,8 @@ func TestOldDigest(t *testing.T) {
 	}, oursUnderTheirs)
 }
 
-// A file beyond the limit of a package goes between ours, and is told of where
-// it cannot go; all others get there, in several packages.
+// A file above the package size limit is transferred only between Testudo nodes;
+// otherwise it is reported as too large. All other files arrive, in several packages.
 func TestTooLarge(t *testing.T) {
 	each(t, testTooLarge, mixedUnder(ours), mixedUnder(theirs))
 }
@@ -131,7 +130,8 @@ func testTooLarge(t *testing.T, p plan) {
 	c.verify()
 }
 
-// failedState looks for a reason in what our master shows of a file.
+// failedState returns "" if "testudo files" shows a file on node as failed with the
+// given reason.
 func (c *cluster) failedState(file, node, reason string) string {
 	cmd := exec.Command(c.program, "files", "--home", c.master.home, "--node", node, "--state", "failed", "--json")
 	cmd.Args[0] = program
@@ -150,8 +150,9 @@ func (c *cluster) failedState(file, node, reason string) string {
 	return "testudo files does not show that " + file + " is " + reason + ": " + string(output)
 }
 
-// Names that we do not have are a matter of their file alone: everything else
-// goes on, and a master of either maker removes them from the other's workers.
+// A file name that Testudo doesn't support, such as one with control characters,
+// affects only that file. A Testudo master still has such files deleted from a Wazuh
+// worker.
 func TestNamesThatDoNotTravel(t *testing.T) {
 	each(t, testNamesThatDoNotTravel, theirsUnderOurs, oursUnderTheirs)
 }
@@ -185,7 +186,7 @@ func testNamesThatDoNotTravel(t *testing.T, p plan) {
 	})
 	for _, name := range own {
 		path := lists + name
-		// A name that is no text cannot be told to a worker by ours.
+		// A Testudo master can't send a name that isn't valid UTF-8.
 		if w.maker == theirs && !strings.Contains(name, "\xff") {
 			wait(t, patience, func() string {
 				if w.has(path) {

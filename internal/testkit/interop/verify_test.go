@@ -14,9 +14,8 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// synchronised lists the directories of the built-in table and the mode that
-// their files get. It stands here a second time on purpose: nothing of the
-// programs under test is used to look at what they did.
+// synchronised maps the synchronised directories to the mode of their files. It repeats
+// the product's table on purpose, to stay independent of the code under test.
 func synchronised() map[string]fs.FileMode {
 	return map[string]fs.FileMode{
 		"etc/shared": 0o660, "etc/rules": 0o660, "etc/decoders": 0o660, "etc/lists": 0o660, "var/multigroups": 0o660,
@@ -28,7 +27,8 @@ const (
 	keysMode = fs.FileMode(0o640)
 )
 
-// isExcluded says whether a file of a synchronised directory stays where it is.
+// isExcluded reports whether a file in a synchronised directory is exempt from
+// synchronisation.
 func isExcluded(path string) bool {
 	name := filepath.Base(path)
 	return name == "ar.conf" || name == "ossec.conf" ||
@@ -36,7 +36,7 @@ func isExcluded(path string) bool {
 		strings.HasPrefix(path, "var/multigroups/") && name != "merged.mg"
 }
 
-// files lists the synchronised files of a node with their infos.
+// files returns the sorted paths of a node's synchronised files.
 func (n *node) files() []string {
 	var found []string
 	for dir := range synchronised() {
@@ -45,7 +45,7 @@ func (n *node) files() []string {
 			if err == nil && relErr == nil && !d.IsDir() && !isExcluded(rel) {
 				found = append(found, rel)
 			}
-			return nil // what vanishes meanwhile is looked for again
+			return nil // files may vanish during the walk; callers retry
 		})
 	}
 	if n.has(keysFile) {
@@ -55,8 +55,7 @@ func (n *node) files() []string {
 	return found
 }
 
-// differs says how a worker's files differ from the master's; "" when they do
-// not.
+// differs describes how a worker's files differ from the master's, or returns "".
 func (n *node) differs() string {
 	want, got := n.cluster.master.files(), n.files()
 	for _, path := range want {
@@ -95,8 +94,8 @@ func (c *cluster) waitEqual() {
 	})
 }
 
-// waitInStep waits until the files are equal and both ends of each connection
-// have said so in a check that began after that.
+// waitInStep waits until the files are equal and a later integrity check has confirmed
+// that on both the master and each worker.
 func (c *cluster) waitInStep() {
 	c.t.Helper()
 	c.waitEqual()
@@ -106,15 +105,16 @@ func (c *cluster) waitInStep() {
 		}
 		atMaster := `\[Worker ` + w.name + `\] \[Integrity check\] Finished in .* Sync not required\.`
 		seen, seenAtMaster := w.count(inStep), c.master.count(atMaster)
-		// The first may belong to a check from before; the second does not.
+		// Wait for two more lines: the first may come from a check that started
+		// earlier.
 		w.waitFor(seen+1, inStep)
 		c.master.waitFor(seenAtMaster+1, atMaster)
 	}
 	c.waitEqual()
 }
 
-// verify ends the test: in step, stopped, modes as the table says, nothing left
-// behind, no line unexplained.
+// verify waits for the cluster to converge and stops it. It then checks the file modes,
+// and that there are no leftover files or unexpected log lines.
 func (c *cluster) verify() {
 	c.t.Helper()
 	c.waitInStep()
@@ -134,7 +134,7 @@ func (c *cluster) verify() {
 	c.checkLogs()
 }
 
-// checkLogs fails on lines that nothing explains.
+// checkLogs fails the test for each unexpected warning or error in the logs.
 func (c *cluster) checkLogs() {
 	c.t.Helper()
 	for _, n := range c.made {
@@ -144,8 +144,8 @@ func (c *cluster) checkLogs() {
 	}
 }
 
-// checkModes looks at modes and owners. All files of a worker came from its
-// master: it began with none.
+// checkModes checks the modes and owners of a worker's files. They all came from the
+// master, since workers start with none.
 func (n *node) checkModes() {
 	t := n.cluster.t
 	t.Helper()
@@ -172,8 +172,8 @@ func (n *node) checkModes() {
 	}
 }
 
-// checkLeftovers looks for what a transfer may leave behind. A real node that
-// was killed clears its directory at the next start only, so only ours count.
+// checkLeftovers checks that a Testudo node has no temporary transfer files. It skips
+// Wazuh nodes, which clean up only at their next start.
 func (n *node) checkLeftovers() {
 	if n.maker != ours {
 		return

@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// Conn is one end of a connection. It has the methods of a *net.TCPConn that
-// are used of one.
+// Conn is one end of a connection. Like *net.TCPConn it also has SetLinger and
+// CloseWrite.
 type Conn struct {
 	in, out       *stream
 	local, remote Addr
-	abrupt        atomic.Bool // Close resets
+	abrupt        atomic.Bool // Close resets the connection; see SetLinger
 	closed        atomic.Bool
 }
 
-// pair makes the two ends of a connection.
+// pair returns the two ends of a new connection.
 func pair(client, server Addr) (near, far *Conn) {
 	up, down := newStream(), newStream()
 	return &Conn{in: down, out: up, local: client, remote: server},
@@ -58,7 +58,7 @@ func (c *Conn) Close() error {
 	return nil
 }
 
-// reset breaks the connection for both ends: what was not read is lost.
+// reset breaks the connection for both ends and discards unread data.
 func (c *Conn) reset() {
 	for _, s := range []*stream{c.in, c.out} {
 		s.change(func() {
@@ -68,8 +68,8 @@ func (c *Conn) reset() {
 	}
 }
 
-// SetLinger with 0 makes Close break the connection as a TCP reset does; any
-// other value makes it end in good order.
+// SetLinger(0) makes Close reset the connection, as in TCP. Any other value restores
+// the orderly close.
 func (c *Conn) SetLinger(seconds int) error {
 	c.abrupt.Store(seconds == 0)
 	return nil
@@ -108,8 +108,8 @@ func (c *Conn) SetWriteDeadline(t time.Time) error {
 func (c *Conn) setDeadline(s *stream, d *deadline, t time.Time) error {
 	var err error
 	s.change(func() {
-		// Under the lock of the stream: Close takes it, too, and a timer set
-		// behind its back would stay.
+		// Check under the stream's lock, which Close also takes. Otherwise a timer set
+		// during Close would never be stopped.
 		if c.closed.Load() {
 			err = c.wrap("set", net.ErrClosed)
 			return
@@ -119,7 +119,8 @@ func (c *Conn) setDeadline(s *stream, d *deadline, t time.Time) error {
 	return err
 }
 
-// wrap gives errors the form of the net package. The end of file stays bare.
+// wrap wraps err in a *net.OpError, as package net does. It returns nil and io.EOF
+// unchanged.
 func (c *Conn) wrap(op string, err error) error {
 	if err == nil || errors.Is(err, io.EOF) {
 		return err

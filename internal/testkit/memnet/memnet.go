@@ -1,7 +1,7 @@
-// Package memnet is a network in memory for tests: listeners, dials and
-// connections that behave like TCP's, with bounded buffers and deadlines, but
-// without sockets. It waits only on conditions and channels, so it can be used
-// inside a testing/synctest bubble, as long as the Network is made in it.
+// Package memnet is an in-memory network for tests. Its listeners and connections
+// behave like TCP, with bounded buffers and deadlines, but use no sockets. It blocks
+// only on condition variables and channels, so it works inside a testing/synctest
+// bubble if the Network is created there.
 //
 //	network := memnet.New()
 //	listener, err := network.Host("10.0.0.1").Listen("tcp", ":1516")
@@ -25,37 +25,38 @@ const (
 	BufferSize = 256 << 10
 	// backlog is how many connections may wait to be accepted before a dial waits.
 	backlog = 128
-	// firstPort is the first of the ports given to those who ask for none.
+	// firstPort is the start of the ephemeral port range.
 	firstPort = 32768
 )
 
-// ErrInUse is returned when an address is listened on already.
+// ErrInUse is returned by Listen if the address already has a listener.
 var ErrInUse = syscall.EADDRINUSE
 
-// Network is a set of hosts that reach one another. Hosts need no
-// registration: any name is one. It is safe for concurrent use.
+// Network is a set of hosts that can reach each other. Any name is a valid host. It is
+// safe for concurrent use.
 type Network struct {
 	mu        sync.Mutex
 	listeners map[Addr]*listener
 	lastPort  int
 }
 
-// New makes a network without listeners.
+// New returns an empty network.
 func New() *Network {
 	return &Network{listeners: make(map[Addr]*listener), lastPort: firstPort - 1}
 }
 
-// Host is one host of the network, from which one listens and dials.
+// Host listens and dials under one name in a Network.
 type Host struct {
 	network *Network
 	name    string
 }
 
-// Host gives the host called name: an IP address without brackets, or a name.
+// Host returns the host with the given name, which may be an IP address without
+// brackets.
 func (n *Network) Host(name string) *Host { return &Host{n, name} }
 
-// Listen is Host(HOST).Listen for an address HOST:PORT. The hosts "0.0.0.0" and
-// "::" listen for every host that has no listener of its own on the port.
+// Listen listens on HOST:PORT. A listener on "0.0.0.0" or "::" accepts connections for
+// every host that has no listener of its own on that port.
 func (n *Network) Listen(address string) (net.Listener, error) {
 	return n.Host("0.0.0.0").Listen("mem", address)
 }
@@ -74,7 +75,7 @@ type Addr struct {
 // Network implements net.Addr.
 func (Addr) Network() string { return "mem" }
 
-// String is HOST:PORT, with brackets around an IPv6 address.
+// String returns HOST:PORT, with brackets around an IPv6 address.
 func (a Addr) String() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
 
 func parse(address string) (Addr, error) {
@@ -89,8 +90,8 @@ func parse(address string) (Addr, error) {
 	return Addr{host, int(port)}, nil
 }
 
-// Listen listens on HOST:PORT, where an empty HOST is this host and PORT 0 is a
-// free port. The name of the network is not looked at.
+// Listen listens on HOST:PORT. An empty HOST means this host, and PORT 0 picks a free
+// port. The first argument, the network name, is ignored.
 func (h *Host) Listen(_, address string) (net.Listener, error) {
 	addr, err := parse(address)
 	if err != nil {
@@ -113,7 +114,7 @@ func (h *Host) Listen(_, address string) (net.Listener, error) {
 	return l, nil
 }
 
-// freePortLocked gives the next port; it comes round after some ten thousand.
+// freePortLocked returns the next ephemeral port, wrapping around after 65535.
 func (n *Network) freePortLocked() int {
 	if n.lastPort++; n.lastPort > 65535 {
 		n.lastPort = firstPort
@@ -121,9 +122,9 @@ func (n *Network) freePortLocked() int {
 	return n.lastPort
 }
 
-// DialContext connects to HOST:PORT. It is refused when nobody listens there,
-// and waits, until ctx ends, when too many wait to be accepted. The name of the
-// network is not looked at.
+// DialContext connects to HOST:PORT. It fails with ECONNREFUSED if there is no
+// listener, and blocks while the listener's backlog is full. The network name is
+// ignored.
 func (h *Host) DialContext(ctx context.Context, _, address string) (net.Conn, error) {
 	addr, err := parse(address)
 	fail := func(err error) (net.Conn, error) {
@@ -147,13 +148,14 @@ func (h *Host) DialContext(ctx context.Context, _, address string) (net.Conn, er
 	case <-ctx.Done():
 		return fail(ctx.Err())
 	}
-	if l.closed() { // it may have been emptied before our connection was in it
+	if l.closed() { // Close may have drained the backlog before this connection was queued
 		far.reset()
 	}
 	return near, nil
 }
 
-// find gives the listener at addr, or nil, and an address to dial it from.
+// find returns the listener for addr, or nil, and a source address for the dialling
+// host.
 func (n *Network) find(addr Addr, from string) (*listener, Addr) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -165,7 +167,7 @@ func (n *Network) find(addr Addr, from string) (*listener, Addr) {
 	return nil, Addr{}
 }
 
-// Pipe gives the two ends of a connection, without a network.
+// Pipe returns the two ends of a connection that belongs to no Network.
 func Pipe() (client, server *Conn) {
 	return pair(Addr{"client", firstPort}, Addr{"server", 1})
 }
@@ -199,7 +201,8 @@ func (l *listener) closed() bool {
 	}
 }
 
-// Close implements net.Listener: who waits to be accepted is cut off.
+// Close implements net.Listener. It resets the connections that haven't been accepted
+// yet.
 func (l *listener) Close() error {
 	err := error(&net.OpError{Op: "close", Net: "mem", Addr: l.addr, Err: net.ErrClosed})
 	l.once.Do(func() {
@@ -223,11 +226,10 @@ func (l *listener) Close() error {
 // Addr implements net.Listener.
 func (l *listener) Addr() net.Addr { return l.addr }
 
-// IsRefused tells whether err is that of a dial to an address where nobody
-// listens.
+// IsRefused reports whether err comes from dialling an address that has no listener.
 func IsRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
-// String says what the network is, for messages of tests.
+// String describes the network for test failure messages.
 func (n *Network) String() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()

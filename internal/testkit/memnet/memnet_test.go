@@ -207,7 +207,7 @@ func TestConn_Deadlines(t *testing.T) {
 		expect("write", time.Second, func() (int, error) { return a.Write(make([]byte, BufferSize+1)) })
 		expect("write again", 0, func() (int, error) { return a.Write(one) })
 
-		// A deadline moved while a read waits counts at once.
+		// Changing the deadline affects a read that is already blocked.
 		_ = a.SetDeadline(time.Time{})
 		time.AfterFunc(time.Hour, func() { _ = a.SetReadDeadline(time.Now()) })
 		expect("read cut short", time.Hour, func() (int, error) { return a.Read(one) })
@@ -300,8 +300,8 @@ func TestConn_CloseWakesAllWhoWait(t *testing.T) {
 	})
 }
 
-// Two writes at once must not mix, and a writer that waits for the other must
-// not stop the clock of the bubble.
+// Concurrent writes must not interleave, and a blocked writer must not stop synctest's
+// clock.
 func TestConn_WritesDoNotMix(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := Pipe()

@@ -9,20 +9,20 @@ import (
 	"time"
 )
 
-// stream is one direction of a connection: a bounded buffer with a deadline at
-// either end. All waiting is on one condition, which every change wakes.
+// stream is one direction of a connection: a bounded buffer with a read and a write
+// deadline. Readers and writers wait on one condition variable, which every change
+// broadcasts.
 type stream struct {
 	mu      sync.Mutex
 	changed *sync.Cond
 
 	buffer ring
-	// writing is held by the one write that goes on, so that the bytes of two
-	// writes never mix. It is a flag and not a second mutex because a wait for
-	// a mutex would stop the clock of a synctest bubble.
+	// writing is true during a write, so that concurrent writes don't interleave. It
+	// isn't a mutex because blocking on a mutex stops the clock of a synctest bubble.
 	writing bool
 
-	ended    bool // the writing end is closed: end of file behind the buffer
-	deaf     bool // the reading end is closed: nobody will take more
+	ended    bool // the writing end is closed; reads get EOF once the buffer is empty
+	deaf     bool // the reading end is closed
 	broken   bool // the connection was reset
 	readEnd  deadline
 	writeEnd deadline
@@ -34,7 +34,7 @@ func newStream() *stream {
 	return s
 }
 
-// read takes what is there, at most len(p) bytes, and waits for at least one.
+// read blocks until data is available, then reads up to len(p) bytes.
 func (s *stream) read(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -59,7 +59,7 @@ func (s *stream) read(p []byte) (int, error) {
 	}
 }
 
-// write puts all of p into the buffer, waiting for room.
+// write copies all of p into the buffer, blocking while it is full.
 func (s *stream) write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -104,7 +104,7 @@ func (s *stream) writeErrorLocked() error {
 	return nil
 }
 
-// change runs f under the lock and wakes all who wait.
+// change runs f under the lock and wakes all blocked readers and writers.
 func (s *stream) change(f func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -112,10 +112,10 @@ func (s *stream) change(f func()) {
 	s.changed.Broadcast()
 }
 
-// wake is called by the timers of deadlines.
+// wake wakes all blocked readers and writers. Deadline timers call it.
 func (s *stream) wake() { s.change(func() {}) }
 
-// deadline is a moment at which waiting ends; the zero moment is never.
+// deadline is a read or write deadline with its timer. The zero time means no deadline.
 type deadline struct {
 	at    time.Time
 	timer *time.Timer
@@ -134,14 +134,14 @@ func (d *deadline) set(at time.Time, wake func()) {
 	}
 }
 
-// ring is a buffer that grows to BufferSize.
+// ring is a ring buffer that grows up to BufferSize.
 type ring struct {
 	data  []byte
 	start int
 	n     int
 }
 
-// put appends as much of p as there is room for.
+// put appends as much of p as fits and returns the number of bytes added.
 func (r *ring) put(p []byte) int {
 	p = p[:min(len(p), BufferSize-r.n)]
 	if need := r.n + len(p); need > len(r.data) {
@@ -156,7 +156,7 @@ func (r *ring) put(p []byte) int {
 	return len(p)
 }
 
-// take moves as many bytes into p as there are.
+// take moves up to len(p) bytes into p and returns their number.
 func (r *ring) take(p []byte) int {
 	total := 0
 	for r.n > 0 && total < len(p) {

@@ -1,6 +1,5 @@
-// Package pairtest joins a master's and a worker's end of an exchange by a
-// connection in memory, and reads recordings of two real nodes, for the tests of
-// exchanges.
+// Package pairtest helps to test the cluster's exchanges. It connects a master's and a
+// worker's session in memory, and reads recorded traffic between two Wazuh nodes.
 package pairtest
 
 import (
@@ -16,7 +15,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// End is one end of a connection: a session with commands and work.
+// End is one end of a connection: a session with its command handlers and background
+// tasks.
 type End struct {
 	*session.Session
 	Log *peertest.Lines
@@ -25,10 +25,11 @@ type End struct {
 	works []func(context.Context)
 }
 
-// Offer is an end's part in an exchange (cluster.Exchange).
+// Offer registers an exchange's handlers on a session and returns its background task,
+// or nil.
 type Offer = func(*session.Session, *session.Mux) func(context.Context)
 
-// Of makes an end that takes part in exchanges.
+// Of returns a setup function for Connect that attaches exchanges to an End.
 func Of(offers ...Offer) func(*End) {
 	return func(e *End) {
 		for _, offer := range offers {
@@ -39,8 +40,8 @@ func Of(offers ...Offer) func(*End) {
 	}
 }
 
-// ByHand makes an end of a session that sends each request of the commands to
-// got, with its payload behind a space, and thanks for it.
+// ByHand returns a setup function for Connect that answers the given commands with "ok"
+// and sends each request to got as "COMMAND PAYLOAD".
 func ByHand(got chan<- string, commands ...string) func(*End) {
 	return func(e *End) {
 		for _, command := range commands {
@@ -52,9 +53,9 @@ func ByHand(got chan<- string, commands ...string) func(*End) {
 	}
 }
 
-// Connect joins a master's end and that of a worker until stop, which the test's
-// end calls, too. A plain pair does not introduce itself: to each the other is a
-// 4.7.5 node.
+// Connect connects a master's End to a worker's, after setting them up with asMaster
+// and asWorker. They run until stop is called or the test ends. If plain is set, they
+// don't negotiate extensions and treat each other as Wazuh 4.7.5 nodes.
 func Connect(t *testing.T, worker string, plain bool, asMaster, asWorker func(*End)) (m, w *End, stop func()) {
 	t.Helper()
 	key := peertest.NewKey(t, peertest.Key)
@@ -88,7 +89,7 @@ func Connect(t *testing.T, worker string, plain bool, asMaster, asWorker func(*E
 	return m, w, stop
 }
 
-// SendText sends a string and gives its id.
+// SendText sends a string to the peer and returns its transfer ID.
 func (e *End) SendText(t *testing.T, text string) string {
 	t.Helper()
 	id, err := e.SendString(t.Context(), []byte(text))
@@ -98,7 +99,7 @@ func (e *End) SendText(t *testing.T, text string) string {
 	return id
 }
 
-// Quiet passes time of a bubble, at the end of which everything has come to rest.
+// Quiet advances synctest's clock by d and waits until all goroutines are blocked.
 func Quiet(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
@@ -107,16 +108,16 @@ func Quiet(d time.Duration) {
 // Recorded is one message of a connection between two real 4.7.5 nodes.
 type Recorded struct {
 	At      float64 `json:"t"`   // seconds
-	Dir     string  `json:"dir"` // c2s: towards the master
+	Dir     string  `json:"dir"` // "c2s" is from worker to master
 	Command string  `json:"command"`
 	Text    string  `json:"payload_text"`
 }
 
-// FromWorker tells the direction.
+// FromWorker reports whether the worker sent the message.
 func (r Recorded) FromWorker() bool { return r.Dir == "c2s" }
 
-// Recording gives the messages of the recording; the test is skipped by name
-// where it is absent.
+// Recording returns the recorded messages. It skips the test if the recording is
+// missing.
 func Recording(t *testing.T) []Recorded {
 	t.Helper()
 	return recording.Lines[Recorded](t, "golden/cluster/main-worker.jsonl")

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// Pending is which rows of a fake database are to be sent. Whoever uses it holds
-// the database's lock, also while it calls what Take returns.
+// Pending tracks which rows of a fake database still have to be sent. The caller must
+// hold the database's lock, also when calling the function that Take returns.
 type Pending[K cmp.Ordered] struct {
 	version  int
 	versions map[K]int
 }
 
-// Change says that a row is to be sent, in the form that it has now.
+// Change marks a row as modified and so to be sent.
 func (p *Pending[K]) Change(key K) {
 	if p.versions == nil {
 		p.versions = map[K]int{}
@@ -22,17 +22,17 @@ func (p *Pending[K]) Change(key K) {
 	p.versions[key] = p.version
 }
 
-// Remove says that a row is gone.
+// Remove forgets a deleted row.
 func (p *Pending[K]) Remove(key K) { delete(p.versions, key) }
 
-// Len is how many rows are to be sent.
+// Len returns the number of pending rows.
 func (p *Pending[K]) Len() int { return len(p.versions) }
 
-// Keys are these rows in their order.
+// Keys returns the sorted keys of the pending rows.
 func (p *Pending[K]) Keys() []K { return slices.Sorted(maps.Keys(p.versions)) }
 
-// Take says that rows are on their way. When they have arrived, those that have
-// not changed since need not be sent any more: arrived gives them.
+// Take records that rows are being sent. Call arrived once they are acknowledged: it
+// unmarks the rows that haven't changed since Take and returns their keys.
 func (p *Pending[K]) Take(keys []K) (arrived func() []K) {
 	sent := make(map[K]int, len(keys))
 	for _, key := range keys {

@@ -11,18 +11,18 @@ import (
 	"testudo/internal/cluster/wire"
 )
 
-// Peer is the other end of a connection, made of bare frames. What goes wrong
-// ends the test, unless a method says otherwise.
+// Peer is a fake cluster node that reads and writes raw frames. Its methods fail the
+// test on errors, unless documented otherwise.
 type Peer struct {
 	T    *testing.T
 	Conn net.Conn
 	Key  *wire.Key
 	Dec  *wire.Decoder
 	Last uint32       // counter of the last request
-	Held []wire.Frame // read, but not looked at
+	Held []wire.Frame // frames that Ask has read and Request hasn't returned yet
 }
 
-// New makes a peer of a connection, which it closes at the test's end.
+// New returns a Peer on conn, and closes conn when the test ends.
 func New(t *testing.T, conn net.Conn) *Peer {
 	p := &Peer{T: t, Conn: conn, Last: 1000}
 	p.Speak(NewKey(t, Key))
@@ -30,7 +30,7 @@ func New(t *testing.T, conn net.Conn) *Peer {
 	return p
 }
 
-// Speak uses another key, for both directions.
+// Speak switches to another key for both directions.
 func (p *Peer) Speak(key *wire.Key) {
 	p.Key, p.Dec = key, wire.NewDecoder(p.Conn, key, wire.DefaultLimits())
 }
@@ -38,7 +38,7 @@ func (p *Peer) Speak(key *wire.Key) {
 // Close closes the connection.
 func (p *Peer) Close() { _ = p.Conn.Close() }
 
-// Raw writes bytes as they are.
+// Raw writes b to the connection without framing.
 func (p *Peer) Raw(b []byte) {
 	p.T.Helper()
 	if _, err := p.Conn.Write(b); err != nil {
@@ -46,8 +46,8 @@ func (p *Peer) Raw(b []byte) {
 	}
 }
 
-// Trickle writes byte by byte with pauses until it is through or the other end
-// closes.
+// Trickle writes b in the background, one byte per pause. It closes the returned
+// channel when it is done or a write fails.
 func (p *Peer) Trickle(b []byte, pause time.Duration) (stopped <-chan struct{}) {
 	done := make(chan struct{})
 	go func() {
@@ -62,7 +62,7 @@ func (p *Peer) Trickle(b []byte, pause time.Duration) (stopped <-chan struct{}) 
 	return done
 }
 
-// Frame is the bytes of a frame.
+// Frame returns an encoded and encrypted frame.
 func (p *Peer) Frame(counter uint32, command, payload string) []byte {
 	b, err := wire.AppendFrame(nil, p.Key, wire.Frame{Counter: counter, Command: command, Payload: []byte(payload)})
 	if err != nil {
@@ -77,7 +77,7 @@ func (p *Peer) Send(counter uint32, command, payload string) {
 	p.Raw(p.Frame(counter, command, payload))
 }
 
-// Try is Send to somebody who may have closed.
+// Try is like Send, but returns the error instead of failing the test.
 func (p *Peer) Try(counter uint32, command, payload string) error {
 	_, err := p.Conn.Write(p.Frame(counter, command, payload))
 	return err
@@ -93,12 +93,13 @@ func (p *Peer) Next() wire.Frame {
 	return f
 }
 
-// IsReply tells answers from requests.
+// IsReply reports whether command is a reply rather than a request.
 func IsReply(command string) bool {
 	return command == "ok" || command == "err" || command == "ok-m" || command == "ok-c"
 }
 
-// Ask sends a request and gives the reply; other frames are held for Expect.
+// Ask sends a request and returns the reply. It keeps any other frames for Request and
+// Expect.
 func (p *Peer) Ask(command, payload string) (name, text string) {
 	p.T.Helper()
 	p.Last++
@@ -112,7 +113,8 @@ func (p *Peer) Ask(command, payload string) (name, text string) {
 	}
 }
 
-// OK asks and wants a good answer, whose text it gives.
+// OK sends a request and returns the reply's text. It fails the test unless the reply
+// is "ok".
 func (p *Peer) OK(command, payload string) string {
 	p.T.Helper()
 	name, text := p.Ask(command, payload)
@@ -122,8 +124,8 @@ func (p *Peer) OK(command, payload string) string {
 	return text
 }
 
-// Refused asks and wants the answer "err" with something in its text. The test
-// goes on without.
+// Refused sends a request and expects an "err" reply that contains want. A mismatch
+// fails the test but doesn't stop it.
 func (p *Peer) Refused(command, payload, want string) {
 	p.T.Helper()
 	name, text := p.Ask(command, payload)
@@ -132,7 +134,8 @@ func (p *Peer) Refused(command, payload, want string) {
 	}
 }
 
-// Request gives the next request of the other end's, also one that Ask has held.
+// Request returns the next request from the other end, starting with those that Ask has
+// kept.
 func (p *Peer) Request() (f wire.Frame) {
 	p.T.Helper()
 	if len(p.Held) == 0 {
@@ -142,7 +145,7 @@ func (p *Peer) Request() (f wire.Frame) {
 	return f
 }
 
-// Expect gives the next request, which is to be of the command.
+// Expect returns the next request, and fails the test if it has a different command.
 func (p *Peer) Expect(command string) wire.Frame {
 	p.T.Helper()
 	f := p.Request()
@@ -160,7 +163,7 @@ func (p *Peer) Reply(command, name, text string) wire.Frame {
 	return f
 }
 
-// Quiet wants no frame for a while.
+// Quiet fails the test if a frame arrives or the connection ends within d.
 func (p *Peer) Quiet(d time.Duration) {
 	p.T.Helper()
 	_ = p.Conn.SetReadDeadline(time.Now().Add(d))
@@ -170,7 +173,7 @@ func (p *Peer) Quiet(d time.Duration) {
 	}
 }
 
-// WantClosed wants the other end to close without a further word.
+// WantClosed fails the test if another frame arrives before the connection ends.
 func (p *Peer) WantClosed() {
 	p.T.Helper()
 	if f, err := p.Dec.Next(); err == nil {

@@ -1,5 +1,5 @@
-// Package peertest is what tests of conversations between nodes need on both
-// sides of a connection: a peer made of bare frames, and a log to read.
+// Package peertest helps to test the protocol between nodes. It provides a fake peer
+// that speaks raw frames, and a log that tests can inspect.
 package peertest
 
 import (
@@ -12,10 +12,10 @@ import (
 	"testudo/internal/cluster/wire"
 )
 
-// Key is the cluster key of peers.
+// Key is the cluster key that a Peer uses by default.
 const Key = "0123456789abcdef0123456789ABCDEF"
 
-// NewKey makes a key.
+// NewKey returns the cluster key for text, or fails the test.
 func NewKey(t testing.TB, text string) *wire.Key {
 	t.Helper()
 	key, err := wire.NewKey(text)
@@ -25,14 +25,14 @@ func NewKey(t testing.TB, text string) *wire.Key {
 	return key
 }
 
-// Lines is a log that tests read.
+// Lines collects log output for tests to inspect.
 type Lines struct {
 	mu    sync.Mutex
 	text  bytes.Buffer
 	level slog.LevelVar
 }
 
-// NewLines returns an empty log of all levels.
+// NewLines returns an empty log that records all levels.
 func NewLines() *Lines {
 	l := new(Lines)
 	l.SetLevel(slog.LevelDebug)
@@ -52,18 +52,18 @@ func (l *Lines) String() string {
 	return l.text.String()
 }
 
-// SetLevel leaves out what is less important from now on.
+// SetLevel sets the minimum level to record.
 func (l *Lines) SetLevel(level slog.Level) { l.level.Set(level) }
 
-// Logger writes to the log.
+// Logger returns a logger that writes to l.
 func (l *Lines) Logger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(l, &slog.HandlerOptions{Level: &l.level}))
 }
 
-// Count is how often a text stands in the log.
+// Count returns the number of occurrences of text in the log.
 func (l *Lines) Count(text string) int { return strings.Count(l.String(), text) }
 
-// Want checks that each text stands in the log.
+// Want fails the test unless the log contains each of texts.
 func (l *Lines) Want(t *testing.T, texts ...string) {
 	t.Helper()
 	for _, text := range texts {

@@ -1,6 +1,6 @@
-// Package recording reads test data that is not part of the repository: what
-// real nodes said to each other, and files that real sites have. A test that
-// needs what is absent is skipped, by the name of what it needs.
+// Package recording reads test data that is kept outside the repository: recorded
+// traffic of Wazuh nodes and files from real installations. If a file is missing, the
+// test is skipped with a message that names it.
 package recording
 
 import (
@@ -29,8 +29,8 @@ func folder(t testing.TB) string {
 	}
 }
 
-// Path is where a file or a directory is; name is relative to the data, such as
-// "golden/dapi/agents.jsonl".
+// Path returns the path of a file or directory. name is relative to the data directory,
+// such as "golden/dapi/agents.jsonl".
 func Path(t testing.TB, name string) string {
 	t.Helper()
 	path := filepath.Join(folder(t), name)
@@ -40,8 +40,8 @@ func Path(t testing.TB, name string) string {
 	return path
 }
 
-// Glob is the names of the files that fit a pattern, in their order, for the
-// other functions.
+// Glob returns the sorted names of the files that match pattern, relative to the data
+// directory.
 func Glob(t testing.TB, pattern string) (names []string) {
 	t.Helper()
 	root := folder(t)
@@ -62,7 +62,7 @@ func Glob(t testing.TB, pattern string) (names []string) {
 	return names
 }
 
-// Read is what a file holds.
+// Read returns the content of a file.
 func Read(t testing.TB, name string) []byte {
 	t.Helper()
 	data, err := os.ReadFile(Path(t, name))
@@ -72,7 +72,7 @@ func Read(t testing.TB, name string) []byte {
 	return data
 }
 
-// Lines is a file of JSON values, one a line. Values may refer to what was read.
+// Lines decodes a file that has one JSON value per line.
 func Lines[T any](t testing.TB, name string) (values []T) {
 	t.Helper()
 	for line := range bytes.Lines(Read(t, name)) {

@@ -1,5 +1,5 @@
-// Package shortdir makes directories for tests that serve Unix sockets. The path
-// of a socket has room for about 100 bytes, which testing.T.TempDir may exceed.
+// Package shortdir creates temporary directories for tests that serve Unix sockets. A
+// socket path is limited to about 100 bytes, which testing.T.TempDir may exceed.
 package shortdir
 
 import (
@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// longest bounds the path of Parent. It leaves room for a home and the sockets
-// in it.
+// maxParentLen is the maximum length of Parent's result. It leaves room for the path of
+// a socket inside a home.
 const longest = 24
 
 // Parent returns the directory for temporary files, or /tmp if its path is too
