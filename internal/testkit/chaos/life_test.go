@@ -140,7 +140,7 @@ func TestLife_LogIsReopenedOnHangup(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, 10*time.Second, func() string {
-		if !strings.Contains(logText(boss), "opened again") {
+		if !strings.Contains(logText(boss), "Reopened the log") {
 			return "the new log: " + logText(boss)
 		}
 		return ""
