@@ -84,10 +84,7 @@ func New(cfg Config) *API {
 }
 
 // Functions returns the functions to register with the distributed API.
-func (a *API) Functions() []dapi.Function { return a.readers() }
-
-// readers returns the read-only functions.
-func (a *API) readers() []dapi.Function {
+func (a *API) Functions() []dapi.Function {
 	agents := []dapi.Permission{{Action: agentRead, Resource: agentID}}
 	groups := []dapi.Permission{{Action: groupRead, Resource: groupID}}
 	both := []dapi.Permission{groups[0], agents[0]}

@@ -1,7 +1,6 @@
 package agentapi
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 	"testudo/internal/api/query"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/jsontext"
 )
 
 // fullOverview implements get_full_overview. Wazuh runs six queries for it; here one
@@ -43,16 +43,10 @@ func (a *API) fullOverview(ctx context.Context, c *dapi.Call, _ struct{}) (resul
 
 // jsonArray joins items into a JSON array.
 func jsonArray(items []json.RawMessage) json.RawMessage {
-	return append(append([]byte{'['}, bytes.Join(asBytes(items), []byte(", "))...), ']')
+	return jsontext.AppendArray(nil, items, appendRaw)
 }
 
-func asBytes(items []json.RawMessage) [][]byte {
-	list := make([][]byte, len(items))
-	for i, item := range items {
-		list[i] = item
-	}
-	return list
-}
+func appendRaw(dst []byte, item json.RawMessage) []byte { return append(dst, item...) }
 
 // overviewCounts holds the results of one scan of the agents.
 type overviewCounts struct {

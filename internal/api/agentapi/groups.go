@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strings"
 
 	"testudo/internal/agents/groups"
 	"testudo/internal/api/dapi"
@@ -166,15 +167,9 @@ func (a *API) groupItems(ctx context.Context, wanted func(name string) bool, sum
 	return items, nil
 }
 
-type groupFilesArgs struct {
-	query.Args
-	Groups    []string `json:"group_list"`
-	Algorithm string   `json:"hash_algorithm"`
-}
-
 // groupFiles implements get_group_files: it lists the files that a group's agents
 // receive.
-func (a *API) groupFiles(ctx context.Context, c *dapi.Call, args groupFilesArgs) (result.Result, error) {
+func (a *API) groupFiles(ctx context.Context, c *dapi.Call, args groupsArgs) (result.Result, error) {
 	req, err := args.Request(0)
 	if err != nil {
 		return nil, err
@@ -213,12 +208,7 @@ func (a *API) fileItems(ctx context.Context, group string, sum sumFunc) (items [
 	if err := errors.Join(err, dir.Close()); err != nil {
 		return nil, fault.Wrap(fault.GroupFiles, nil, err)
 	}
-	slices.SortFunc(entries, func(a, b fs.DirEntry) int {
-		if a.Name() < b.Name() {
-			return -1
-		}
-		return 1
-	})
+	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
 	add := func(name, file string) error {
 		hash, err := a.fileHash(ctx, file, sum)
 		if err != nil || hash == "" {

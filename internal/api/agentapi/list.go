@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 
 	"testudo/internal/api/dapi"
@@ -177,12 +178,7 @@ func (a *API) where(table *query.Table, p *permit, f filters, req *query.Request
 	if err := p.restrict(w); err != nil {
 		return nil, err
 	}
-	names := make([]string, 0, len(f))
-	for name := range f {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(f)) {
 		if err := a.filter(w, name, f[name]); err != nil {
 			return nil, err
 		}

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/api/query"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/jsontext"
 )
 
 // notManager is the SQL condition that excludes the manager's row.
@@ -127,7 +128,7 @@ func (a *API) distinct(ctx context.Context, c *dapi.Call, args distinctArgs) (re
 	if err != nil {
 		return nil, err
 	}
-	r.Items, r.Total, err = a.grouped(ctx, &p, &req, args.Fields, nil)
+	r.Items, r.Total, err = a.grouped(ctx, &p, &req, args.Fields)
 	return r, err
 }
 
@@ -137,7 +138,7 @@ var countField = query.Field{Name: "count", Column: "count(*)", Kind: query.Numb
 // grouped counts agents by the values of the named fields, or of all fields if names is
 // empty. The items are ordered by their first agent. total is the number of agents, not
 // of items.
-func (a *API) grouped(ctx context.Context, p *permit, req *query.Request, names []string, also func(*query.Where) error) (items []json.RawMessage, total int, err error) {
+func (a *API) grouped(ctx context.Context, p *permit, req *query.Request, names []string) (items []json.RawMessage, total int, err error) {
 	table := a.agentTable()
 	if len(names) == 0 {
 		names = nil
@@ -146,7 +147,7 @@ func (a *API) grouped(ctx context.Context, p *permit, req *query.Request, names 
 	if err != nil {
 		return nil, 0, err
 	}
-	w, err := a.where(table, p, nil, req, also)
+	w, err := a.where(table, p, nil, req, nil)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -161,21 +162,15 @@ func (a *API) grouped(ctx context.Context, p *permit, req *query.Request, names 
 	return items, total, err
 }
 
-type overviewArgs struct {
-	query.Args
-	Agents  []string `json:"agent_list"`
-	Filters filters  `json:"filters"`
-}
-
 // overview implements Agent.get_agents_overview, the agent list that Wazuh's
 // command-line tools request.
-func (a *API) overview(ctx context.Context, c *dapi.Call, args overviewArgs) (result.Result, error) {
+func (a *API) overview(ctx context.Context, c *dapi.Call, args agentsArgs) (result.Result, error) {
 	for name, values := range args.Filters { // the tools join filter values with commas
 		if len(values) > 0 {
 			args.Filters[name] = strings.Split(strings.Join(values, ","), ",")
 		}
 	}
-	list, err := a.list(ctx, c, agentsArgs(args), listing{always: []string{"id"}})
+	list, err := a.list(ctx, c, args, listing{always: []string{"id"}})
 	if err != nil {
 		return nil, err
 	}
@@ -184,13 +179,8 @@ func (a *API) overview(ctx context.Context, c *dapi.Call, args overviewArgs) (re
 	for _, item := range r.Items {
 		size += len(item) + 2
 	}
-	dst := append(make([]byte, 0, size), `{"items": [`...)
-	for i, item := range r.Items {
-		if i > 0 {
-			dst = append(dst, ", "...)
-		}
-		dst = append(dst, item...)
-	}
-	dst = strconv.AppendInt(append(dst, `], "totalItems": `...), int64(r.Total), 10)
+	dst := append(make([]byte, 0, size), `{"items": `...)
+	dst = jsontext.AppendArray(dst, r.Items, appendRaw)
+	dst = strconv.AppendInt(append(dst, `, "totalItems": `...), int64(r.Total), 10)
 	return &result.Plain{Body: append(dst, '}')}, nil
 }

@@ -2,6 +2,7 @@ package agentapi
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -73,12 +74,7 @@ func (a *API) tasks(ctx context.Context, c *dapi.Call, args tasksArgs) (result.R
 
 func tasksWhere(t *query.Table, f filters, req *query.Request) (*query.Where, error) {
 	w := t.Where()
-	names := make([]string, 0, len(f))
-	for name := range f {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(f)) {
 		field := name
 		if other, ok := taskFilters[name]; ok {
 			field = other
