@@ -200,15 +200,6 @@ func (k *kind) fault(f file, err error) *fault.Error {
 	return fault.Wrap(k.unreadable, f.path()+": "+reason(err), err)
 }
 
-// setFilesPage encodes files as items and passes them to setPage.
-func setFilesPage(r *result.Affected, a *query.Args, files []file, rules query.Rules, status bool, order ...string) error {
-	items := make([]json.RawMessage, len(files))
-	for i, f := range files {
-		items[i] = append(appendFile([]byte{'{'}, f, status), '}')
-	}
-	return setPage(r, a, items, rules, order...)
-}
-
 // getFileArgs are the arguments of get_rule_file and get_decoder_file.
 type getFileArgs struct {
 	Name      singleString `json:"filename" required:"true"`

@@ -256,7 +256,11 @@ func (a *API) getFiles(c *dapi.Call, k *kind, r *result.Affected, args *filesArg
 		return err
 	}
 	files = slices.DeleteFunc(files, func(f file) bool { return !args.matches(f) })
-	return setFilesPage(r, &args.Args, files, fileQueryRules, true, "filename")
+	items := make([]json.RawMessage, len(files))
+	for i, f := range files {
+		items[i] = append(appendFile([]byte{'{'}, f, true), '}')
+	}
+	return setPage(r, &args.Args, items, fileQueryRules, "filename")
 }
 
 func (a *API) getRuleFile(_ context.Context, c *dapi.Call, args getFileArgs) (result.Result, error) {

@@ -71,14 +71,7 @@ func appendContent(dst []byte, attrs []ossecxml.Attr, children []*ossecxml.Eleme
 			dst = appendElement(dst, same[0])
 			continue
 		}
-		dst = append(dst, '[')
-		for i, e := range same {
-			if i > 0 {
-				dst = append(dst, ", "...)
-			}
-			dst = appendElement(dst, e)
-		}
-		dst = append(dst, ']')
+		dst = jsontext.AppendArray(dst, same, appendElement)
 	}
 	if text != "" {
 		name("#text")
