@@ -81,7 +81,7 @@ func commandText(a commandArgs, node string) (string, error) {
 	case len(alerted) == 0 || string(alerted) == "null":
 		alert.WriteString("{}")
 	case alerted[0] != '{' || json.Compact(alert, alerted) != nil:
-		return "", &dapi.ArgumentError{Function: "run_command", Reason: "argument \"alert\" is no object"}
+		return "", &dapi.ArgumentError{Function: "run_command", Reason: "argument \"alert\" is not an object"}
 	}
 	text := jsontext.AppendASCII([]byte(`{"version": 1, "origin": {"name": `), node)
 	text = append(text, `, "module": "API"}, "command": `...)

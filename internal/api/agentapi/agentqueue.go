@@ -60,7 +60,7 @@ func (l *agentQueue) send(text string) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, syscall.EMSGSIZE):
-		return fault.Wrap(fault.QueueMessage, "longer than the queue takes", err)
+		return fault.Wrap(fault.QueueMessage, "message too long for the queue", err)
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		l.broken = fault.Wrap(fault.QueueSend, agentQueuePath+" is full", err)
 	default:

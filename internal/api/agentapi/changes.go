@@ -146,7 +146,7 @@ func (x *Changes) lockGroups(ctx context.Context) (done func(), err error) {
 // master's, so the next synchronisation would undo any change.
 func requireMaster(c *dapi.Call) error {
 	if !c.Master {
-		return fault.New(fault.Unspecified, "groups and agents are changed on the master, and "+c.Node+" is a worker")
+		return fault.New(fault.Unspecified, "groups and agents can only be changed on the master, and "+c.Node+" is a worker")
 	}
 	return nil
 }

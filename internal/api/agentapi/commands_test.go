@@ -100,7 +100,7 @@ func TestCommand_Refused(t *testing.T) {
 	w.expect(ask(`"command": "mine.sh", "custom": true`), `"001" `)
 	for _, alert := range []string{`7`, `[1]`, `"x"`} {
 		if o := w.ask(ask(`"command": "block10", "alert": ` + alert)); o.Err == nil {
-			t.Errorf("alert %s: taken", alert)
+			t.Errorf("alert %s was accepted", alert)
 		}
 	}
 	w.expect(ask(`"command": "block10", "arguments": ["`+strings.Repeat("a", 1<<20)+`"]`), `| 1012 [001] `)
@@ -149,7 +149,7 @@ func TestCommands_FullQueue(t *testing.T) {
 	}()
 	cancel()
 	if err := <-ended; err == nil {
-		t.Error("a message was sent that nobody took")
+		t.Error("sending to a full queue succeeded")
 	}
 }
 
@@ -215,5 +215,5 @@ func TestCommands_ExternalDatabase(t *testing.T) {
 	w.changes = NewChanges(ChangeConfig{Home: w.root, Dir: w.dir, Reader: New(Config{Home: w.root}), States: fakeStates{1: agent.Active, 2: agent.Disconnected}})
 	w.expect(apiCall{function: restart, args: `{"agent_list": ["003", "002", "001"]}`}, `"001" | 1707 [002] `)
 	w.expect(apiCall{function: restart, args: `{"agent_list": ["001"]}`,
-		permissions: `{"rbac_mode": "white", "agent:restart": {"agent:group:web": "allow"}}`}, "Error 1000 - Wazuh Internal Error: this node has no agent database to ask")
+		permissions: `{"rbac_mode": "white", "agent:restart": {"agent:group:web": "allow"}}`}, "Error 1000 - Wazuh Internal Error: this node has no agent database")
 }

@@ -119,14 +119,14 @@ func (x *Changes) addAgent(ctx context.Context, c *dapi.Call, a addArgs) (result
 // anything that would corrupt client.keys, because Wazuh's daemon does not.
 func (a addArgs) check() (n enrolment.Arguments, err error) {
 	wrong := func(argument, meaning string) (enrolment.Arguments, error) {
-		reason := fmt.Sprintf("argument %q is no %s of an agent", argument, meaning)
+		reason := fmt.Sprintf("argument %q is not a valid %s", argument, meaning)
 		return enrolment.Arguments{}, &dapi.ArgumentError{Function: "add_agent", Reason: reason}
 	}
 	switch n.Name = a.Name; {
 	case len(a.Name) > maxAgentName:
 		return n, fault.New(fault.AgentNameLong, nil)
 	case !agentName.MatchString(a.Name), agent.CheckName(a.Name) != nil:
-		return wrong("name", "name")
+		return wrong("name", "agent name")
 	}
 	if n.IP = enrolment.AnyAddress; a.IP != nil {
 		n.IP = *a.IP
@@ -137,7 +137,7 @@ func (a addArgs) check() (n enrolment.Arguments, err error) {
 	if a.ID != nil {
 		id, err := agent.ParseID(*a.ID)
 		if err != nil || id == agent.Manager {
-			return wrong("agent_id", "id")
+			return wrong("agent_id", "agent ID")
 		}
 		n.ID = id.String()
 	}
@@ -146,14 +146,14 @@ func (a addArgs) check() (n enrolment.Arguments, err error) {
 			return n, fault.New(fault.AgentKeyShort, nil)
 		}
 		if !enrolKey.MatchString(*a.Key) {
-			return wrong("key", "key")
+			return wrong("key", "agent key")
 		}
 		n.Key = agent.NewSecret(*a.Key)
 	}
 	if a.Force != nil {
 		rules, ok := a.Force.withDefaults()
 		if !ok {
-			return wrong("force", "rule for the replacement")
+			return wrong("force", "replacement rule")
 		}
 		n.Force = &rules
 	}

@@ -104,7 +104,7 @@ func TestDeleteAgents(t *testing.T) {
 	}
 	o := w.ask(apiCall{function: deleting, args: `{"agent_list": ["001"], "q": "nope=1"}`})
 	if o.Err == nil {
-		t.Error("an unknown field was taken")
+		t.Error("an unknown field was accepted")
 	}
 }
 

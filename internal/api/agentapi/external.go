@@ -66,7 +66,7 @@ func (e pagedSource) Rows(ctx context.Context, s query.Statement, each func(Row)
 	// Rename the columns: the statement's own names may be missing or duplicated.
 	text = "WITH q(" + strings.Join(names, ", ") + ") AS (" + text + ") SELECT * FROM q"
 	if len(text) > maxStatementBytes {
-		return fault.New(fault.DatabaseRefused, "the request is about more agents than one question to the database can name")
+		return fault.New(fault.DatabaseRefused, "the database query is too long; request fewer agents")
 	}
 	row := &foreignRow{names: names}
 	for offset, limit := 0, max(valuesPerPage/s.Columns, 1); ; {
@@ -95,7 +95,7 @@ func (e pagedSource) fetchPage(ctx context.Context, statement string) (rows []ma
 		return nil, err
 	}
 	if err := json.Unmarshal(answer, &rows); err != nil {
-		return nil, fault.Wrap(fault.DatabaseRead, "the answer is no list of rows", err)
+		return nil, fault.Wrap(fault.DatabaseRead, "the reply is not a list of rows", err)
 	}
 	return rows, nil
 }
@@ -112,7 +112,7 @@ func inlineArgs(s query.Statement) (string, error) {
 			b.WriteString(rest)
 			return b.String(), nil
 		case at < 0 || rest[at] == '?' && used == len(s.Args):
-			return "", fmt.Errorf("statement with %d values and as many parameters as it wants", len(s.Args))
+			return "", fmt.Errorf("the statement's placeholders don't match its %d arguments", len(s.Args))
 		case rest[at] == '\'': // skip a string literal; ours contain no escaped quotes
 			at += 1 + strings.IndexByte(rest[at+1:], '\'')
 			b.WriteString(rest[:at+1])

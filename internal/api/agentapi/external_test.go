@@ -81,10 +81,10 @@ func TestExternal_Errors(t *testing.T) {
 		args string
 		want fault.Code
 	}{
-		"away":                  {fakeForeign{err: away}, `{}`, fault.DatabaseUnreachable},
+		"unreachable":           {fakeForeign{err: away}, `{}`, fault.DatabaseUnreachable},
 		"no rows in the answer": {fakeForeign{reply: "nonsense"}, `{}`, fault.DatabaseRead},
 		"a row that never fits": {fakeForeign{maxReply: 10}, `{}`, fault.DatabaseTooLarge},
-		"too long a question":   {fakeForeign{maxReply: 1 << 20}, `{"search": {"value": "` + strings.Repeat("x", maxStatementBytes) + `", "negation": false}}`, fault.DatabaseRefused},
+		"statement too long":    {fakeForeign{maxReply: 1 << 20}, `{"search": {"value": "` + strings.Repeat("x", maxStatementBytes) + `", "negation": false}}`, fault.DatabaseRefused},
 	} {
 		c.db.Store = w.store
 		_, err := run(t, New(Config{Home: w.root, Database: External{&c.db}}), "get_agents", c.args)

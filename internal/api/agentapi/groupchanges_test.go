@@ -199,11 +199,11 @@ func TestChanges_OnAWorker(t *testing.T) {
 	for _, f := range w.changes.groupFunctions() {
 		o := w.ask(apiCall{function: f.Key(), args: `{"group_id": "new", "group_list": ["web"], "agent_list": ["001"], "file_data": "<agent_config/>"}`, worker: true})
 		if o.Err == nil {
-			t.Errorf("%s: done", f.Name)
+			t.Errorf("%s succeeded on a worker", f.Name)
 		}
 	}
 	w.expect(apiCall{function: create, args: `{"group_id": "new"}`, worker: true},
-		"Error 1000 - Wazuh Internal Error: groups and agents are changed on the master, and w3 is a worker")
+		"Error 1000 - Wazuh Internal Error: groups and agents can only be changed on the master, and w3 is a worker")
 	if diff := cmp.Diff([]string{"ar.conf", "db", "default", "web"}, w.files("etc/shared")); diff != "" {
 		t.Error(diff)
 	}

@@ -56,7 +56,7 @@ func (a *API) permittedGroups(c *dapi.Call, action string, named []string) (rbac
 // and that it exists.
 func (a *API) firstGroup(c *dapi.Call, action string, named []string) (string, error) {
 	if len(named) == 0 {
-		return "", errors.New("no group is named")
+		return "", errors.New("group_list is empty")
 	}
 	v, err := a.permittedGroups(c, action, named[:1])
 	if err != nil {

@@ -34,7 +34,7 @@ func (t *stringList) UnmarshalJSON(data []byte) error {
 		if err := json.Unmarshal(raw, &s); err != nil {
 			var n json.Number
 			if err := json.Unmarshal(raw, &n); err != nil {
-				return fmt.Errorf("neither a text nor a number: %w", err)
+				return fmt.Errorf("neither a string nor a number: %w", err)
 			}
 			s = n.String()
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 // errNoDatabase is returned by the agent functions on a node without an agent database.
-var errNoDatabase = fault.New(fault.Unspecified, "this node has no agent database to ask")
+var errNoDatabase = fault.New(fault.Unspecified, "this node has no agent database")
 
 // permit is the set of agents that a request may read.
 type permit struct {

@@ -17,7 +17,7 @@ import (
 const taskStatus = "task:status"
 
 // errNoTasks is returned on a node without a task database.
-var errNoTasks = fault.New(fault.DatabaseUnreachable, "this node keeps no tasks: they are another program's")
+var errNoTasks = fault.New(fault.DatabaseUnreachable, "this node has no task database")
 
 // taskFields describes the task table for API queries (docs/functions.md §4.1).
 var taskFields = []query.Field{

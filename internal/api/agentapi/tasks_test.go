@@ -112,6 +112,6 @@ func TestTasks_Refused(t *testing.T) {
 	must(t, err)
 	_, err = New(Config{}).tasks(t.Context(), &dapi.Call{Permissions: p}, tasksArgs{})
 	if f := fault.From(err); f.Code != fault.PermissionDenied || f.Extra != "Resource type: *:*" || fmt.Sprint(f.IDs) != "[*]" {
-		t.Errorf("who may not: %v of %v", err, f.IDs)
+		t.Errorf("without permission: %v of %v", err, f.IDs)
 	}
 }

@@ -188,7 +188,7 @@ func readTasks(reply []byte) ([]upgradeTask, error) {
 		Data    []json.RawMessage `json:"data"`
 	}
 	if err := json.Unmarshal(reply, &answer); err != nil || answer.Error == nil {
-		return nil, fault.Wrap(fault.SocketTalk, upgradeSocket+": the answer is not understood", err)
+		return nil, fault.Wrap(fault.SocketTalk, upgradeSocket+": malformed reply", err)
 	}
 	if n := *answer.Error; n != 0 {
 		return nil, moduleError(n, answer.Message)
@@ -202,7 +202,7 @@ func readTasks(reply []byte) ([]upgradeTask, error) {
 		}
 		members, err := result.ReadObject(data, result.Limits{})
 		if err = errors.Join(err, json.Unmarshal(data, &t)); err != nil || t.Agent == nil {
-			return nil, fault.Wrap(fault.SocketTalk, upgradeSocket+": the answer is not understood", err)
+			return nil, fault.Wrap(fault.SocketTalk, upgradeSocket+": malformed reply", err)
 		}
 		task := upgradeTask{agent: *t.Agent, message: t.Message, members: members}
 		if t.Error != 0 {

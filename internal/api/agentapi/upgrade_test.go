@@ -102,7 +102,7 @@ func FuzzReadTasks(f *testing.F) {
 			return
 		}
 		if err := addTasks(&result.Affected{}, tasks, perAgentErrors, time.UTC); err != nil && err.Error() == "" {
-			t.Error("an error without words")
+			t.Error("error with an empty message")
 		}
 	})
 }

@@ -144,7 +144,7 @@ func (x *Changes) readRegular(name string) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > 2*maxConf {
-		return nil, errors.New("not a file of that size")
+		return nil, errors.New("not a regular file, or too large")
 	}
 	return x.cfg.Home.ReadFile(name)
 }
@@ -174,7 +174,7 @@ func (x *Changes) runChecker(ctx context.Context, text string) error {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
-		return fault.Wrap(fault.CheckerFailed, "it took too long", err)
+		return fault.Wrap(fault.CheckerFailed, "timed out", err)
 	case errors.As(err, &exit) && len(output.text) > 0:
 		return fault.Wrap(fault.InvalidMeaning, checkerErrors(string(output.text), file.Name()), err)
 	case errors.As(err, &exit):

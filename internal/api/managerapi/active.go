@@ -193,7 +193,7 @@ type agentConfigArgs struct {
 func (a *API) agentConfig(ctx context.Context, c *dapi.Call, args agentConfigArgs) (result.Result, error) {
 	named := args.Agents
 	if len(named) == 0 {
-		return nil, &dapi.ArgumentError{Function: moduleAgent + ".get_agent_config", Reason: "no agent is named"}
+		return nil, &dapi.ArgumentError{Function: moduleAgent + ".get_agent_config", Reason: "agent_list is empty"}
 	}
 	scope, err := a.resolveAgents(ctx, c, named[:1])
 	if err != nil {

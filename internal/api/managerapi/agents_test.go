@@ -96,7 +96,7 @@ func TestDaemonStatsOfAgents(t *testing.T) {
 		t.Errorf("failed %v", failed)
 	}
 	if got := len(h.requests(remoteSocket)); got != 2 {
-		t.Errorf("%d questions for 90 agents", got)
+		t.Errorf("%d requests for 90 agents", got)
 	}
 }
 

@@ -22,10 +22,10 @@ func TestReadConf(t *testing.T) {
 	}{
 		{"section", `{"section": "global"}`, `[{"global": {"white_list":["x"]}}]`, 0},
 		{"field of a list of sections", `{"section": "remote", "field": "port"}`, `[{"remote": [{"port": "1"},{"port": "2"}]}]`, 0},
-		{"field that one of them has not", `{"section": "remote", "field": "zz"}`, "", fault.InvalidField},
-		{"folders once", `{"section": "ruleset", "field": "rule_dir", "distinct": true}`, `[{"ruleset": {"rule_dir": ["a","b"]}}]`, 0},
-		{"folders as they are", `{"section": "ruleset", "field": "rule_dir"}`, `[{"ruleset": {"rule_dir": ["a","b","a"]}}]`, 0},
-		{"a section that nobody converts", `{"section": "client_buffer"}`, "", fault.InvalidSection},
+		{"field missing in one section", `{"section": "remote", "field": "zz"}`, "", fault.InvalidField},
+		{"distinct directories", `{"section": "ruleset", "field": "rule_dir", "distinct": true}`, `[{"ruleset": {"rule_dir": ["a","b"]}}]`, 0},
+		{"repeated directories", `{"section": "ruleset", "field": "rule_dir"}`, `[{"ruleset": {"rule_dir": ["a","b","a"]}}]`, 0},
+		{"unsupported section", `{"section": "client_buffer"}`, "", fault.InvalidSection},
 		{"case of a section", `{"section": "Global"}`, "", fault.InvalidSection},
 		{"a section that is not there", `{"section": "auth"}`, "", fault.SectionAbsent},
 	}
@@ -65,7 +65,7 @@ func TestReadConf_Unreadable(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := h.failure(h.call("wazuh.manager.read_ossec_conf", `{"raw": true}`)); got.Code != fault.UnknownComponent {
-		t.Errorf("what nobody writes to: error %v, want 1101", got)
+		t.Errorf("FIFO: error %v, want 1101", got)
 	}
 	if err := os.Remove(filepath.Join(h.dir, "etc/ossec.conf")); err != nil {
 		t.Fatal(err)
@@ -86,12 +86,12 @@ func TestUpdateConf_Refused(t *testing.T) {
 		{"nothing", "", fault.InvalidConfig},
 		{"a tag left open", "<ossec_config><bb></ossec_config>", fault.InvalidXML},
 		{"no element", "a < b & c", fault.InvalidXML},
-		{"what only others can read", "<ossec_config>\n<aa\n x=\"1\">\n</aa></ossec_config>", fault.InvalidXML},
+		{"tag over several lines", "<ossec_config>\n<aa\n x=\"1\">\n</aa></ossec_config>", fault.InvalidXML},
 		{"a command to be run", add("<localfile><command>rm x</command></localfile>"), fault.RemoteCommand},
 		{"a command of a module", add(`<wodle name="command"><command>rm x</command></wodle>`), fault.RemoteCommand},
 		{"limits of events", add("<global><limits><eps><maximum>1</maximum></eps></limits></global>"), fault.ProtectedSection},
 		{"higher versions", add("<auth><agents><allow_higher_versions>yes</allow_higher_versions></agents></auth>"), fault.HigherVersions},
-		{"our own part wrong", strings.Replace(conf("w3"), "1616", "99999", 1), fault.ValidationFound},
+		{"invalid cluster section", strings.Replace(conf("w3"), "1616", "99999", 1), fault.ValidationFound},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -111,9 +111,9 @@ func TestUpdateConf_Refused(t *testing.T) {
 		})
 	}
 	for name, allowed := range map[string]string{
-		"a command that may be": add("<localfile><command>ls -l</command></localfile>"),
-		"another module":        add(`<wodle name="other"><command>rm x</command></wodle>`),
-		"older agents":          add("<auth><agents><allow_higher_versions>no</allow_higher_versions></agents></auth>"),
+		"allowed command": add("<localfile><command>ls -l</command></localfile>"),
+		"another module":  add(`<wodle name="other"><command>rm x</command></wodle>`),
+		"older agents":    add("<auth><agents><allow_higher_versions>no</allow_higher_versions></agents></auth>"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newFixture(t)
@@ -146,10 +146,10 @@ func TestUpdateConf_RolledBack(t *testing.T) {
 				t.Errorf("error %v, want %d", got, code)
 			}
 			if tried := <-seen; tried != wanted {
-				t.Errorf("what was tried is %q", tried)
+				t.Errorf("validated configuration is %q", tried)
 			}
 			if h.read("etc/ossec.conf") != conf("w3") || Trial(h.dir) {
-				t.Error("the configuration was not taken back")
+				t.Error("the configuration was not rolled back")
 			}
 		})
 	}

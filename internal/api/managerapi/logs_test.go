@@ -70,12 +70,12 @@ func TestLogs_Query(t *testing.T) {
 	tests := []struct{ name, kwargs, want string }{
 		{"level and tag", `{"level": "error", "tag": "aa"}`, "three"},
 		{"a query beside the level", `{"level": "error", "q": "tag=bb"}`, "two"},
-		{"a comma is not bound", `{"level": "error", "q": "tag=aa,level=info"}`, "one three"},
+		{"a comma escapes the level filter", `{"level": "error", "q": "tag=aa,level=info"}`, "one three"},
 		{"search", `{"search_text": "THREE"}`, "three"},
-		{"search for what is not", `{"search_text": "three", "complementary_search": true}`, "one two"},
+		{"negated search", `{"search_text": "three", "complementary_search": true}`, "one two"},
 		{"the newest", `{"sort_by": ["timestamp"], "sort_ascending": false, "limit": 1}`, "three"},
 		{"a page", `{"offset": 1, "limit": 1}`, "two"},
-		{"of another case", `{"level": "Error"}`, ""},
+		{"level is case-sensitive", `{"level": "Error"}`, ""},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -119,7 +119,7 @@ func TestLogs_Files(t *testing.T) {
 	h.uninstallExecutor()
 	h.write(jsonLog, `{"timestamp":"2026/11/22 12:00:00","tag":"aa","level":"info","description":"x"}`)
 	if got := h.items(h.call("wazuh.manager.ossec_log", `{"select": ["tag"]}`)); got != `[{"tag":"aa"}]` {
-		t.Errorf("a pure home: %s", got)
+		t.Errorf("without wazuh-execd: %s", got)
 	}
 }
 

@@ -59,7 +59,7 @@ func (a *API) askRestart(ctx context.Context) error {
 	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.EACCES), errors.Is(err, syscall.EPROTOTYPE):
 		return fault.Wrap(fault.ExecQueueRefused, nil, err)
 	default:
-		return fault.Wrap(fault.SocketTalk, "the queue takes nothing", err)
+		return fault.Wrap(fault.SocketTalk, "writing to the queue failed", err)
 	}
 }
 

@@ -52,7 +52,7 @@ func (a *API) ask(ctx context.Context, socket string, message []byte) ([]byte, e
 	if stop := cancelCause(ctx); stop != nil {
 		return nil, stop
 	}
-	return nil, &fault.Error{Code: fault.SocketTalk, Class: fault.ClassException, Extra: "the conversation broke off", Err: err}
+	return nil, &fault.Error{Code: fault.SocketTalk, Class: fault.ClassException, Extra: "the connection failed before the reply was complete", Err: err}
 }
 
 func dialError(ctx context.Context, socket string, err error) error {

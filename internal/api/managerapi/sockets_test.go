@@ -26,17 +26,17 @@ func TestActiveConf(t *testing.T) {
 		{"text", "mail", mail, `ok {"email":{"a":1}}`, `[{"email":{"a":1}}]`, 0, ""},
 		{"JSON", "analysis", analysis, `{"error":0,"data":{"global":{"x":1}}}`, `[{"global":{"x":1}}]`, 0, ""},
 		{"nothing", "mail", mail, `ok {}`, `[]`, 0, ""},
-		{"the agent of the manager", "agent", analysis, `{"error":0,"data":{"q":1}}`, `[{"q":1}]`, 0, ""},
-		{"password of registration", "auth", auth, `ok {"auth":{"use_password":"yes"}}`, `[{"auth":{"use_password":"yes"},"authd.pass":"secret"}]`, 0, ""},
+		{"manager's agent component", "agent", analysis, `{"error":0,"data":{"q":1}}`, `[{"q":1}]`, 0, ""},
+		{"enrolment password", "auth", auth, `ok {"auth":{"use_password":"yes"}}`, `[{"auth":{"use_password":"yes"},"authd.pass":"secret"}]`, 0, ""},
 		{"no password", "auth", auth, `ok {"auth":{"use_password":"no"}}`, `[{"auth":{"use_password":"no"}}]`, 0, ""},
 		{"unknown", "mail", mail, `err Could not get requested section`, "", fault.ConfigUnknown, fault.ClassBadRequest},
 		{"unknown in JSON", "analysis", analysis, `{"error":2,"data":"bad section"}`, "", fault.ConfigUnknown, fault.ClassBadRequest},
-		{"not to be reached", "auth", auth, `err Cannot send request`, "", fault.ComponentSilent, fault.ClassBadRequest},
+		{"unreachable", "auth", auth, `err Cannot send request`, "", fault.ComponentSilent, fault.ClassBadRequest},
 		{"one word", "mail", mail, `okwithoutspace`, "", fault.ComponentFailed, fault.ClassInternal},
 		{"no object", "mail", mail, `ok [1]`, "", fault.ComponentFailed, fault.ClassInternal},
 		{"no JSON", "analysis", analysis, `nope`, "", fault.ComponentFailed, fault.ClassInternal},
 		{"no error", "analysis", analysis, `{"data":{}}`, "", fault.ComponentFailed, fault.ClassInternal},
-		{"cut", "mail", mail, ``, "", fault.SocketTalk, fault.ClassException},
+		{"connection closed", "mail", mail, ``, "", fault.SocketTalk, fault.ClassException},
 		{"not there", "syscheck", "", ``, "", fault.SocketRefused, fault.ClassBadRequest},
 		{"no component", "zzz", "", ``, "", fault.UnknownComponent, fault.ClassBadRequest},
 		{"none named", "", "", ``, "", fault.StatsParameters, fault.ClassBadRequest},
@@ -103,7 +103,7 @@ func TestAsk_UnresponsiveDaemon(t *testing.T) {
 	cancel(fault.New(fault.APITimeout, nil))
 	o := h.run(ctx, &dapi.Call{Node: "w3", Permissions: rbac.All()}, "wazuh.manager.validation", `{}`)
 	if o.Err == nil {
-		t.Errorf("a request whose time is over: %s", o.JSON())
+		t.Errorf("expired request: %s", o.JSON())
 	}
 }
 
@@ -143,7 +143,7 @@ func TestRestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := h.failure(h.call("wazuh.manager.restart", `{}`)); got.Code != fault.ExecQueueRefused {
-		t.Errorf("nobody there: %v, want 1902", got)
+		t.Errorf("no listener: %v, want 1902", got)
 	}
 }
 
@@ -175,13 +175,13 @@ func TestDaemons(t *testing.T) {
 		want  string
 	}{
 		{"none", nil, Stopped},
-		{"lives", []string{"wazuh-execd-" + pid + ".pid"}, Running},
+		{"alive", []string{"wazuh-execd-" + pid + ".pid"}, Running},
 		{"died", []string{"wazuh-execd-2147483647.pid"}, Failed},
-		{"one of two lives", []string{"wazuh-execd-2147483647.pid", "wazuh-execd-" + pid + ".pid"}, Running},
+		{"one of two alive", []string{"wazuh-execd-2147483647.pid", "wazuh-execd-" + pid + ".pid"}, Running},
 		{"failed", []string{"wazuh-execd.failed", ".restart", "wazuh-execd-" + pid + ".pid"}, Failed},
 		{"all restart", []string{".restart", "wazuh-execd.start", "wazuh-execd-" + pid + ".pid"}, Restarting},
 		{"starts", []string{"wazuh-execd.start", "wazuh-execd-" + pid + ".pid"}, Starting},
-		{"files of others", []string{"wazuh-execd-x" + pid + ".pid", "wazuh-execd_child-" + pid + ".pid", "wazuh-execd-.pid", "wazuh-execd-" + pid}, Stopped},
+		{"unrelated files", []string{"wazuh-execd-x" + pid + ".pid", "wazuh-execd_child-" + pid + ".pid", "wazuh-execd-.pid", "wazuh-execd-" + pid}, Stopped},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -202,7 +202,7 @@ func TestDaemons(t *testing.T) {
 				t.Errorf("wazuh-execd is %s, want %s", got, test.want)
 			}
 			if got := d.State("wazuh-clusterd"); got != Running {
-				t.Errorf("what this process does is %s", got)
+				t.Errorf("embedded daemon is %s", got)
 			}
 		})
 	}

@@ -115,7 +115,7 @@ func parseNumbers(parts []string, want int) ([]int64, error) {
 	for i, part := range parts {
 		n, err := strconv.ParseInt(strings.TrimSpace(part), 10, 64)
 		if err != nil {
-			return nil, fmt.Errorf("%.40q is no number", part)
+			return nil, fmt.Errorf("%.40q is not a number", part)
 		}
 		list[i] = n
 	}
@@ -225,7 +225,7 @@ func (a *API) addState(r *result.Affected, asked, name string) error {
 	}
 	item, err := readState(data)
 	if err != nil {
-		return &fault.Error{Code: fault.InvalidFileType, Class: fault.ClassInternal, Extra: "a value is no number", Err: err}
+		return &fault.Error{Code: fault.InvalidFileType, Class: fault.ClassInternal, Extra: "a value is not a number", Err: err}
 	}
 	return r.Add(item)
 }

@@ -165,7 +165,7 @@ func TestInfo(t *testing.T) {
 		t.Fatal(err)
 	}
 	if at := time.Time(list[0].Date); list[0].Version != "v4.7.5" || !at.Equal(time.Date(2026, 1, 2, 8, 4, 5, 0, time.UTC)) {
-		t.Errorf("a home that no installation made: %+v", list[0])
+		t.Errorf("invalid wazuh.json: %+v", list[0])
 	}
 }
 
@@ -176,9 +176,9 @@ func TestParseValidation(t *testing.T) {
 		`{"error":1,"message":"plain"}`:         "1908 ",
 		`{"error":1,"message":"a: ERROR: (1): x\nb: WARNING: w\na: ERROR: (1): x\r\na: CRITICAL: (2): y\n"}`: "1908 (1): x, (2): y",
 		`{"error":1,"message":"a: ERROR: x b: CRITICAL: y"}`:                                                 "1908 y",
-		`{"error":1}`: "1904 the answer has no message",
-		`nonsense`:    "1904 the answer is not understood",
-		`{}`:          "1904 the answer is not understood",
+		`{"error":1}`: "1904 the reply has no message",
+		`nonsense`:    "1904 malformed reply",
+		`{}`:          "1904 malformed reply",
 	} {
 		got := ""
 		if err := parseValidation([]byte(answer)); err != nil {

@@ -69,7 +69,7 @@ func EndTrial(dir string) (undone bool, err error) {
 	}
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("end the trial of a configuration: %w", err)
+			err = fmt.Errorf("roll back an interrupted update of ossec.conf: %w", err)
 		}
 	}()
 	home, err := confine.Open(dir)
@@ -83,7 +83,7 @@ func EndTrial(dir string) (undone bool, err error) {
 	}
 	tried, before, ok := bytes.Cut(data, []byte("\n"))
 	if !ok || len(tried) != 2*sha256.Size {
-		return false, fmt.Errorf("%s has no configuration in it; remove it", trialFile)
+		return false, fmt.Errorf("%s is not a valid backup of ossec.conf; remove it", trialFile)
 	}
 	now, err := readFile(filepath.Join(dir, config.ConfPath), maxConfBytes)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

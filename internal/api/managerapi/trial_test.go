@@ -63,9 +63,9 @@ func TestEndTrial(t *testing.T) {
 		name, now, trial, want string
 		undone, fails          bool
 	}{
-		{"as it was tried", tried, string(encodeTrial([]byte(tried), []byte(before))), before, true, false},
+		{"interrupted", tried, string(encodeTrial([]byte(tried), []byte(before))), before, true, false},
 		{"changed since", "<c/>", string(encodeTrial([]byte(tried), []byte(before))), "<c/>", false, false},
-		{"the one before", before, string(encodeTrial([]byte(tried), []byte(before))), before, false, false},
+		{"already restored", before, string(encodeTrial([]byte(tried), []byte(before))), before, false, false},
 		{"no trial", tried, "", tried, false, false},
 		{"no digest", tried, "<ossec_config>\n</ossec_config>\n", tried, false, true},
 		{"one line", tried, strings.Repeat("a", 64), tried, false, true},

@@ -91,13 +91,13 @@ func parseValidation(answer []byte) error {
 		Message *string         `json:"message"`
 	}
 	if err := json.Unmarshal(answer, &v); err != nil || v.Error == nil {
-		return fault.Wrap(fault.BadAnswer, "the answer is not understood", err)
+		return fault.Wrap(fault.BadAnswer, "malformed reply", err)
 	}
 	if string(v.Error) == "0" {
 		return nil
 	}
 	if v.Message == nil {
-		return fault.New(fault.BadAnswer, "the answer has no message")
+		return fault.New(fault.BadAnswer, "the reply has no message")
 	}
 	return fault.New(fault.ValidationFound, strings.Join(findings(*v.Message), ", "))
 }

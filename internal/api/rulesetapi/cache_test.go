@@ -43,12 +43,12 @@ func TestFileCache_ParsesOnlyChangedFiles(t *testing.T) {
 	}
 	both := list("local_rules.xml", "web/web_rules.xml")
 	expect("just written", both, 2, 2)
-	expect("still as good as just written", both, 2, 2)
+	expect("still fresh", both, 2, 2)
 	w.advanceClock()
-	expect("read for good", both, 2, 2)
+	expect("no longer fresh", both, 2, 2)
 	expect("the same", both, 0, 2)
 	expect("one of them", both[:1], 0, 1)
-	expect("the other is no longer kept", both, 1, 2)
+	expect("the other was evicted", both, 1, 2)
 
 	// Rewrite the file in place and restore its modification time.
 	at := filepath.Join(w.dir, "etc/rules/local_rules.xml")

@@ -115,10 +115,10 @@ func TestUpload_HostileXML(t *testing.T) {
 		"elements":      {strings.Repeat("<aa/>", 300_000), fault.InvalidXML},
 		"size":          {"<aa>" + strings.Repeat("x", 2<<20) + "</aa>", fault.InvalidFileType},
 		"attributes":    {"<aa " + strings.Repeat("x ", 100_000) + "/>", fault.InvalidXML},
-		"control signs": {"<aa>\x00</aa>", fault.InvalidXML},
+		"control chars": {"<aa>\x00</aa>", fault.InvalidXML},
 		"never closed":  {"<aa><!-- </aa>", fault.InvalidXML},
 		"entities":      {bomb, fault.InvalidXML},
-		"outer file":    {"<!DOCTYPE x SYSTEM \"file:///etc/passwd\">\n<aa>&x;</aa>", 0},
+		"external DTD":  {"<!DOCTYPE x SYSTEM \"file:///etc/passwd\">\n<aa>&x;</aa>", 0},
 	} {
 		w.runSteps([]step{{"rule.upload_rule_file", m{"filename": "x.xml", "content": test.content, "overwrite": true}, path, test.want}})
 		if test.want == 0 {
@@ -141,7 +141,7 @@ func TestRuleset_Bounds(t *testing.T) {
 		t.Errorf("a file above FileBytes: %v", got)
 	}
 	if r := w.list("rule.get_rule_file", `{"filename": "large_rules.xml", "raw": true}`); failures(r)["large_rules.xml"] != fault.RuleParse {
-		t.Errorf("the same read as a whole: %v", failures(r))
+		t.Errorf("get_rule_file on the same file: %v", failures(r))
 	}
 	if err := os.Remove(filepath.Join(w.dir, "etc/rules/large_rules.xml")); err != nil {
 		t.Fatal(err)

@@ -61,7 +61,7 @@ func checkList(data []byte) error {
 		}
 		e, quoted, err := parseEntry(s)
 		if err == nil && !quoted && strings.Contains(e.value, ":") {
-			err = errors.New("a second colon stands outside of quotes")
+			err = errors.New("a second colon outside quotes")
 		}
 		if err != nil {
 			return fmt.Errorf("%w: line %d", err, number)
@@ -82,7 +82,7 @@ func parseEntry(line string) (e entry, quoted bool, err error) {
 	var rest string
 	if inner, ok := strings.CutPrefix(line, `"`); ok {
 		if e.key, rest, ok = strings.Cut(inner, `"`); !ok {
-			return e, false, errors.New("a quote is never closed")
+			return e, false, errors.New("unclosed quote")
 		}
 		if rest, ok = strings.CutPrefix(rest, ":"); !ok {
 			return e, false, errors.New("no colon after the key")
@@ -96,7 +96,7 @@ func parseEntry(line string) (e entry, quoted bool, err error) {
 	e.value = rest
 	if inner, ok := strings.CutPrefix(rest, `"`); ok {
 		if e.value, ok = strings.CutSuffix(inner, `"`); !ok {
-			return e, false, errors.New("a quote is never closed")
+			return e, false, errors.New("unclosed quote")
 		}
 		return e, true, nil
 	}

@@ -40,11 +40,11 @@ func TestCheckList(t *testing.T) {
 		"a:b\nc\n":        "no colon: line 2",
 		":b\n":            "no key: line 1",
 		"  :b\n":          "no key: line 1",
-		"a:b:c":           "a second colon stands outside of quotes: line 1",
-		"a:b:c\"":         "a second colon stands outside of quotes: line 1",
-		"\"a:b":           "a quote is never closed: line 1",
+		"a:b:c":           "a second colon outside quotes: line 1",
+		"a:b:c\"":         "a second colon outside quotes: line 1",
+		"\"a:b":           "unclosed quote: line 1",
 		"\"a\"x:b":        "no colon after the key: line 1",
-		"a:\"b":           "a quote is never closed: line 1",
+		"a:\"b":           "unclosed quote: line 1",
 		"\n \n":           errNoEntry.Error(),
 	} {
 		got := ""

@@ -82,9 +82,9 @@ func reason(err error) string {
 	case errors.As(err, &syntax):
 		return syntax.Error()
 	case errors.Is(err, fs.ErrNotExist):
-		return "not there"
+		return "not found"
 	case errors.Is(err, fs.ErrPermission):
-		return "not permitted"
+		return "permission denied"
 	case errors.Is(err, errTooLarge):
 		return errTooLarge.Error()
 	}
@@ -214,7 +214,7 @@ func namesIn(home confine.Dir, dir string, limit int) ([]string, error) {
 }
 
 func tooManyFiles(place string, limit int) error {
-	return fault.New(fault.FileUnreadable, fmt.Sprintf("%s has more than %d files; join or remove some", place, limit))
+	return fault.New(fault.FileUnreadable, fmt.Sprintf("%s has more than %d files; merge or remove some", place, limit))
 }
 
 // isMissingOrOutside reports whether err means that a path does not exist or resolves

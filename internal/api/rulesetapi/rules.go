@@ -81,7 +81,7 @@ func numberOf(e *ossecxml.Element, attr string, bits int, variables map[string]s
 	text, _ := e.Attr(attr)
 	n, err := strconv.ParseInt(strings.TrimSpace(cmp.Or(variables[text], text)), 10, bits)
 	if err != nil || n < 0 {
-		return 0, &ossecxml.SyntaxError{Line: e.Line, Text: fmt.Sprintf("attribute %s of <rule> is %.40q, no number", attr, text)}
+		return 0, &ossecxml.SyntaxError{Line: e.Line, Text: fmt.Sprintf("attribute %s of <rule> is %.40q, not a number", attr, text)}
 	}
 	return n, nil
 }

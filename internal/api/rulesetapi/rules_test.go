@@ -197,7 +197,7 @@ func TestFunctions_FailedItems(t *testing.T) {
 	if r.Total != 5 {
 		t.Errorf("%d rules beside the broken file, want 5", r.Total)
 	}
-	want := `etc/rules/broken_rules.xml: attribute level of <rule> is "XXX", no number: line 2`
+	want := `etc/rules/broken_rules.xml: attribute level of <rule> is "XXX", not a number: line 2`
 	if got := r.Failed[0].Err.Extra; got != want {
 		t.Errorf("reason of the broken file: %q, want %q", got, want)
 	}

@@ -37,8 +37,8 @@ func stampFrom(info os.FileInfo, now time.Time) (stamp, error) {
 }
 
 var (
-	errNotRegular = errors.New("no regular file")
-	errTooLarge   = errors.New("larger than is taken")
+	errNotRegular = errors.New("not a regular file")
+	errTooLarge   = errors.New("file too large")
 )
 
 // disk reads files below a directory. now is the clock that decides whether a file is

@@ -73,7 +73,7 @@ func (a *API) openUserDir(t target) (*os.Root, error) {
 // requireMaster fails on a worker, where synchronisation would overwrite any change.
 func requireMaster(c *dapi.Call) error {
 	if !c.Master {
-		return fault.New(fault.Unspecified, "files of the ruleset are changed on the master only")
+		return fault.New(fault.Unspecified, "ruleset files can only be changed on the master")
 	}
 	return nil
 }
@@ -181,7 +181,7 @@ func (a *API) checkUniqueListName(t target) error {
 
 // writeError converts a system error from writing t to an API error.
 func (t target) writeError(err error) *fault.Error {
-	why := "it could not be written"
+	why := "writing the file failed"
 	var number syscall.Errno
 	if errors.As(err, &number) {
 		why += ": " + number.Error()
@@ -280,7 +280,7 @@ func syncDirectory(root *os.Root, dir string) error {
 		return fault.Wrap(fault.FileUnreadable, strings.TrimPrefix(dir, "./"), err)
 	}
 	if err := errors.Join(d.Sync(), d.Close()); err != nil {
-		return fault.Wrap(fault.FileUnreadable, "the deletion may not last", err)
+		return fault.Wrap(fault.FileUnreadable, "syncing the directory failed; the file may reappear after a crash", err)
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func TestRules_UploadedAndDeleted(t *testing.T) {
 		{del, m{"filename": "0010-base_rules.xml", "relative_dirname": "ruleset/rules"}, "ruleset/rules/0010-base_rules.xml", fault.RuleFolderDefault},
 	})
 	if text, gone := w.read("ruleset/rules/0010-base_rules.xml"); gone || text == "" {
-		t.Error("a rule of the product is gone")
+		t.Error("a default rule file was deleted")
 	}
 }
 
@@ -191,10 +191,10 @@ func TestUpload_AfterCrash(t *testing.T) {
 	}
 	w.list("rule.upload_rule_file", `{"filename": "a.xml", "content": "<aa/>"}`)
 	if _, gone := w.read(old); !gone {
-		t.Error("the old remains are still there")
+		t.Error("the old temporary file was not removed")
 	}
 	if _, gone := w.read(young); gone {
-		t.Error("a writing under way was disturbed")
+		t.Error("a recent temporary file was removed")
 	}
 }
 
