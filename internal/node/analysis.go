@@ -48,7 +48,7 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 		return nil
 	}
 	if err := groups.WriteRestartCommands(n.home, groups.Owner{UID: o.UID, GID: o.GID}); err != nil {
-		n.log.Warn("Agents can't be restarted from here, since etc/shared/ar.conf can't be written.", "err", err)
+		n.log.Warn("Can't write etc/shared/ar.conf, which agents need to accept a restart request.", "err", err)
 	}
 	var err error
 	if n.analysis.rules, err = filetree.Open(n.cfg.Home, filetree.Options{Items: ruleFiles()}); err != nil {
@@ -113,7 +113,7 @@ const techniquesTime = 10 * time.Second
 func (n *Node) techniques(ctx context.Context) alert.Techniques {
 	ctx, cancel := context.WithTimeout(ctx, techniquesTime)
 	defer cancel()
-	const missing = "Alerts name no MITRE techniques. Their data is in " + mitreFile + " of a 4.7.5 installation."
+	const missing = "Alerts lack the names of MITRE techniques. To get them, copy " + mitreFile + " from a 4.7.5 installation and restart the node."
 	if _, err := n.home.Stat(mitreFile); errors.Is(err, fs.ErrNotExist) {
 		n.log.Info(missing)
 		return nil

@@ -214,7 +214,7 @@ func TestServices(t *testing.T) {
 		want     []string
 	}{
 		{embedded, why.Note, []string{"Agents connect at 127.0.0.1:", "Events are analysed with 2 rules"}},
-		{run(t, c), why.Warning, []string{"nobody answers at queue/sockets/remote", "nobody answers at queue/sockets/queue"}},
+		{run(t, c), why.Warning, []string{"no process answers at queue/sockets/remote", "no process answers at queue/sockets/queue"}},
 	} {
 		services := status.Snapshots[why.Explainer](test.node.metrics)
 		for i := range test.want {

@@ -39,7 +39,7 @@ func (s externalStatus) Explain() why.Finding {
 		return note("%s (%s: external).", s.text, s.setting)
 	}
 	return why.Finding{
-		Severity: why.Warning, Text: fmt.Sprintf("%s (%s: external), and nobody answers at %s.", s.text, s.setting, s.socket),
+		Severity: why.Warning, Text: fmt.Sprintf("%s (%s: external), and no process answers at %s.", s.text, s.setting, s.socket),
 		Remedy: fmt.Sprintf("Start that program, or set %s to embedded in %s.", s.setting, config.SettingsPath),
 	}
 }

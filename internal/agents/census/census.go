@@ -126,7 +126,7 @@ func (c *Census) sweep(ctx context.Context) {
 		return
 	}
 	if n > 0 {
-		c.log.Info("Agents disconnected, no keep-alive came in time.", slog.Int("agents", n), slog.Duration("silence", c.cfg.Silence))
+		c.log.Info("Marked silent agents as disconnected.", slog.Int("agents", n), slog.Duration("silence", c.cfg.Silence))
 		c.cfg.Metrics.Add(timedOutTotal, int64(n))
 	}
 	if present := before.connected(); n >= manySilent && n > present/2 {

@@ -100,7 +100,7 @@ func TestGroups_HeldAreNotInStep(t *testing.T) {
 			now = w.next(t.Context(), now)
 			time.Sleep(time.Until(now))
 		}
-		if got := lines.String(); strings.Count(got, "Groups without a directory not removed.") != 1 || strings.Contains(got, "in step with the files again") {
+		if got := lines.String(); strings.Count(got, "Still delaying the removal of groups whose directory is missing; restore the directories if this is a mistake.") != 1 || strings.Contains(got, "Updating the agent database works again") {
 			t.Error(got)
 		}
 		lines.Reset()

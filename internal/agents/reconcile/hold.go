@@ -87,11 +87,11 @@ func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time
 	}
 	// Start with a warning: the file may be under repair, or a mass removal may have
 	// deleted the keys but not yet the rows.
-	severity, level, line := status.Warning, slog.LevelWarn, "Agents without a key are kept for the time being."
+	severity, level, line := status.Warning, slog.LevelWarn, "Delaying the removal of agents that are missing from client.keys."
 	// An empty file on a worker stays a warning. Otherwise removing all agents would
 	// fail the health checks of all workers.
 	if longest >= escalateAfter && (r.cfg.Master || d != empty) {
-		severity, level, line = status.Critical, slog.LevelError, "Agents without a key not removed."
+		severity, level, line = status.Critical, slog.LevelError, "Still delaying the removal of agents that are missing from client.keys; restore the file if this is a mistake."
 	}
 	r.cfg.Health.Raise(condAgents, severity,
 		fmt.Sprintf("%s %s; %d of %d agents are kept in the database without a key.", keysPath, d, held, known), remedy)
@@ -118,9 +118,9 @@ func (r *Reconciler) holdGroups(directories, remove []string, known int) bool {
 		r.holdingGroups.Recovered(r.log, "Removals of groups are no longer held back.")
 		return false
 	}
-	severity, level, line := status.Warning, slog.LevelWarn, "Groups without a directory are kept for the time being."
+	severity, level, line := status.Warning, slog.LevelWarn, "Delaying the removal of groups whose directory is missing."
 	if stable >= escalateAfter {
-		severity, level, line = status.Critical, slog.LevelError, "Groups without a directory not removed."
+		severity, level, line = status.Critical, slog.LevelError, "Still delaying the removal of groups whose directory is missing; restore the directories if this is a mistake."
 	}
 	r.cfg.Health.Raise(condGroups, severity,
 		fmt.Sprintf("In %s %s; %d of %d groups are kept in the database without one.", sharedPath, why, len(remove), known),

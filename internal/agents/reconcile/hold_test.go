@@ -25,11 +25,11 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 					t.Error(err)
 				}
 			}
-		}, 0, []string{"WARN kept for the time being", "INFO no longer held back"}},
+		}, 0, []string{"WARN Delaying the removal", "INFO no longer held back"}},
 		{"the file is back", func(w *fixture) { w.put(keysPath, keyLines(1, 40)) },
-			0, []string{"WARN kept for the time being", "INFO no longer held back"}},
+			0, []string{"WARN Delaying the removal", "INFO no longer held back"}},
 		{"nothing happens", func(*fixture) {},
-			status.Critical, []string{"WARN kept for the time being", "ERROR not removed"}},
+			status.Critical, []string{"WARN Delaying the removal", "ERROR Still delaying"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -54,7 +54,7 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 				}
 				var logged []string
 				for line := range strings.Lines(lines.String()) {
-					for _, end := range []string{"kept for the time being", "no longer held back", "not removed"} {
+					for _, end := range []string{"Delaying the removal", "no longer held back", "Still delaying"} {
 						if strings.Contains(line, end) {
 							level, _, _ := strings.Cut(line[strings.Index(line, "level=")+len("level="):], " ")
 							logged = append(logged, level+" "+end)

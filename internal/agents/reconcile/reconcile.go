@@ -182,16 +182,16 @@ func (r *Reconciler) next(ctx context.Context, full time.Time) time.Time {
 // logRound logs the outcome of a round.
 func (r *Reconciler) logRound(ctx context.Context, hinted bool, result Result, err error) {
 	if result != (Result{}) {
-		r.log.Info("Agent database brought in step with the files.", slog.Int("agents_added", result.AgentsAdded),
+		r.log.Info("Updated the agent database from client.keys and the group directories.", slog.Int("agents_added", result.AgentsAdded),
 			slog.Int("agents_removed", result.AgentsRemoved), slog.Int("agents_renamed", result.AgentsRenamed),
 			slog.Int("groups_added", result.GroupsAdded), slog.Int("groups_removed", result.GroupsRemoved))
 	}
 	switch {
 	case ctx.Err() != nil:
 	case err != nil:
-		r.failing.Fail(r.log, slog.LevelError, "Agent database not in step with the files.", slog.Any("error", err))
+		r.failing.Fail(r.log, slog.LevelError, "Can't update the agent database from client.keys and the group directories; retrying.", slog.Any("error", err))
 	case !hinted: // only a full comparison proves recovery
-		r.failing.Recovered(r.log, "Agent database in step with the files again.")
+		r.failing.Recovered(r.log, "Updating the agent database works again.")
 	}
 }
 

@@ -95,7 +95,7 @@ func (m *Master) logDenial(w candidate, d *denial) {
 	if d.why != "" {
 		attrs = append(attrs, slog.String("reason", d.why))
 	}
-	line := "No key for " + logging.Quote(w.name) + ": " + logging.Quote(d.port.Text)
+	line := "Refused to register " + logging.Quote(w.name) + ": " + logging.Quote(d.port.Text)
 	m.refusals.Log(m.log, slog.LevelWarn, line, attrs...)
 }
 

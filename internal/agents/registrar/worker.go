@@ -111,11 +111,11 @@ func (w *Worker) register(ctx context.Context, r enrolment.Request) (*Registrati
 		}
 		reg, err := w.attempt(ctx, r)
 		if reg != nil || errors.As(err, new(*enrolment.Refusal)) {
-			w.masterFailures.Recovered(w.log, "The master answers registrations again.")
+			w.masterFailures.Recovered(w.log, "Forwarding registrations to the master works again.")
 			return reg, err
 		}
 		if ctx.Err() == nil {
-			w.masterFailures.Fail(w.log, slog.LevelError, "The master does not answer a registration.", slog.Any("err", err))
+			w.masterFailures.Fail(w.log, slog.LevelError, "Forwarding a registration to the master failed.", slog.Any("err", err))
 		}
 	}
 	return nil, errNoMaster

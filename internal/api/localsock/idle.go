@@ -13,10 +13,10 @@ func (s *Server) makeRoom() bool {
 	c := s.longestIdle(time.Now())
 	limit := slog.Int("limit", s.o.Connections)
 	if c == nil {
-		s.full.Fail(s.log, slog.LevelWarn, "Too many local connections, closing the new ones.", limit)
+		s.full.Fail(s.log, slog.LevelWarn, "Too many local connections; refusing new ones.", limit)
 		return false
 	}
-	s.full.Fail(s.log, slog.LevelWarn, "Too many local connections, closing silent ones for new ones.", limit)
+	s.full.Fail(s.log, slog.LevelWarn, "Too many local connections; closing idle ones to make room.", limit)
 	s.evicted.Add(1)
 	s.o.Metrics.Inc(closedTotal, "evicted")
 	s.leave(c)

@@ -221,7 +221,7 @@ func TestServer_Room(t *testing.T) {
 		busy.Close()
 		third.Close()
 		time.Sleep(2 * time.Minute)
-		log.Want(t, "Too many local connections, closing silent ones for new ones.", "Accepting local connections again.")
+		log.Want(t, "Too many local connections; closing idle ones to make room.", "Accepting local connections again.")
 	})
 }
 

@@ -55,7 +55,7 @@ func TestExchange_AllAreNotMarked(t *testing.T) {
 		_, worker, _ := pairtest.Connect(t, "w1", false, pairtest.Of(NewMaster(MasterConfig{}, dst).Offer), pairtest.Of(w.Offer))
 		pairtest.Quiet(25 * time.Second)
 		dst.has(t, src)
-		if n := worker.Log.Count("only those that change are reported"); n != 1 || src.left() != 0 {
+		if n := worker.Log.Count("the master only gets agents that change"); n != 1 || src.left() != 0 {
 			t.Errorf("%d agents are still to be sent, said %d times", src.left(), n)
 		}
 	})

@@ -165,9 +165,9 @@ func (c *masterLink) markAll(ctx context.Context, log *slog.Logger) bool {
 	switch {
 	case err == nil:
 		c.allMarked = true
-		c.w.unmarked.Recovered(log, "All agents are reported again.")
+		c.w.unmarked.Recovered(log, "Marking all agents for synchronisation works again.")
 	case ok && refused.Code == fault.DatabaseRefused:
-		c.w.unmarked.Fail(log, slog.LevelWarn, "The agent database refuses to report all agents; only those that change are reported.", slog.String("error", logging.Cut(err.Error())))
+		c.w.unmarked.Fail(log, slog.LevelWarn, "Can't mark all agents for synchronisation; the master only gets agents that change.", slog.String("error", logging.Cut(err.Error())))
 	default:
 		c.sourceFailed(ctx, log, err)
 		return false
@@ -195,7 +195,7 @@ func (c *masterLink) explain(log *slog.Logger, err error) {
 	case errors.As(err, &peer):
 		c.w.failed.Fail(log, slog.LevelError, "There was an error while processing agent-info on the peer: "+logging.Quote(peer.Text))
 	case errors.Is(err, errNoPermission):
-		log.Debug("Master didn't grant permission for the rest, which goes with the next synchronization.")
+		log.Debug("Master didn't grant permission for the remaining agents; they follow in the next synchronization.")
 	case errors.Is(err, chunks.ErrIncomplete):
 		c.w.partial.Fail(log, slog.LevelWarn, "The master didn't store all agents; sending them again.")
 	default:

@@ -121,7 +121,7 @@ func TestExchange_FullQueueDropsTheOldest(t *testing.T) {
 			p.worker.Send(fmt.Appendf(bytes.Repeat([]byte(" "), maxBatchBytes-2), "%2d", i))
 		}
 		p.worker.Send(make([]byte, maxBatchBytes+1))
-		p.expect("", "queue for it is full")
+		p.expect("", "send queue is full")
 		p.connect()
 		p.expect("4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19", "")
 		if sent, dropped := p.worker.Counts(); sent != 16 || dropped != 5 {

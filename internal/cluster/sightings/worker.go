@@ -64,8 +64,8 @@ func (w *Worker) Send(record []byte) {
 		w.pop()
 		w.dropped.Add(1)
 		if !w.reported {
-			w.report("the master is away or too slow, and the queue for it is full",
-				"Bring the master back, or let fewer events count over the cluster.")
+			w.report("the master is unreachable or too slow, and the send queue is full",
+				"Restore the connection to the master, or put fewer rules into the group cluster_frequency.")
 		}
 	}
 	wakeup.Notify(w.arrived)
@@ -83,7 +83,7 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 		}
 		for more := true; more; more = w.fill(ctx) { // the first batch is sent even if empty, to report our clock
 			if err := w.deliver(ctx, s); err != nil && ctx.Err() == nil {
-				w.fail(logging.Quote(err.Error()), "See 'testudo ctl why' on the master. This node tries again by itself.")
+				w.fail(logging.Quote(err.Error()), "See 'testudo ctl why' on the master. This node retries automatically.")
 				lifecycle.Sleep(ctx, retryTime)
 			}
 		}
@@ -123,7 +123,7 @@ func (w *Worker) next() batch {
 	if len(w.queue) == 0 && w.reported {
 		w.reported = false
 		w.board.Clear(notCounted)
-		w.failures.Recovered(w.log, "The events of this node count over the cluster again.")
+		w.failures.Recovered(w.log, "Cluster-wide frequency rules get this node's events again.")
 	}
 	return b
 }
@@ -154,7 +154,7 @@ func (w *Worker) fail(reason, remedy string) {
 
 // report raises the condition. The caller holds w.mu.
 func (w *Worker) report(reason, remedy string) {
-	text := "Events of this node don't count over the cluster, only here: " + reason + "."
+	text := "Cluster-wide frequency rules miss this node's events: " + reason + "."
 	w.reported = true
 	w.board.Raise(notCounted, status.Warning, text, remedy)
 	w.failures.Fail(w.log, slog.LevelWarn, text+" "+remedy)

@@ -41,7 +41,7 @@ func (e enrolment) Problem() status.Problem { return status.Problem(e) }
 // A worker's report warns when agents can't enrol at it.
 func TestWorker_Enrolment(t *testing.T) {
 	cut := link{problem: status.Problem{Since: began, Last: began, Failures: 2, Text: "no answer in time"}}
-	failing := enrolment{Since: began, Last: began, Failures: 3, Text: "nobody answers at queue/sockets/auth"}
+	failing := enrolment{Since: began, Last: began, Failures: 3, Text: "no process answers at queue/sockets/auth"}
 	for name, c := range map[string]struct {
 		link  link
 		keys  Enrolment
@@ -51,7 +51,7 @@ func TestWorker_Enrolment(t *testing.T) {
 		"all is well":              {link{connected: began}, enrolment{}, Well, ""},
 		"no master":                {cut, enrolment{}, Gone, "this worker has no master"},
 		"no master at first":       {link{}, enrolment{}, Gone, "this worker has no master"},
-		"master's enrolment fails": {link{connected: began}, failing, Behind, "did not answer 3 times, last at " + began.UTC().Format(time.DateTime) + " UTC: nobody answers at queue/sockets/auth."},
+		"master's enrolment fails": {link{connected: began}, failing, Behind, "did not answer 3 times, last at " + began.UTC().Format(time.DateTime) + " UTC: no process answers at queue/sockets/auth."},
 		"master is back":           {link{connected: began.Add(time.Second)}, failing, Well, ""},
 		"no enrolment here":        {cut, nil, Gone, ""},
 	} {

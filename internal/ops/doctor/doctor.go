@@ -272,7 +272,7 @@ func (x *exam) process(ctx context.Context) {
 		x.fine("The node runs.")
 	case pid > 0:
 		x.fail(fmt.Sprintf("See logs/cluster.log; end process %d if it doesn't recover, and start the node again.", pid),
-			"Process %d has the node's pid file and runs, but nobody answers in queue/cluster/%s.", pid, home.Socket)
+			"Process %d has the node's pid file and runs, but no process answers at queue/cluster/%s.", pid, home.Socket)
 	default:
 		x.warn("Start it with 'testudo node' or the installation's control script.", "No node runs in this home.")
 	}

@@ -197,10 +197,10 @@ var broken = []struct {
 	{"simple key", nil, func(b *testHome) { b.edit("etc/ossec.conf", key, strings.Repeat("ab", 16)) }, "key", Warning, "only 2 different characters", "openssl"},
 	{"a process that does not answer", nil, func(b *testHome) {
 		b.write(fmt.Sprintf("var/run/wazuh-clusterd-%d.pid", os.Getpid()), strconv.Itoa(os.Getpid()))
-	}, "process", Error, "nobody answers", "logs/cluster.log"},
+	}, "process", Error, "no process answers", "logs/cluster.log"},
 	{"no socket where one is to be", nil, func(b *testHome) { b.write("queue/db/wdb", "") }, "sockets", Error, "wdb is not a socket", "Move it away"},
 	{"agent database served beside the node", nil, func(b *testHome) { b.listen("unix", b.path("queue/db/wdb")) }, "sockets", Error, "Another program answers at queue/db/wdb", "services"},
-	{"agent database of another program", nil, func(b *testHome) { b.write("etc/testudo.yaml", "services:\n  agentdb: external\n") }, "sockets", Error, "nobody answers at queue/db/wdb", "embedded"},
+	{"agent database of another program", nil, func(b *testHome) { b.write("etc/testudo.yaml", "services:\n  agentdb: external\n") }, "sockets", Error, "no process answers at queue/db/wdb", "embedded"},
 	{"port taken", nil, func(b *testHome) { b.listen("tcp", portOf(b)) }, "ports", Error, "taken by another program", "<port>"},
 	{"address of another machine", func(s *home.Spec) { s.Bind = "192.0.2.1" }, func(*testHome) {}, "ports", Error, "not an address of this machine", "0.0.0.0"},
 	{"no master", func(s *home.Spec) { s.Role, s.Name, s.Master = "worker", "w1", "127.0.0.1" }, func(*testHome) {}, "ports", Error, "master cannot be reached at 127.0.0.1", "<nodes>"},

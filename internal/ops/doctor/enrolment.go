@@ -42,7 +42,7 @@ func (x *exam) enrolment(ctx context.Context) {
 	}
 	if x.answers() {
 		if err := x.dial(ctx, "unix", filepath.Join(x.Home, authSocket)); err != nil {
-			x.fail("See logs/cluster.log; start the node again.", "The node runs, but nobody answers at %s: %s.", authSocket, dialReason(err))
+			x.fail("See logs/cluster.log; start the node again.", "The node runs, but no process answers at %s: %s.", authSocket, dialReason(err))
 		} else {
 			x.fine("Enrolment answers at %s.", authSocket)
 		}
@@ -67,7 +67,7 @@ func (x *exam) enrolment(ctx context.Context) {
 func (x *exam) externalEnrolment(ctx context.Context) {
 	if err := x.dial(ctx, "unix", filepath.Join(x.Home, authSocket)); err != nil {
 		x.warn("Start it if agents are to enrol here, or set services.enrolment to embedded in etc/testudo.yaml.",
-			"Enrolment is left to another program (services.enrolment: external), and nobody answers at %s: %s.", authSocket, dialReason(err))
+			"Enrolment is left to another program (services.enrolment: external), and no process answers at %s: %s.", authSocket, dialReason(err))
 		return
 	}
 	x.fine("The program that enrols agents answers at %s.", authSocket)

@@ -58,7 +58,7 @@ func TestExamine_Enrolment(t *testing.T) {
 			external(b)
 			b.listen("unix", b.path(authSocket))
 		}, Fine, "answers at " + authSocket, ""},
-		{"node without socket", func(b *testHome) { b.serve(fakeNode(asConfigured)) }, Error, "nobody answers at " + authSocket, "again"},
+		{"node without socket", func(b *testHome) { b.serve(fakeNode(asConfigured)) }, Error, "no process answers at " + authSocket, "again"},
 		{"node in the place of the original's daemon", func(b *testHome) {
 			b.serve(fakeNode(asConfigured))
 			lock, err := home.LockAs(b.dir, home.Daemon)

@@ -83,7 +83,7 @@ func (x *exam) isImplicitlyExternal(ctx context.Context, setting, socket string)
 func (x *exam) externalService(ctx context.Context, what, setting, socket string) {
 	if err := x.dial(ctx, "unix", filepath.Join(x.Home, socket)); err != nil {
 		x.warn("Start it, or set "+setting+" to embedded in etc/testudo.yaml.",
-			"%s is left to another program (%s: external), and nobody answers at %s: %s.", what, setting, socket, dialReason(err))
+			"%s is left to another program (%s: external), and no process answers at %s: %s.", what, setting, socket, dialReason(err))
 		return
 	}
 	x.fine("%s is left to another program, which answers at %s.", what, socket)

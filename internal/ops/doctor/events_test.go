@@ -27,8 +27,8 @@ func TestExamine_EventsOfOtherPrograms(t *testing.T) {
 	b := newHome(t, nil)
 	b.write("etc/testudo.yaml", "services:\n  listener: external\n  analysis: external\n")
 	r := Examine(t.Context(), b.dir)
-	wantFinding(t, r, "agents", Warning, "nobody answers at queue/sockets/remote", "services.listener to embedded")
-	wantFinding(t, r, "analysis", Warning, "nobody answers at queue/sockets/analysis", "services.analysis to embedded")
+	wantFinding(t, r, "agents", Warning, "no process answers at queue/sockets/remote", "services.listener to embedded")
+	wantFinding(t, r, "analysis", Warning, "no process answers at queue/sockets/analysis", "services.analysis to embedded")
 
 	b.listen("unix", b.path("queue/sockets/remote"))
 	b.listen("unix", b.path("queue/sockets/analysis"))

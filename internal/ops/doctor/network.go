@@ -32,7 +32,7 @@ func (x *exam) sockets(ctx context.Context) {
 		x.fine("The agent database answers at %s.", database)
 	case external:
 		x.fail("Start the daemon that serves it, or set services.agentdb to embedded in etc/testudo.yaml.",
-			"The agent database is left to another program (services.agentdb: external), and nobody answers at %s: %s.", database, dialReason(err))
+			"The agent database is left to another program (services.agentdb: external), and no process answers at %s: %s.", database, dialReason(err))
 	case x.Running:
 		x.fail("See logs/cluster.log; start the node again.", "The node runs, but its agent database does not answer at %s: %s.", database, dialReason(err))
 	}

@@ -117,7 +117,7 @@ func (g *Group) wait(ctx context.Context, early <-chan *task, running int) (caus
 			if err == nil {
 				err = ErrEnded
 			}
-			g.log.Error("Task ended, stopping all others.", slog.String("name", t.name), slog.Any("err", err))
+			g.log.Error("A task ended unexpectedly; stopping the others.", slog.String("name", t.name), slog.Any("err", err))
 			return t, &TaskError{Name: t.name, Err: err}
 		}
 	}
@@ -148,7 +148,7 @@ func (g *Group) await(t *task) {
 		case <-t.done:
 			return
 		case <-ticker.C:
-			g.log.Warn("Task has not stopped yet.", slog.String("name", t.name),
+			g.log.Warn("Still waiting for a task to stop.", slog.String("name", t.name),
 				slog.Duration("waiting", time.Since(start).Round(time.Second)))
 		}
 	}

@@ -209,7 +209,7 @@ func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
 func (db *DB) clearFailure(p *protector) {
 	if p.failure != nil {
 		p.failure, p.lossy = nil, false
-		p.failing.Recovered(p.Log, "The database is on the disk again.", slog.String("file", db.o.Path))
+		p.failing.Recovered(p.Log, "The database file has been rebuilt.", slog.String("file", db.o.Path))
 		p.Health.Clear(db.condition())
 	}
 }

@@ -115,7 +115,7 @@ func newSignUp(c *cluster) *signUp {
 	c.needEnrolment()
 	c.master.write(shared+"web/agent.conf", "<agent_config>\n</agent_config>\n")
 	c.explain(
-		explanation{"our", `WARNING: \[[^\]]+\] \[Enrolment\] (Refused a request for a new agent\.|No key for )`, "it was asked for what must be refused"},
+		explanation{"our", `WARNING: \[[^\]]+\] \[Enrolment\] (Refused a request for a new agent\.|Refused to register )`, "it was asked for what must be refused"},
 		explanation{"our", `WARNING: .*client\.keys.*changed while it was read`, "agents enrol all the time"},
 		explanation{"our", `WARNING: .* \[Agent-groups recv full\] .*the checksums differ`, "agents come and go meanwhile"},
 		explanation{"our worker", `WARNING: .* Groups of \d+ agents differed from the master's: `, "a real master tells of the groups of new agents a little later"},

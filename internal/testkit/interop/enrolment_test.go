@@ -69,7 +69,7 @@ func TestEnrolment_ServerAway(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		s := newSignUp(newCluster(t, p))
 		s.explain(
-			explanation{"our worker", `\[Enrolment\] The master (does not answer a registration|answers registrations again)`, "the server is away"},
+			explanation{"our worker", `\[Enrolment\] Forwarding (a registration to the master failed|registrations to the master works again)`, "the server is away"},
 			explanation{"", `\[Master\] \[SendSync\] Error in SendSync \(parameters`, "the server is away"},
 		)
 		s.master.stopAuthd()

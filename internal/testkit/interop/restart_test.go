@@ -90,7 +90,7 @@ func interrupted() []explanation {
 		{"their master", `Error during connection with 'w1': \[Errno (32|104)\]`, "the same"},
 		{theirs.node(), `^Unhandled exception|Task exception was never retrieved`, "a real node does not catch all that an ended connection raises"},
 		{"", `wazuh-db: ERROR: at run_worker\(\): `, "a real database daemon sees that its client was killed"},
-		{"our worker", `Groups without a directory (not removed|are kept for the time being)\.`, "a real master that has just started has not looked at its files yet and has all of a worker's removed; the groups stay"},
+		{"our worker", `(Delaying|Still delaying) the removal of groups whose directory is missing`, "a real master that has just started has not looked at its files yet and has all of a worker's removed; the groups stay"},
 	}...)
 }
 
