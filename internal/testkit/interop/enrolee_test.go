@@ -120,7 +120,7 @@ func newSignUp(c *cluster) *signUp {
 		explanation{"our", `WARNING: .* \[Agent-groups recv full\] .*the checksums differ`, "agents come and go meanwhile"},
 		explanation{"our worker", `WARNING: .* Groups of \d+ agents differed from the master's: `, "a real master tells of the groups of new agents a little later"},
 		explanation{"our worker", `WARNING: .* The master has outdated digests .*client\.keys`, "a real master hashes the keys, and sends what they have become since"},
-		explanation{"", `\[Agent-groups (send|recv)( full)?\] .*(not "ok": Error 2003|Error 2003|has not stored all of it|does not store what it is sent)`, missingRows},
+		explanation{"", `\[Agent-groups (send|recv)( full)?\] .*(not "ok": Error 2003|Error 2003|didn't store all groups|keeps failing to store groups)`, missingRows},
 		explanation{theirs.node(), `wazuh-db: (WARNING|ERROR): (Unable to find the id of the group|There was an error assigning the groups|The groups were empty right after)`, missingRows},
 	)
 	s := &signUp{cluster: c, h: &keyhistory.History{Master: c.master.name, Grace: 2 * time.Second}}
