@@ -27,7 +27,7 @@ const (
 
 var (
 	// ErrNoServer is returned when no process serves a node's database.
-	ErrNoServer = errors.New("nobody serves the database")
+	ErrNoServer = errors.New("no process serves the database")
 	// ErrLost is returned when the connection fails during a call. The command may or
 	// may not have been carried out.
 	ErrLost = errors.New("lost the connection to the database")
