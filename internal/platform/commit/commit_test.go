@@ -135,9 +135,9 @@ func TestSubmit_ResultMatchesEffect(t *testing.T) {
 	})
 	for range 16 {
 		all.Go(func() {
-			for err := error(nil); !errors.Is(err, errClosed); {
+			for i, err := 0, error(nil); !errors.Is(err, errClosed); i++ {
 				ctx, cancel := context.WithCancel(t.Context())
-				if ran.Load()%2 == 1 {
+				if i%2 == 1 { // the other half always succeeds, which bounds the test
 					all.Go(cancel)
 				}
 				op := new(testOp)
