@@ -32,8 +32,8 @@ type connEntry[C comparable] struct {
 	prev, next *connEntry[C]
 }
 
-// Add adds c as an idle connection. It returns false and adds nothing if the table
-// already holds limit connections.
+// Add adds c, which must not be in the table, as an idle connection. It returns false
+// and adds nothing if the table already holds limit connections.
 func (t *Conns[C]) Add(c C, limit int) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

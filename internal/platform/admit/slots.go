@@ -9,8 +9,8 @@ import (
 
 // SlotsConfig holds the limits of [Slots].
 type SlotsConfig struct {
-	Total     int           // requests that run at once
-	PerClient int           // running requests of one client
+	Total     int           // requests that run at once; must be positive
+	PerClient int           // running requests of one client; must be positive
 	PerKind   int           // running requests of one kind; 0 means no limit
 	MaxWait   time.Duration // longest wait for a slot; 0 means until the context ends
 

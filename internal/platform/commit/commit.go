@@ -151,7 +151,7 @@ func (q *Queue[T]) Closing() <-chan struct{} { return q.closing }
 
 // Fill appends the waiting operations to batch, up to a length of the queue's size. It
 // yields the processor for as long as that brings more operations, so that callers that
-// are about to submit join the same batch.
+// are about to submit join the same batch. Only the writer may call Fill.
 func (q *Queue[T]) Fill(batch []T) []T {
 	for {
 		before := len(batch)

@@ -27,6 +27,9 @@ func IsPlainASCII[T Text](s T) bool { return asciiPrefix(s) == len(s) }
 
 // PlainPrefix returns the number of bytes in s before the first quote, backslash or
 // control character.
+//
+// It tests eight bytes at a time. Masking with &^ w drops the marks of non-ASCII bytes,
+// and the lowest remaining mark is the first match.
 func PlainPrefix[T Text](s T) int {
 	i := 0
 	for ; i+8 <= len(s); i += 8 {
@@ -35,7 +38,9 @@ func PlainPrefix[T Text](s T) int {
 			return i + bits.TrailingZeros64(hits)/8
 		}
 	}
-	if i > 0 { // test the remaining bytes as a word that overlaps the previous one
+	if i > 0 {
+		// Test the remaining bytes as a word that overlaps the previous one. Without a
+		// match the word has 64 trailing zeros, and the result is len(s).
 		w := load(s[len(s)-8:])
 		return len(s) - 8 + bits.TrailingZeros64(markSpecial(w)&^w&highs)/8
 	}
@@ -45,7 +50,8 @@ func PlainPrefix[T Text](s T) int {
 	return i
 }
 
-// asciiPrefix is like PlainPrefix, but also stops at DEL and all higher bytes.
+// asciiPrefix is like PlainPrefix, but also stops at DEL and all higher bytes. Those
+// have their high bit set either in w or, for DEL, in w + ones.
 func asciiPrefix[T Text](s T) int {
 	i := 0
 	for ; i+8 <= len(s); i += 8 {
@@ -65,7 +71,8 @@ func asciiPrefix[T Text](s T) int {
 }
 
 // markSpecial tests eight bytes at once. In each ASCII byte of w that is special, it sets
-// the high bit. A borrow can also mark another byte, but only above a true match.
+// the high bit. A borrow can also mark another byte, but only above a true match. The
+// marks of non-ASCII bytes and all other bits are meaningless.
 func markSpecial(w uint64) uint64 {
 	return (w - ones*' ') | ((w ^ ones*'"') - ones) | ((w ^ ones*'\\') - ones)
 }

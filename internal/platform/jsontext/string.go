@@ -46,7 +46,7 @@ func (s *Scanner[T]) String() T {
 	if !escaped {
 		return raw
 	}
-	s.pos -= len(raw) + len(`"`)
+	s.pos -= len(raw) + len(`"`) // go back to just after the opening quote
 	return T(s.appendContent(make([]byte, 0, len(raw))))
 }
 
@@ -73,7 +73,7 @@ func (s *Scanner[T]) appendContent(dst []byte) []byte {
 		case len(rest) > 0 && rest[0] == '"':
 			s.pos++
 			return dst
-		case len(rest) < 2*unitLength && s.fill():
+		case len(rest) < 2*unitLength && s.fill(): // the stream's buffer may have ended within an escape
 		case codeUnit(s.Rest()) >= 0: // an unpaired surrogate
 			dst = utf8.AppendRune(dst, utf8.RuneError)
 			s.pos += unitLength
@@ -106,6 +106,8 @@ func Unescape[T Text](dst []byte, raw T) (out []byte, rest T) { return unescape(
 // unescaped maps the letter of a two-character escape to its character.
 var unescaped = [256]byte{'"': '"', '\\': '\\', '/': '/', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t'}
 
+// unescape implements Unescape. If stopAtControl is set, it also stops at an unescaped
+// control character.
 func unescape[T Text](dst []byte, text T, stopAtControl bool) (out []byte, rest T) {
 	for {
 		read, written := unescapeSimple(dst[len(dst):cap(dst)], text)
@@ -117,7 +119,7 @@ func unescape[T Text](dst []byte, text T, stopAtControl bool) (out []byte, rest 
 			dst, text = utf8.AppendRune(dst, r), text[size:]
 		case text[0] < ' ' && !stopAtControl:
 			dst, text = append(dst, text[0]), text[1:]
-		case len(dst) == cap(dst):
+		case len(dst) == cap(dst): // unescapeSimple may have stopped for lack of space
 			dst = slices.Grow(dst, 1)
 		default:
 			return dst, text
