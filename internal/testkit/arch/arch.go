@@ -34,7 +34,7 @@ type pkg struct {
 }
 
 // project is a parsed Go module.
-type house struct {
+type project struct {
 	module   string
 	set      *token.FileSet
 	packages []*pkg
@@ -42,8 +42,8 @@ type house struct {
 
 // load parses all Go files below root, the directory of the named module. It skips the
 // folders that the go tool ignores.
-func load(root fs.FS, module string) (*house, error) {
-	h := &house{module: module, set: token.NewFileSet()}
+func load(root fs.FS, module string) (*project, error) {
+	m := &project{module: module, set: token.NewFileSet()}
 	byDir := make(map[string]*pkg)
 	err := fs.WalkDir(root, ".", func(name string, d fs.DirEntry, err error) error {
 		switch base := path.Base(name); {
@@ -54,27 +54,27 @@ func load(root fs.FS, module string) (*house, error) {
 		case d.IsDir() || !strings.HasSuffix(base, ".go") || strings.IndexAny(base, "._") == 0:
 			return nil
 		}
-		s, err := h.parse(root, name)
+		s, err := m.parse(root, name)
 		if err != nil {
 			return err
 		}
 		dir := path.Dir(name)
 		if byDir[dir] == nil {
 			byDir[dir] = &pkg{dir: dir}
-			h.packages = append(h.packages, byDir[dir])
+			m.packages = append(m.packages, byDir[dir])
 		}
 		byDir[dir].files = append(byDir[dir].files, s)
 		return nil
 	})
-	return h, err
+	return m, err
 }
 
-func (h *house) parse(root fs.FS, name string) (*source, error) {
+func (m *project) parse(root fs.FS, name string) (*source, error) {
 	text, err := fs.ReadFile(root, name)
 	if err != nil {
 		return nil, err
 	}
-	tree, err := parser.ParseFile(h.set, name, text, parser.ParseComments|parser.SkipObjectResolution)
+	tree, err := parser.ParseFile(m.set, name, text, parser.ParseComments|parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func modulePath(root string) (string, error) {
 }
 
 // position returns the position of a syntax node as FILE:LINE.
-func (h *house) position(n ast.Node) string {
-	p := h.set.Position(n.Pos())
+func (m *project) position(n ast.Node) string {
+	p := m.set.Position(n.Pos())
 	return fmt.Sprintf("%s:%d", p.Filename, p.Line)
 }

@@ -10,13 +10,13 @@ import (
 )
 
 // TestRules checks the whole module against the rules.
-func TestHouse(t *testing.T) {
+func TestRules(t *testing.T) {
 	const root = "../../.."
 	module, err := modulePath(root)
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, err := load(os.DirFS(root), module)
+	m, err := load(os.DirFS(root), module)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +24,7 @@ func TestHouse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := parsePlan(string(folders))
+	p, err := parseFolderRules(string(folders))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,11 +37,11 @@ func TestHouse(t *testing.T) {
 		t.Fatal(err)
 	}
 	for rule, problems := range map[string][]string{
-		"folders":   h.checkFolders(p),
-		"libraries": h.checkLibraries(o),
-		"docs":      h.checkDocs(),
-		"sizes":     h.checkSizes(),
-		"habits":    h.checkHabits(),
+		"folders":   m.checkFolders(p),
+		"libraries": m.checkLibraries(o),
+		"docs":      m.checkDocs(),
+		"sizes":     m.checkSizes(),
+		"habits":    m.checkHabits(),
 	} {
 		t.Run(rule, func(t *testing.T) {
 			for _, problem := range problems {
@@ -49,7 +49,7 @@ func TestHouse(t *testing.T) {
 			}
 		})
 	}
-	for _, problem := range h.checkUnused(p) {
+	for _, problem := range m.checkUnused(p) {
 		t.Error(problem)
 	}
 }
@@ -79,29 +79,29 @@ func TestArchitecture_NamesEveryPackage(t *testing.T) {
 			}
 		}
 	}
-	h, err := load(os.DirFS(root), "testudo")
+	m, err := load(os.DirFS(root), "testudo")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, one := range h.packages {
-		if name, ok := strings.CutPrefix(one.dir, "internal/"); ok && !named[name] {
+	for _, pack := range m.packages {
+		if name, ok := strings.CutPrefix(pack.dir, "internal/"); ok && !named[name] {
 			t.Errorf("ARCHITECTURE.md does not name %s", name)
 		}
 	}
 }
 
 // build parses the given files as a module named m.
-func build(t *testing.T, files map[string]string) *house {
+func build(t *testing.T, files map[string]string) *project {
 	t.Helper()
 	root := fstest.MapFS{}
 	for name, text := range files {
 		root[name] = &fstest.MapFile{Data: []byte(text)}
 	}
-	h, err := load(root, "m")
+	m, err := load(root, "m")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return h
+	return m
 }
 
 func expect(t *testing.T, got []string, want ...string) {
@@ -119,7 +119,7 @@ func code(name string, imports ...string) string {
 	return text
 }
 
-const testPlan = `
+const testFolderRules = `
 # comment
 base
 left right
@@ -128,7 +128,7 @@ left/a -> right/b: because
 `
 
 func TestCheckFolders(t *testing.T) {
-	p, err := parsePlan(testPlan)
+	p, err := parseFolderRules(testFolderRules)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,7 +164,7 @@ func TestCheckFolders(t *testing.T) {
 }
 
 func TestCheckUnused(t *testing.T) {
-	p, err := parsePlan(testPlan)
+	p, err := parseFolderRules(testFolderRules)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -173,9 +173,9 @@ func TestCheckUnused(t *testing.T) {
 	expect(t, build(t, map[string]string{"internal/left/a/x.go": code("a", "m/internal/right/b")}).checkUnused(p))
 }
 
-func TestParsePlan_Refusals(t *testing.T) {
+func TestParseFolderRules_Invalid(t *testing.T) {
 	for _, text := range []string{"a a", "a\na", "a -> b", "a -> b:"} {
-		if _, err := parsePlan(text); err == nil {
+		if _, err := parseFolderRules(text); err == nil {
 			t.Errorf("%q was accepted", text)
 		}
 	}

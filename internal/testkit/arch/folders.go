@@ -10,13 +10,13 @@ import (
 const testFolder = "testkit"
 
 // folderRules is the parsed content of folders.txt.
-type plan struct {
+type folderRules struct {
 	level      map[string]int       // folder -> its line in folders.txt; lower layers come first
 	exceptions map[[2]string]string // importer, imported -> reason
 }
 
-func parsePlan(text string) (*plan, error) {
-	p := &plan{level: make(map[string]int), exceptions: make(map[[2]string]string)}
+func parseFolderRules(text string) (*folderRules, error) {
+	p := &folderRules{level: make(map[string]int), exceptions: make(map[[2]string]string)}
 	number := 0
 	for line := range strings.Lines(text) {
 		number++
@@ -31,7 +31,7 @@ func parsePlan(text string) (*plan, error) {
 	return p, nil
 }
 
-func (p *plan) add(line string, number int) error {
+func (p *folderRules) add(line string, number int) error {
 	if from, rest, ok := strings.Cut(line, " -> "); ok {
 		to, reason, _ := strings.Cut(rest, ":")
 		reason = strings.TrimSpace(reason)
@@ -52,25 +52,25 @@ func (p *plan) add(line string, number int) error {
 
 // checkFolders reports packages outside the listed folders, imports of a higher or
 // sibling layer, and imports of test packages by non-test code.
-func (h *house) checkFolders(p *plan) (problems []string) {
-	for _, one := range h.packages {
-		name, inside := strings.CutPrefix(one.dir, "internal/")
+func (m *project) checkFolders(p *folderRules) (problems []string) {
+	for _, pack := range m.packages {
+		name, inside := strings.CutPrefix(pack.dir, "internal/")
 		if inside {
 			if _, ok := p.level[folderOf(name)]; !ok {
-				problems = append(problems, fmt.Sprintf("%s: not in a folder of folders.txt", one.dir))
+				problems = append(problems, fmt.Sprintf("%s: not in a folder of folders.txt", pack.dir))
 				continue
 			}
 		}
-		for _, file := range one.files {
+		for _, file := range pack.files {
 			if file.test {
 				continue
 			}
 			for _, imported := range file.imports {
-				target, ok := strings.CutPrefix(imported, h.module+"/internal/")
+				target, ok := strings.CutPrefix(imported, m.module+"/internal/")
 				if !ok {
 					continue
 				}
-				if problem := p.judge(name, inside, target); problem != "" {
+				if problem := p.checkImport(name, inside, target); problem != "" {
 					problems = append(problems, fmt.Sprintf("%s: imports internal/%s, %s", file.name, target, problem))
 				}
 			}
@@ -81,7 +81,7 @@ func (h *house) checkFolders(p *plan) (problems []string) {
 
 // checkImport returns why package name may not import target, or "". inside is false
 // for packages outside internal, which may import everything but test packages.
-func (p *plan) judge(name string, inside bool, target string) string {
+func (p *folderRules) checkImport(name string, inside bool, target string) string {
 	from, to := folderOf(name), folderOf(target)
 	switch {
 	case to == testFolder && (!inside || from != testFolder):
@@ -95,13 +95,13 @@ func (p *plan) judge(name string, inside bool, target string) string {
 }
 
 // checkUnused finds exceptions that no import needs.
-func (h *house) checkUnused(p *plan) (problems []string) {
+func (m *project) checkUnused(p *folderRules) (problems []string) {
 	used := make(map[[2]string]bool)
-	for _, one := range h.packages {
-		name := strings.TrimPrefix(one.dir, "internal/")
-		for _, file := range one.files {
+	for _, pack := range m.packages {
+		name := strings.TrimPrefix(pack.dir, "internal/")
+		for _, file := range pack.files {
 			for _, imported := range file.imports {
-				used[[2]string{name, strings.TrimPrefix(imported, h.module+"/internal/")}] = !file.test
+				used[[2]string{name, strings.TrimPrefix(imported, m.module+"/internal/")}] = !file.test
 			}
 		}
 	}

@@ -42,12 +42,12 @@ func (o owners) of(imported string) []string {
 }
 
 // checkLibraries reports third-party imports that libraries.txt doesn't allow.
-func (h *house) checkLibraries(o owners) (problems []string) {
-	for _, one := range h.packages {
-		name := strings.TrimPrefix(one.dir, "internal/")
-		for _, file := range one.files {
+func (m *project) checkLibraries(o owners) (problems []string) {
+	for _, pack := range m.packages {
+		name := strings.TrimPrefix(pack.dir, "internal/")
+		for _, file := range pack.files {
 			for _, imported := range file.imports {
-				if !h.isThirdParty(imported) {
+				if !m.isThirdParty(imported) {
 					continue
 				}
 				packages := o.of(imported)
@@ -65,7 +65,7 @@ func (h *house) checkLibraries(o owners) (problems []string) {
 	return problems
 }
 
-func (h *house) isThirdParty(imported string) bool {
+func (m *project) isThirdParty(imported string) bool {
 	first, _, _ := strings.Cut(imported, "/")
-	return strings.Contains(first, ".") && first != h.module && !strings.HasPrefix(imported, "golang.org/x/")
+	return strings.Contains(first, ".") && first != m.module && !strings.HasPrefix(imported, "golang.org/x/")
 }

@@ -15,17 +15,17 @@ const (
 )
 
 // vagueNames are package names that don't describe the package's content.
-var empty = []string{"util", "utils", "common", "helper", "helpers", "misc", "base", "types", "models"}
+var vagueNames = []string{"util", "utils", "common", "helper", "helpers", "misc", "base", "types", "models"}
 
 // checkDocs reports packages that have no doc comment or a vague name.
-func (h *house) checkDocs() (problems []string) {
-	for _, one := range h.packages {
-		name := one.files[0].tree.Name.Name
-		if slices.Contains(empty, strings.TrimSuffix(name, "_test")) || slices.Contains(empty, path.Base(one.dir)) {
-			problems = append(problems, fmt.Sprintf("%s: a package called %s may hold anything", one.dir, name))
+func (m *project) checkDocs() (problems []string) {
+	for _, pack := range m.packages {
+		name := pack.files[0].tree.Name.Name
+		if slices.Contains(vagueNames, strings.TrimSuffix(name, "_test")) || slices.Contains(vagueNames, path.Base(pack.dir)) {
+			problems = append(problems, fmt.Sprintf("%s: a package called %s may hold anything", pack.dir, name))
 		}
-		if !slices.ContainsFunc(one.files, isDocumented) {
-			problems = append(problems, fmt.Sprintf("%s: no file has a comment that begins with \"Package\" or \"Command\" and the name", one.dir))
+		if !slices.ContainsFunc(pack.files, isDocumented) {
+			problems = append(problems, fmt.Sprintf("%s: no file has a comment that begins with \"Package\" or \"Command\" and the name", pack.dir))
 		}
 	}
 	return problems
@@ -41,8 +41,8 @@ func isDocumented(s *source) bool {
 }
 
 // checkSizes finds files and functions that are too long.
-func (h *house) checkSizes() (problems []string) {
-	h.each(func(s *source) {
+func (m *project) checkSizes() (problems []string) {
+	m.each(func(s *source) {
 		if s.generated {
 			return
 		}
@@ -54,9 +54,9 @@ func (h *house) checkSizes() (problems []string) {
 			if !ok {
 				continue
 			}
-			lines := h.set.Position(f.End()).Line - h.set.Position(f.Pos()).Line + 1
+			lines := m.set.Position(f.End()).Line - m.set.Position(f.Pos()).Line + 1
 			if lines > maxFunctionLines {
-				problems = append(problems, fmt.Sprintf("%s: %s has %d lines, at most %d", h.position(f), f.Name.Name, lines, maxFunctionLines))
+				problems = append(problems, fmt.Sprintf("%s: %s has %d lines, at most %d", m.position(f), f.Name.Name, lines, maxFunctionLines))
 			}
 		}
 	})
@@ -66,34 +66,34 @@ func (h *house) checkSizes() (problems []string) {
 // checkHabits reports init functions and calls of time.Sleep in tests. Sleeping is
 // allowed in packages whose tests import testing/synctest, where the clock is assumed
 // to be fake.
-func (h *house) checkHabits() (problems []string) {
-	for _, one := range h.packages {
-		bubbles := slices.ContainsFunc(one.files, func(s *source) bool {
+func (m *project) checkHabits() (problems []string) {
+	for _, pack := range m.packages {
+		bubbles := slices.ContainsFunc(pack.files, func(s *source) bool {
 			return s.test && slices.Contains(s.imports, "testing/synctest")
 		})
-		for _, s := range one.files {
-			problems = append(problems, h.findInit(s)...)
+		for _, s := range pack.files {
+			problems = append(problems, m.findInit(s)...)
 			if s.test && !bubbles {
-				problems = append(problems, h.findSleep(s)...)
+				problems = append(problems, m.findSleep(s)...)
 			}
 		}
 	}
 	return problems
 }
 
-func (h *house) findInit(s *source) (problems []string) {
+func (m *project) findInit(s *source) (problems []string) {
 	for _, d := range s.tree.Decls {
 		if f, ok := d.(*ast.FuncDecl); ok && f.Recv == nil && f.Name.Name == "init" {
-			problems = append(problems, fmt.Sprintf("%s: init runs on import; compose at the root instead", h.position(f)))
+			problems = append(problems, fmt.Sprintf("%s: init runs on import; compose at the root instead", m.position(f)))
 		}
 	}
 	return problems
 }
 
-func (h *house) findSleep(s *source) (problems []string) {
+func (m *project) findSleep(s *source) (problems []string) {
 	ast.Inspect(s.tree, func(n ast.Node) bool {
 		if call, ok := n.(*ast.CallExpr); ok && isSleep(call) {
-			problems = append(problems, fmt.Sprintf("%s: a test sleeps; wait for the event, or use testing/synctest", h.position(call)))
+			problems = append(problems, fmt.Sprintf("%s: a test sleeps; wait for the event, or use testing/synctest", m.position(call)))
 		}
 		return true
 	})
@@ -109,9 +109,9 @@ func isSleep(call *ast.CallExpr) bool {
 	return ok && of.Name == "time"
 }
 
-func (h *house) each(f func(*source)) {
-	for _, one := range h.packages {
-		for _, s := range one.files {
+func (m *project) each(f func(*source)) {
+	for _, pack := range m.packages {
+		for _, s := range pack.files {
 			f(s)
 		}
 	}

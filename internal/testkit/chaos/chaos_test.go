@@ -37,13 +37,13 @@ func TestMain(m *testing.M) {
 }
 
 // fastIntervals is a cluster.json with short intervals, so that nodes recover quickly.
-const quick = `{"intervals": {"worker": {"sync_integrity": 1, "connection_retry": 1}, "master": {"recalculate_integrity": 1}}}`
+const fastIntervals = `{"intervals": {"worker": {"sync_integrity": 1, "connection_retry": 1}, "master": {"recalculate_integrity": 1}}}`
 
 // newCluster creates the homes of a master and its workers without starting them.
-func cluster(t *testing.T, o fleet.Options) *fleet.Fleet {
+func newCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 	t.Helper()
 	if o.ClusterJSON == "" {
-		o.ClusterJSON = quick
+		o.ClusterJSON = fastIntervals
 	}
 	if o.Dir == "" {
 		o.Dir = shortdir.New(t)
@@ -61,9 +61,9 @@ func cluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 }
 
 // startCluster starts a cluster and waits until all nodes are ready.
-func started(t *testing.T, o fleet.Options) *fleet.Fleet {
+func startCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 	t.Helper()
-	f := cluster(t, o)
+	f := newCluster(t, o)
 	if err := f.Start(within(t, time.Minute), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -93,13 +93,13 @@ func tree(t *testing.T, n *fleet.Node) *manifest.Manifest {
 
 // eventually polls until check returns "". After limit it fails the test with the last
 // result.
-func eventually(t *testing.T, limit time.Duration, wrong func() string) {
+func eventually(t *testing.T, limit time.Duration, check func() string) {
 	t.Helper()
 	ctx := within(t, limit)
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		why := wrong()
+		why := check()
 		if why == "" {
 			return
 		}
@@ -191,7 +191,7 @@ func verify(t *testing.T, f *fleet.Fleet) {
 		t.Error(why)
 	}
 	for _, n := range f.Nodes() {
-		sound(t, n)
+		checkFileStateDB(t, n)
 		for _, path := range leftovers(t, n) {
 			t.Errorf("%s: left behind: %s", n.Name, path)
 		}
@@ -199,7 +199,7 @@ func verify(t *testing.T, f *fleet.Fleet) {
 }
 
 // checkFileStateDB runs SQLite's integrity check on a node's cluster.db.
-func sound(t *testing.T, n *fleet.Node) {
+func checkFileStateDB(t *testing.T, n *fleet.Node) {
 	t.Helper()
 	path := filepath.Join(n.Home, "queue/db/cluster.db")
 	head, err := os.ReadFile(path)

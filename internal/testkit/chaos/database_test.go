@@ -24,14 +24,14 @@ import (
 )
 
 const (
-	reporters = 5  // concurrent writing connections
-	enrolled  = 2  // new agents per reporter and round
-	askedAt   = 60 // agents per SELECT statement
+	reporters   = 5  // concurrent writing connections
+	newPerRound = 2  // new agents per reporter and round
+	queryBatch  = 60 // agents per SELECT statement
 )
 
 // dbRow is an agent's database row, either as read or as expected from the acknowledged
 // writes. In an expected row, a nil field was never written.
-type written struct {
+type dbRow struct {
 	Key    *string `json:"internal_key"`
 	Added  int64   `json:"date_add"`
 	Sum    *string `json:"config_sum"`
@@ -42,7 +42,7 @@ type written struct {
 
 // mismatch describes the first field in which row differs from the expected w, or
 // returns "".
-func (w written) lacks(row written) string {
+func (w dbRow) mismatch(row dbRow) string {
 	for _, f := range []struct {
 		name      string
 		want, got *string
@@ -51,7 +51,7 @@ func (w written) lacks(row written) string {
 		{"connection_status", w.Status, row.Status}, {"group", w.Groups, row.Groups},
 	} {
 		if f.want != nil && (f.got == nil || *f.got != *f.want) {
-			return fmt.Sprintf("%s is %s, want %s", f.name, shown(f.got), *f.want)
+			return fmt.Sprintf("%s is %s, want %s", f.name, orNull(f.got), *f.want)
 		}
 	}
 	switch {
@@ -63,7 +63,7 @@ func (w written) lacks(row written) string {
 	return ""
 }
 
-func shown(text *string) string {
+func orNull(text *string) string {
 	if text == nil {
 		return "NULL"
 	}
@@ -77,8 +77,8 @@ type reporter struct {
 	onWorker bool  // don't write groups: only the master sets them
 	fresh    []int // agents to insert before any update
 	agents   []int
-	answered map[int]written // expected rows, from the writes answered "ok"
-	doubt    *written        // the row of agent inDoubt if the last, unanswered write took effect
+	answered map[int]dbRow // expected rows, from the writes answered "ok"
+	doubt    *dbRow        // the row of agent inDoubt if the last, unanswered write took effect
 	inDoubt  int
 	touched  map[int]bool // agents written since the last check
 	writes   int
@@ -91,13 +91,13 @@ func groupLists() []string {
 
 // next returns a random write: the agent's ID, the command and the row expected
 // afterwards.
-func (r *reporter) next() (id int, command string, after written) {
+func (r *reporter) next() (id int, command string, after dbRow) {
 	r.writes++
 	now := time.Now().Unix()
 	if len(r.fresh) > 0 {
 		id, r.fresh = r.fresh[0], r.fresh[1:]
 		key := fmt.Sprintf("key-%d-%d", id, r.writes)
-		after = written{Key: &key, Added: int64(1_700_000_000 + r.writes)}
+		after = dbRow{Key: &key, Added: int64(1_700_000_000 + r.writes)}
 		r.agents = append(r.agents, id)
 		return id, fmt.Sprintf(`global insert-agent {"id":%d,"name":%q,"date_add":%d,"ip":"any","internal_key":%q}`,
 			id, agentName(id), after.Added, key), after
@@ -149,9 +149,9 @@ func (r *reporter) report(ctx context.Context, home string, count func()) error 
 
 // check compares a row with the acknowledged writes. An unanswered write may or may not
 // have taken effect; if it did, it becomes part of the expected row.
-func (r *reporter) check(id int, row written) string {
-	why := r.answered[id].lacks(row)
-	if r.doubt != nil && r.inDoubt == id && why != "" && r.doubt.lacks(row) == "" {
+func (r *reporter) check(id int, row dbRow) string {
+	why := r.answered[id].mismatch(row)
+	if r.doubt != nil && r.inDoubt == id && why != "" && r.doubt.mismatch(row) == "" {
 		r.answered[id], why = *r.doubt, ""
 	}
 	return why
@@ -178,7 +178,7 @@ func agentName(id int) string { return fmt.Sprintf("host-%d", id) }
 
 // writeKeys writes a client.keys with the agents 1 to last. A node deletes the rows of
 // agents that have no key.
-func keys(t *testing.T, n *fleet.Node, last int) {
+func writeKeys(t *testing.T, n *fleet.Node, last int) {
 	t.Helper()
 	var b strings.Builder
 	for id := 1; id <= last; id++ {
@@ -205,18 +205,18 @@ func groupsMissing(t *testing.T, n *fleet.Node) string {
 }
 
 // mustQueryRows reads the rows of the given agents, or fails the test.
-func asked(t *testing.T, conn *wdb.Conn, ids []int) map[int]written {
+func mustQueryRows(t *testing.T, conn *wdb.Conn, ids []int) map[int]dbRow {
 	t.Helper()
-	rows, err := ask(t.Context(), conn, ids)
+	rows, err := queryRows(t.Context(), conn, ids)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return rows
 }
 
-func ask(ctx context.Context, conn *wdb.Conn, ids []int) (map[int]written, error) {
-	rows := make(map[int]written, len(ids))
-	for some := range slices.Chunk(ids, askedAt) {
+func queryRows(ctx context.Context, conn *wdb.Conn, ids []int) (map[int]dbRow, error) {
+	rows := make(map[int]dbRow, len(ids))
+	for some := range slices.Chunk(ids, queryBatch) {
 		list := strings.Join(strings.Fields(strings.Trim(fmt.Sprint(some), "[]")), ",")
 		payload, _, err := conn.Call(ctx, "global sql SELECT id, internal_key, date_add, config_sum, connection_status, "+
 			"last_keepalive, `group` FROM agent WHERE id IN ("+list+")")
@@ -225,13 +225,13 @@ func ask(ctx context.Context, conn *wdb.Conn, ids []int) (map[int]written, error
 		}
 		var found []struct {
 			ID int `json:"id"`
-			written
+			dbRow
 		}
 		if err := json.Unmarshal(payload, &found); err != nil {
 			return nil, fmt.Errorf("%w: %.200s", err, payload)
 		}
 		for _, row := range found {
-			rows[row.ID] = row.written
+			rows[row.ID] = row.dbRow
 		}
 	}
 	return rows, nil
@@ -239,29 +239,29 @@ func ask(ctx context.Context, conn *wdb.Conn, ids []int) (map[int]written, error
 
 // checkRows checks that a node's database has all acknowledged writes. Unless all is
 // set, it checks only the agents written since the last check.
-func look(t *testing.T, n *fleet.Node, crowd []*reporter, all bool) {
+func checkRows(t *testing.T, n *fleet.Node, clients []*reporter, all bool) {
 	t.Helper()
-	if err := lookFor(t, n, crowd, all); err != nil {
+	if err := tryCheckRows(t, n, clients, all); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // tryCheckRows is like checkRows, but returns an error if the node refuses the query.
-func lookFor(t *testing.T, n *fleet.Node, crowd []*reporter, all bool) error {
+func tryCheckRows(t *testing.T, n *fleet.Node, clients []*reporter, all bool) error {
 	t.Helper()
 	conn, err := dialDatabase(within(t, time.Minute), n.Home)
 	if err != nil {
 		t.Fatalf("%v; its log ends:\n%s", err, tail(n, 5))
 	}
 	defer conn.Close()
-	for _, r := range crowd {
+	for _, r := range clients {
 		var ids []int
 		for id := range r.answered {
 			if all || r.touched[id] {
 				ids = append(ids, id)
 			}
 		}
-		rows, err := ask(t.Context(), conn, ids)
+		rows, err := queryRows(t.Context(), conn, ids)
 		if err != nil {
 			return err
 		}
@@ -281,12 +281,12 @@ func lookFor(t *testing.T, n *fleet.Node, crowd []*reporter, all bool) error {
 
 // burst runs all reporters and kills the node after the given number of acknowledged
 // writes.
-func burst(t *testing.T, n *fleet.Node, crowd []*reporter, answers int64) (answered int64) {
+func burst(t *testing.T, n *fleet.Node, clients []*reporter, answers int64) (answered int64) {
 	t.Helper()
 	var count atomic.Int64
 	enough := make(chan struct{})
 	g, ctx := errgroup.WithContext(within(t, time.Minute))
-	for _, r := range crowd {
+	for _, r := range clients {
 		g.Go(func() error {
 			return r.report(ctx, n.Home, func() {
 				if count.Add(1) == answers {
@@ -332,7 +332,7 @@ func TestDatabase_KilledInWriteBursts(t *testing.T) {
 		kills = 15
 	}
 	seed := seedOf(t)
-	f := cluster(t, fleet.Options{Prepare: func(n *fleet.Node) error {
+	f := newCluster(t, fleet.Options{Prepare: func(n *fleet.Node) error {
 		for i := range 4 {
 			if err := os.MkdirAll(filepath.Join(n.Home, fmt.Sprintf("etc/shared/g%d", i)), 0o770); err != nil {
 				return err
@@ -340,55 +340,55 @@ func TestDatabase_KilledInWriteBursts(t *testing.T) {
 		}
 		return externalListener(n)
 	}})
-	boss, chance := f.Master(), rand.New(rand.NewPCG(seed, 5))
-	crowd := make([]*reporter, reporters)
-	for i := range crowd {
-		crowd[i] = &reporter{Rand: rand.New(rand.NewPCG(seed, uint64(100+i))), answered: map[int]written{}, touched: map[int]bool{}}
+	master, random := f.Master(), rand.New(rand.NewPCG(seed, 5))
+	clients := make([]*reporter, reporters)
+	for i := range clients {
+		clients[i] = &reporter{Rand: rand.New(rand.NewPCG(seed, uint64(100+i))), answered: map[int]dbRow{}, touched: map[int]bool{}}
 	}
-	if err := boss.Start(); err != nil {
+	if err := master.Start(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, time.Minute, func() string { return groupsMissing(t, boss) })
-	if err := boss.Kill(); err != nil {
+	eventually(t, time.Minute, func() string { return groupsMissing(t, master) })
+	if err := master.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	last, doubts, total := 0, 0, int64(0)
 	for i := range kills {
-		for _, r := range crowd {
+		for _, r := range clients {
 			// The node may already have created a row from the agent's key before a
 			// crash; inserting it again is fine.
 			r.fresh = r.fresh[:0]
-			for range enrolled {
+			for range newPerRound {
 				last++
 				r.fresh = append(r.fresh, last)
 			}
 		}
-		keys(t, boss, last)
-		if err := boss.Start(); err != nil {
+		writeKeys(t, master, last)
+		if err := master.Start(); err != nil {
 			t.Fatal(err)
 		}
-		look(t, boss, crowd, i%20 == 0)
-		total += burst(t, boss, crowd, 1+chance.Int64N(300))
-		for _, r := range crowd {
+		checkRows(t, master, clients, i%20 == 0)
+		total += burst(t, master, clients, 1+random.Int64N(300))
+		for _, r := range clients {
 			doubts += count(r.doubt != nil)
 		}
 		if t.Failed() {
-			t.Fatalf("at kill %d; its log ends:\n%s", i, tail(boss, 5))
+			t.Fatalf("at kill %d; its log ends:\n%s", i, tail(master, 5))
 		}
 	}
 	t.Logf("%d kills, %d writes answered, %d cut off", kills, total, doubts)
-	soundAgents(t, boss)
+	checkAgentDB(t, master)
 	if err := f.Start(within(t, time.Minute), nil); err != nil {
 		t.Fatal(err)
 	}
-	look(t, boss, crowd, true)
+	checkRows(t, master, clients, true)
 	verify(t, f)
-	soundAgents(t, boss)
+	checkAgentDB(t, master)
 }
 
 // checkAgentDB runs SQLite's integrity check on the agent database of a stopped node,
 // including any journal that a kill left behind.
-func soundAgents(t *testing.T, n *fleet.Node) {
+func checkAgentDB(t *testing.T, n *fleet.Node) {
 	t.Helper()
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{
 		Path: filepath.Join(n.Home, nodedb.FilePath), ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil },

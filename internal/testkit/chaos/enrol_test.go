@@ -19,48 +19,48 @@ import (
 const authSocket = "queue/sockets/auth"
 
 // enrolTest is a cluster at which agents enrol while faults are injected.
-type enrolling struct {
-	t    *testing.T
-	f    *fleet.Fleet
-	h    *keyhistory.History
-	ways map[string]*way // each worker's proxy to the master, by worker name
+type enrolTest struct {
+	t       *testing.T
+	f       *fleet.Fleet
+	h       *keyhistory.History
+	proxies map[string]*proxy // each worker's proxy to the master, by worker name
 
 	mu     sync.Mutex
-	chance *rand.Rand
+	random *rand.Rand
 	done   []keyhistory.Entry // registrations that were acknowledged
 	fresh  int                // number of the most recent agent
 }
 
-func (e *enrolling) below(n int) int {
+func (e *enrolTest) randomBelow(n int) int {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.chance.IntN(n)
+	return e.random.IntN(n)
 }
 
 // nap sleeps for a random time below limit. It returns false if ctx ends first.
-func (e *enrolling) nap(ctx context.Context, most time.Duration) bool {
+func (e *enrolTest) nap(ctx context.Context, limit time.Duration) bool {
 	select {
-	case <-time.After(time.Duration(e.below(int(most)))):
+	case <-time.After(time.Duration(e.randomBelow(int(limit)))):
 		return true
 	case <-ctx.Done():
 		return false
 	}
 }
 
-func newEnrolling(t *testing.T, workers int, seed uint64) *enrolling {
-	e := &enrolling{
-		t: t, ways: map[string]*way{}, chance: rand.New(rand.NewPCG(seed, 9)),
+func newEnrolTest(t *testing.T, workers int, seed uint64) *enrolTest {
+	e := &enrolTest{
+		t: t, proxies: map[string]*proxy{}, random: rand.New(rand.NewPCG(seed, 9)),
 	}
-	e.h = &keyhistory.History{Master: "master", KeepsRemoved: e.below(2) == 0, Grace: 2 * time.Second}
-	e.f = started(t, fleet.Options{Workers: workers, Prepare: func(n *fleet.Node) error {
+	e.h = &keyhistory.History{Master: "master", KeepsRemoved: e.randomBelow(2) == 0, Grace: 2 * time.Second}
+	e.f = startCluster(t, fleet.Options{Workers: workers, Prepare: func(n *fleet.Node) error {
 		if n.Role == "master" {
 			if e.h.KeepsRemoved {
 				return keepRemoved(n)
 			}
 			return nil
 		}
-		e.ways[n.Name] = newWay(t)
-		return e.ways[n.Name].lead(n)
+		e.proxies[n.Name] = newProxy(t)
+		return e.proxies[n.Name].route(n)
 	}})
 	return e
 }
@@ -81,19 +81,19 @@ func keepRemoved(n *fleet.Node) error {
 
 func enrolAddress(n *fleet.Node) string { return fmt.Sprintf("127.0.0.1:%d", n.EnrolPort) }
 
-func (e *enrolling) node() *fleet.Node { return e.f.Nodes()[e.below(len(e.f.Nodes()))] }
+func (e *enrolTest) node() *fleet.Node { return e.f.Nodes()[e.randomBelow(len(e.f.Nodes()))] }
 
 // attempt sends one enrolment request to a random node.
-func (e *enrolling) attempt(ctx context.Context, r keyhistory.Registration) *keyhistory.Registration {
+func (e *enrolTest) attempt(ctx context.Context, r keyhistory.Registration) *keyhistory.Registration {
 	n := e.node()
 	r.Node = n.Name
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	return e.tell(e.h.Enrol(ctx, enrolAddress(n), r))
+	return e.remember(e.h.Enrol(ctx, enrolAddress(n), r))
 }
 
 // remember records a successful registration as a candidate for removal, and returns r.
-func (e *enrolling) tell(r *keyhistory.Registration) *keyhistory.Registration {
+func (e *enrolTest) remember(r *keyhistory.Registration) *keyhistory.Registration {
 	if r.Outcome == keyhistory.Done {
 		e.mu.Lock()
 		e.done = append(e.done, r.Entry)
@@ -104,9 +104,9 @@ func (e *enrolling) tell(r *keyhistory.Registration) *keyhistory.Registration {
 
 // next returns a new registration. Most have a unique name; some share a name or an
 // address with other agents, and then own is false.
-func (e *enrolling) next() (r keyhistory.Registration, own bool) {
-	kind := e.below(10)
-	shared, address := e.below(40), e.below(40)
+func (e *enrolTest) next() (r keyhistory.Registration, own bool) {
+	kind := e.randomBelow(10)
+	shared, address := e.randomBelow(40), e.randomBelow(40)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.fresh++
@@ -124,7 +124,7 @@ func (e *enrolling) next() (r keyhistory.Registration, own bool) {
 // agents enrols agents one after another until the function until returns true. It
 // retries requests that get no answer, and fails the test if an agent with a unique
 // name is refused.
-func (e *enrolling) agents(ctx context.Context, until func() bool) {
+func (e *enrolTest) agents(ctx context.Context, until func() bool) {
 	for !until() && ctx.Err() == nil {
 		agent, own := e.next()
 		for {
@@ -146,53 +146,53 @@ func (e *enrolling) agents(ctx context.Context, until func() bool) {
 
 // administrate removes and replaces random agents through the master's socket until ctx
 // ends.
-func (e *enrolling) administrate(ctx context.Context) {
+func (e *enrolTest) administrate(ctx context.Context) {
 	socket := filepath.Join(e.f.Master().Home, authSocket)
 	for e.nap(ctx, 60*time.Millisecond) {
 		once, cancel := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
-		switch kind := e.below(10); {
+		switch kind := e.randomBelow(10); {
 		case kind < 6:
 			if id := e.someID(); id != "" {
 				e.h.RemoveAt(once, socket, id, kind < 3)
 			}
 		default:
-			r := keyhistory.Registration{Agent: "administrator", Node: "master", Name: fmt.Sprintf("shared-%02d", e.below(40))}
+			r := keyhistory.Registration{Agent: "administrator", Node: "master", Name: fmt.Sprintf("shared-%02d", e.randomBelow(40))}
 			if kind == 9 {
-				r.Address = fmt.Sprintf("10.1.0.%d", e.below(40))
+				r.Address = fmt.Sprintf("10.1.0.%d", e.randomBelow(40))
 			}
-			e.tell(e.h.AddAt(once, socket, r))
+			e.remember(e.h.AddAt(once, socket, r))
 		}
 		cancel()
 	}
 }
 
-func (e *enrolling) someID() string {
+func (e *enrolTest) someID() string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if len(e.done) == 0 {
 		return ""
 	}
-	return e.done[e.chance.IntN(len(e.done))].ID
+	return e.done[e.random.IntN(len(e.done))].ID
 }
 
 // injectFaults kills random nodes, or cuts or stalls their connections to the master,
 // until ctx ends.
-func (e *enrolling) harm(ctx context.Context, most time.Duration, nodes []*fleet.Node) (kills, cuts int) {
-	for e.nap(ctx, most) {
-		n := nodes[e.below(len(nodes))]
-		way := e.ways[n.Name]
+func (e *enrolTest) injectFaults(ctx context.Context, limit time.Duration, nodes []*fleet.Node) (kills, cuts int) {
+	for e.nap(ctx, limit) {
+		n := nodes[e.randomBelow(len(nodes))]
+		p := e.proxies[n.Name]
 		over := e.h.Disturb(n.Name)
-		switch what := e.below(4); {
-		case way != nil && what == 0:
-			way.cut(true)
+		switch what := e.randomBelow(4); {
+		case p != nil && what == 0:
+			p.cut(true)
 			e.nap(ctx, 500*time.Millisecond)
-			way.cut(false)
+			p.cut(false)
 			cuts++
-		case way != nil && what == 1:
-			way.hold(true)
+		case p != nil && what == 1:
+			p.hold(true)
 			e.nap(ctx, 3*time.Second)
-			way.cut(false)
-			way.hold(false)
+			p.cut(false)
+			p.hold(false)
 			cuts++
 		default:
 			e.kill(n)
@@ -205,9 +205,9 @@ func (e *enrolling) harm(ctx context.Context, most time.Duration, nodes []*fleet
 
 // kill kills a node and restarts it. One time in five it stops the node cleanly
 // instead.
-func (e *enrolling) kill(n *fleet.Node) {
+func (e *enrolTest) kill(n *fleet.Node) {
 	var err error
-	if e.below(5) == 0 {
+	if e.randomBelow(5) == 0 {
 		err = n.Stop(within(e.t, 20*time.Second))
 	} else {
 		err = n.Kill()
@@ -235,7 +235,7 @@ func TestEnrolment_History(t *testing.T) {
 	if testing.Short() {
 		span, clients = 6*time.Second, 12
 	}
-	e := newEnrolling(t, 2, seedOf(t))
+	e := newEnrolTest(t, 2, seedOf(t))
 	all, stopAll := context.WithTimeout(t.Context(), span+2*time.Minute)
 	defer stopAll()
 	harmful, endHarm := context.WithTimeout(all, span)
@@ -248,11 +248,11 @@ func TestEnrolment_History(t *testing.T) {
 		others.Go(func() { e.administrate(harmful) })
 	}
 	var masters int
-	others.Go(func() { masters, _ = e.harm(harmful, 5*time.Second, e.f.Nodes()[:1]) })
-	kills, cuts := e.harm(harmful, time.Second, e.f.Workers())
+	others.Go(func() { masters, _ = e.injectFaults(harmful, 5*time.Second, e.f.Nodes()[:1]) })
+	kills, cuts := e.injectFaults(harmful, time.Second, e.f.Workers())
 	others.Wait()
 	enrolling.Wait()
-	e.sees(e.verdict())
+	e.checkDetectsLoss(e.verdict())
 	c := e.h.Count()
 	t.Logf("lines of removed agents stay: %t; %d kills of the master, %d of workers, %d cuts: %d registrations answered, %d refused, %d without answer, %d removals",
 		e.h.KeepsRemoved, masters, kills, cuts, c.Done, c.Refused, c.Unknown, c.Removals)
@@ -262,7 +262,7 @@ func TestEnrolment_History(t *testing.T) {
 // New keys reach the other nodes even while agents enrol continuously.
 func TestEnrolment_KeysSpreadMeanwhile(t *testing.T) {
 	t.Parallel()
-	e := newEnrolling(t, 2, 1)
+	e := newEnrolTest(t, 2, 1)
 	rounds := 5
 	if testing.Short() {
 		rounds = 2
@@ -283,7 +283,7 @@ func TestEnrolment_KeysSpreadMeanwhile(t *testing.T) {
 		}
 		for _, w := range e.f.Workers() {
 			eventually(t, 30*time.Second, func() string {
-				f, err := final(ctx, w)
+				f, err := finalState(ctx, w)
 				if err != nil {
 					return err.Error()
 				}

@@ -16,7 +16,7 @@ import (
 )
 
 // finalState returns a node's client.keys and the agents in its database.
-func final(ctx context.Context, n *fleet.Node) (keyhistory.Final, error) {
+func finalState(ctx context.Context, n *fleet.Node) (keyhistory.Final, error) {
 	keys, err := os.ReadFile(filepath.Join(n.Home, "etc/client.keys"))
 	if err != nil {
 		return keyhistory.Final{}, err
@@ -33,7 +33,7 @@ func agentRows(ctx context.Context, n *fleet.Node) ([]keyhistory.Entry, error) {
 	defer conn.Close()
 	rows := []keyhistory.Entry{}
 	for last := 0; ; {
-		payload, _, err := conn.Call(ctx, fmt.Sprintf("global sql SELECT id, name, register_ip, internal_key FROM agent WHERE id > %d ORDER BY id LIMIT %d", last, askedAt))
+		payload, _, err := conn.Call(ctx, fmt.Sprintf("global sql SELECT id, name, register_ip, internal_key FROM agent WHERE id > %d ORDER BY id LIMIT %d", last, queryBatch))
 		if err != nil {
 			return nil, err
 		}
@@ -58,7 +58,7 @@ func agentRows(ctx context.Context, n *fleet.Node) ([]keyhistory.Entry, error) {
 
 // verdict waits until the state of all nodes is consistent with the recorded history,
 // and returns that state. It fails the test after a minute.
-func (e *enrolling) verdict() []keyhistory.Final {
+func (e *enrolTest) verdict() []keyhistory.Final {
 	e.t.Helper()
 	for _, n := range e.f.Nodes() {
 		if err := n.WaitReady(within(e.t, time.Minute)); err != nil {
@@ -66,12 +66,12 @@ func (e *enrolling) verdict() []keyhistory.Final {
 		}
 	}
 	var findings []keyhistory.Finding
-	patience := time.Now().Add(time.Minute) // a worker may keep a removed key for up to 30 s
+	deadline := time.Now().Add(time.Minute) // a worker may keep a removed key for up to 30 s
 	for {
 		var finals []keyhistory.Final
 		var failed error
 		for _, n := range e.f.Nodes() {
-			f, err := final(e.t.Context(), n)
+			f, err := finalState(e.t.Context(), n)
 			if err != nil {
 				failed = fmt.Errorf("%s: %w", n.Name, err)
 			}
@@ -80,7 +80,7 @@ func (e *enrolling) verdict() []keyhistory.Final {
 		if findings = e.h.Check(finals...); len(findings) == 0 && failed == nil {
 			return finals
 		}
-		if time.Now().After(patience) {
+		if time.Now().After(deadline) {
 			e.t.Error(failed)
 			break
 		}
@@ -95,7 +95,7 @@ func (e *enrolling) verdict() []keyhistory.Final {
 
 // checkDetectsLoss tests the checker itself: it deletes one key from a copy of the
 // final state and expects a finding.
-func (e *enrolling) sees(finals []keyhistory.Final) {
+func (e *enrolTest) checkDetectsLoss(finals []keyhistory.Final) {
 	e.t.Helper()
 	for _, gone := range slices.Backward(e.done) {
 		line := []byte(gone.ID + " " + gone.Name + " " + gone.Address + " " + gone.Key + "\n")

@@ -17,7 +17,7 @@ import (
 )
 
 // mountTmpfs mounts a tmpfs of the given size in KiB on dir, or skips the test.
-func small(t *testing.T, dir string, kib int) {
+func mountTmpfs(t *testing.T, dir string, kib int) {
 	t.Helper()
 	if err := unix.Mount("none", dir, "tmpfs", 0, fmt.Sprintf("size=%dk", kib)); err != nil {
 		t.Skipf("no small file system can be mounted here (mount: %v)", err)
@@ -38,7 +38,7 @@ func grow(t *testing.T, dir string, kib int) {
 
 // clusterWithSmallDisk creates a master and a worker, and mounts a small file system on
 // directory sub of the named node. If sub is ".", it holds the whole home.
-func mounted(t *testing.T, name, sub string, kib int) (f *fleet.Fleet, n *fleet.Node, dir string) {
+func clusterWithSmallDisk(t *testing.T, name, sub string, kib int) (f *fleet.Fleet, n *fleet.Node, dir string) {
 	t.Helper()
 	top := shortdir.New(t)
 	if sub == "." {
@@ -46,9 +46,9 @@ func mounted(t *testing.T, name, sub string, kib int) (f *fleet.Fleet, n *fleet.
 		if err := os.Mkdir(dir, 0o770); err != nil {
 			t.Fatal(err)
 		}
-		small(t, dir, kib)
+		mountTmpfs(t, dir, kib)
 	}
-	f = cluster(t, fleet.Options{Workers: 1, Dir: top, Keep: true, Prepare: externalListener})
+	f = newCluster(t, fleet.Options{Workers: 1, Dir: top, Keep: true, Prepare: externalListener})
 	for _, n = range f.Nodes() {
 		if n.Name == name {
 			break
@@ -56,12 +56,12 @@ func mounted(t *testing.T, name, sub string, kib int) (f *fleet.Fleet, n *fleet.
 	}
 	if sub != "." {
 		dir = filepath.Join(n.Home, sub)
-		small(t, dir, kib)
+		mountTmpfs(t, dir, kib)
 	}
 	return f, n, dir
 }
 
-func bytesOf(t *testing.T, size int) []byte {
+func randomBytes(t *testing.T, size int) []byte {
 	t.Helper()
 	b := make([]byte, size)
 	if _, err := rand.Read(b); err != nil {
@@ -84,7 +84,7 @@ func TestFull_DiskOfTheWorker(t *testing.T) {
 		{"where files belong", "etc/lists", 512, true, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			f, _, dir := mounted(t, "worker1", tc.sub, tc.kib)
+			f, _, dir := clusterWithSmallDisk(t, "worker1", tc.sub, tc.kib)
 			fullDisk(t, f, dir, tc.ownLog, tc.states)
 		})
 	}
@@ -94,17 +94,17 @@ func fullDisk(t *testing.T, f *fleet.Fleet, dir string, ownLog, states bool) {
 	if err := f.Start(within(t, time.Minute), nil); err != nil {
 		t.Fatal(err)
 	}
-	boss, worker := f.Master(), f.Workers()[0]
+	master, worker := f.Master(), f.Workers()[0]
 	old, large := chaosDirs[2]+"/chaos-old", chaosDirs[2]+"/chaos-large"
 	for _, path := range []string{old, large} {
-		put(t, boss, path, string(describe(path, bytesOf(t, 20<<10))))
+		put(t, master, path, string(withHeader(path, randomBytes(t, 20<<10))))
 	}
 	waitEqual(t, f, 15*time.Second)
 	before := tree(t, worker)
 
-	put(t, boss, large, string(describe(large, bytesOf(t, 3<<20))))
+	put(t, master, large, string(withHeader(large, randomBytes(t, 3<<20))))
 	eventually(t, 30*time.Second, func() string {
-		if row := failedRow(t, boss, worker.Name, large); !strings.Contains(row.Reason, "no space left") {
+		if row := failedRow(t, master, worker.Name, large); !strings.Contains(row.Reason, "no space left") {
 			return fmt.Sprintf("the master says %q: %s; the worker's log ends:\n%s", row.State, row.Reason, tail(worker, 5))
 		}
 		return ""
@@ -130,7 +130,7 @@ func fullDisk(t *testing.T, f *fleet.Fleet, dir string, ownLog, states bool) {
 	grow(t, dir, 64<<10)
 	waitEqual(t, f, 30*time.Second)
 	eventually(t, 10*time.Second, func() string {
-		if row := failedRow(t, boss, worker.Name, large); row.State == filestate.Failed {
+		if row := failedRow(t, master, worker.Name, large); row.State == filestate.Failed {
 			return "it is still failed: " + row.Reason
 		}
 		return ""

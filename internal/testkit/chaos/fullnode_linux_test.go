@@ -20,11 +20,11 @@ import (
 )
 
 const (
-	diskKiB    = 6 << 10 // size of the small file system
-	roomyKiB   = 64 << 10
-	fullAgents = 60
-	unable     = "The agent database cannot be written."
-	ableAgain  = "The agent database can be written again."
+	diskKiB         = 6 << 10 // size of the small file system
+	roomyKiB        = 64 << 10
+	fullAgents      = 60
+	cannotWriteLine = "The agent database cannot be written."
+	canWriteLine    = "The agent database can be written again."
 )
 
 // fill uses up all free space on a file system. The test frees space by growing it.
@@ -52,7 +52,7 @@ func ignore(err, what error) error {
 
 // writeUntil writes to a node's database until the given numbers of writes have been
 // acknowledged and refused for lack of space. A refusal beyond that number is an error.
-func (r *reporter) press(ctx context.Context, home string, answers, refusals int) error {
+func (r *reporter) writeUntil(ctx context.Context, home string, answers, refusals int) error {
 	conn, err := dialDatabase(ctx, home)
 	if err != nil {
 		return err
@@ -67,7 +67,7 @@ func (r *reporter) press(ctx context.Context, home string, answers, refusals int
 		case err == nil:
 			r.answered[id] = after
 			answers--
-		case refusals > 0 && errors.As(err, &refused) && noRoom(refused.Text):
+		case refusals > 0 && errors.As(err, &refused) && isDiskFull(refused.Text):
 			refusals--
 		default:
 			return fmt.Errorf("%w, to %s", err, command)
@@ -81,25 +81,25 @@ func (r *reporter) press(ctx context.Context, home string, answers, refusals int
 
 // isDiskFull reports whether an error reply may be caused by a full disk. As in Wazuh,
 // setting groups has one generic reply for all failures.
-func noRoom(text string) bool {
+func isDiskFull(text string) bool {
 	return strings.Contains(text, "database or disk is full") || strings.Contains(text, "disk I/O error") ||
 		text == "An error occurred during the set of the groups"
 }
 
-func pressAll(t *testing.T, n *fleet.Node, crowd []*reporter, answers, refusals int) {
+func writeAll(t *testing.T, n *fleet.Node, clients []*reporter, answers, refusals int) {
 	t.Helper()
 	g, ctx := errgroup.WithContext(within(t, time.Minute))
-	for _, r := range crowd {
-		g.Go(func() error { return r.press(ctx, n.Home, answers, refusals) })
+	for _, r := range clients {
+		g.Go(func() error { return r.writeUntil(ctx, n.Home, answers, refusals) })
 	}
 	if err := g.Wait(); err != nil {
-		t.Fatalf("%v; its log ends:\n%s", err, said(n))
+		t.Fatalf("%v; its log ends:\n%s", err, fullLog(n))
 	}
 }
 
 // fullLog returns the complete lines of a node's log plus its standard error, which
 // receives the lines that couldn't be written to the log.
-func said(n *fleet.Node) string {
+func fullLog(n *fleet.Node) string {
 	output, err := os.ReadFile(filepath.Join(filepath.Dir(n.Home), n.Name+".out"))
 	if err != nil {
 		return err.Error()
@@ -120,10 +120,10 @@ func TestFull_DiskOfTheNode(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel() // most of the time is spent waiting
-			f, n, dir := mounted(t, tc.node, tc.sub, diskKiB)
+			f, n, dir := clusterWithSmallDisk(t, tc.node, tc.sub, diskKiB)
 			full := &fullNode{Fleet: f, node: n, dir: dir, all: tc.sub == "."}
 			full.begin(t)
-			full.endure(t)
+			full.runFull(t)
 			full.heal(t)
 		})
 	}
@@ -132,13 +132,13 @@ func TestFull_DiskOfTheNode(t *testing.T) {
 // fullNode is a cluster in which one node has a small disk.
 type fullNode struct {
 	*fleet.Fleet
-	node  *fleet.Node
-	dir   string
-	all   bool // the small disk holds the whole home, not only the databases
-	crowd []*reporter
-	pid   int
-	old   string // client.keys before the disk was full
-	large string // path of a file that doesn't fit on the worker's disk
+	node    *fleet.Node
+	dir     string
+	all     bool // the small disk holds the whole home, not only the databases
+	clients []*reporter
+	pid     int
+	old     string // client.keys before the disk was full
+	large   string // path of a file that doesn't fit on the worker's disk
 }
 
 func (f *fullNode) onWorker() bool { return f.node.Role == "worker" }
@@ -146,11 +146,11 @@ func (f *fullNode) onWorker() bool { return f.node.Role == "worker" }
 // begin starts the nodes and writes agent data while there is still space.
 func (f *fullNode) begin(t *testing.T) {
 	t.Helper()
-	boss, seed := f.Master(), seedOf(t)
+	master, seed := f.Master(), seedOf(t)
 	for i := range 4 {
-		put(t, boss, fmt.Sprintf("etc/shared/g%d/agent.conf", i), "<agent_config/>")
+		put(t, master, fmt.Sprintf("etc/shared/g%d/agent.conf", i), "<agent_config/>")
 	}
-	keys(t, boss, fullAgents)
+	writeKeys(t, master, fullAgents)
 	if err := f.Start(within(t, time.Minute), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func (f *fullNode) begin(t *testing.T) {
 	eventually(t, 30*time.Second, func() string { return groupsMissing(t, f.node) })
 	const writers = 3
 	for w := range writers {
-		r := &reporter{Rand: rand.New(rand.NewPCG(seed, uint64(w))), onWorker: f.onWorker(), answered: map[int]written{}, touched: map[int]bool{}}
+		r := &reporter{Rand: rand.New(rand.NewPCG(seed, uint64(w))), onWorker: f.onWorker(), answered: map[int]dbRow{}, touched: map[int]bool{}}
 		for id := 1 + w; id <= fullAgents; id += writers {
 			if f.onWorker() {
 				r.agents = append(r.agents, id)
@@ -167,9 +167,9 @@ func (f *fullNode) begin(t *testing.T) {
 				r.fresh = append(r.fresh, id) // inserted by the reporter; the key exists already
 			}
 		}
-		f.crowd = append(f.crowd, r)
+		f.clients = append(f.clients, r)
 	}
-	pressAll(t, f.node, f.crowd, 40, 0)
+	writeAll(t, f.node, f.clients, 40, 0)
 	f.pid, f.old = f.node.PID(), content(t, f.node, "etc/client.keys")
 }
 
@@ -184,7 +184,7 @@ func agentsMissing(t *testing.T, n *fleet.Node) string {
 	for i := range ids {
 		ids[i] = i + 1
 	}
-	if rows := asked(t, conn, ids); len(rows) < fullAgents {
+	if rows := mustQueryRows(t, conn, ids); len(rows) < fullAgents {
 		return fmt.Sprintf("%d of %d agents are there", len(rows), fullAgents)
 	}
 	return ""
@@ -205,30 +205,30 @@ func content(t *testing.T, n *fleet.Node, path string) string {
 }
 
 // runFull fills the disk and checks how the node behaves.
-func (f *fullNode) endure(t *testing.T) {
+func (f *fullNode) runFull(t *testing.T) {
 	t.Helper()
-	boss, worker := f.Master(), f.Workers()[0]
+	master, worker := f.Master(), f.Workers()[0]
 	fill(t, f.dir)
-	pressAll(t, f.node, f.crowd, 0, 25)
+	writeAll(t, f.node, f.clients, 0, 25)
 	f.read(t) // refused writes must have had no effect
 	f.change(t)
-	pressAll(t, f.node, f.crowd, 0, 25)
+	writeAll(t, f.node, f.clients, 0, 25)
 	if f.onWorker() && f.all {
 		eventually(t, 30*time.Second, func() string {
-			if row := failedRow(t, boss, worker.Name, f.large); !strings.Contains(row.Reason, "no space left") {
+			if row := failedRow(t, master, worker.Name, f.large); !strings.Contains(row.Reason, "no space left") {
 				return fmt.Sprintf("the master says %q: %s; the worker's log ends:\n%s", row.State, row.Reason, tail(worker, 5))
 			}
 			return ""
 		})
-		if now := content(t, worker, "etc/client.keys"); now != f.old && now != content(t, boss, "etc/client.keys") {
+		if now := content(t, worker, "etc/client.keys"); now != f.old && now != content(t, master, "etc/client.keys") {
 			t.Errorf("client.keys is neither the old one nor the new one: %d bytes", len(now))
 		}
 	}
 	checkWhole(t, worker)
 	// A small write may succeed in between, so both messages can repeat.
-	text := said(f.node)
-	if times, ends := strings.Count(text, unable), strings.Count(text, ableAgain); times < 1 || times > ends+1 {
-		t.Errorf("it was said %d times that %q, and %d times that %q:\n%s", times, unable, ends, ableAgain, text)
+	text := fullLog(f.node)
+	if times, ends := strings.Count(text, cannotWriteLine), strings.Count(text, canWriteLine); times < 1 || times > ends+1 {
+		t.Errorf("it was said %d times that %q, and %d times that %q:\n%s", times, cannotWriteLine, ends, canWriteLine, text)
 	}
 	f.read(t)
 	if pid := f.node.PID(); pid != f.pid {
@@ -240,8 +240,8 @@ func (f *fullNode) endure(t *testing.T) {
 // a query first has to flush acknowledged writes to the tables.
 func (f *fullNode) read(t *testing.T) {
 	t.Helper()
-	err := lookFor(t, f.node, f.crowd, true)
-	if refused := new(wdb.RefusedError); errors.As(err, &refused) && noRoom(refused.Text) {
+	err := tryCheckRows(t, f.node, f.clients, true)
+	if refused := new(wdb.RefusedError); errors.As(err, &refused) && isDiskFull(refused.Text) {
 		return
 	}
 	if err != nil {
@@ -253,17 +253,17 @@ func (f *fullNode) read(t *testing.T) {
 // a file.
 func (f *fullNode) change(t *testing.T) {
 	t.Helper()
-	boss := f.Master()
+	master := f.Master()
 	f.large = chaosDirs[2] + "/" + magic + "-large"
 	if !f.onWorker() && f.all {
-		from, to := filepath.Join(boss.Home, "etc/shared/g0/agent.conf"), filepath.Join(boss.Home, "etc/shared/g1/other.conf")
+		from, to := filepath.Join(master.Home, "etc/shared/g0/agent.conf"), filepath.Join(master.Home, "etc/shared/g1/other.conf")
 		if err := os.Rename(from, to); err != nil {
 			t.Fatal(err)
 		}
 		return
 	}
-	keys(t, boss, fullAgents+20)
-	put(t, boss, f.large, string(describe(f.large, bytesOf(t, 1<<20))))
+	writeKeys(t, master, fullAgents+20)
+	put(t, master, f.large, string(withHeader(f.large, randomBytes(t, 1<<20))))
 }
 
 // heal grows the disk and checks that the node recovers.
@@ -272,13 +272,13 @@ func (f *fullNode) heal(t *testing.T) {
 	grow(t, f.dir, roomyKiB)
 	waitEqual(t, f.Fleet, 30*time.Second)
 	eventually(t, 30*time.Second, func() string {
-		if !strings.Contains(said(f.node), ableAgain) {
+		if !strings.Contains(fullLog(f.node), canWriteLine) {
 			return fmt.Sprintf("the end was not told; its log ends:\n%s", tail(f.node, 10))
 		}
 		return ""
 	})
-	pressAll(t, f.node, f.crowd, 40, 0)
-	look(t, f.node, f.crowd, true)
+	writeAll(t, f.node, f.clients, 40, 0)
+	checkRows(t, f.node, f.clients, true)
 	if f.onWorker() {
 		eventually(t, 30*time.Second, func() string { return f.reportsMissing(t) })
 	}
@@ -289,11 +289,11 @@ func (f *fullNode) heal(t *testing.T) {
 		t.Fatal(err)
 	}
 	verify(t, f.Fleet)
-	soundAgents(t, f.node)
+	checkAgentDB(t, f.node)
 	if err := f.node.Start(); err != nil {
 		t.Fatal(err)
 	}
-	look(t, f.node, f.crowd, true) // after a restart, too
+	checkRows(t, f.node, f.clients, true) // after a restart, too
 	if err := f.node.Stop(within(t, 10*time.Second)); err != nil {
 		t.Error(err)
 	}
@@ -308,11 +308,11 @@ func (f *fullNode) reportsMissing(t *testing.T) string {
 		return err.Error()
 	}
 	defer conn.Close()
-	for _, r := range f.crowd {
-		rows := asked(t, conn, r.agents)
+	for _, r := range f.clients {
+		rows := mustQueryRows(t, conn, r.agents)
 		for id, want := range r.answered {
 			want.Alive = 0 // keep-alive times may lag
-			if why := want.lacks(rows[id]); why != "" {
+			if why := want.mismatch(rows[id]); why != "" {
 				return fmt.Sprintf("agent %d at the master: %s", id, why)
 			}
 		}

@@ -52,7 +52,7 @@ func (w *writer) write(ctx context.Context) <-chan error {
 
 // transferPhase reports whether a node has a package in queue/cluster, and whether it
 // has started to unpack it.
-func inTheMiddle(n *fleet.Node) (receiving, applying bool) {
+func transferPhase(n *fleet.Node) (receiving, applying bool) {
 	for _, pattern := range []string{"*.zip", "*dir"} {
 		found, err := filepath.Glob(filepath.Join(n.Home, "queue/cluster/*", pattern))
 		if err == nil && len(found) > 0 {
@@ -86,13 +86,13 @@ func (k *killer) wait(t *testing.T, n *fleet.Node) {
 		pause(t, span)
 		return
 	}
-	patience := time.Now().Add(longest)
+	deadline := time.Now().Add(longest)
 	opened, more := n.Role == "worker" && k.IntN(3) > 0, 20*time.Millisecond
 	if opened {
 		more = 5 * time.Millisecond
 	}
-	for time.Now().Before(patience) {
-		if receiving, applying := inTheMiddle(n); receiving && !opened || applying {
+	for time.Now().Before(deadline) {
+		if receiving, applying := transferPhase(n); receiving && !opened || applying {
 			break
 		}
 		pause(t, 500*time.Microsecond)
@@ -108,7 +108,7 @@ func (k *killer) kill(t *testing.T, n, worker *fleet.Node) {
 	if err := n.Kill(); err != nil {
 		t.Fatalf("%v; its log ends:\n%s", err, tail(n, 5))
 	}
-	receiving, applying := inTheMiddle(n)
+	receiving, applying := transferPhase(n)
 	k.receiving += count(receiving)
 	k.applying += count(applying)
 	checkWhole(t, worker)
@@ -126,16 +126,16 @@ func TestKill_AtRandomInstants(t *testing.T) {
 		kills, span = 20, 7*time.Second
 	}
 	seed := seedOf(t)
-	f := started(t, fleet.Options{Workers: 1})
+	f := startCluster(t, fleet.Options{Workers: 1})
 	k := &killer{Rand: rand.New(rand.NewPCG(seed, 2)), until: time.Now().Add(span), left: kills}
-	boss, worker := f.Master(), f.Workers()[0]
+	master, worker := f.Master(), f.Workers()[0]
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	writing := newWriter(boss.Home, seed).write(ctx)
+	writing := newWriter(master.Home, seed).write(ctx)
 	for i := range kills {
 		n := worker
 		if k.IntN(3) == 0 {
-			n = boss
+			n = master
 		}
 		if k.kill(t, n, worker); t.Failed() {
 			t.Fatalf("at kill %d, of %s", i, n.Name)

@@ -29,7 +29,7 @@ func findNginx() (program, load string, err error) {
 	if program == "" {
 		return "", "", errors.New("no nginx here")
 	}
-	built, err := exec.Command(program, "-V").CombinedOutput() //nolint:noctx // at once
+	built, err := exec.Command(program, "-V").CombinedOutput() //nolint:noctx // returns immediately
 	if err != nil {
 		return "", "", fmt.Errorf("no nginx here: %w", err)
 	}
@@ -70,7 +70,7 @@ func balance(t *testing.T, nodes []string) string {
 	t.Helper()
 	program, load := needNginx(t)
 	dir := t.TempDir()
-	l, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // at once
+	l, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // returns immediately
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +106,7 @@ stream {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(program, "-p", dir, "-e", filepath.Join(dir, "error.log"), "-c", config) //nolint:noctx // ended below
+	cmd := exec.Command(program, "-p", dir, "-e", filepath.Join(dir, "error.log"), "-c", config) //nolint:noctx // stopped by the cleanup below
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	var output strings.Builder
 	cmd.Stdout, cmd.Stderr = &output, &output
@@ -141,7 +141,7 @@ func TestEnrolment_ThroughNginx(t *testing.T) {
 	if testing.Short() {
 		agents = 200
 	}
-	e := newEnrolling(t, 2, seedOf(t))
+	e := newEnrolTest(t, 2, seedOf(t))
 	var nodes []string
 	for _, n := range e.f.Nodes() {
 		nodes = append(nodes, enrolAddress(n))
@@ -197,7 +197,7 @@ func TestEnrolment_ThroughNginx(t *testing.T) {
 // for the next file synchronisation.
 func TestEnrolment_KnownAtOnce(t *testing.T) {
 	t.Parallel()
-	e := newEnrolling(t, 1, 1)
+	e := newEnrolTest(t, 1, 1)
 	w, late := e.f.Workers()[0], 0
 	for i := range 100 {
 		name := fmt.Sprintf("agent-%03d", i)

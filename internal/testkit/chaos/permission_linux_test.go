@@ -62,23 +62,23 @@ func copyProgram(to string) error {
 // state gives the reason, and synchronisation resumes once access is restored.
 func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 	uid, gid, _ := home.Identity()
-	f := started(t, fleet.Options{Workers: 1, Program: asAccount(t), Prepare: func(n *fleet.Node) error {
+	f := startCluster(t, fleet.Options{Workers: 1, Program: asAccount(t), Prepare: func(n *fleet.Node) error {
 		return os.Chown(filepath.Join(n.Home, "etc/cluster.json"), uid, gid)
 	}})
-	boss, worker := f.Master(), f.Workers()[0]
+	master, worker := f.Master(), f.Workers()[0]
 	for _, path := range []string{"etc/rules/a.txt", "etc/shared/group/agent.conf"} {
-		put(t, boss, path, "readable")
-		chmod(t, boss, path, 0o644)
+		put(t, master, path, "readable")
+		chmod(t, master, path, 0o644)
 	}
-	chmod(t, boss, "etc/shared/group", 0o755)
+	chmod(t, master, "etc/shared/group", 0o755)
 	waitEqual(t, f, 15*time.Second)
 
-	chmod(t, boss, "etc/rules/a.txt", 0)
-	chmod(t, boss, "etc/shared/group", 0)
-	failed(t, boss, boss.Name, "etc/rules/a.txt", "permission denied")
-	failed(t, boss, boss.Name, "etc/shared/group", "permission denied")
-	put(t, boss, "etc/lists/after", "")
-	chmod(t, boss, "etc/lists/after", 0o644)
+	chmod(t, master, "etc/rules/a.txt", 0)
+	chmod(t, master, "etc/shared/group", 0)
+	waitFailed(t, master, master.Name, "etc/rules/a.txt", "permission denied")
+	waitFailed(t, master, master.Name, "etc/shared/group", "permission denied")
+	put(t, master, "etc/lists/after", "")
+	chmod(t, master, "etc/lists/after", 0o644)
 	eventually(t, 15*time.Second, func() string {
 		if _, err := os.Stat(filepath.Join(worker.Home, "etc/lists/after")); err != nil {
 			return err.Error()
@@ -90,8 +90,8 @@ func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 			t.Errorf("the worker's %s holds %q, %v", path, content, err)
 		}
 	}
-	chmod(t, boss, "etc/rules/a.txt", 0o644)
-	chmod(t, boss, "etc/shared/group", 0o755)
+	chmod(t, master, "etc/rules/a.txt", 0o644)
+	chmod(t, master, "etc/shared/group", 0o755)
 
 	// Now make the worker's target directory unwritable.
 	rules := filepath.Join(worker.Home, "etc/rules")
@@ -99,10 +99,10 @@ func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	chmod(t, worker, "etc/rules", 0o755)
-	put(t, boss, "etc/rules/a.txt", "changed")
-	chmod(t, boss, "etc/rules/a.txt", 0o644)
-	failed(t, boss, worker.Name, "etc/rules/a.txt", "permission denied")
-	failed(t, worker, worker.Name, "etc/rules/a.txt", "permission denied")
+	put(t, master, "etc/rules/a.txt", "changed")
+	chmod(t, master, "etc/rules/a.txt", 0o644)
+	waitFailed(t, master, worker.Name, "etc/rules/a.txt", "permission denied")
+	waitFailed(t, worker, worker.Name, "etc/rules/a.txt", "permission denied")
 	if err := os.Chown(rules, uid, gid); err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func chmod(t *testing.T, n *fleet.Node, path string, mode os.FileMode) {
 
 // waitFailed waits until the node at records a file on node as failed with the given
 // reason.
-func failed(t *testing.T, at *fleet.Node, node, file, why string) {
+func waitFailed(t *testing.T, at *fleet.Node, node, file, why string) {
 	t.Helper()
 	eventually(t, 15*time.Second, func() string {
 		if row := failedRow(t, at, node, file); row.State != filestate.Failed || !strings.Contains(row.Reason, why) {

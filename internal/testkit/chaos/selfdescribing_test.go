@@ -26,7 +26,7 @@ const magic = "chaos"
 
 // withHeader returns body preceded by a line with the path, length and digest, so that
 // a partly written file can be detected.
-func describe(path string, body []byte) []byte {
+func withHeader(path string, body []byte) []byte {
 	sum := sha256.Sum256(body)
 	header := fmt.Sprintf("%s %s %d %s\n", magic, path, len(body), hex.EncodeToString(sum[:]))
 	return append([]byte(header), body...)
@@ -115,7 +115,7 @@ func (w *writer) step() error {
 			delete(w.files, path)
 			continue
 		}
-		if err := save(w.home, path, describe(path, w.body())); err != nil {
+		if err := save(w.home, path, withHeader(path, w.body())); err != nil {
 			return err
 		}
 		w.files[path] = true

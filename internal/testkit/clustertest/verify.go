@@ -36,19 +36,19 @@ func (c *Cluster) WaitEqual(limit time.Duration) {
 
 // Wait polls until check returns "". After limit it fails the test with the last
 // result.
-func (c *Cluster) Wait(limit time.Duration, wrong func() string) {
+func (c *Cluster) Wait(limit time.Duration, check func() string) {
 	c.T.Helper()
-	c.poll(limit, 100*time.Millisecond, wrong)
+	c.poll(limit, 100*time.Millisecond, check)
 }
 
-func (c *Cluster) poll(limit, every time.Duration, wrong func() string) {
+func (c *Cluster) poll(limit, every time.Duration, check func() string) {
 	c.T.Helper()
 	ctx, cancel := context.WithTimeout(c.T.Context(), limit)
 	defer cancel()
 	tick := time.NewTicker(every)
 	defer tick.Stop()
 	for {
-		why := wrong()
+		why := check()
 		if why == "" {
 			return
 		}
@@ -246,11 +246,11 @@ func (s *States) Set(node string, rows iter.Seq[filestate.Row]) {
 	if s.files == nil {
 		s.files = make(map[string]map[string]filestate.Row)
 	}
-	picture := make(map[string]filestate.Row)
+	byFile := make(map[string]filestate.Row)
 	for r := range rows {
-		picture[r.File] = r
+		byFile[r.File] = r
 	}
-	s.files[node] = picture
+	s.files[node] = byFile
 }
 
 // SetNode implements integrity.States.

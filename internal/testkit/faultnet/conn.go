@@ -21,16 +21,16 @@ type Conn struct {
 	closed  chan struct{} // closed by Close
 
 	mu        sync.Mutex
-	ways      [2]way // indexed by Direction
-	cut       bool   // a fault has closed the connection
-	dead      bool   // the connection is half-open
-	finished  bool   // Close was called
+	flows     [2]flow // indexed by Direction
+	cut       bool    // a fault has closed the connection
+	dead      bool    // the connection is half-open
+	finished  bool    // Close was called
 	deadlines [2]time.Time
 	moved     wakeup.Broadcast // notified when a deadline or dead changes
 }
 
 // flow is the state of one direction.
-type way struct {
+type flow struct {
 	passed int64   // bytes transferred so far
 	faults []Fault // pending faults, sorted by offset from the start of the connection
 	delay  time.Duration
@@ -48,7 +48,7 @@ func (c *Conn) Inject(faults ...Fault) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, f := range faults {
-		w := &c.ways[f.direction]
+		w := &c.flows[f.direction]
 		f.at += w.passed
 		w.faults = append(w.faults, f)
 		slices.SortStableFunc(w.faults, func(a, b Fault) int { return cmp.Compare(a.at, b.at) })
@@ -59,20 +59,20 @@ func (c *Conn) Inject(faults ...Fault) {
 
 // fireLocked triggers the faults whose offset has been reached.
 func (c *Conn) fireLocked(d Direction) {
-	w := &c.ways[d]
+	w := &c.flows[d]
 	w.faults = slices.DeleteFunc(w.faults, func(f Fault) bool {
 		due := f.kind != corrupt && f.at <= w.passed
 		if due {
-			c.happenLocked(f)
+			c.applyLocked(f)
 		}
 		return due
 	})
 }
 
-func (c *Conn) happenLocked(f Fault) {
+func (c *Conn) applyLocked(f Fault) {
 	switch {
 	case f.kind == slow:
-		c.ways[f.direction].delay = f.delay
+		c.flows[f.direction].delay = f.delay
 	case c.dead || c.cut:
 		// The connection is already broken; further faults have no effect.
 	case f.kind == halfOpen:
@@ -93,7 +93,7 @@ func (c *Conn) happenLocked(f Fault) {
 // corruptLocked applies the Corrupt faults that fall within p, the next bytes to
 // transfer.
 func (c *Conn) corruptLocked(d Direction, p []byte) {
-	w := &c.ways[d]
+	w := &c.flows[d]
 	for _, f := range w.faults {
 		if i := f.at - w.passed; f.kind == corrupt && i >= 0 && i < int64(len(p)) {
 			p[i] ^= f.mask
@@ -103,7 +103,7 @@ func (c *Conn) corruptLocked(d Direction, p []byte) {
 
 // passLocked advances the position by n bytes and triggers the faults that are now due.
 func (c *Conn) passLocked(d Direction, n int) {
-	w := &c.ways[d]
+	w := &c.flows[d]
 	w.passed += int64(n)
 	w.faults = slices.DeleteFunc(w.faults, func(f Fault) bool {
 		return f.kind == corrupt && f.at < w.passed
@@ -116,7 +116,7 @@ func (c *Conn) passLocked(d Direction, n int) {
 func (c *Conn) state(d Direction, size int) (limit int, delay time.Duration, dead bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	w := &c.ways[d]
+	w := &c.flows[d]
 	switch {
 	case c.finished:
 		return 0, 0, false, net.ErrClosed
@@ -141,7 +141,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 			return 0, c.wrap("read", err)
 		}
 		if dead {
-			return 0, c.wrap("read", c.silence(Read))
+			return 0, c.wrap("read", c.waitHalfOpen(Read))
 		}
 		n, err := c.inner.Read(p[:limit])
 		c.mu.Lock()
@@ -221,12 +221,12 @@ func (c *Conn) swallow(p []byte) (int, error) {
 
 // waitHalfOpen blocks on a half-open connection until the deadline passes or it is
 // closed.
-func (c *Conn) silence(d Direction) error {
+func (c *Conn) waitHalfOpen(d Direction) error {
 	for {
 		c.mu.Lock()
 		at, moved := c.deadlines[d], c.moved.Next()
 		c.mu.Unlock()
-		if err, over := c.silent(at, moved); over {
+		if err, over := c.waitOnce(at, moved); over {
 			return err
 		}
 	}
@@ -234,7 +234,7 @@ func (c *Conn) silence(d Direction) error {
 
 // waitOnce blocks until time at (forever if zero), until Close, or until moved is
 // signalled. In the last case over is false.
-func (c *Conn) silent(at time.Time, moved <-chan struct{}) (err error, over bool) {
+func (c *Conn) waitOnce(at time.Time, moved <-chan struct{}) (err error, over bool) {
 	var timeout <-chan time.Time
 	if !at.IsZero() {
 		timer := time.NewTimer(time.Until(at))
@@ -302,7 +302,7 @@ func (c *Conn) isDead() bool {
 func (c *Conn) Passed(d Direction) int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.ways[d].passed
+	return c.flows[d].passed
 }
 
 // SetLinger calls SetLinger on the inner connection, if it has that method.

@@ -15,12 +15,12 @@ type DialFunc func(ctx context.Context, network, address string) (net.Conn, erro
 // Control wraps connections and injects faults into them. It is safe for concurrent
 // use.
 type Control struct {
-	mu      sync.Mutex
-	script  func(n int) []Fault
-	made    int
-	conns   []*Conn // open connections, and closed ones that are half-open
-	refuses bool
-	silent  bool
+	mu          sync.Mutex
+	script      func(n int) []Fault
+	made        int
+	conns       []*Conn // open connections, and closed ones that are half-open
+	refuses     bool
+	partitioned bool
 }
 
 // New returns a Control with no faults.
@@ -47,7 +47,7 @@ func (c *Control) Refuse(on bool) {
 // connections stay half-open.
 func (c *Control) Partition(on bool) {
 	c.mu.Lock()
-	c.silent = on
+	c.partitioned = on
 	c.mu.Unlock()
 	if on {
 		c.Inject(HalfOpen(Write, 0))
@@ -106,7 +106,7 @@ func (c *Control) forget(conn *Conn) {
 func (c *Control) Dialer(dial DialFunc) DialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		c.mu.Lock()
-		refuses, silent := c.refuses, c.silent
+		refuses, silent := c.refuses, c.partitioned
 		c.mu.Unlock()
 		switch {
 		case silent:
@@ -139,7 +139,7 @@ func (l *listener) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		l.control.mu.Lock()
-		refuses, silent := l.control.refuses, l.control.silent
+		refuses, silent := l.control.refuses, l.control.partitioned
 		l.control.mu.Unlock()
 		if refuses {
 			abort(inner)

@@ -23,12 +23,12 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 func wrapped(t *testing.T) (*Conn, *memnet.Conn, *Control) {
 	t.Helper()
 	control := New()
-	near, far := memnet.Pipe()
+	local, remote := memnet.Pipe()
 	t.Cleanup(func() {
 		control.Close()
-		far.Close()
+		remote.Close()
 	})
-	return control.Conn(near), far, control
+	return control.Conn(local), remote, control
 }
 
 func write(t *testing.T, w io.Writer, text string) {

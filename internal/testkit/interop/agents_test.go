@@ -36,14 +36,14 @@ func TestAgents_OverOurDatabase(t *testing.T) {
 // Testudo nodes work as clients of Wazuh's wazuh-db.
 func TestAgents_BesideRealDatabase(t *testing.T) {
 	each(t, func(t *testing.T, p plan) { testAgents(t, p, 60) },
-		plan{master: ours, workers: []maker{theirs}, keeping: external},
-		plan{master: theirs, workers: []maker{ours}, keeping: external},
+		plan{master: ours, workers: []impl{theirs}, dbMode: external},
+		plan{master: theirs, workers: []impl{ours}, dbMode: external},
 		oursOverTheirs)
 }
 
 func testAgents(t *testing.T, p plan, count int) {
 	c := newCluster(t, p)
-	k := newCrowd(c, count)
+	k := newAgentSet(c, count)
 	c.explain(
 		explanation{"our worker", namesDiffering, "the test has spoilt their groups"},
 		explanation{"our worker", `wazuh-db: WARNING: The groups were empty right after the set for agent`,
@@ -61,7 +61,7 @@ func testAgents(t *testing.T, p plan, count int) {
 }
 
 // steps returns a sequence of changes to the agents' data and groups.
-func (k *crowd) steps() []step {
+func (k *agentSet) steps() []step {
 	all := k.ids(nil)
 	count := len(all)
 	return []step{
@@ -69,7 +69,7 @@ func (k *crowd) steps() []step {
 		{"all get groups", func() { k.assign(someGroups(all, 0)) }},
 		{"keep-alives, and some say goodbye", func() {
 			k.stayAlive(all[:count/2])
-			k.sayGoodbye(all[count/2 : count/2+5])
+			k.disconnect(all[count/2 : count/2+5])
 		}},
 		{"others report something else", func() { k.report(2, all[count/3:]) }},
 		{"some get other groups", func() { k.assign(someGroups(all[:count/4], 1)) }},
@@ -86,7 +86,7 @@ func (k *crowd) steps() []step {
 
 // mismatch calls spoil to make each worker's groups differ from the master's, then
 // waits until every worker has requested and received all groups.
-func (k *crowd) mismatch(spoil func(w *node)) {
+func (k *agentSet) mismatch(spoil func(w *node)) {
 	k.c.t.Helper()
 	asked, got, named := map[*node]int{}, map[*node]int{}, map[*node]int{}
 	for _, w := range k.c.workers {
@@ -98,7 +98,7 @@ func (k *crowd) mismatch(spoil func(w *node)) {
 	for _, w := range k.c.workers {
 		w.waitFor(asked[w], askedForAll)
 		w.waitFor(got[w], gotAll)
-		if w.maker == ours {
+		if w.impl == ours {
 			w.waitFor(named[w], namesDiffering)
 		}
 	}

@@ -21,21 +21,21 @@ const key = "0123456789abcdefGHIJKLMNOPQRSTUV"
 // plan describes a test cluster: which implementation each node runs, and which
 // services.
 type plan struct {
-	master  maker
-	workers []maker
-	keeping keeping // by default each node uses its own implementation's database
-	enrols  bool    // agents enrol at all nodes
-	listens bool    // agents connect to all nodes
+	master  impl
+	workers []impl
+	dbMode  dbMode // by default each node uses its own implementation's database
+	enrols  bool   // agents enrol at all nodes
+	listens bool   // agents connect to all nodes
 }
 
 // The common combinations of the two implementations. "Under" names the master; "over"
 // names the implementation of the agent database.
 var (
-	oursUnderTheirs = plan{master: theirs, workers: []maker{ours}}
-	theirsUnderOurs = plan{master: ours, workers: []maker{theirs}}
-	theirsOverOurs  = plan{master: theirs, workers: []maker{theirs}, keeping: served}
-	oursOverTheirs  = plan{master: ours, workers: []maker{ours}, keeping: external}
-	mixedUnder      = func(m maker) plan { return plan{master: m, workers: []maker{ours, theirs}} }
+	oursUnderTheirs = plan{master: theirs, workers: []impl{ours}}
+	theirsUnderOurs = plan{master: ours, workers: []impl{theirs}}
+	theirsOverOurs  = plan{master: theirs, workers: []impl{theirs}, dbMode: served}
+	oursOverTheirs  = plan{master: ours, workers: []impl{ours}, dbMode: external}
+	mixedUnder      = func(m impl) plan { return plan{master: m, workers: []impl{ours, theirs}} }
 )
 
 func (p plan) String() string {
@@ -44,8 +44,8 @@ func (p plan) String() string {
 		names = append(names, string(w)+" worker")
 	}
 	text := strings.Join(names, " and ") + " under " + string(p.master) + " master"
-	if p.keeping != "" {
-		text += ", " + string(p.keeping)
+	if p.dbMode != "" {
+		text += ", " + string(p.dbMode)
 	}
 	return text
 }
@@ -79,7 +79,7 @@ type cluster struct {
 	dir       string
 	port      int
 	settings  map[string]string // cluster.json settings by dotted path
-	keeping   keeping
+	dbMode    dbMode
 	enrols    bool
 	listens   bool
 	master    *node
@@ -90,7 +90,7 @@ type cluster struct {
 
 // fastIntervals returns the cluster.json settings of all nodes, with intervals cut to
 // seconds.
-func quick() map[string]string {
+func fastIntervals() map[string]string {
 	return map[string]string{
 		"intervals.worker.sync_integrity":              "1",
 		"intervals.worker.sync_agent_info":             "2",
@@ -117,7 +117,7 @@ func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &cluster{t: t, reference: needReference(t), program: executable, dir: dir, port: freePort(t), settings: quick(), keeping: p.keeping, enrols: p.enrols, listens: p.listens}
+	c := &cluster{t: t, reference: needReference(t), program: executable, dir: dir, port: freePort(t), settings: fastIntervals(), dbMode: p.dbMode, enrols: p.enrols, listens: p.listens}
 	t.Cleanup(c.close)
 	c.explain(incompleteRuleset()...)
 	for _, f := range change {
@@ -131,11 +131,11 @@ func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)
 }
 
 // addWorker creates the home of a worker without any synchronised files.
-func (c *cluster) addWorker(m maker, name string) *node { return c.addWorkerIn(name, m, name) }
+func (c *cluster) addWorker(m impl, name string) *node { return c.addWorkerIn(name, m, name) }
 
 // addWorkerIn is like addWorker, but puts the home in dir. It doesn't add the node to
 // c.workers.
-func (c *cluster) addWorkerIn(dir string, m maker, name string) *node {
+func (c *cluster) addWorkerIn(dir string, m impl, name string) *node {
 	c.t.Helper()
 	n := c.add(m, worker, name, dir)
 	for _, path := range n.files() {
@@ -144,9 +144,9 @@ func (c *cluster) addWorkerIn(dir string, m maker, name string) *node {
 	return n
 }
 
-func (c *cluster) add(m maker, role, name, dir string) *node {
+func (c *cluster) add(m impl, role, name, dir string) *node {
 	c.t.Helper()
-	n := &node{maker: m, role: role, name: name, home: filepath.Join(c.dir, dir), keeping: c.keeping, cluster: c}
+	n := &node{impl: m, role: role, name: name, home: filepath.Join(c.dir, dir), dbMode: c.dbMode, cluster: c}
 	c.made = append(c.made, n)
 	var err error
 	switch {

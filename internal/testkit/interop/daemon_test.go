@@ -57,7 +57,7 @@ func lastLines(path string, n int) string {
 // waitForPort waits until a port of the node accepts connections.
 func (n *node) waitForPort(port int) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, patience, func() string {
+	wait(n.cluster.t, waitTimeout, func() string {
 		conn, err := net.DialTimeout("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)), time.Second)
 		if err != nil {
 			return err.Error() + n.tail()

@@ -17,15 +17,15 @@ import (
 )
 
 // dbMode selects a non-default way to provide the nodes' agent databases.
-type keeping string
+type dbMode string
 
 const (
 	// Testudo nodes are clients of Wazuh's wazuh-db.
-	external keeping = "beside a real database"
+	external dbMode = "beside a real database"
 	// Wazuh's cluster daemons are clients of Testudo's database.
-	served keeping = "over our database"
+	served dbMode = "over our database"
 	// Testudo nodes run in a Wazuh home, with their own database.
-	installed keeping = "in an installation"
+	installed dbMode = "in an installation"
 )
 
 // database is an agent database server that runs separately from its node.
@@ -34,19 +34,19 @@ type database struct {
 }
 
 // isExternal reports whether n is a Testudo node that uses wazuh-db.
-func (n *node) isExternal() bool { return n.maker == ours && n.keeping == external }
+func (n *node) isExternal() bool { return n.impl == ours && n.dbMode == external }
 
 // isServed reports whether n is a Wazuh node that uses Testudo's database.
-func (n *node) isServed() bool { return n.maker == theirs && n.keeping == served }
+func (n *node) isServed() bool { return n.impl == theirs && n.dbMode == served }
 
 // isInstalled reports whether n is a Testudo node in a Wazuh home, with its own
 // database.
-func (n *node) isInstalled() bool { return n.maker == ours && n.keeping == installed }
+func (n *node) isInstalled() bool { return n.impl == ours && n.dbMode == installed }
 
 // followsFiles reports whether the node creates database rows from client.keys and
 // etc/shared itself. Otherwise the test inserts them, in place of Wazuh's other
 // daemons.
-func (n *node) followsFiles() bool { return n.maker == ours && !n.isExternal() }
+func (n *node) followsFiles() bool { return n.impl == ours && !n.isExternal() }
 
 // startDatabase starts the node's separate database server, if it needs one.
 func (n *node) startDatabase() {
@@ -86,7 +86,7 @@ func (n *node) runRealDatabase() *database {
 		defer close(ended)
 		_ = cmd.Wait()
 	}()
-	wait(t, patience, func() string {
+	wait(t, waitTimeout, func() string {
 		c, err := n.dialDatabase()
 		if err != nil {
 			return err.Error()
@@ -148,7 +148,7 @@ func (n *node) serveOurDatabase() *database {
 }
 
 // databaseErrors returns the unexpected warnings and errors in wazuh-db's output.
-func (n *node) databaseComplaints(known []explanation) []string {
+func (n *node) databaseErrors(known []explanation) []string {
 	content, err := os.ReadFile(filepath.Join(n.home, realDatabaseOutput))
 	if err != nil {
 		return nil // the node has no wazuh-db

@@ -19,20 +19,20 @@ func enrolling(p plan) plan {
 // cluster.
 func TestEnrolment(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
-		s := newSignUp(newCluster(t, p))
+		s := newEnrolTest(newCluster(t, p))
 		number := 0
 		var some []keyhistory.Entry
 		for _, n := range s.nodes() {
-			s.refusesAll(n)
-			for _, e := range enrolees() {
+			s.checkRefusedLines(n)
+			for _, e := range enrolClients() {
 				number++
-				s.visit(e, n, number)
-				some = append(some, s.accepted(e, n, wish{name: fmt.Sprintf("some-%d", number)}))
+				s.exercise(e, n, number)
+				some = append(some, s.accepted(e, n, enrolRequest{name: fmt.Sprintf("some-%d", number)}))
 			}
 		}
 		for i, n := range []int{0, 2, 4} { // remove one agent of each node and replace another
 			s.administrate(some[n], some[n+1])
-			s.accepted(enrolees()[i%2], s.nodes()[i], wish{name: some[n].Name})
+			s.accepted(enrolClients()[i%2], s.nodes()[i], enrolRequest{name: some[n].Name})
 		}
 		s.verdict()
 		s.checkGroups(s.master)
@@ -44,7 +44,7 @@ func TestEnrolment(t *testing.T) {
 // time.
 func TestEnrolment_ManyAtOnce(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
-		s := newSignUp(newCluster(t, p))
+		s := newEnrolTest(newCluster(t, p))
 		s.atOnce = true
 		const atOnce, each = 15, 4
 		var all sync.WaitGroup
@@ -52,7 +52,7 @@ func TestEnrolment_ManyAtOnce(t *testing.T) {
 			for i := range atOnce {
 				all.Go(func() {
 					for j := range each {
-						s.accepted(enrolees()[0], n, wish{name: fmt.Sprintf("%s-%02d-%d", n.name, i, j)})
+						s.accepted(enrolClients()[0], n, enrolRequest{name: fmt.Sprintf("%s-%02d-%d", n.name, i, j)})
 					}
 				})
 			}
@@ -67,7 +67,7 @@ func TestEnrolment_ManyAtOnce(t *testing.T) {
 // retrying, and their agents get keys.
 func TestEnrolment_ServerAway(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
-		s := newSignUp(newCluster(t, p))
+		s := newEnrolTest(newCluster(t, p))
 		s.explain(
 			explanation{"our worker", `\[Enrolment\] Forwarding (a registration to the master failed|registrations to the master works again)`, "the server is away"},
 			explanation{"", `\[Master\] \[SendSync\] Error in SendSync \(parameters`, "the server is away"},
@@ -75,7 +75,7 @@ func TestEnrolment_ServerAway(t *testing.T) {
 		s.master.stopAuthd()
 		var waiting sync.WaitGroup
 		for _, w := range s.workers {
-			waiting.Go(func() { s.accepted(enrolees()[0], w, wish{name: "patient-" + w.name}) })
+			waiting.Go(func() { s.accepted(enrolClients()[0], w, enrolRequest{name: "patient-" + w.name}) })
 		}
 		for range 40 { // two seconds
 			pause()

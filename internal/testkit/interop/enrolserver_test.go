@@ -44,8 +44,8 @@ func (n *node) addAuth() error {
 func (n *node) enrolAddress() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(n.enrolPort)) }
 
 // enrolledBy returns the implementation of the node's enrolment server.
-func (n *node) enrolledBy() maker {
-	if n.maker == ours && !n.isExternal() && !n.isInstalled() {
+func (n *node) enrolledBy() impl {
+	if n.impl == ours && !n.isExternal() && !n.isInstalled() {
 		return ours
 	}
 	return theirs

@@ -39,7 +39,7 @@ func testFiles(t *testing.T, p plan) {
 	}
 	for _, w := range c.workers {
 		gone := []string{shared + "web"}
-		if w.maker == ours { // a Wazuh worker leaves nested empty directories behind
+		if w.impl == ours { // a Wazuh worker leaves nested empty directories behind
 			gone = append(gone, shared+"deep", shared+"thousand")
 		}
 		for _, path := range gone {
@@ -110,7 +110,7 @@ func oddNames(c *cluster) []step {
 	m := c.master
 	// Between two Wazuh nodes, a file named *.merged is mistaken for a bundle of files.
 	merged := "x.merged"
-	if m.maker == theirs && slices.ContainsFunc(c.workers, func(w *node) bool { return w.maker == theirs }) {
+	if m.impl == theirs && slices.ContainsFunc(c.workers, func(w *node) bool { return w.impl == theirs }) {
 		merged = "x.merge"
 	}
 	return []step{
@@ -164,7 +164,7 @@ func manyFiles(m *node) []step {
 func (n *node) acceptShrink() {
 	t := n.cluster.t
 	t.Helper()
-	if n.maker != ours {
+	if n.impl != ours {
 		return
 	}
 	n.waitFor(0, "Changes are held back")

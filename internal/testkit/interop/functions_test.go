@@ -12,7 +12,7 @@ import (
 
 // nodeRequests returns requests for the API functions that describe the node that runs
 // them.
-func alike() []request {
+func nodeRequests() []request {
 	f := func(module, function string, args map[string]any) request {
 		return request{module: module, function: function, kind: anyNode, args: args}
 	}
@@ -54,25 +54,25 @@ func itemsInOrder(answer string) string {
 }
 
 // anyWorkerName replaces the workers' names, so that their answers can be compared.
-var ownWords = strings.NewReplacer(`"w1"`, `"NODE"`, `"w2"`, `"NODE"`)
+var anyWorkerName = strings.NewReplacer(`"w1"`, `"NODE"`, `"w2"`, `"NODE"`)
 
 func TestRequests_Alike(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
 		c.explain(explanation{"", `ERROR: \[[^\]]+\] \[D API\] `, "what it is asked for is not there"})
 		for _, n := range c.nodes() {
-			n.ownRuleset()
+			n.copyRuleset()
 		}
 		c.start()
 		c.waitInStep()
 		for _, n := range c.nodes() {
 			n.fakeDaemons()
 		}
-		for _, r := range alike() {
+		for _, r := range nodeRequests() {
 			var answers []string
 			for _, w := range c.workers {
 				answer := c.master.askByOurs("dapi_fwd", w.name+" "+r.json())
-				answers = append(answers, ownWords.Replace(itemsInOrder(plainly(answer))))
+				answers = append(answers, anyWorkerName.Replace(itemsInOrder(normalise(answer))))
 			}
 			if answers[0] != answers[1] && outline(answers[0]) != outline(answers[1]) {
 				t.Errorf("%s:\n%s answers %.3000s\n%s answers %.3000s", r, c.workers[0], answers[0], c.workers[1], answers[1])
@@ -85,7 +85,7 @@ func TestRequests_Alike(t *testing.T) {
 
 // copyRuleset replaces the reference's symbolic link to the ruleset with a copy.
 // Testudo nodes don't follow such links out of their homes.
-func (n *node) ownRuleset() {
+func (n *node) copyRuleset() {
 	t := n.cluster.t
 	t.Helper()
 	path := filepath.Join(n.home, "ruleset")
@@ -109,7 +109,7 @@ func TestRequests_Executor(t *testing.T) {
 		if !c.offers("glue") {
 			t.Skip("the reference has no program for executor.program")
 		}
-		k := newCrowd(c, 2)
+		k := newAgentSet(c, 2)
 		w := c.workers[0]
 		w.write("etc/testudo.yaml", "metrics:\n  address: \"\"\nexecutor:\n  program: "+filepath.Join(c.reference, "glue")+"\n")
 		c.explain(explanation{"", `ERROR: \[[^\]]+\] \[(D API|Executor)\] `, "agents without an inventory"})
@@ -125,7 +125,7 @@ func TestRequests_Executor(t *testing.T) {
 		for _, id := range []string{"002", "001"} { // 002 is on the Testudo worker, 001 on the Wazuh worker
 			r := request{module: "wazuh.syscollector", function: "get_item_agent", kind: distributed, nodes: c.names(),
 				args: map[string]any{"agent_list": []string{id}, "element_type": "hardware"}, complete: true}
-			answer := ownWords.Replace(answerInOrder(plainly(w.askByOurs("dapi", r.json()))))
+			answer := anyWorkerName.Replace(answerInOrder(normalise(w.askByOurs("dapi", r.json()))))
 			answers = append(answers, strings.ReplaceAll(answer, id, "AGENT"))
 			t.Logf("agent %s: %.1500s", id, answer)
 		}

@@ -8,9 +8,9 @@ import (
 
 // inInstallations returns a plan in which all nodes run in Wazuh homes, which Wazuh's
 // client programs need.
-func inInstallations(m maker) plan {
+func inInstallations(m impl) plan {
 	p := mixedUnder(m)
-	p.keeping = installed
+	p.dbMode = installed
 	return p
 }
 
@@ -21,7 +21,7 @@ var timesOfHealth = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z|\d+\.\d+s|n/a|c
 func TestLocalPrograms_ClusterControl(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
-		k := newCrowd(c, 7)
+		k := newAgentSet(c, 7)
 		if !c.offers("control") {
 			t.Skip("the reference has no cluster_control")
 		}
@@ -91,7 +91,7 @@ func questions() []question {
 func TestLocalPrograms_Commands(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
-		k := newCrowd(c, 6)
+		k := newAgentSet(c, 6)
 		c.start()
 		k.enrol()
 		k.report(1, k.ids(nil))
@@ -100,7 +100,7 @@ func TestLocalPrograms_Commands(t *testing.T) {
 		c.waitInStep()
 		c.explain(explanation{"", `ERROR: \[Local [^\]]+\] \[Main\] Internal error processing request 'b'(get_nodes|dapi_fwd|nonsense)''`, "it was asked for what is not there"})
 		for _, q := range questions() {
-			q.put(c)
+			q.run(c)
 		}
 		c.verify()
 	}, inInstallations(theirs), inInstallations(ours))
@@ -108,21 +108,21 @@ func TestLocalPrograms_Commands(t *testing.T) {
 
 // run sends the question to the selected nodes with each client and compares the
 // answers.
-func (q question) put(c *cluster) {
+func (q question) run(c *cluster) {
 	c.t.Helper()
 	first := ""
 	for _, n := range c.nodes() {
 		if q.at != nil && !q.at(n) {
 			continue
 		}
-		for i, a := range c.askers() {
-			if a.maker == theirs && !q.both {
+		for i, a := range c.localClients() {
+			if a.impl == theirs && !q.both {
 				continue
 			}
-			got := plainly(a.ask(n, q.command, q.payload))
+			got := normalise(a.ask(n, q.command, q.payload))
 			for _, part := range q.want {
 				if !strings.Contains(got, strings.ReplaceAll(part, `": `, `":`)) {
-					c.t.Errorf("%s %s at %s, by %s client: no %s in %s", q.command, q.payload, n, a.maker, part, got)
+					c.t.Errorf("%s %s at %s, by %s client: no %s in %s", q.command, q.payload, n, a.impl, part, got)
 				}
 			}
 			if q.moving {
@@ -132,7 +132,7 @@ func (q question) put(c *cluster) {
 				first = got
 			}
 			if got != first {
-				c.t.Errorf("%s %s at %s, by %s client:\n%s\nat first\n%s", q.command, q.payload, n, a.maker, got, first)
+				c.t.Errorf("%s %s at %s, by %s client:\n%s\nat first\n%s", q.command, q.payload, n, a.impl, got, first)
 			}
 		}
 	}
@@ -150,25 +150,25 @@ func TestLocalPrograms_Sendsync(t *testing.T) {
 		heard := c.master.serveDaemon("queue/sockets/auth", `{"error":0,"data":{"id":"001","key":"Köln"}}`)
 		const message = `{"daemon_name": "authd", "message": {"function": "add", "arguments": {"name": "a", "ip": "any"}}}`
 		w := c.workers[0]
-		for _, a := range c.askers() {
+		for _, a := range c.localClients() {
 			for _, command := range []string{"sendsync", "sendasync"} {
-				if command == "sendsync" && a.maker == theirs {
+				if command == "sendsync" && a.impl == theirs {
 					continue // Wazuh's Python client doesn't read the delayed reply; only its C programs do
 				}
-				if got := a.ask(w, command, message); plainly(got) != `{"data":{"id":"001","key":"Köln"},"error":0}` {
-					t.Errorf("%s at %s, by %s client: %s", command, w, a.maker, got)
+				if got := a.ask(w, command, message); normalise(got) != `{"data":{"id":"001","key":"Köln"},"error":0}` {
+					t.Errorf("%s at %s, by %s client: %s", command, w, a.impl, got)
 				}
-				if got := plainly(<-heard); got != `{"arguments":{"ip":"any","name":"a"},"function":"add"}` {
+				if got := normalise(<-heard); got != `{"arguments":{"ip":"any","name":"a"},"function":"add"}` {
 					t.Errorf("the daemon heard %s", got)
 				}
 				if got := a.ask(w, command, `{"daemon_name": "remoted", "message": "x"}`); !strings.Contains(got, "1013") {
-					t.Errorf("%s to a daemon that is not there, at %s, by %s client: %s", command, w, a.maker, got)
+					t.Errorf("%s to a daemon that is not there, at %s, by %s client: %s", command, w, a.impl, got)
 				}
 				if got := a.ask(w, command, `{"daemon_name": "nobody", "message": "x"}`); !strings.Contains(got, "1014") {
-					t.Errorf("%s to an unknown daemon, at %s, by %s client: %s", command, w, a.maker, got)
+					t.Errorf("%s to an unknown daemon, at %s, by %s client: %s", command, w, a.impl, got)
 				}
 			}
 		}
 		c.verify()
-	}, plan{master: theirs, workers: []maker{ours}, keeping: installed}, plan{master: ours, workers: []maker{theirs}, keeping: installed})
+	}, plan{master: theirs, workers: []impl{ours}, dbMode: installed}, plan{master: ours, workers: []impl{theirs}, dbMode: installed})
 }

@@ -40,7 +40,7 @@ func (n *node) count(pattern string) int {
 // waitFor waits until the number of log lines that match pattern exceeds before.
 func (n *node) waitFor(before int, pattern string) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, patience, func() string {
+	wait(n.cluster.t, waitTimeout, func() string {
 		if n.count(pattern) > before {
 			return ""
 		}
@@ -70,7 +70,7 @@ func (n *node) unexplained(known []explanation) []string {
 	explained := false // whether the previous log line was an expected warning or error
 	for i, line := range n.lines() {
 		if n.leaving > 0 && i == n.leaving {
-			known = append(slices.Clone(known), parting()...)
+			known = append(slices.Clone(known), shutdownErrors()...)
 		}
 		level := logLine.FindStringSubmatch(line)
 		switch {
@@ -86,7 +86,7 @@ func (n *node) unexplained(known []explanation) []string {
 			}
 		}
 	}
-	return append(append(bad, n.crashes(known)...), n.databaseComplaints(known)...)
+	return append(append(bad, n.crashes(known)...), n.databaseErrors(known)...)
 }
 
 // incompleteRuleset returns the warnings expected from a worker whose ruleset refers to
@@ -99,7 +99,7 @@ func incompleteRuleset() []explanation {
 }
 
 // shutdownErrors returns the errors expected while a node or its peer is being stopped.
-func parting() []explanation {
+func shutdownErrors() []explanation {
 	return []explanation{
 		{
 			"our master", `Error during connection with '[^']+': (connection reset by peer|broken pipe)\.$`,
@@ -120,7 +120,7 @@ func (n *node) crashes(known []explanation) []string {
 		return nil
 	}
 	pattern := fatal
-	if n.maker == theirs {
+	if n.impl == theirs {
 		pattern = unhandled
 	}
 	var bad []string
@@ -140,6 +140,6 @@ func (n *node) isKnown(line string, known []explanation) bool {
 
 // waitTimeout bounds every wait. Most take a second or two, but the machine may be
 // busy.
-const patience = 2 * time.Minute
+const waitTimeout = 2 * time.Minute
 
 func matches(pattern, text string) bool { return regexp.MustCompile(pattern).MatchString(text) }

@@ -15,11 +15,11 @@ import (
 )
 
 // impl names an implementation: Testudo (ours) or Wazuh (theirs).
-type maker string
+type impl string
 
 const (
-	ours   maker = "our"
-	theirs maker = "their"
+	ours   impl = "our"
+	theirs impl = "their"
 )
 
 const (
@@ -29,15 +29,15 @@ const (
 
 // node returns the explanation.who prefix that matches all nodes of this
 // implementation.
-func (m maker) node() string { return string(m) + " " }
+func (m impl) node() string { return string(m) + " " }
 
 // node is one node of a cluster: a home, and a process when it runs.
 type node struct {
-	maker   maker
+	impl    impl
 	role    string
 	name    string
 	home    string
-	keeping keeping
+	dbMode  dbMode
 	cluster *cluster
 
 	enrolPort    int    // 0 if enrolment is off
@@ -63,7 +63,7 @@ type process struct {
 func (n *node) String() string { return n.kind() + " " + n.name }
 
 // kind returns the implementation and role, such as "our worker".
-func (n *node) kind() string { return string(n.maker) + " " + n.role }
+func (n *node) kind() string { return string(n.impl) + " " + n.role }
 
 // start starts the node's process, and its database server if it needs one.
 func (n *node) start() {
@@ -91,7 +91,7 @@ func (n *node) start() {
 }
 
 func (n *node) command() *exec.Cmd {
-	if n.maker == theirs {
+	if n.impl == theirs {
 		cmd := exec.Command(filepath.Join(n.cluster.reference, "run"), n.home, "-d")
 		cmd.Env = n.environment()
 		return cmd
@@ -167,7 +167,7 @@ func (n *node) write(path, content string) {
 // master may write merged.mg into a group directory that is being deleted.
 func (n *node) remove(path string) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, patience, func() string {
+	wait(n.cluster.t, waitTimeout, func() string {
 		if err := os.RemoveAll(filepath.Join(n.home, path)); err != nil {
 			return err.Error()
 		}
@@ -227,17 +227,17 @@ func (n *node) removeHome() error {
 }
 
 // pollInterval is the time between two checks of a condition.
-const turn = 50 * time.Millisecond
+const pollInterval = 50 * time.Millisecond
 
-func pause() { <-time.After(turn) }
+func pause() { <-time.After(pollInterval) }
 
 // wait polls until check returns "". After limit it fails the test with the last
 // result.
-func wait(t *testing.T, limit time.Duration, wrong func() string) {
+func wait(t *testing.T, limit time.Duration, check func() string) {
 	t.Helper()
 	deadline := time.Now().Add(limit)
 	for {
-		why := wrong()
+		why := check()
 		if why == "" {
 			return
 		}

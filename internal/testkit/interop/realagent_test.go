@@ -66,9 +66,9 @@ func (a *realAgent) starts() int {
 // its group and reports to the node at.
 func (a *realAgent) settle(starts int, group string, at *node) {
 	a.c.t.Helper()
-	wait(a.c.t, agentPatience, func() string {
+	wait(a.c.t, agentTimeout, func() string {
 		want := a.c.master.read(shared + group + "/merged.mg")
-		row := a.c.master.tell("global get-agent-info 1")
+		row := a.c.master.exec("global get-agent-info 1")
 		switch {
 		case a.starts() < starts:
 			return fmt.Sprintf("the agent has started %d times, not %d", a.starts(), starts)
@@ -92,7 +92,7 @@ func (a *realAgent) failLogin(user string, at *node) {
 	if err := errors.Join(err, f.Close()); err != nil {
 		a.c.t.Fatal(err)
 	}
-	wait(a.c.t, agentPatience, func() string {
+	wait(a.c.t, agentTimeout, func() string {
 		for line := range strings.Lines(at.read("logs/alerts/alerts.json")) {
 			if strings.Contains(line, `"srcuser":"`+user+`"`) && strings.Contains(line, `"id":"5710"`) {
 				return ""
@@ -107,11 +107,11 @@ func (a *realAgent) failLogin(user string, at *node) {
 func (c *cluster) startListeners(groups ...string) {
 	c.t.Helper()
 	for _, n := range c.nodes() {
-		if n.maker == ours {
+		if n.impl == ours {
 			continue
 		}
 		for _, group := range groups {
-			n.tell("global insert-agent-group " + group)
+			n.exec("global insert-agent-group " + group)
 		}
 		n.agentPort = freePort(c.t)
 		n.stopListener = n.startDaemon("listener", strconv.Itoa(n.agentPort))
@@ -128,20 +128,20 @@ func (c *cluster) insertFirstAgent() {
 			continue
 		}
 		var fields []string
-		wait(c.t, agentPatience, func() string {
+		wait(c.t, agentTimeout, func() string {
 			if fields = strings.Fields(w.read(keysFile)); len(fields) != 4 {
 				return w.String() + " doesn't have the agent's key"
 			}
 			return ""
 		})
-		w.tell("global insert-agent " + text(map[string]any{
+		w.exec("global insert-agent " + text(map[string]any{
 			"id": 1, "name": fields[1], "register_ip": fields[2], "internal_key": fields[3], "date_add": 0,
 		}))
 	}
 }
 
 // agentTimeout is long enough for an agent to restart or fail over to the next node.
-const agentPatience = 2 * time.Minute
+const agentTimeout = 2 * time.Minute
 
 // A Wazuh agent enrols, gets its files, sends events, follows a change of its group,
 // restarts on command and moves to another node when its own is killed.
@@ -171,7 +171,7 @@ func TestRealAgent(t *testing.T) {
 		a.settle(2, "default", w1) // the agent restarts when it receives new files
 		a.failLogin("first", w1)
 
-		c.master.tell(`global set-agent-groups {"mode":"override","sync_status":"syncreq","source":"remote","data":[{"id":1,"groups":["web"]}]}`)
+		c.master.exec(`global set-agent-groups {"mode":"override","sync_status":"syncreq","source":"remote","data":[{"id":1,"groups":["web"]}]}`)
 		a.settle(3, "web", w1)
 		a.failLogin("second", w1)
 
@@ -185,7 +185,7 @@ func TestRealAgent(t *testing.T) {
 
 		c.explain(interrupted()...)
 		w1.end(syscall.SIGKILL)
-		if w1.maker == theirs {
+		if w1.impl == theirs {
 			w1.stopListener()
 		}
 		a.settle(4, "web", w2)
@@ -193,8 +193,8 @@ func TestRealAgent(t *testing.T) {
 		w1.start()
 		c.verify()
 	},
-		plan{master: ours, workers: []maker{ours, ours}, enrols: true, listens: true},
-		plan{master: ours, workers: []maker{theirs, ours}, enrols: true, listens: true},
-		plan{master: theirs, workers: []maker{ours, theirs}, enrols: true, listens: true},
+		plan{master: ours, workers: []impl{ours, ours}, enrols: true, listens: true},
+		plan{master: ours, workers: []impl{theirs, ours}, enrols: true, listens: true},
+		plan{master: theirs, workers: []impl{ours, theirs}, enrols: true, listens: true},
 	)
 }

@@ -42,7 +42,7 @@ func refused(name, reason string, spoil, repair func(*cluster, *node)) refusal {
 // that.
 func otherVersion(c *cluster, _ *node) {
 	for _, n := range c.nodes() {
-		if n.maker == ours {
+		if n.impl == ours {
 			n.write("etc/testudo.yaml", "version: 4.7.4\nmetrics:\n  address: \"\"\n")
 			if n == c.master {
 				n.stop()
@@ -54,7 +54,7 @@ func otherVersion(c *cluster, _ *node) {
 
 func sameVersion(c *cluster, _ *node) {
 	for _, n := range c.nodes() {
-		if n.maker == ours {
+		if n.impl == ours {
 			n.write("etc/testudo.yaml", "metrics:\n  address: \"\"\n")
 			if n == c.master {
 				n.stop()
@@ -73,7 +73,7 @@ func TestRefused(t *testing.T) {
 func testRefused(t *testing.T, p plan) {
 	c := newCluster(t, p)
 	w := c.workers[0]
-	c.explain(parting()...)
+	c.explain(shutdownErrors()...)
 	c.startMaster()
 	for _, r := range refusals() {
 		r.spoil(c, w)
@@ -81,7 +81,7 @@ func testRefused(t *testing.T, p plan) {
 		w.start()
 		w.waitFor(atWorker, r.worker)
 		c.master.waitFor(atMaster, r.master)
-		if w.maker == theirs { // a Wazuh worker logs every attempt; a Testudo worker only the first
+		if w.impl == theirs { // a Wazuh worker logs every attempt; a Testudo worker only the first
 			w.waitFor(atWorker+1, r.worker)
 		}
 		c.explain(
@@ -118,11 +118,11 @@ func TestDuplicateName(t *testing.T) {
 
 func testDuplicateName(t *testing.T, p plan) {
 	c := newCluster(t, p)
-	c.explain(parting()...)
+	c.explain(shutdownErrors()...)
 	c.start()
 	c.waitInStep()
 	first, other := c.workers[0], ours
-	if first.maker == ours {
+	if first.impl == ours {
 		other = theirs
 	}
 	second := c.addWorkerIn("twin", other, first.name)

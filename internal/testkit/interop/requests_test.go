@@ -8,7 +8,7 @@ import (
 )
 
 // requestCase is a distributed API request with the expected answer.
-type asked struct {
+type requestCase struct {
 	request
 	want   []string // substrings that every node's answer must contain
 	once   bool     // send only with Testudo's client, not also through Wazuh's API code
@@ -24,7 +24,7 @@ const (
 )
 
 // requestsFor returns requests about nodes, covering all three request types.
-func requestsFor(c *cluster) []asked {
+func requestsFor(c *cluster) []requestCase {
 	names := c.names()
 	to := func(nodes ...string) map[string]any { return map[string]any{"node_list": nodes} }
 	synced := request{module: wazuhCluster, function: "get_ruleset_sync_status", kind: distributed, async: true, nodes: names}
@@ -41,7 +41,7 @@ func requestsFor(c *cluster) []asked {
 	master := func(function string, args map[string]any) request {
 		return request{module: wazuhCluster, function: function, kind: masterNode, async: true, client: "lc", args: args, nodes: names}
 	}
-	return []asked{
+	return []requestCase{
 		{request: request{module: wazuhCluster, function: "get_node_wrapper", kind: anyNode}, want: []string{`"node":"m"`}, once: true},
 		{request: request{module: wazuhCluster, function: "read_config_wrapper", kind: anyNode}, want: []string{`"node_name":"m"`}, once: true},
 		{request: master("get_nodes_info", nil), want: []string{`"total_affected_items":3`, `"name":"w2"`}},
@@ -88,18 +88,18 @@ func TestRequests(t *testing.T) {
 			n.fakeDaemons()
 		}
 		for _, r := range requestsFor(c) {
-			r.put(c)
+			r.run(c)
 		}
 		c.verify()
 	}, inInstallations(theirs), inInstallations(ours))
 }
 
 // run sends the request to every node and compares the answers.
-func (r asked) put(c *cluster) {
+func (r requestCase) run(c *cluster) {
 	c.t.Helper()
 	first := ""
 	check := func(who, answer string) {
-		got := answerInOrder(plainly(answer))
+		got := answerInOrder(normalise(answer))
 		for _, part := range r.want {
 			if !strings.Contains(got, part) {
 				c.t.Errorf("%s, %s: no %s in %s", r, who, part, got)
@@ -116,7 +116,7 @@ func (r asked) put(c *cluster) {
 		}
 	}
 	for _, n := range c.nodes() {
-		if n.role == worker || r.kind != distributed || n.maker == ours { // a Wazuh master's socket can't distribute a request
+		if n.role == worker || r.kind != distributed || n.impl == ours { // a Wazuh master's socket can't distribute a request
 			check("asked of "+n.String(), n.askByOurs("dapi", r.json()))
 		}
 		if !r.once && c.offers("call") {
@@ -170,12 +170,12 @@ func inOrder(name string, v any) any {
 func TestRequests_Agents(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
-		k := newCrowd(c, 9)
+		k := newAgentSet(c, 9)
 		k.at[9], k.at[4] = c.master, c.master
 		c.start()
 		k.enrol()
 		k.report(1, k.ids(nil))
-		k.sayGoodbye([]int{6})
+		k.disconnect([]int{6})
 		k.assign(someGroups(k.ids(nil), 0))
 		k.waitAlike()
 		for _, n := range c.nodes() {
@@ -183,7 +183,7 @@ func TestRequests_Agents(t *testing.T) {
 			n.listenToAgents()
 		}
 		for _, r := range requestsForAgents(c) {
-			r.put(c)
+			r.run(c)
 			if r.sent == "" {
 				continue
 			}
@@ -195,7 +195,7 @@ func TestRequests_Agents(t *testing.T) {
 	}, inInstallations(theirs), inInstallations(ours))
 }
 
-func requestsForAgents(c *cluster) []asked {
+func requestsForAgents(c *cluster) []requestCase {
 	names := c.names()
 	const wazuhAgent = "wazuh.agent"
 	ask := func(function, kind string, args map[string]any) request {
@@ -206,7 +206,7 @@ func requestsForAgents(c *cluster) []asked {
 	overview.module = "wazuh.core.agent"
 	everyone := ask("restart_agents", distributed, map[string]any{"agent_list": "*"})
 	everyone.broadcasting = true
-	return []asked{
+	return []requestCase{
 		{request: overview, want: []string{`"totalItems":9`, `"node_name":"w1"`, `"node_name":"w2"`}, once: true},
 		{request: ask("get_agents", masterNode, map[string]any{"agent_list": list, "select": []string{"id", "node_name", "group"}}),
 			want: []string{`"total_affected_items":9`, `"node_name":"m"`, "1701", `["099"]`}},

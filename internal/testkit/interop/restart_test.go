@@ -26,7 +26,7 @@ func testRestart(t *testing.T, p plan) {
 			number++
 			c.master.write(fmt.Sprintf("%sbetween%d", lists, number), "while one of us was away\n")
 			c.master.write(rules, ruleFile(fmt.Sprint("round ", number)))
-			c.comeBack(n)
+			c.restart(n)
 			c.waitInStep()
 			t.Log("in step after", signal, "to", n, "between transfers")
 		}
@@ -35,7 +35,7 @@ func testRestart(t *testing.T, p plan) {
 		for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
 			number++
 			c.endInTransfer(n, signal, number)
-			c.comeBack(n)
+			c.restart(n)
 			c.waitInStep()
 			t.Log("in step after", signal, "to", n, "in a transfer")
 		}
@@ -44,7 +44,7 @@ func testRestart(t *testing.T, p plan) {
 }
 
 // restart starts a stopped node and waits until the affected workers have reconnected.
-func (c *cluster) comeBack(n *node) {
+func (c *cluster) restart(n *node) {
 	c.t.Helper()
 	before := make([]int, len(c.workers))
 	for i, w := range c.workers {
@@ -79,7 +79,7 @@ func (c *cluster) endInTransfer(n *node, signal syscall.Signal, number int) {
 // interrupted returns the warnings and errors expected after a peer is stopped or
 // killed.
 func interrupted() []explanation {
-	return append(parting(), []explanation{
+	return append(shutdownErrors(), []explanation{
 		{"our master", `WARNING: .*Invalid shared file`, "files of random bytes stay out of merged.mg"},
 		mergedAnew(),
 		{"our worker", `Could not connect to master\. Trying again in 1 seconds\.`, "nobody listens while the master is away"},

@@ -18,7 +18,7 @@ type snapshot struct {
 	Inventory []row
 }
 
-func (k *crowd) snapshot(n *node) *snapshot {
+func (k *agentSet) snapshot(n *node) *snapshot {
 	t := k.c.t
 	t.Helper()
 	tables, err := n.readTables()
@@ -33,12 +33,12 @@ func (k *crowd) snapshot(n *node) *snapshot {
 	}
 	s := &snapshot{Tables: tables, Schema: schema}
 	for _, id := range []string{"001", "002"} {
-		s.Inventory = append(s.Inventory, row{id: n.tell("agent " + id + " sql SELECT * FROM sys_programs ORDER BY name, version")})
+		s.Inventory = append(s.Inventory, row{id: n.exec("agent " + id + " sql SELECT * FROM sys_programs ORDER BY name, version")})
 	}
 	return s
 }
 
-func (k *crowd) sameAs(before *snapshot, who string) {
+func (k *agentSet) sameAs(before *snapshot, who string) {
 	k.c.t.Helper()
 	if diff := cmp.Diff(before, k.snapshot(k.c.master), cmp.AllowUnexported(tables{})); diff != "" {
 		k.c.t.Errorf("%s reads something else: %s", who, short(diff))
@@ -47,14 +47,14 @@ func (k *crowd) sameAs(before *snapshot, who string) {
 
 // change writes agent data, keep-alives, groups and inventory to the master's
 // databases, and returns a snapshot.
-func (k *crowd) change(round int) *snapshot {
+func (k *agentSet) change(round int) *snapshot {
 	k.c.t.Helper()
 	all := k.ids(nil)
 	k.report(round, all[round:])
 	k.stayAlive(all[:round+1])
 	k.assign(someGroups(all[round:], round))
 	for _, id := range []string{"001", "002"} {
-		k.c.master.tell("agent " + id + " dbsync packages INSERTED " + text(map[string]any{
+		k.c.master.exec("agent " + id + " dbsync packages INSERTED " + text(map[string]any{
 			"scan_time": "2026/01/01 00:00:00", "name": "paket-ü", "version": strings.Repeat("1.", round) + "0", "architecture": "amd64",
 			"format": "deb", "location": "", "priority": "optional", "groups": "utils", "size": 100 * round, "vendor": "someone",
 			"install_time": nil, "multiarch": nil, "source": nil, "description": "packt \"ein\"", "checksum": agentKey(round), "item_id": agentKey(round),
@@ -68,9 +68,9 @@ func (k *crowd) change(round int) *snapshot {
 func (n *node) embed(embedded bool) {
 	n.cluster.t.Helper()
 	who := "external"
-	n.keeping = external
+	n.dbMode = external
 	if embedded {
-		who, n.keeping = "embedded", ""
+		who, n.dbMode = "embedded", ""
 	}
 	settings := "metrics:\n  address: \"\"\nservices:\n  agentdb: " + who + "\n"
 	if err := os.WriteFile(filepath.Join(n.home, "etc/testudo.yaml"), []byte(settings), 0o640); err != nil {
@@ -81,12 +81,12 @@ func (n *node) embed(embedded bool) {
 // wazuh-db and a Testudo node take turns on the same database file, and each reads what
 // the other wrote.
 func TestSameFile(t *testing.T) {
-	each(t, testSameFile, plan{master: ours, keeping: external})
+	each(t, testSameFile, plan{master: ours, dbMode: external})
 }
 
 func testSameFile(t *testing.T, p plan) {
 	c := newCluster(t, p)
-	k := newCrowd(c, 40)
+	k := newAgentSet(c, 40)
 	m := c.master
 	m.startDatabase()
 	k.insert(m)
@@ -102,7 +102,7 @@ func testSameFile(t *testing.T, p plan) {
 		m.embed(false)
 		m.startDatabase()
 		k.sameAs(written, "the real daemon")
-		if got := m.tell("global sql PRAGMA integrity_check"); got != `[{"integrity_check":"ok"}]` {
+		if got := m.exec("global sql PRAGMA integrity_check"); got != `[{"integrity_check":"ok"}]` {
 			t.Errorf("integrity check after %v: %s", signal, got)
 		}
 		written = k.change(round + 1)
@@ -119,7 +119,7 @@ func testSameFile(t *testing.T, p plan) {
 func TestSameFile_InUse(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
-		k := newCrowd(c, 5)
+		k := newAgentSet(c, 5)
 		m := c.master
 		m.startDatabase()
 		k.insert(m)
@@ -129,7 +129,7 @@ func TestSameFile_InUse(t *testing.T) {
 		ended := m.process.ended
 		select {
 		case <-ended:
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Fatal("our node runs beside a real database daemon", m.tail())
 		}
 		if code := m.process.cmd.ProcessState.ExitCode(); code == 0 {
@@ -144,5 +144,5 @@ func TestSameFile_InUse(t *testing.T) {
 		c.explain(explanation{"our master", refusal, "a real database daemon runs there"})
 		k.sameAs(before, "the real daemon")
 		c.checkLogs()
-	}, plan{master: ours, keeping: external})
+	}, plan{master: ours, dbMode: external})
 }

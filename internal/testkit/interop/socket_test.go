@@ -18,19 +18,19 @@ const socket = "queue/db/wdb"
 
 // dbConn is a connection to an agent database. It implements the framing itself, to
 // stay independent of the code under test (docs/agentdb.md §2).
-type conversation struct{ conn net.Conn }
+type dbConn struct{ conn net.Conn }
 
-func (n *node) dialDatabase() (*conversation, error) {
+func (n *node) dialDatabase() (*dbConn, error) {
 	conn, err := net.DialTimeout("unix", filepath.Join(n.home, socket), 5*time.Second)
 	if err != nil {
 		return nil, fmt.Errorf("database of %s: %w", n, err)
 	}
-	return &conversation{conn}, nil
+	return &dbConn{conn}, nil
 }
 
 // ask sends a request and splits the answer into its first word and the rest.
-func (c *conversation) ask(request string) (word, payload string, err error) {
-	if err := c.conn.SetDeadline(time.Now().Add(patience)); err != nil {
+func (c *dbConn) ask(request string) (word, payload string, err error) {
+	if err := c.conn.SetDeadline(time.Now().Add(waitTimeout)); err != nil {
 		return "", "", err
 	}
 	message := binary.LittleEndian.AppendUint32(nil, uint32(len(request)))
@@ -54,7 +54,7 @@ var errRefused = errors.New("the database refuses")
 
 // exec sends a request and returns the payload of its "ok" answer. Any other answer is
 // an error.
-func (c *conversation) tell(request string) (string, error) {
+func (c *dbConn) exec(request string) (string, error) {
 	word, payload, err := c.ask(request)
 	if err == nil && word != "ok" {
 		err = fmt.Errorf("%w: %s %s", errRefused, word, payload)
@@ -67,14 +67,14 @@ func (c *conversation) tell(request string) (string, error) {
 
 // exec sends one request to the node's database and fails the test unless the answer is
 // "ok".
-func (n *node) tell(request string) string {
+func (n *node) exec(request string) string {
 	n.cluster.t.Helper()
 	c, err := n.dialDatabase()
 	if err != nil {
 		n.cluster.t.Fatal(err)
 	}
 	defer c.conn.Close()
-	payload, err := c.tell(request)
+	payload, err := c.exec(request)
 	if err != nil {
 		n.cluster.t.Fatalf("%s: %v", n, err)
 	}
@@ -82,7 +82,7 @@ func (n *node) tell(request string) string {
 }
 
 // execAll is like exec for many requests, which it spreads over a few connections.
-func (n *node) tellAll(requests []string) {
+func (n *node) execAll(requests []string) {
 	t := n.cluster.t
 	t.Helper()
 	const connections = 6
@@ -100,7 +100,7 @@ func (n *node) tellAll(requests []string) {
 				if err != nil {
 					continue // keep draining the channel, so that the sender doesn't block
 				}
-				if _, err = c.tell(request); err != nil {
+				if _, err = c.exec(request); err != nil {
 					t.Errorf("%s: %v", n, err)
 				}
 			}
@@ -129,8 +129,8 @@ func (n *node) rows(statement string) ([]row, error) {
 	return c.rows(statement)
 }
 
-func (c *conversation) rows(statement string) (rows []row, err error) {
-	payload, err := c.tell("global sql " + statement)
+func (c *dbConn) rows(statement string) (rows []row, err error) {
+	payload, err := c.exec("global sql " + statement)
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +142,7 @@ func (c *conversation) rows(statement string) (rows []row, err error) {
 
 // rowsOfAgents runs an SQL query for one range of agent IDs at a time and calls f for
 // each row. The word AGENTS in statement is replaced by "BETWEEN x AND y".
-func (c *conversation) rowsOfAgents(statement string, f func(id int, r row)) error {
+func (c *dbConn) rowsOfAgents(statement string, f func(id int, r row)) error {
 	last, err := c.rows("SELECT max(id) AS id FROM agent")
 	if err != nil {
 		return err

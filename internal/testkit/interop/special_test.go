@@ -110,20 +110,20 @@ func testTooLarge(t *testing.T, p plan) {
 		c.master.write(lists+string(rune('a'+i%26))+strings.Repeat("x", i/26), noise(uint64(100+i), 150_000))
 	}
 	for _, w := range c.workers {
-		wait(t, patience, func() string {
+		wait(t, waitTimeout, func() string {
 			if why := w.differs(); why != "" && !strings.Contains(why, large) {
 				return why + w.tail()
 			}
 			return ""
 		})
-		if w.maker == ours && c.master.maker == ours {
-			wait(t, patience, w.differs)
+		if w.impl == ours && c.master.impl == ours {
+			wait(t, waitTimeout, w.differs)
 		} else if w.has(large) {
 			t.Errorf("%s has the large file", w)
 		}
 	}
-	if c.master.maker == ours {
-		wait(t, patience, func() string { return c.failedState(large, "w2", "too large") })
+	if c.master.impl == ours {
+		wait(t, waitTimeout, func() string { return c.failedState(large, "w2", "too large") })
 	}
 	c.master.remove(large)
 	c.waitInStep()
@@ -171,12 +171,12 @@ func testNamesThatDoNotTravel(t *testing.T, p plan) {
 	for _, name := range own {
 		w.write(lists+name, "a worker's own")
 	}
-	if c.master.maker == theirs {
+	if c.master.impl == theirs {
 		c.master.write(lists+"their\ttab", "a master's own")
 	}
 	c.master.write(rules, ruleFile("beside them"))
 	c.master.write(lists+"beside", "them\n")
-	wait(t, patience, func() string {
+	wait(t, waitTimeout, func() string {
 		for _, path := range []string{rules, lists + "beside"} {
 			if w.read(path) != c.master.read(path) {
 				return path + " does not arrive" + w.tail() + c.master.tail()
@@ -187,8 +187,8 @@ func testNamesThatDoNotTravel(t *testing.T, p plan) {
 	for _, name := range own {
 		path := lists + name
 		// A Testudo master can't send a name that isn't valid UTF-8.
-		if w.maker == theirs && !strings.Contains(name, "\xff") {
-			wait(t, patience, func() string {
+		if w.impl == theirs && !strings.Contains(name, "\xff") {
+			wait(t, waitTimeout, func() string {
 				if w.has(path) {
 					return strconv.Quote(path) + " is still there"
 				}

@@ -84,7 +84,7 @@ func (n *node) differs() string {
 // waitEqual waits until all running workers have the master's files.
 func (c *cluster) waitEqual() {
 	c.t.Helper()
-	wait(c.t, patience, func() string {
+	wait(c.t, waitTimeout, func() string {
 		for _, w := range c.workers {
 			if why := w.differs(); w.process != nil && why != "" {
 				return why + w.tail() + c.master.tail()
@@ -175,7 +175,7 @@ func (n *node) checkModes() {
 // checkLeftovers checks that a Testudo node has no temporary transfer files. It skips
 // Wazuh nodes, which clean up only at their next start.
 func (n *node) checkLeftovers() {
-	if n.maker != ours {
+	if n.impl != ours {
 		return
 	}
 	t := n.cluster.t

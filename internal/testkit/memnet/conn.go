@@ -18,7 +18,7 @@ type Conn struct {
 }
 
 // pair returns the two ends of a new connection.
-func pair(client, server Addr) (near, far *Conn) {
+func pair(client, server Addr) (clientEnd, serverEnd *Conn) {
 	up, down := newStream(), newStream()
 	return &Conn{in: down, out: up, local: client, remote: server},
 		&Conn{in: up, out: down, local: server, remote: client}
@@ -51,7 +51,7 @@ func (c *Conn) Close() error {
 		c.out.writeEnd.set(time.Time{}, nil)
 	})
 	c.in.change(func() {
-		c.in.deaf = true
+		c.in.readClosed = true
 		c.in.buffer = ring{}
 		c.in.readEnd.set(time.Time{}, nil)
 	})

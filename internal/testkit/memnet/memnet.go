@@ -140,18 +140,18 @@ func (h *Host) DialContext(ctx context.Context, _, address string) (net.Conn, er
 	if l == nil {
 		return fail(os.NewSyscallError("connect", syscall.ECONNREFUSED))
 	}
-	near, far := pair(from, addr)
+	clientEnd, serverEnd := pair(from, addr)
 	select {
-	case l.waiting <- far:
+	case l.waiting <- serverEnd:
 	case <-l.done:
 		return fail(os.NewSyscallError("connect", syscall.ECONNREFUSED))
 	case <-ctx.Done():
 		return fail(ctx.Err())
 	}
 	if l.closed() { // Close may have drained the backlog before this connection was queued
-		far.reset()
+		serverEnd.reset()
 	}
-	return near, nil
+	return clientEnd, nil
 }
 
 // find returns the listener for addr, or nil, and a source address for the dialling

@@ -276,7 +276,7 @@ func TestConn_Ends(t *testing.T) {
 
 func second(_ int, err error) error { return err }
 
-func TestConn_CloseWakesAllWhoWait(t *testing.T) {
+func TestConn_CloseWakesBlockedCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := Pipe()
 		defer b.Close()

@@ -21,11 +21,11 @@ type stream struct {
 	// isn't a mutex because blocking on a mutex stops the clock of a synctest bubble.
 	writing bool
 
-	ended    bool // the writing end is closed; reads get EOF once the buffer is empty
-	deaf     bool // the reading end is closed
-	broken   bool // the connection was reset
-	readEnd  deadline
-	writeEnd deadline
+	ended      bool // the writing end is closed; reads get EOF once the buffer is empty
+	readClosed bool // the reading end is closed
+	broken     bool // the connection was reset
+	readEnd    deadline
+	writeEnd   deadline
 }
 
 func newStream() *stream {
@@ -40,7 +40,7 @@ func (s *stream) read(p []byte) (int, error) {
 	defer s.mu.Unlock()
 	for {
 		switch {
-		case s.deaf:
+		case s.readClosed:
 			return 0, net.ErrClosed
 		case s.broken:
 			return 0, os.NewSyscallError("read", syscall.ECONNRESET)
@@ -96,7 +96,7 @@ func (s *stream) writeErrorLocked() error {
 		return net.ErrClosed
 	case s.broken:
 		return os.NewSyscallError("write", syscall.ECONNRESET)
-	case s.deaf:
+	case s.readClosed:
 		return os.NewSyscallError("write", syscall.EPIPE)
 	case s.writeEnd.passed():
 		return os.ErrDeadlineExceeded

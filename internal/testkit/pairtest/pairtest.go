@@ -59,10 +59,10 @@ func ByHand(got chan<- string, commands ...string) func(*End) {
 func Connect(t *testing.T, worker string, plain bool, asMaster, asWorker func(*End)) (m, w *End, stop func()) {
 	t.Helper()
 	key := peertest.NewKey(t, peertest.Key)
-	near, far := memnet.Pipe()
+	local, remote := memnet.Pipe()
 	hello := session.Hello{Name: worker, Cluster: "wazuh", Type: "worker", Version: "4.7.5"}
-	m = &End{Session: session.New(near, session.Config{Key: key}), Log: peertest.NewLines(), Mux: session.NewMux()}
-	w = &End{Session: session.New(far, session.Config{Key: key}), Log: peertest.NewLines(), Mux: session.NewMux()}
+	m = &End{Session: session.New(local, session.Config{Key: key}), Log: peertest.NewLines(), Mux: session.NewMux()}
+	w = &End{Session: session.New(remote, session.Config{Key: key}), Log: peertest.NewLines(), Mux: session.NewMux()}
 	asMaster(m)
 	asWorker(w)
 	var running sync.WaitGroup

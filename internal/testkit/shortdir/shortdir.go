@@ -9,12 +9,12 @@ import (
 
 // maxParentLen is the maximum length of Parent's result. It leaves room for the path of
 // a socket inside a home.
-const longest = 24
+const maxParentLen = 24
 
 // Parent returns the directory for temporary files, or /tmp if its path is too
 // long for sockets below it.
 func Parent() string {
-	if dir := os.TempDir(); len(dir) <= longest {
+	if dir := os.TempDir(); len(dir) <= maxParentLen {
 		return dir
 	}
 	return "/tmp"

@@ -48,13 +48,13 @@ func (b *balancer) serve() {
 		if err != nil {
 			return
 		}
-		b.tasks.Go(func() { b.carry(client) })
+		b.tasks.Go(func() { b.forward(client) })
 	}
 }
 
 // forward connects a client to a node and copies data until both sides close or one
 // fails.
-func (b *balancer) carry(client *net.TCPConn) {
+func (b *balancer) forward(client *net.TCPConn) {
 	defer client.Close()
 	for range b.backends {
 		address := b.backends[int(b.next.Add(1))%len(b.backends)]
@@ -86,7 +86,7 @@ func pass(to, from *net.TCPConn) {
 func agentAddress(n *fleet.Node) string { return fmt.Sprintf("127.0.0.1:%d", n.AgentPort) }
 
 // enableArchives configures a node to archive all events.
-func archive(n *fleet.Node) error {
+func enableArchives(n *fleet.Node) error {
 	path := filepath.Join(n.Home, "etc/ossec.conf")
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -113,7 +113,7 @@ func TestLine_ThroughLoadBalancer(t *testing.T) {
 	if testing.Short() {
 		agents, rate = 60, 150
 	}
-	f := started(t, fleet.Options{Workers: 2, Prepare: archive})
+	f := startCluster(t, fleet.Options{Workers: 2, Prepare: enableArchives})
 	var nodes, homes []string
 	for _, n := range f.Nodes() {
 		nodes, homes = append(nodes, agentAddress(n)), append(homes, n.Home)

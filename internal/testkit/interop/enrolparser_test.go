@@ -23,7 +23,7 @@ import (
 
 // TestEnrolmentParser sends random valid and almost valid requests to wazuh-authd, and
 // checks that package enrolment accepts and refuses the same ones with the same texts.
-func TestEnrolmentWords(t *testing.T) {
+func TestEnrolmentParser(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(needReference(t), "authd")); err != nil {
 		t.Skip("the reference has no enrolment service")
 	}
@@ -35,7 +35,7 @@ func TestEnrolmentWords(t *testing.T) {
 		c.master.write("etc/shared/"+name+"/agent.conf", "")
 	}
 	s := startService(t, c)
-	r := &speaker{Rand: rand.New(rand.NewPCG(1, 5))}
+	r := &generator{Rand: rand.New(rand.NewPCG(1, 5))}
 	for n := range 600 {
 		s.askPort(r.line(n), groups)
 	}
@@ -96,7 +96,7 @@ func (s *service) askPort(line string, groups []string) {
 	request, err := enrolment.ParseLine([]byte(line), netip.MustParseAddr("127.0.0.1"), enrolment.LineOptions{Version: "4.7.5"})
 	var refusal *enrolment.Refusal
 	if !errors.As(err, &refusal) {
-		refusal = missing(request.Groups, groups)
+		refusal = groupRefusal(request.Groups, groups)
 	}
 	if refusal != nil {
 		s.refused++
@@ -116,7 +116,7 @@ func (s *service) askPort(line string, groups []string) {
 }
 
 // groupRefusal returns the refusal for too many or unknown groups, or nil.
-func missing(asked, there []string) *enrolment.Refusal {
+func groupRefusal(asked, there []string) *enrolment.Refusal {
 	for i, name := range asked {
 		switch {
 		case i == 128:
@@ -181,12 +181,12 @@ func (s *service) exchange(conn net.Conn, question []byte) string {
 }
 
 // generator produces random enrolment requests.
-type speaker struct{ *rand.Rand }
+type generator struct{ *rand.Rand }
 
-func (r *speaker) pick(words ...string) string { return words[r.IntN(len(words))] }
+func (r *generator) pick(words ...string) string { return words[r.IntN(len(words))] }
 
 // mostly returns usual nine times in ten, and otherwise one of other.
-func (r *speaker) mostly(usual string, other ...string) string {
+func (r *generator) mostly(usual string, other ...string) string {
 	if r.IntN(10) > 0 {
 		return usual
 	}
@@ -194,13 +194,13 @@ func (r *speaker) mostly(usual string, other ...string) string {
 }
 
 // quoted returns one of values in single quotes, sometimes malformed.
-func (r *speaker) quoted(values ...string) string {
+func (r *generator) quoted(values ...string) string {
 	v := r.pick(values...)
 	return r.mostly("'"+v+"'", v+"'", "'"+v+" '", "' "+v+"'", " '"+v+"'", "x'")
 }
 
 // line returns a random request line. n makes its name and addresses unique.
-func (r *speaker) line(n int) string {
+func (r *generator) line(n int) string {
 	long := strings.Repeat
 	var b strings.Builder
 	b.WriteString(r.mostly("OSSEC A:'", "OSSEC A:", " OSSEC A:'", "OSSEC PASS: secret OSSEC A:'"))
@@ -226,7 +226,7 @@ func (r *speaker) line(n int) string {
 
 // message returns a random socket message. It avoids messages that would crash
 // wazuh-authd and those that Testudo deliberately treats differently.
-func (r *speaker) message(n int) string {
+func (r *generator) message(n int) string {
 	object := func(members ...string) string {
 		r.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
 		return "{" + strings.Join(slices.DeleteFunc(members, func(m string) bool { return m == "" }), r.mostly(",", " ,\n")) + "}"

@@ -24,16 +24,16 @@ import (
 const localSocket = "queue/cluster/c-internal.sock"
 
 // localClient is Testudo's or Wazuh's client for the local socket.
-type asker struct {
-	maker maker
-	ask   func(n *node, command, payload string) string
+type localClient struct {
+	impl impl
+	ask  func(n *node, command, payload string) string
 }
 
 // localClients returns Testudo's client, and Wazuh's if the reference includes it.
-func (c *cluster) askers() []asker {
-	list := []asker{{ours, (*node).askByOurs}}
+func (c *cluster) localClients() []localClient {
+	list := []localClient{{ours, (*node).askByOurs}}
 	if c.offers("ask") {
-		list = append(list, asker{theirs, (*node).askByTheirs})
+		list = append(list, localClient{theirs, (*node).askByTheirs})
 	}
 	return list
 }
@@ -158,7 +158,7 @@ func (c *cluster) names() (list []string) {
 // Wazuh nodes.
 func (n *node) fakeDaemons() {
 	n.cluster.t.Helper()
-	if n.maker == theirs {
+	if n.impl == theirs {
 		return
 	}
 	pid := n.process.cmd.Process.Pid
@@ -173,14 +173,14 @@ func (n *node) fakeDaemons() {
 
 // normalise returns JSON in a canonical form, with timestamps replaced by "time". Other
 // text is returned unchanged.
-func plainly(answer string) string {
+func normalise(answer string) string {
 	var v any
 	d := json.NewDecoder(strings.NewReader(answer))
 	d.UseNumber()
 	if d.Decode(&v) != nil {
 		return answer
 	}
-	return text(timeless(v))
+	return text(maskTimes(v))
 }
 
 // outline replaces each value in a JSON answer with its type, so that answers with
@@ -209,15 +209,15 @@ func kinds(v any) any {
 	return fmt.Sprintf("%T", v)
 }
 
-func timeless(v any) any {
+func maskTimes(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		for name, member := range v {
-			v[name] = timeless(member)
+			v[name] = maskTimes(member)
 		}
 	case []any:
 		for i := range v {
-			v[i] = timeless(v[i])
+			v[i] = maskTimes(v[i])
 		}
 	case string:
 		if _, err := time.Parse("2006-01-02T15:04:05.000000Z", v); err == nil {
@@ -244,7 +244,7 @@ func (n *node) serveDaemon(path, answer string) <-chan string {
 			if err != nil {
 				return // closed at the end of the test
 			}
-			message, err := takeMessage(conn)
+			message, err := readMessage(conn)
 			if err == nil {
 				heard <- message
 				_, err = conn.Write(append(binary.LittleEndian.AppendUint32(nil, uint32(len(answer))), answer...))
@@ -263,7 +263,7 @@ func (n *node) serveDaemon(path, answer string) <-chan string {
 }
 
 // readMessage reads a message with a 4-byte little-endian length prefix.
-func takeMessage(r io.Reader) (string, error) {
+func readMessage(r io.Reader) (string, error) {
 	var size [4]byte
 	if _, err := io.ReadFull(r, size[:]); err != nil {
 		return "", err

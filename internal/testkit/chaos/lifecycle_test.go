@@ -19,9 +19,9 @@ import (
 // A node removes crash leftovers from queue/cluster, even if it is repeatedly killed
 // while doing so.
 func TestLife_KilledWhileCleaning(t *testing.T) {
-	f := cluster(t, fleet.Options{})
-	boss := f.Master()
-	queue := filepath.Join(boss.Home, "queue/cluster")
+	f := newCluster(t, fleet.Options{})
+	master := f.Master()
+	queue := filepath.Join(master.Home, "queue/cluster")
 	for i := range 2_000 {
 		dir := filepath.Join(queue, fmt.Sprintf("worker%d/old%ddir", i%20, i))
 		if err := os.MkdirAll(dir, 0o770); err != nil {
@@ -32,17 +32,17 @@ func TestLife_KilledWhileCleaning(t *testing.T) {
 		}
 	}
 	for _, path := range []string{"etc/rules/.local_rules.xml.tmp", "etc/shared/default/.agent.conf.tmp", "queue/cluster/c-internal.sock"} {
-		if err := os.WriteFile(filepath.Join(boss.Home, path), nil, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(master.Home, path), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	chance := rand.New(rand.NewPCG(seedOf(t), 4))
+	random := rand.New(rand.NewPCG(seedOf(t), 4))
 	for range 20 {
-		if err := boss.Start(); err != nil {
+		if err := master.Start(); err != nil {
 			t.Fatal(err)
 		}
-		pause(t, time.Duration(chance.Int64N(int64(60*time.Millisecond))))
-		if err := boss.Kill(); err != nil {
+		pause(t, time.Duration(random.Int64N(int64(60*time.Millisecond))))
+		if err := master.Kill(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -68,14 +68,14 @@ func run(ctx context.Context, args ...string) (string, error) {
 }
 
 func TestLife_SecondInstanceIsRefused(t *testing.T) {
-	f := started(t, fleet.Options{Workers: 1})
-	boss := f.Master()
-	left := filepath.Join(boss.Home, "queue/cluster/not-yours")
+	f := startCluster(t, fleet.Options{Workers: 1})
+	master := f.Master()
+	left := filepath.Join(master.Home, "queue/cluster/not-yours")
 	if err := os.WriteFile(left, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := run(within(t, time.Minute), "node", "--home", boss.Home, "-r")
-	if err == nil || !strings.Contains(out, fmt.Sprintf("process %d", boss.PID())) {
+	out, err := run(within(t, time.Minute), "node", "--home", master.Home, "-r")
+	if err == nil || !strings.Contains(out, fmt.Sprintf("process %d", master.PID())) {
 		t.Errorf("a second node: %v, %s", err, out)
 	}
 	if _, err := os.Stat(left); err != nil {
@@ -84,28 +84,28 @@ func TestLife_SecondInstanceIsRefused(t *testing.T) {
 	if err := os.Remove(left); err != nil {
 		t.Fatal(err)
 	}
-	put(t, boss, "etc/lists/after", "key:value")
+	put(t, master, "etc/lists/after", "key:value")
 	waitEqual(t, f, 15*time.Second)
 	verify(t, f)
 }
 
 // A master or worker exits within seconds of a SIGTERM during a synchronisation.
 func TestLife_TerminatedDuringASync(t *testing.T) {
-	f := started(t, fleet.Options{Workers: 1})
-	boss, worker := f.Master(), f.Workers()[0]
-	w := newWriter(boss.Home, seedOf(t))
+	f := startCluster(t, fleet.Options{Workers: 1})
+	master, worker := f.Master(), f.Workers()[0]
+	w := newWriter(master.Home, seedOf(t))
 	for round := range 4 {
-		n := []*fleet.Node{boss, worker}[round%2]
+		n := []*fleet.Node{master, worker}[round%2]
 		for i := range 4 {
 			path := fmt.Sprintf("%s/%s-large%d", chaosDirs[2], magic, i)
 			body := make([]byte, 4<<20)
 			for k := range body {
 				body[k] = byte(w.rand.Uint32())
 			}
-			put(t, boss, path, string(describe(path, body)))
+			put(t, master, path, string(withHeader(path, body)))
 		}
 		eventually(t, 20*time.Second, func() string {
-			if receiving, _ := inTheMiddle(worker); !receiving {
+			if receiving, _ := transferPhase(worker); !receiving {
 				return "no package is on its way"
 			}
 			return ""
@@ -130,22 +130,22 @@ func TestLife_TerminatedDuringASync(t *testing.T) {
 }
 
 func TestLife_LogIsReopenedOnHangup(t *testing.T) {
-	f := started(t, fleet.Options{Workers: 1})
-	boss := f.Master()
-	log := filepath.Join(boss.Home, "logs/cluster.log")
+	f := startCluster(t, fleet.Options{Workers: 1})
+	master := f.Master()
+	log := filepath.Join(master.Home, "logs/cluster.log")
 	if err := os.Rename(log, log+".1"); err != nil {
 		t.Fatal(err)
 	}
-	if err := boss.Signal(syscall.SIGHUP); err != nil {
+	if err := master.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, 10*time.Second, func() string {
-		if !strings.Contains(logText(boss), "Reopened the log") {
-			return "the new log: " + logText(boss)
+		if !strings.Contains(logText(master), "Reopened the log") {
+			return "the new log: " + logText(master)
 		}
 		return ""
 	})
-	put(t, boss, "etc/lists/after", "key:value")
+	put(t, master, "etc/lists/after", "key:value")
 	waitEqual(t, f, 15*time.Second)
 	verify(t, f)
 }

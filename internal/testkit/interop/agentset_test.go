@@ -11,7 +11,7 @@ import (
 
 // agentSet tracks the agents of a test cluster: the node that each reports to, and the
 // groups that the master has assigned to it.
-type crowd struct {
+type agentSet struct {
 	c      *cluster
 	at     map[int]*node
 	groups map[int][]string
@@ -23,8 +23,8 @@ func groupNames() []string { return []string{"default", "web", "db_1", "Paris.2"
 // newAgentSet writes the keys of count agents and the group directories to the master's
 // home. It spreads the agents over the workers, or puts them on the master if there are
 // none. Call it before the cluster starts.
-func newCrowd(c *cluster, count int) *crowd {
-	k := &crowd{c: c, at: map[int]*node{}, groups: map[int][]string{}}
+func newAgentSet(c *cluster, count int) *agentSet {
+	k := &agentSet{c: c, at: map[int]*node{}, groups: map[int][]string{}}
 	var keys strings.Builder
 	for id := 1; id <= count; id++ {
 		fmt.Fprintf(&keys, "%03d %s any %s\n", id, agentName(id), agentKey(id))
@@ -44,7 +44,7 @@ func agentName(id int) string { return fmt.Sprintf("agent-%04d.example", id) }
 func agentKey(id int) string  { return fmt.Sprintf("%064x", id) }
 
 // ids returns the sorted IDs of the agents on a node, or of all agents if at is nil.
-func (k *crowd) ids(at *node) []int {
+func (k *agentSet) ids(at *node) []int {
 	var ids []int
 	for id, n := range k.at {
 		if at == nil || n == at {
@@ -57,18 +57,18 @@ func (k *crowd) ids(at *node) []int {
 
 // enrol waits until all databases have rows for all agents and groups. It inserts the
 // rows itself on nodes that rely on Wazuh's other daemons for that.
-func (k *crowd) enrol() {
+func (k *agentSet) enrol() {
 	k.c.t.Helper()
 	k.c.waitEqual()
 	for _, n := range k.c.nodes() {
 		if !n.followsFiles() {
 			k.insert(n)
 		}
-		wait(k.c.t, patience, func() string { return k.hasRows(n) })
+		wait(k.c.t, waitTimeout, func() string { return k.hasRows(n) })
 	}
 }
 
-func (k *crowd) insert(n *node) {
+func (k *agentSet) insert(n *node) {
 	k.c.t.Helper()
 	var requests []string
 	for _, group := range groupNames() {
@@ -79,10 +79,10 @@ func (k *crowd) insert(n *node) {
 			"id": id, "name": agentName(id), "register_ip": "any", "internal_key": agentKey(id), "date_add": 1700000000,
 		}))
 	}
-	n.tellAll(requests)
+	n.execAll(requests)
 }
 
-func (k *crowd) hasRows(n *node) string {
+func (k *agentSet) hasRows(n *node) string {
 	agents, err := n.rows("SELECT count(*) AS n FROM agent WHERE id > 0 ORDER BY 1")
 	if err != nil {
 		return err.Error()
@@ -108,7 +108,7 @@ func text(v any) string {
 }
 
 // report writes each agent's full data to the database of its node.
-func (k *crowd) report(round int, ids []int) {
+func (k *agentSet) report(round int, ids []int) {
 	k.c.t.Helper()
 	requests := map[*node][]string{}
 	for _, id := range ids {
@@ -116,13 +116,13 @@ func (k *crowd) report(round int, ids []int) {
 		requests[n] = append(requests[n], "global update-agent-data "+text(k.data(id, round)))
 	}
 	for n, all := range requests {
-		n.tellAll(all)
+		n.execAll(all)
 	}
 }
 
 // data returns the data that an agent reports. It includes quotes, backslashes and
 // non-ASCII text.
-func (k *crowd) data(id, round int) map[string]any {
+func (k *agentSet) data(id, round int) map[string]any {
 	data := map[string]any{
 		"id": id, "os_name": "Débian GNU/Linux", "os_version": "12", "os_major": "12", "os_platform": "debian",
 		"os_codename": "\"book\\worm\"", "os_uname": "Linux |" + agentName(id) + " |6.1.0 |#1 SMP |x86_64", "os_arch": "x86_64",
@@ -144,18 +144,18 @@ func (k *crowd) data(id, round int) map[string]any {
 }
 
 // stayAlive writes a keep-alive for each agent.
-func (k *crowd) stayAlive(ids []int) {
+func (k *agentSet) stayAlive(ids []int) {
 	k.c.t.Helper()
 	k.update("update-keepalive", ids, map[string]any{"connection_status": "active", "sync_status": "syncreq"})
 }
 
 // disconnect marks the agents as disconnected, as after a clean agent shutdown.
-func (k *crowd) sayGoodbye(ids []int) {
+func (k *agentSet) disconnect(ids []int) {
 	k.c.t.Helper()
 	k.update("update-connection-status", ids, map[string]any{"connection_status": "disconnected", "sync_status": "syncreq", "status_code": 3})
 }
 
-func (k *crowd) update(verb string, ids []int, members map[string]any) {
+func (k *agentSet) update(verb string, ids []int, members map[string]any) {
 	k.c.t.Helper()
 	requests := map[*node][]string{}
 	for _, id := range ids {
@@ -164,26 +164,26 @@ func (k *crowd) update(verb string, ids []int, members map[string]any) {
 		requests[k.at[id]] = append(requests[k.at[id]], "global "+verb+" "+text(members))
 	}
 	for n, all := range requests {
-		n.tellAll(all)
+		n.execAll(all)
 	}
 }
 
 // assign sets agents' groups in the master's database, as the API and enrolment do.
-func (k *crowd) assign(groups map[int][]string) {
+func (k *agentSet) assign(groups map[int][]string) {
 	k.c.t.Helper()
 	k.setGroups(k.c.master, "syncreq", groups)
 	maps.Copy(k.groups, groups)
 }
 
 // setGroups sets agents' groups in one node's database, with the given sync status.
-func (k *crowd) setGroups(n *node, sync string, groups map[int][]string) {
+func (k *agentSet) setGroups(n *node, sync string, groups map[int][]string) {
 	k.c.t.Helper()
 	for ids := range slices.Chunk(slices.Sorted(maps.Keys(groups)), 400) {
 		data := make([]map[string]any, 0, len(ids))
 		for _, id := range ids {
 			data = append(data, map[string]any{"id": id, "groups": groups[id]})
 		}
-		n.tell("global set-agent-groups " + text(map[string]any{"mode": "override", "sync_status": sync, "data": data}))
+		n.exec("global set-agent-groups " + text(map[string]any{"mode": "override", "sync_status": sync, "data": data}))
 	}
 }
 

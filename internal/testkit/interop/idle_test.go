@@ -23,7 +23,7 @@ func TestLongLife(t *testing.T) {
 				t.Errorf("%s has connected %d times", w, again)
 			}
 		}
-		if c.master.maker == theirs {
+		if c.master.impl == theirs {
 			c.master.waitFor(2, groupsSent) // it sends the group checksum to the Testudo worker
 		}
 		c.master.write(rules, ruleFile("late"))

@@ -23,13 +23,13 @@ import (
 )
 
 // connectWatcher closes its channel when an agent first connects.
-type arrival struct {
+type connectWatcher struct {
 	agentline.NopWatcher
 	once      sync.Once
 	connected chan struct{}
 }
 
-func (a *arrival) Connected(agentline.Server, time.Duration) {
+func (a *connectWatcher) Connected(agentline.Server, time.Duration) {
 	a.once.Do(func() { close(a.connected) })
 }
 
@@ -51,13 +51,13 @@ func newKeys(t *testing.T, at *fleet.Node, agents int) []agent.Key {
 // An agent that has enrolled at one node can connect to another one immediately.
 func TestLine_KeyIsKnownEverywhere(t *testing.T) {
 	t.Parallel()
-	f := started(t, fleet.Options{Workers: 2})
+	f := startCluster(t, fleet.Options{Workers: 2})
 	master, w1, w2 := f.Master(), f.Workers()[0], f.Workers()[1]
-	for _, way := range [][2]*fleet.Node{{master, w1}, {w1, w2}, {w1, master}} {
-		a := &arrival{connected: make(chan struct{})}
+	for _, route := range [][2]*fleet.Node{{master, w1}, {w1, w2}, {w1, master}} {
+		a := &connectWatcher{connected: make(chan struct{})}
 		began := time.Now()
 		agent, err := agentline.New(agentline.Config{
-			Key: newKeys(t, way[0], 1)[0], Servers: []agentline.Server{{Address: agentAddress(way[1])}}, Watcher: a,
+			Key: newKeys(t, route[0], 1)[0], Servers: []agentline.Server{{Address: agentAddress(route[1])}}, Watcher: a,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -67,9 +67,9 @@ func TestLine_KeyIsKnownEverywhere(t *testing.T) {
 		running.Go(func() { agent.Run(ctx) })
 		select {
 		case <-a.connected:
-			t.Logf("enrolled at %s and connected to %s in %v", way[0].Name, way[1].Name, time.Since(began))
+			t.Logf("enrolled at %s and connected to %s in %v", route[0].Name, route[1].Name, time.Since(began))
 		case <-time.After(time.Minute):
-			t.Errorf("enrolled at %s, not let in at %s", way[0].Name, way[1].Name)
+			t.Errorf("enrolled at %s, not let in at %s", route[0].Name, route[1].Name)
 		}
 		leave()
 		running.Wait()
@@ -77,7 +77,7 @@ func TestLine_KeyIsKnownEverywhere(t *testing.T) {
 }
 
 // badPeers opens connections to the agent port that misbehave.
-type company struct {
+type badPeers struct {
 	t       *testing.T
 	address string
 	key     agent.Key // valid agent key, for messages that must decrypt
@@ -85,7 +85,7 @@ type company struct {
 }
 
 // frame returns an encrypted agent message with its TCP length prefix.
-func (c *company) frame(count uint32, secret agent.Secret, message string) []byte {
+func (c *badPeers) frame(count uint32, secret agent.Secret, message string) []byte {
 	key := envelope.NewKey(c.key.Text, c.key.Name, secret)
 	wire, err := key.SealAs(make([]byte, 4), c.key.Text, envelope.AES, envelope.Counter{Global: 1, Local: count}, []byte(message))
 	if err != nil {
@@ -96,7 +96,7 @@ func (c *company) frame(count uint32, secret agent.Secret, message string) []byt
 }
 
 // send writes pieces to a new connection and leaves it open.
-func (c *company) stay(pieces ...[]byte) net.Conn {
+func (c *badPeers) send(pieces ...[]byte) net.Conn {
 	conn, err := net.Dial("tcp", c.address) //nolint:noctx // loopback
 	if err != nil {
 		c.t.Fatal(err)
@@ -112,8 +112,8 @@ func (c *company) stay(pieces ...[]byte) net.Conn {
 
 // sendExpectClose is like send, but fails the test unless the node closes the
 // connection.
-func (c *company) visit(who string, pieces ...[]byte) {
-	conn := c.stay(pieces...)
+func (c *badPeers) sendExpectClose(who string, pieces ...[]byte) {
+	conn := c.send(pieces...)
 	c.tasks.Go(func() {
 		_ = conn.SetReadDeadline(time.Now().Add(time.Minute))
 		if _, err := io.Copy(io.Discard, conn); os.IsTimeout(err) {
@@ -124,22 +124,22 @@ func (c *company) visit(who string, pieces ...[]byte) {
 
 // A node keeps serving its agents while other peers stay silent or send garbage, single
 // bytes, replayed messages or messages with a wrong key. The log stays short.
-func TestLine_BadCompany(t *testing.T) {
+func TestLine_MisbehavingPeers(t *testing.T) {
 	t.Parallel()
 	visits := 1000
 	if testing.Short() {
 		visits = 100
 	}
-	f := started(t, fleet.Options{Prepare: func(n *fleet.Node) error {
+	f := startCluster(t, fleet.Options{Prepare: func(n *fleet.Node) error {
 		options := []byte("remoted.verify_msg_id=1\nremoted.worker_pool=1\n")
 		if err := os.WriteFile(filepath.Join(n.Home, "etc/local_internal_options.conf"), options, 0o640); err != nil {
 			return err
 		}
-		return archive(n)
+		return enableArchives(n)
 	}})
 	node := f.Master()
 	keys := newKeys(t, node, 4)
-	c := &company{t: t, address: agentAddress(node), key: keys[3]}
+	c := &badPeers{t: t, address: agentAddress(node), key: keys[3]}
 	line, err := simulate.NewFleet(simulate.FleetOptions{
 		Keys: keys[:3], Servers: []agentline.Server{{Address: c.address}}, Rate: 100, Keepalive: 100 * time.Millisecond,
 		Homes: []string{node.Home}, Patience: time.Minute,
@@ -154,12 +154,12 @@ func TestLine_BadCompany(t *testing.T) {
 
 	began := time.Now()
 	event := c.frame(2, c.key.Secret, "1:a:x")
-	c.visit("old message", c.frame(1, c.key.Secret, "#!-agent startup "), event, event)
-	c.visit("malformed id", []byte("\x02\x00\x00\x00!x"))
+	c.sendExpectClose("old message", c.frame(1, c.key.Secret, "#!-agent startup "), event, event)
+	c.sendExpectClose("malformed id", []byte("\x02\x00\x00\x00!x"))
 	c.tasks.Wait() // before garbage reaches the log's limit for malformed messages
-	c.stay()       // a peer that sends nothing
+	c.send()       // a peer that sends nothing
 	slow := c.frame(1, c.key.Secret, "#!-agent startup ")
-	c.stay(slices.Collect(slices.Chunk(slow[:len(slow)-1], 1))...)
+	c.send(slices.Collect(slices.Chunk(slow[:len(slow)-1], 1))...)
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range visits {
 		garbage := make([]byte, 100+random.IntN(3000))
@@ -168,11 +168,11 @@ func TestLine_BadCompany(t *testing.T) {
 		}
 		switch i % 3 {
 		case 0:
-			c.visit("garbage", garbage)
+			c.sendExpectClose("garbage", garbage)
 		case 1:
-			c.visit("garbage in a frame", append(binary.LittleEndian.AppendUint32(nil, uint32(len(garbage))), garbage...))
+			c.sendExpectClose("garbage in a frame", append(binary.LittleEndian.AppendUint32(nil, uint32(len(garbage))), garbage...))
 		case 2:
-			c.visit("wrong key", c.frame(uint32(i+1), agent.NewSecret("wrong"), "#!-agent startup "))
+			c.sendExpectClose("wrong key", c.frame(uint32(i+1), agent.NewSecret("wrong"), "#!-agent startup "))
 		}
 	}
 	c.tasks.Wait()

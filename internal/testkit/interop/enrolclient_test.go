@@ -19,47 +19,47 @@ import (
 )
 
 // enrolRequest is an agent's enrolment request.
-type wish struct {
+type enrolRequest struct {
 	name, address string
 	groups        []string
 	has           keyhistory.Entry // the agent's current key, if any
 }
 
 // enrolResult is the server's answer to an enrolment request.
-type told struct {
+type enrolResult struct {
 	entry keyhistory.Entry
 	texts []string // error messages, if refused
 }
 
 // enrolClient is Testudo's or Wazuh's enrolment client.
-type enrolee struct {
-	maker maker
-	ask   func(n *node, w wish) told
+type enrolClient struct {
+	impl impl
+	ask  func(n *node, w enrolRequest) enrolResult
 }
 
-func enrolees() []enrolee {
-	return []enrolee{{ours, (*node).enrolOurs}, {theirs, (*node).enrolTheirs}}
+func enrolClients() []enrolClient {
+	return []enrolClient{{ours, (*node).enrolOurs}, {theirs, (*node).enrolTheirs}}
 }
 
 // enrolOurs enrols an agent at n with Testudo's client.
-func (n *node) enrolOurs(w wish) told {
+func (n *node) enrolOurs(w enrolRequest) enrolResult {
 	request := enrolment.Request{Name: w.name, Version: "v4.7.5", Groups: w.groups, Address: w.address}
 	if w.has.ID != "" {
 		request.KeyHash = enrolment.KeyHash(w.has.ID, w.has.Name, agent.NewSecret(w.has.Key))
 	}
 	key, err := enrolport.Enrol(n.cluster.t.Context(), enrolport.ClientConfig{Address: n.enrolAddress(), Request: request})
 	if refused, ok := errors.AsType[*enrolport.RefusedError](err); ok {
-		return told{texts: refused.Texts}
+		return enrolResult{texts: refused.Texts}
 	}
 	if err != nil {
-		return told{texts: []string{err.Error()}}
+		return enrolResult{texts: []string{err.Error()}}
 	}
-	return told{entry: keyhistory.Entry{ID: key.Text, Name: key.Name, Address: key.Address, Key: key.Secret.Reveal()}}
+	return enrolResult{entry: keyhistory.Entry{ID: key.Text, Name: key.Name, Address: key.Address, Key: key.Secret.Reveal()}}
 }
 
 // enrolTheirs enrols an agent at n with Wazuh's agent-auth, using a separate home per
 // agent.
-func (n *node) enrolTheirs(w wish) told {
+func (n *node) enrolTheirs(w enrolRequest) enrolResult {
 	t := n.cluster.t
 	home := filepath.Join(n.cluster.dir, "a", w.name)
 	args := []string{home, "-m", "127.0.0.1", "-p", fmt.Sprint(n.enrolPort), "-A", w.name}
@@ -86,14 +86,14 @@ func (n *node) enrolTheirs(w wish) told {
 		if len(texts) == 0 {
 			texts = []string{fmt.Sprintf("%v: %s", err, output)}
 		}
-		return told{texts: texts}
+		return enrolResult{texts: texts}
 	}
 	keys, err := os.ReadFile(filepath.Join(home, keysFile))
 	part := strings.Fields(string(keys))
 	if err != nil || len(part) != 4 {
-		return told{texts: []string{fmt.Sprintf("its client.keys: %v, %d parts", err, len(part))}}
+		return enrolResult{texts: []string{fmt.Sprintf("its client.keys: %v, %d parts", err, len(part))}}
 	}
-	return told{entry: keyhistory.Entry{ID: part[0], Name: part[1], Address: part[2], Key: part[3]}}
+	return enrolResult{entry: keyhistory.Entry{ID: part[0], Name: part[1], Address: part[2], Key: part[3]}}
 }
 
 // missingRows explains why a Wazuh worker can't store the groups of new agents in these
@@ -101,7 +101,7 @@ func (n *node) enrolTheirs(w wish) told {
 const missingRows = "none of the installation's other daemons makes rows from client.keys and etc/shared"
 
 // enrolTest is a cluster with enrolment, and the history of all requests and answers.
-type signUp struct {
+type enrolTest struct {
 	*cluster
 	h *keyhistory.History
 	// atOnce is set if many agents enrol concurrently. Wazuh's enrolment server then
@@ -110,7 +110,7 @@ type signUp struct {
 	late   atomic.Int64 // keys that weren't yet in a Testudo node's client.keys when it answered
 }
 
-func newSignUp(c *cluster) *signUp {
+func newEnrolTest(c *cluster) *enrolTest {
 	c.t.Helper()
 	c.needEnrolment()
 	c.master.write(shared+"web/agent.conf", "<agent_config>\n</agent_config>\n")
@@ -123,25 +123,25 @@ func newSignUp(c *cluster) *signUp {
 		explanation{"", `\[Agent-groups (send|recv)( full)?\] .*(not "ok": Error 2003|Error 2003|didn't store all groups|keeps failing to store groups)`, missingRows},
 		explanation{theirs.node(), `wazuh-db: (WARNING|ERROR): (Unable to find the id of the group|There was an error assigning the groups|The groups were empty right after)`, missingRows},
 	)
-	s := &signUp{cluster: c, h: &keyhistory.History{Master: c.master.name, Grace: 2 * time.Second}}
+	s := &enrolTest{cluster: c, h: &keyhistory.History{Master: c.master.name, Grace: 2 * time.Second}}
 	c.start()
 	c.waitInStep()
 	c.startEnrolment()
 	if !c.master.followsFiles() {
-		c.master.tell("global insert-agent-group default")
-		c.master.tell("global insert-agent-group web")
+		c.master.exec("global insert-agent-group default")
+		c.master.exec("global insert-agent-group web")
 	}
 	return s
 }
 
 // ask sends an enrolment request to a node and records the answer in the history.
-func (s *signUp) ask(e enrolee, n *node, w wish) told {
+func (s *enrolTest) ask(e enrolClient, n *node, w enrolRequest) enrolResult {
 	s.t.Helper()
 	stored := w.address
 	if a, err := enrolment.ParseAddress(w.address); err == nil {
 		stored = a.Bare
 	}
-	asked := s.h.Ask(keyhistory.Registration{Agent: w.name + string(e.maker), Node: n.name, Name: w.name, Address: stored})
+	asked := s.h.Ask(keyhistory.Registration{Agent: w.name + string(e.impl), Node: n.name, Name: w.name, Address: stored})
 	got := e.ask(n, w)
 	switch {
 	case got.entry.ID != "":
@@ -155,7 +155,7 @@ func (s *signUp) ask(e enrolee, n *node, w wish) told {
 }
 
 // accepted is like ask, but fails the test unless the agent gets a key.
-func (s *signUp) accepted(e enrolee, n *node, w wish) keyhistory.Entry {
+func (s *enrolTest) accepted(e enrolClient, n *node, w enrolRequest) keyhistory.Entry {
 	s.t.Helper()
 	got := s.ask(e, n, w)
 	want := "any"
@@ -163,18 +163,18 @@ func (s *signUp) accepted(e enrolee, n *node, w wish) keyhistory.Entry {
 		want = w.address
 	}
 	if got.entry.ID == "" || got.entry.Name != w.name || got.entry.Address != want || len(got.entry.Key) != 64 {
-		s.t.Errorf("%s agent %+v at %s (%s enrolment) is told %q, has %s %s %s", e.maker, w, n, n.enrolledBy(), got.texts,
+		s.t.Errorf("%s agent %+v at %s (%s enrolment) is told %q, has %s %s %s", e.impl, w, n, n.enrolledBy(), got.texts,
 			got.entry.ID, got.entry.Name, got.entry.Address)
 	}
 	if n.enrolledBy() == ours && !strings.Contains(n.read(keysFile), got.entry.Key) {
-		s.unknown(n, got.entry)
+		s.waitForKey(n, got.entry)
 	}
 	return got.entry
 }
 
 // waitForKey waits up to 5 s for a new key to appear in a Testudo node's client.keys. A
 // key may be missing briefly if an older file has just arrived from the master.
-func (s *signUp) unknown(n *node, e keyhistory.Entry) {
+func (s *enrolTest) waitForKey(n *node, e keyhistory.Entry) {
 	began := time.Now()
 	for !strings.Contains(n.read(keysFile), e.Key) {
 		if time.Since(began) > 5*time.Second {
@@ -188,32 +188,32 @@ func (s *signUp) unknown(n *node, e keyhistory.Entry) {
 
 // refused is like ask, but expects a refusal. The text differs between master and
 // worker.
-func (s *signUp) refused(e enrolee, n *node, w wish, atMaster, atWorker string) {
+func (s *enrolTest) refused(e enrolClient, n *node, w enrolRequest, atMaster, atWorker string) {
 	s.t.Helper()
 	want := []string{atMaster, "Unable to add agent"}
 	if n.role == worker {
 		want[0] = atWorker
 	}
 	if got := s.ask(e, n, w); !slices.Equal(got.texts, want) {
-		s.t.Errorf("%s agent %s at %s (%s enrolment) is told %q, want %q", e.maker, w.name, n, n.enrolledBy(), got.texts, want)
+		s.t.Errorf("%s agent %s at %s (%s enrolment) is told %q, want %q", e.impl, w.name, n, n.enrolledBy(), got.texts, want)
 	}
 }
 
 // exercise sends a set of valid and invalid enrolment requests to a node with one
 // client.
-func (s *signUp) visit(e enrolee, n *node, number int) {
+func (s *enrolTest) exercise(e enrolClient, n *node, number int) {
 	s.t.Helper()
-	name := fmt.Sprintf("%s-%s", n.name, e.maker)
-	plain := wish{name: name}
+	name := fmt.Sprintf("%s-%s", n.name, e.impl)
+	plain := enrolRequest{name: name}
 	plain.has = s.accepted(e, n, plain)
-	s.accepted(e, n, wish{name: name + "-g", groups: []string{"default", "web"}, address: fmt.Sprintf("10.%d.0.0/16", number)})
-	s.accepted(e, n, wish{name: name + "-a", address: fmt.Sprintf("10.0.0.%d", number)})
+	s.accepted(e, n, enrolRequest{name: name + "-g", groups: []string{"default", "web"}, address: fmt.Sprintf("10.%d.0.0/16", number)})
+	s.accepted(e, n, enrolRequest{name: name + "-a", address: fmt.Sprintf("10.0.0.%d", number)})
 	duplicate := "Duplicate agent name: " + name
 	s.refused(e, n, plain, duplicate, "Duplicate name") // the agent presents the key it was just given
-	s.refused(e, n, wish{name: name}, duplicate, "Duplicate name")
-	s.refused(e, n, wish{name: name + "-b", address: fmt.Sprintf("10.0.0.%d", number)},
+	s.refused(e, n, enrolRequest{name: name}, duplicate, "Duplicate name")
+	s.refused(e, n, enrolRequest{name: name + "-b", address: fmt.Sprintf("10.0.0.%d", number)},
 		fmt.Sprintf("Duplicate IP: 10.0.0.%d", number), "Duplicate IP")
-	s.refused(e, n, wish{name: name + "-u", groups: []string{"unheard-of"}},
+	s.refused(e, n, enrolRequest{name: name + "-u", groups: []string{"unheard-of"}},
 		"Invalid group: unheard-of", "Invalid Group(s) Name(s)")
 }
 
@@ -245,7 +245,7 @@ func refusedLines(t *testing.T) map[string][2]string {
 }
 
 // checkRefusedLines sends each of refusedLines to a node and checks the reply.
-func (s *signUp) refusesAll(n *node) {
+func (s *enrolTest) checkRefusedLines(n *node) {
 	s.t.Helper()
 	for line, texts := range refusedLines(s.t) {
 		want := texts[0]
@@ -260,7 +260,7 @@ func (s *signUp) refusesAll(n *node) {
 }
 
 // administrate removes one agent and replaces another through the master's socket.
-func (s *signUp) administrate(remove, replace keyhistory.Entry) {
+func (s *enrolTest) administrate(remove, replace keyhistory.Entry) {
 	s.t.Helper()
 	socket := filepath.Join(s.master.home, "queue/sockets/auth")
 	ctx := s.t.Context()
@@ -270,7 +270,7 @@ func (s *signUp) administrate(remove, replace keyhistory.Entry) {
 	if r := s.h.RemoveAt(ctx, socket, remove.ID, true); r.Outcome != keyhistory.Refused {
 		s.t.Errorf("second removal of %s: %v", remove.ID, r.Outcome)
 	}
-	wait(s.t, patience, func() string { // an agent can't be replaced until it has a database row
+	wait(s.t, waitTimeout, func() string { // an agent can't be replaced until it has a database row
 		rows, err := s.master.rows("SELECT id FROM agent WHERE name = '" + replace.Name + "' ORDER BY 1")
 		if err != nil || len(rows) != 1 {
 			return fmt.Sprintf("%s has %d rows of %s, %v", s.master, len(rows), replace.Name, err)
@@ -284,9 +284,9 @@ func (s *signUp) administrate(remove, replace keyhistory.Entry) {
 
 // verdict waits until the keys and databases of all nodes are consistent with the
 // history.
-func (s *signUp) verdict() {
+func (s *enrolTest) verdict() {
 	s.t.Helper()
-	wait(s.t, patience, func() string {
+	wait(s.t, waitTimeout, func() string {
 		var finals []keyhistory.Final
 		for _, n := range s.nodes() {
 			f := keyhistory.Final{Node: n.name, Keys: []byte(n.read(keysFile))}
@@ -329,9 +329,9 @@ func (n *node) agentRows() ([]keyhistory.Entry, error) {
 }
 
 // checkGroups waits until the agents that requested groups have them in n's database.
-func (s *signUp) checkGroups(n *node) {
+func (s *enrolTest) checkGroups(n *node) {
 	s.t.Helper()
-	wait(s.t, patience, func() string {
+	wait(s.t, waitTimeout, func() string {
 		rows, err := n.rows("SELECT name, `group` AS g FROM agent WHERE name LIKE '%-g' ORDER BY name")
 		if err != nil {
 			return err.Error()
@@ -341,7 +341,7 @@ func (s *signUp) checkGroups(n *node) {
 				return fmt.Sprintf("%s has %v in %v", n, r["name"], r["g"])
 			}
 		}
-		if want := len(s.nodes()) * len(enrolees()); len(rows) != want {
+		if want := len(s.nodes()) * len(enrolClients()); len(rows) != want {
 			return fmt.Sprintf("%s has %d agents with groups, want %d", n, len(rows), want)
 		}
 		return ""

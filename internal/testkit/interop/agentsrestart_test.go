@@ -25,7 +25,7 @@ func TestAgents_Killed(t *testing.T) {
 
 func testAgentsKilled(t *testing.T, p plan) {
 	c := newCluster(t, p)
-	k := newCrowd(c, 600)
+	k := newAgentSet(c, 600)
 	c.explain(interrupted()...)
 	c.explain(interruptedAgents()...)
 	c.start()
@@ -41,7 +41,7 @@ func testAgentsKilled(t *testing.T, p plan) {
 		k.report(round, all)
 		c.master.waitFor(before, infoArrives)
 		c.killSoon(n)
-		if w.maker == theirs { // a Wazuh worker doesn't resend rows that it has already read out
+		if w.impl == theirs { // a Wazuh worker doesn't resend rows that it has already read out
 			k.stayAlive(all)
 		}
 		k.waitAlike()
@@ -62,7 +62,7 @@ func (c *cluster) killSoon(n *node) {
 	c.t.Helper()
 	<-time.After(time.Duration(rand.IntN(200)) * time.Millisecond)
 	n.end(syscall.SIGKILL)
-	c.comeBack(n)
+	c.restart(n)
 }
 
 // interruptedAgents returns the warnings expected from the agent exchanges after a peer
@@ -76,12 +76,12 @@ func interruptedAgents() []explanation {
 // After agents move to another worker, the master ignores stale reports from their old
 // worker.
 func TestAgents_Move(t *testing.T) {
-	each(t, testAgentsMove, plan{master: ours, workers: []maker{theirs, theirs}}, mixedUnder(ours))
+	each(t, testAgentsMove, plan{master: ours, workers: []impl{theirs, theirs}}, mixedUnder(ours))
 }
 
 func testAgentsMove(t *testing.T, p plan) {
 	c := newCluster(t, p)
-	k := newCrowd(c, 40)
+	k := newAgentSet(c, 40)
 	c.start()
 	k.enrol()
 	k.report(0, k.ids(nil))
@@ -99,7 +99,7 @@ func testAgentsMove(t *testing.T, p plan) {
 		stored := `\[Worker ` + from.name + `\] \[Agent-info sync\] Finished in .* Updated [1-9]\d* chunks\.`
 		before := c.master.count(stored)
 		for _, id := range moving {
-			from.tell("global update-status-code " + text(map[string]any{"id": id, "status_code": 4, "version": "Wazuh v4.0.0", "sync_status": "syncreq"}))
+			from.exec("global update-status-code " + text(map[string]any{"id": id, "status_code": 4, "version": "Wazuh v4.0.0", "sync_status": "syncreq"}))
 		}
 		c.master.waitFor(before, stored)
 		k.waitAlike()
@@ -111,13 +111,13 @@ func testAgentsMove(t *testing.T, p plan) {
 
 // A Testudo node recovers when the wazuh-db that it uses stops and restarts.
 func TestAgents_DatabaseAway(t *testing.T) {
-	each(t, testDatabaseAway, plan{master: theirs, workers: []maker{ours}, keeping: external},
-		plan{master: ours, workers: []maker{theirs}, keeping: external})
+	each(t, testDatabaseAway, plan{master: theirs, workers: []impl{ours}, dbMode: external},
+		plan{master: ours, workers: []impl{theirs}, dbMode: external})
 }
 
 func testDatabaseAway(t *testing.T, p plan) {
 	c := newCluster(t, p)
-	k := newCrowd(c, 40)
+	k := newAgentSet(c, 40)
 	c.explain(
 		explanation{ours.node(), databaseBreak, "its database is not there"},
 		explanation{"their master", `There was an error while processing agent-groups on the peer: .* Could not connect to wdb socket`, "our worker says so of its database"},

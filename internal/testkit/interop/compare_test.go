@@ -49,7 +49,7 @@ func (n *node) readTables() (*tables, error) {
 	for _, r := range names {
 		t.names = append(t.names, fmt.Sprint(r["name"]))
 	}
-	t.hash, err = c.tell(askHash)
+	t.hash, err = c.exec(askHash)
 	return t, err
 }
 
@@ -57,9 +57,9 @@ func (n *node) readTables() (*tables, error) {
 const askHash = `global sync-agent-groups-get {"get_global_hash": true}`
 
 // waitAlike waits until all databases agree about the agents.
-func (k *crowd) waitAlike() {
+func (k *agentSet) waitAlike() {
 	k.c.t.Helper()
-	wait(k.c.t, patience, func() string {
+	wait(k.c.t, waitTimeout, func() string {
 		began := time.Now()
 		why := k.differ()
 		if why != "" {
@@ -74,8 +74,8 @@ func (k *crowd) waitAlike() {
 
 // differ describes a difference between the databases, or from the groups that the test
 // assigned. It returns "" if there is none.
-func (k *crowd) differ() string {
-	if why := k.differAtFirstSight(); why != "" {
+func (k *agentSet) differ() string {
+	if why := k.quickDiffer(); why != "" {
 		return why
 	}
 	m, err := k.c.master.readTables()
@@ -98,10 +98,10 @@ func (k *crowd) differ() string {
 }
 
 // quickDiffer compares only the group checksums and the number of unsent agents.
-func (k *crowd) differAtFirstSight() string {
+func (k *agentSet) quickDiffer() string {
 	first := ""
 	for _, n := range k.c.nodes() {
-		marked, hash, err := n.firstSight()
+		marked, hash, err := n.syncSummary()
 		if err != nil {
 			return err.Error()
 		}
@@ -114,7 +114,7 @@ func (k *crowd) differAtFirstSight() string {
 
 // syncSummary returns the number of agents waiting to be synchronised and the group
 // checksum.
-func (n *node) firstSight() (marked int, hash string, err error) {
+func (n *node) syncSummary() (marked int, hash string, err error) {
 	c, err := n.dialDatabase()
 	if err != nil {
 		return 0, "", err
@@ -124,12 +124,12 @@ func (n *node) firstSight() (marked int, hash string, err error) {
 	if err != nil {
 		return 0, "", err
 	}
-	hash, err = c.tell(askHash)
+	hash, err = c.exec(askHash)
 	return number(rows[0]["n"]), hash, err
 }
 
 // differAt compares the master's tables with those of one worker.
-func (k *crowd) differAt(w *node, m, got *tables) string {
+func (k *agentSet) differAt(w *node, m, got *tables) string {
 	for id := range k.at { // date_add is local: it is when each node first saw the key
 		delete(m.agents[id], "date_add")
 		delete(got.agents[id], "date_add")
@@ -178,7 +178,7 @@ func short(diff string) string {
 }
 
 // verify checks that the databases agree and stay that way, then calls cluster.verify.
-func (k *crowd) verify() {
+func (k *agentSet) verify() {
 	k.c.t.Helper()
 	k.waitAlike()
 	k.c.waitInStep()

@@ -16,7 +16,7 @@ import (
 
 // proxy is a TCP proxy between a worker and its master that can cut or stall
 // connections.
-type way struct {
+type proxy struct {
 	listener net.Listener
 	serving  sync.WaitGroup
 
@@ -27,87 +27,87 @@ type way struct {
 	held   chan struct{} // if not nil, forwarding blocks until this is closed
 }
 
-func newWay(t *testing.T) *way {
+func newProxy(t *testing.T) *proxy {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // at once
+	l, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // returns immediately
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &way{listener: l, conns: map[net.Conn]bool{}}
-	w.serving.Go(w.serve)
+	p := &proxy{listener: l, conns: map[net.Conn]bool{}}
+	p.serving.Go(p.serve)
 	t.Cleanup(func() {
 		if err := l.Close(); err != nil {
 			t.Error(err)
 		}
-		w.hold(false)
-		w.cut(true)
-		w.serving.Wait()
+		p.hold(false)
+		p.cut(true)
+		p.serving.Wait()
 	})
-	return w
+	return p
 }
 
 // route configures a worker to connect to its master through the proxy. Call it before
 // the worker starts.
-func (w *way) lead(n *fleet.Node) error {
-	w.mu.Lock()
-	w.target = fmt.Sprintf("127.0.0.1:%d", n.Port)
-	w.mu.Unlock()
+func (p *proxy) route(n *fleet.Node) error {
+	p.mu.Lock()
+	p.target = fmt.Sprintf("127.0.0.1:%d", n.Port)
+	p.mu.Unlock()
 	path := filepath.Join(n.Home, "etc/ossec.conf")
 	content, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
 	port := func(of int) string { return fmt.Sprintf("<port>%d</port>", of) }
-	changed := strings.Replace(string(content), port(n.Port), port(w.listener.Addr().(*net.TCPAddr).Port), 1)
+	changed := strings.Replace(string(content), port(n.Port), port(p.listener.Addr().(*net.TCPAddr).Port), 1)
 	if changed == string(content) {
 		return fmt.Errorf("%s does not name the master's port", path)
 	}
 	return os.WriteFile(path, []byte(changed), 0o640)
 }
 
-func (w *way) serve() {
+func (p *proxy) serve() {
 	for {
-		conn, err := w.listener.Accept()
+		conn, err := p.listener.Accept()
 		if err != nil {
 			return
 		}
-		w.mu.Lock()
-		target := w.target
-		w.mu.Unlock()
+		p.mu.Lock()
+		target := p.target
+		p.mu.Unlock()
 		master, err := net.Dial("tcp", target) //nolint:noctx // loopback
 		if err != nil {
 			conn.Close()
 			continue
 		}
-		if !w.add(conn, master) {
+		if !p.add(conn, master) {
 			conn.Close()
 			master.Close()
 			continue
 		}
-		w.serving.Go(func() { w.carry(master, conn) })
-		w.serving.Go(func() { w.carry(conn, master) })
+		p.serving.Go(func() { p.forward(master, conn) })
+		p.serving.Go(func() { p.forward(conn, master) })
 	}
 }
 
-func (w *way) add(conns ...net.Conn) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (p *proxy) add(conns ...net.Conn) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	for _, c := range conns {
-		w.conns[c] = true
+		p.conns[c] = true
 	}
-	return !w.closed
+	return !p.closed
 }
 
 // forward copies bytes in one direction until either connection ends.
-func (w *way) carry(to, from net.Conn) {
+func (p *proxy) forward(to, from net.Conn) {
 	defer from.Close()
 	defer to.Close()
 	buffer := make([]byte, 32<<10)
 	for {
 		n, err := from.Read(buffer)
-		w.mu.Lock()
-		held := w.held
-		w.mu.Unlock()
+		p.mu.Lock()
+		held := p.held
+		p.mu.Unlock()
 		if held != nil {
 			<-held
 		}
@@ -119,11 +119,11 @@ func (w *way) carry(to, from net.Conn) {
 
 // cut resets all connections. If closed is true, new ones are refused until the next
 // call.
-func (w *way) cut(closed bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.closed = closed
-	for c := range w.conns {
+func (p *proxy) cut(closed bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.closed = closed
+	for c := range p.conns {
 		if tcp, ok := c.(*net.TCPConn); ok {
 			_ = tcp.SetLinger(0) // reset, so that data in flight is lost
 		}
@@ -131,18 +131,18 @@ func (w *way) cut(closed bool) {
 			continue // the connection is being dropped anyway
 		}
 	}
-	clear(w.conns)
+	clear(p.conns)
 }
 
 // hold stalls or resumes forwarding, without closing any connection.
-func (w *way) hold(on bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.held != nil {
-		close(w.held)
-		w.held = nil
+func (p *proxy) hold(on bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.held != nil {
+		close(p.held)
+		p.held = nil
 	}
 	if on {
-		w.held = make(chan struct{})
+		p.held = make(chan struct{})
 	}
 }
