@@ -199,7 +199,7 @@ func TestCheckLibraries(t *testing.T) {
 		"internal/b/x.go: imports example.org/library, which is not in libraries.txt")
 	for _, text := range []string{"example.org/lib", "l a\nl b"} {
 		if _, err := parseOwners(text); err == nil {
-			t.Errorf("%q was taken", text)
+			t.Errorf("%q was accepted", text)
 		}
 	}
 }
@@ -221,9 +221,9 @@ func TestCheckDocs(t *testing.T) {
 	}).checkDocs()
 	const missing = `: no file has a comment that begins with "Package" or "Command" and the name`
 	expect(t, got,
-		"internal/a/models: a package called text may hold anything",
+		"internal/a/models: the package name text is too vague",
 		"internal/b"+missing, "internal/c"+missing,
-		"internal/util: a package called util may hold anything")
+		"internal/util: the package name util is too vague")
 }
 
 func TestCheckSizes(t *testing.T) {
@@ -252,19 +252,19 @@ func TestCheckHabits(t *testing.T) {
 		"b/e_test.go": sleep(""),
 	}).checkHabits()
 	expect(t, got,
-		"a/a.go:2: init runs on import; compose at the root instead",
+		"a/a.go:2: init runs on import; use an explicit constructor instead",
 		"a/c_test.go:4: a test sleeps; wait for the event, or use testing/synctest")
 }
 
 func TestModulePath(t *testing.T) {
 	dir := t.TempDir()
 	if _, err := modulePath(dir); err == nil {
-		t.Error("no go.mod is no error")
+		t.Error("got no error for a missing go.mod")
 	}
 	if err := os.WriteFile(dir+"/go.mod", []byte("go 1.26\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := modulePath(dir); err == nil {
-		t.Error("a go.mod without a module is no error")
+		t.Error("got no error for a go.mod without a module line")
 	}
 }

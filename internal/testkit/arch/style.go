@@ -22,7 +22,7 @@ func (m *project) checkDocs() (problems []string) {
 	for _, pack := range m.packages {
 		name := pack.files[0].tree.Name.Name
 		if slices.Contains(vagueNames, strings.TrimSuffix(name, "_test")) || slices.Contains(vagueNames, path.Base(pack.dir)) {
-			problems = append(problems, fmt.Sprintf("%s: a package called %s may hold anything", pack.dir, name))
+			problems = append(problems, fmt.Sprintf("%s: the package name %s is too vague", pack.dir, name))
 		}
 		if !slices.ContainsFunc(pack.files, isDocumented) {
 			problems = append(problems, fmt.Sprintf("%s: no file has a comment that begins with \"Package\" or \"Command\" and the name", pack.dir))
@@ -84,7 +84,7 @@ func (m *project) checkHabits() (problems []string) {
 func (m *project) findInit(s *source) (problems []string) {
 	for _, d := range s.tree.Decls {
 		if f, ok := d.(*ast.FuncDecl); ok && f.Recv == nil && f.Name.Name == "init" {
-			problems = append(problems, fmt.Sprintf("%s: init runs on import; compose at the root instead", m.position(f)))
+			problems = append(problems, fmt.Sprintf("%s: init runs on import; use an explicit constructor instead", m.position(f)))
 		}
 	}
 	return problems

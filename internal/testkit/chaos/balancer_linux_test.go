@@ -94,7 +94,7 @@ func enableArchives(n *fleet.Node) error {
 	}
 	changed := strings.Replace(string(content), "<logall_json>no<", "<logall_json>yes<", 1)
 	if changed == string(content) {
-		return fmt.Errorf("%s does not say that events are not archived", path)
+		return fmt.Errorf("%s has no <logall_json>no</logall_json>", path)
 	}
 	return os.WriteFile(path, []byte(changed), 0o640)
 }

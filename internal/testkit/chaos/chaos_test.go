@@ -132,7 +132,7 @@ func differences(t *testing.T, f *fleet.Fleet) string {
 	want := tree(t, f.Master())
 	for _, w := range f.Workers() {
 		if d := manifest.Compare(want, tree(t, w)); !d.Empty() {
-			return fmt.Sprintf("%s lacks %d files, has %d too many and %d others; its log ends:\n%s",
+			return fmt.Sprintf("%s lacks %d files, has %d extra and %d different; its log ends:\n%s",
 				w.Name, len(d.Missing), len(d.Extra), len(d.Shared), tail(w, 12))
 		}
 	}

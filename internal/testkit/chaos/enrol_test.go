@@ -74,7 +74,7 @@ func keepRemoved(n *fleet.Node) error {
 	}
 	changed := strings.Replace(string(content), "<purge>yes</purge>", "<purge>no</purge>", 1)
 	if changed == string(content) {
-		return fmt.Errorf("%s does not say that removed agents are purged", path)
+		return fmt.Errorf("%s has no <purge>yes</purge>", path)
 	}
 	return os.WriteFile(path, []byte(changed), 0o640)
 }

@@ -110,5 +110,5 @@ func (e *enrolTest) checkDetectsLoss(finals []keyhistory.Final) {
 			return
 		}
 	}
-	e.t.Error("it finds no key that is lost")
+	e.t.Error("the history check doesn't detect a lost key")
 }

@@ -79,9 +79,9 @@ func TestFull_DiskOfTheWorker(t *testing.T) {
 		ownLog    bool // the worker can still write its log
 		states    bool // the worker can still write its file states
 	}{
-		{"all of it", ".", 2048, false, false},
-		{"where packages arrive", "queue/cluster", 512, true, false},
-		{"where files belong", "etc/lists", 512, true, true},
+		{"whole home", ".", 2048, false, false},
+		{"package directory", "queue/cluster", 512, true, false},
+		{"target directory", "etc/lists", 512, true, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			f, _, dir := clusterWithSmallDisk(t, "worker1", tc.sub, tc.kib)

@@ -228,7 +228,7 @@ func (f *fullNode) runFull(t *testing.T) {
 	// A small write may succeed in between, so both messages can repeat.
 	text := fullLog(f.node)
 	if times, ends := strings.Count(text, cannotWriteLine), strings.Count(text, canWriteLine); times < 1 || times > ends+1 {
-		t.Errorf("it was said %d times that %q, and %d times that %q:\n%s", times, cannotWriteLine, ends, canWriteLine, text)
+		t.Errorf("the log has %d times %q and %d times %q:\n%s", times, cannotWriteLine, ends, canWriteLine, text)
 	}
 	f.read(t)
 	if pid := f.node.PID(); pid != f.pid {
@@ -273,7 +273,7 @@ func (f *fullNode) heal(t *testing.T) {
 	waitEqual(t, f.Fleet, 30*time.Second)
 	eventually(t, 30*time.Second, func() string {
 		if !strings.Contains(fullLog(f.node), canWriteLine) {
-			return fmt.Sprintf("the end was not told; its log ends:\n%s", tail(f.node, 10))
+			return fmt.Sprintf("the recovery wasn't logged; its log ends:\n%s", tail(f.node, 10))
 		}
 		return ""
 	})

@@ -148,7 +148,7 @@ func TestKill_AtRandomInstants(t *testing.T) {
 	t.Logf("of %d kills %d came at once after a start, %d while a package was there, %d of these while it was unpacked or applied",
 		kills, k.early, k.receiving, k.applying)
 	if k.receiving == 0 {
-		t.Error("no kill hit a transfer; this test shows nothing")
+		t.Error("no kill hit a transfer; the test proves nothing")
 	}
 	waitEqual(t, f, 30*time.Second)
 	if seen := checkWhole(t, worker); seen == 0 {

@@ -123,7 +123,7 @@ func waitFailed(t *testing.T, at *fleet.Node, node, file, why string) {
 	t.Helper()
 	eventually(t, 15*time.Second, func() string {
 		if row := failedRow(t, at, node, file); row.State != filestate.Failed || !strings.Contains(row.Reason, why) {
-			return fmt.Sprintf("%s says of %s at %s: %q, %s; its log ends:\n%s", at.Name, file, node, row.State, row.Reason, tail(at, 8))
+			return fmt.Sprintf("%s records %s on %s as %q, %s; its log ends:\n%s", at.Name, file, node, row.State, row.Reason, tail(at, 8))
 		}
 		return ""
 	})

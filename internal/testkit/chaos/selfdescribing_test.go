@@ -46,7 +46,7 @@ func torn(path string, content []byte) string {
 	case fields[2] != fmt.Sprint(len(body)):
 		return fmt.Sprintf("%d bytes of %s", len(body), fields[2])
 	case fields[3] != hex.EncodeToString(sum[:]):
-		return "another content than its header says"
+		return "the digest doesn't match the header"
 	}
 	return ""
 }

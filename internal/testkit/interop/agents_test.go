@@ -45,9 +45,9 @@ func testAgents(t *testing.T, p plan, count int) {
 	c := newCluster(t, p)
 	k := newAgentSet(c, count)
 	c.explain(
-		explanation{"our worker", namesDiffering, "the test has spoilt their groups"},
+		explanation{"our worker", namesDiffering, "the test has changed their groups"},
 		explanation{"our worker", `wazuh-db: WARNING: The groups were empty right after the set for agent`,
-			"a real daemon that is told of no groups; a Testudo worker gets everything when it comes, also when there are none yet"},
+			"wazuh-db warns about an empty group list; a Testudo worker gets all agents on connecting, even those without groups"},
 		explanation{"our", `wazuh-db: ERROR: at run_worker\(\): at recv\(\): Connection reset by peer`, "a node that stops does not wait for the answer"},
 	)
 	c.start()
@@ -55,7 +55,7 @@ func testAgents(t *testing.T, p plan, count int) {
 	for _, step := range k.steps() {
 		step.do()
 		k.waitAlike()
-		t.Log("alike after:", step.name)
+		t.Log("databases agree after:", step.name)
 	}
 	k.verify()
 }
@@ -67,7 +67,7 @@ func (k *agentSet) steps() []step {
 	return []step{
 		{"all report", func() { k.report(1, all) }},
 		{"all get groups", func() { k.assign(someGroups(all, 0)) }},
-		{"keep-alives, and some say goodbye", func() {
+		{"keep-alives, and some disconnect", func() {
 			k.stayAlive(all[:count/2])
 			k.disconnect(all[count/2 : count/2+5])
 		}},
@@ -76,7 +76,7 @@ func (k *agentSet) steps() []step {
 		{"groups that only a worker has", func() {
 			k.mismatch(func(w *node) { k.setGroups(w, "synced", someGroups(k.ids(w)[:5], 2)) })
 		}},
-		{"groups that the master does not tell of", func() {
+		{"groups changed on the master without being marked for sync", func() {
 			groups := someGroups(all[count-9:], 3)
 			k.mismatch(func(*node) { k.setGroups(k.c.master, "synced", groups) })
 			maps.Copy(k.groups, groups)

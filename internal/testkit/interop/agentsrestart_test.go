@@ -45,14 +45,14 @@ func testAgentsKilled(t *testing.T, p plan) {
 			k.stayAlive(all)
 		}
 		k.waitAlike()
-		t.Log("alike after the end of", n, "amid agents' states")
+		t.Log("databases agree after killing", n, "during agent-info sync")
 
 		before = w.count(groupsArrive)
 		k.assign(someGroups(all, round))
 		w.waitFor(before, groupsArrive)
 		c.killSoon(n)
 		k.waitAlike()
-		t.Log("alike after the end of", n, "amid groups")
+		t.Log("databases agree after killing", n, "during agent-groups sync")
 	}
 	k.verify()
 }
@@ -103,7 +103,7 @@ func testAgentsMove(t *testing.T, p plan) {
 		}
 		c.master.waitFor(before, stored)
 		k.waitAlike()
-		t.Log("alike after they went from", from, "to", to)
+		t.Log("databases agree after agents moved from", from, "to", to)
 		from, to = to, from
 	}
 	k.verify()
@@ -119,8 +119,8 @@ func testDatabaseAway(t *testing.T, p plan) {
 	c := newCluster(t, p)
 	k := newAgentSet(c, 40)
 	c.explain(
-		explanation{ours.node(), databaseBreak, "its database is not there"},
-		explanation{"their master", `There was an error while processing agent-groups on the peer: .* Could not connect to wdb socket`, "our worker says so of its database"},
+		explanation{ours.node(), databaseBreak, "its database is stopped"},
+		explanation{"their master", `There was an error while processing agent-groups on the peer: .* Could not connect to wdb socket`, "our worker reports that its database is stopped"},
 	)
 	c.start()
 	k.enrol()

@@ -183,7 +183,7 @@ func (k *agentSet) verify() {
 	k.waitAlike()
 	k.c.waitInStep()
 	if why := k.differ(); why != "" {
-		k.c.t.Error("alike no longer: ", why)
+		k.c.t.Error("the databases differ again: ", why)
 	}
 	k.c.verify()
 }

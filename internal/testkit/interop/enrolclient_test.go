@@ -98,7 +98,7 @@ func (n *node) enrolTheirs(w enrolRequest) enrolResult {
 
 // missingRows explains why a Wazuh worker can't store the groups of new agents in these
 // tests.
-const missingRows = "none of the installation's other daemons makes rows from client.keys and etc/shared"
+const missingRows = "no Wazuh daemon runs here to create rows from client.keys and etc/shared"
 
 // enrolTest is a cluster with enrolment, and the history of all requests and answers.
 type enrolTest struct {
@@ -115,11 +115,11 @@ func newEnrolTest(c *cluster) *enrolTest {
 	c.needEnrolment()
 	c.master.write(shared+"web/agent.conf", "<agent_config>\n</agent_config>\n")
 	c.explain(
-		explanation{"our", `WARNING: \[[^\]]+\] \[Enrolment\] (Refused a request for a new agent\.|Refused to register )`, "it was asked for what must be refused"},
+		explanation{"our", `WARNING: \[[^\]]+\] \[Enrolment\] (Refused a request for a new agent\.|Refused to register )`, "the test sends invalid requests"},
 		explanation{"our", `WARNING: .*client\.keys.*changed while it was read`, "agents enrol all the time"},
 		explanation{"our", `WARNING: .* \[Agent-groups recv full\] .*the checksums differ`, "agents come and go meanwhile"},
-		explanation{"our worker", `WARNING: .* Groups of \d+ agents differed from the master's: `, "a real master tells of the groups of new agents a little later"},
-		explanation{"our worker", `WARNING: .* The master has outdated digests .*client\.keys`, "a real master hashes the keys, and sends what they have become since"},
+		explanation{"our worker", `WARNING: .* Groups of \d+ agents differed from the master's: `, "a real master sends the groups of new agents a little later"},
+		explanation{"our worker", `WARNING: .* The master has outdated digests .*client\.keys`, "a real master's client.keys changes between hashing and sending"},
 		explanation{"", `\[Agent-groups (send|recv)( full)?\] .*(not "ok": Error 2003|Error 2003|didn't store all groups|keeps failing to store groups)`, missingRows},
 		explanation{theirs.node(), `wazuh-db: (WARNING|ERROR): (Unable to find the id of the group|There was an error assigning the groups|The groups were empty right after)`, missingRows},
 	)
@@ -163,7 +163,7 @@ func (s *enrolTest) accepted(e enrolClient, n *node, w enrolRequest) keyhistory.
 		want = w.address
 	}
 	if got.entry.ID == "" || got.entry.Name != w.name || got.entry.Address != want || len(got.entry.Key) != 64 {
-		s.t.Errorf("%s agent %+v at %s (%s enrolment) is told %q, has %s %s %s", e.impl, w, n, n.enrolledBy(), got.texts,
+		s.t.Errorf("%s agent %+v at %s (%s enrolment) got %q, has %s %s %s", e.impl, w, n, n.enrolledBy(), got.texts,
 			got.entry.ID, got.entry.Name, got.entry.Address)
 	}
 	if n.enrolledBy() == ours && !strings.Contains(n.read(keysFile), got.entry.Key) {
@@ -195,7 +195,7 @@ func (s *enrolTest) refused(e enrolClient, n *node, w enrolRequest, atMaster, at
 		want[0] = atWorker
 	}
 	if got := s.ask(e, n, w); !slices.Equal(got.texts, want) {
-		s.t.Errorf("%s agent %s at %s (%s enrolment) is told %q, want %q", e.impl, w.name, n, n.enrolledBy(), got.texts, want)
+		s.t.Errorf("%s agent %s at %s (%s enrolment) got %q, want %q", e.impl, w.name, n, n.enrolledBy(), got.texts, want)
 	}
 }
 

@@ -43,7 +43,7 @@ func TestEnrolmentParser(t *testing.T) {
 		s.askSocket(r.message(n))
 	}
 	if s.accepted < 100 || s.refused < 200 {
-		t.Errorf("%d are accepted, %d refused: these are no good questions", s.accepted, s.refused)
+		t.Errorf("only %d requests were accepted and %d refused; the generator needs a better mix", s.accepted, s.refused)
 	}
 }
 
@@ -101,7 +101,7 @@ func (s *service) askPort(line string, groups []string) {
 	if refusal != nil {
 		s.refused++
 		if want := string(refusal.Line()) + enrolment.TextUnable; answer != want {
-			s.Errorf("%.300q:\nit says %.300q\nwe say  %.300q", line, answer, want)
+			s.Errorf("%.300q:\nwazuh-authd: %.300q\nTestudo:  %.300q", line, answer, want)
 		}
 		return
 	}
@@ -111,7 +111,7 @@ func (s *service) askPort(line string, groups []string) {
 	}
 	key, err := enrolment.ParseAccepted([]byte(answer))
 	if err != nil || key.Name != request.Name || key.Address != request.Address {
-		s.Errorf("%.300q:\nit says %.300q\nwe have %+v", line, answer, request)
+		s.Errorf("%.300q:\nwazuh-authd: %.300q\nTestudo: %+v", line, answer, request)
 	}
 }
 
@@ -141,7 +141,7 @@ func (s *service) askSocket(message string) {
 	reply := s.exchange(conn, append(binary.LittleEndian.AppendUint32(nil, uint32(len(message))), message...))
 	var answer struct{ Error int }
 	if len(reply) < 4 || json.Unmarshal([]byte(reply[4:]), &answer) != nil {
-		s.Fatalf("%s: it says %q", message, reply)
+		s.Fatalf("%s: unexpected reply %q", message, reply)
 	}
 	m, err := enrolment.ParseMessage([]byte(message))
 	code := 0
@@ -157,7 +157,7 @@ func (s *service) askSocket(message string) {
 		}
 	}
 	if !slices.Contains(wants, answer.Error) {
-		s.Errorf("%s:\nit says %s\nwe say  %v", message, reply[4:], err)
+		s.Errorf("%s:\nwazuh-authd: %s\nTestudo:  %v", message, reply[4:], err)
 	}
 	if a, err := enrolment.ParseAnswer([]byte(reply[4:])); err != nil || string(a.JSON()) != reply[4:] {
 		s.Errorf("%s: we read %s as %s, %v", message, reply[4:], a.JSON(), err)

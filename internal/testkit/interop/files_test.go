@@ -51,7 +51,7 @@ func testFiles(t *testing.T, p plan) {
 	c.master.remove(shared + "default/x.tmp") // the test created it; verify would report it as a leftover
 	c.explain(mergedAnew(), explanation{
 		who: "our master", line: `Changes are held back from all workers: |The operator has accepted the held-back files`,
-		why: "a thousand of its files have gone at once, which an operator has to confirm",
+		why: "a thousand files were deleted at once, which an operator has to confirm",
 	}, explanation{
 		who: "our worker", line: `The master removes data from this node \(agent keys: 0,`,
 		why: "it saves the thousand files before it deletes them",
@@ -63,7 +63,7 @@ func testFiles(t *testing.T, p plan) {
 func mergedAnew() explanation {
 	return explanation{
 		who: "our master", line: `'etc/shared/[^']+/merged\.mg': \['changed while it was read; the next round sends it'\]`,
-		why: "it makes the merged file of a group anew while it packs the old one",
+		why: "it regenerates a group's merged.mg while packing the old one",
 	}
 }
 
@@ -128,7 +128,7 @@ func oddNames(c *cluster) []step {
 			m.remove(lists + "two words.xml")
 			m.remove(lists + "über")
 		}},
-		{"names that stay here", func() {
+		{"names that aren't synchronised", func() {
 			m.write(lists+"backup~", "x")
 			m.write(shared+"default/ar.conf", "x")
 			m.write(shared+"default/x.tmp", "x")
@@ -149,13 +149,13 @@ func manyFiles(m *node) []step {
 				m.write(fmt.Sprintf("%sthousand/%03d/%d", shared, i/50, i), fmt.Sprintf("second %d\n", i))
 			}
 		}},
-		{"1,000 files go", func() {
+		{"delete 1,000 files", func() {
 			m.remove(shared + "thousand")
 			m.acceptShrink()
 		}},
 		{"20 MiB", func() { m.write(lists+"large", noise(1, 20<<20)) }},
 		{"20 MiB change", func() { m.write(lists+"large", noise(2, 20<<20)) }},
-		{"20 MiB go", func() { m.remove(lists + "large") }},
+		{"delete 20 MiB", func() { m.remove(lists + "large") }},
 	}
 }
 

@@ -59,7 +59,7 @@ var anyWorkerName = strings.NewReplacer(`"w1"`, `"NODE"`, `"w2"`, `"NODE"`)
 func TestRequests_Alike(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
-		c.explain(explanation{"", `ERROR: \[[^\]]+\] \[D API\] `, "what it is asked for is not there"})
+		c.explain(explanation{"", `ERROR: \[[^\]]+\] \[D API\] `, "the test requests items that don't exist"})
 		for _, n := range c.nodes() {
 			n.copyRuleset()
 		}

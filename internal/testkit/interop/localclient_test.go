@@ -42,7 +42,7 @@ func (c *cluster) localClients() []localClient {
 func (c *cluster) offers(program string) bool {
 	_, err := os.Stat(filepath.Join(c.reference, program))
 	if err != nil {
-		c.t.Logf("the reference has no program %s: without it", program)
+		c.t.Logf("the reference has no program %s; skipping the checks that need it", program)
 	}
 	return err == nil
 }

@@ -98,7 +98,7 @@ func TestLocalPrograms_Commands(t *testing.T) {
 		k.assign(someGroups(k.ids(nil), 0))
 		k.waitAlike()
 		c.waitInStep()
-		c.explain(explanation{"", `ERROR: \[Local [^\]]+\] \[Main\] Internal error processing request 'b'(get_nodes|dapi_fwd|nonsense)''`, "it was asked for what is not there"})
+		c.explain(explanation{"", `ERROR: \[Local [^\]]+\] \[Main\] Internal error processing request 'b'(get_nodes|dapi_fwd|nonsense)''`, "the test requests items that don't exist"})
 		for _, q := range questions() {
 			q.run(c)
 		}
@@ -132,7 +132,7 @@ func (q question) run(c *cluster) {
 				first = got
 			}
 			if got != first {
-				c.t.Errorf("%s %s at %s, by %s client:\n%s\nat first\n%s", q.command, q.payload, n, a.impl, got, first)
+				c.t.Errorf("%s %s at %s, by %s client:\n%s\nthe first answer was\n%s", q.command, q.payload, n, a.impl, got, first)
 			}
 		}
 	}

@@ -221,7 +221,7 @@ func (n *node) removeHome() error {
 		}
 	}
 	if _, statErr := os.Stat(n.home); err == nil && !errors.Is(statErr, fs.ErrNotExist) {
-		err = fmt.Errorf("%s does not get empty", n.home)
+		err = fmt.Errorf("can't remove %s", n.home)
 	}
 	return err
 }

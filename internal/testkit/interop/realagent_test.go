@@ -156,8 +156,8 @@ func TestRealAgent(t *testing.T) {
 		}
 		c.explain(
 			explanation{"our", `WARNING: \[[^\]]+\] \[Enrolment\] (Refused a request for a new agent\.|Refused to register )`, "an agent without a node asks for a new key"},
-			explanation{"our", `WARNING: .* Alerts lack the names of MITRE techniques`, "nobody has made that database"},
-			explanation{theirs.node(), `Can't open SQLite database 'var/db/mitre\.db'`, "nobody has made that database"},
+			explanation{"our", `WARNING: .* Alerts lack the names of MITRE techniques`, "the test home has no MITRE database"},
+			explanation{theirs.node(), `Can't open SQLite database 'var/db/mitre\.db'`, "the test home has no MITRE database"},
 		)
 		c.master.write(shared+"web/agent.conf", "<agent_config>\n<labels><label key=\"site\">web</label></labels>\n</agent_config>\n")
 		c.start()

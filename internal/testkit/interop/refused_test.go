@@ -130,7 +130,7 @@ func testDuplicateName(t *testing.T, p plan) {
 	c.explain(explanation{"", r.master, "two workers of one name"}, explanation{"", r.worker, "two workers of one name"})
 	c.explain(explanation{
 		"their master", `\[Worker\] \[Main\] Error during handshake with incoming connection\.`,
-		"so a real master takes leave of a connection that it gave no name, such as the second worker's",
+		"a real master logs this when it closes an unnamed connection, such as the second worker's",
 	})
 	second.start()
 	second.waitFor(0, r.worker)

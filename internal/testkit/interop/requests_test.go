@@ -79,8 +79,8 @@ func TestRequests(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
 		c.explain(
-			explanation{"their master", `ERROR: \[[^\]]+\] \[D API\] (Unhandled exception: int\(\) argument|Error executing API request locally: .* unexpected keyword)`, "the request is none"},
-			explanation{"our master", `ERROR: \[Master\] \[D API\] Error in distributed API: (answers cannot be merged|merge answers|arguments of)`, "the request is none"},
+			explanation{"their master", `ERROR: \[[^\]]+\] \[D API\] (Unhandled exception: int\(\) argument|Error executing API request locally: .* unexpected keyword)`, "the request is invalid"},
+			explanation{"our master", `ERROR: \[Master\] \[D API\] Error in distributed API: (answers cannot be merged|merge answers|arguments of)`, "the request is invalid"},
 		)
 		c.start()
 		c.waitInStep()
@@ -112,7 +112,7 @@ func (r requestCase) run(c *cluster) {
 			first = got
 		}
 		if got != first {
-			c.t.Errorf("%s, %s:\n%s\nat first\n%s", r, who, got, first)
+			c.t.Errorf("%s, %s:\n%s\nthe first answer was\n%s", r, who, got, first)
 		}
 	}
 	for _, n := range c.nodes() {

@@ -82,15 +82,15 @@ func interrupted() []explanation {
 	return append(shutdownErrors(), []explanation{
 		{"our master", `WARNING: .*Invalid shared file`, "files of random bytes stay out of merged.mg"},
 		mergedAnew(),
-		{"our worker", `Could not connect to master\. Trying again in 1 seconds\.`, "nobody listens while the master is away"},
-		{"their worker", `Could not connect to master\. Trying again in 10 seconds\.`, "the same; the number is a part of the text"},
-		{"our worker", `Connection closed due to an unhandled error: (connection reset by peer|broken pipe|the connection was closed in the middle of a frame)$`, "a killed master takes no leave"},
+		{"our worker", `Could not connect to master\. Trying again in 1 seconds\.`, "the master is down"},
+		{"their worker", `Could not connect to master\. Trying again in 10 seconds\.`, "the master is down; Wazuh always prints 10 seconds"},
+		{"our worker", `Connection closed due to an unhandled error: (connection reset by peer|broken pipe|the connection was closed in the middle of a frame)$`, "a killed master doesn't close its connections cleanly"},
 		{"their worker", `Connection closed due to an unhandled error: \[Errno (32|104)\]`, "the same"},
-		{"our master", `Error during connection with 'w1': (connection reset by peer|broken pipe|the connection was closed in the middle of a frame)\.$`, "a killed worker takes no leave"},
+		{"our master", `Error during connection with 'w1': (connection reset by peer|broken pipe|the connection was closed in the middle of a frame)\.$`, "a killed worker doesn't close its connection cleanly"},
 		{"their master", `Error during connection with 'w1': \[Errno (32|104)\]`, "the same"},
 		{theirs.node(), `^Unhandled exception|Task exception was never retrieved`, "a real node does not catch all that an ended connection raises"},
 		{"", `wazuh-db: ERROR: at run_worker\(\): `, "a real database daemon sees that its client was killed"},
-		{"our worker", `(Delaying|Still delaying) the removal of groups whose directory is missing`, "a real master that has just started has not looked at its files yet and has all of a worker's removed; the groups stay"},
+		{"our worker", `(Delaying|Still delaying) the removal of groups whose directory is missing`, "a real master that hasn't scanned its files yet makes the worker delete all of them; the groups are kept"},
 	}...)
 }
 
@@ -123,7 +123,7 @@ func testFrozen(t *testing.T, p plan) {
 		}
 		c.workers[0].waitFor(before, connected)
 		c.waitInStep()
-		t.Log("in step after", n, "stood still")
+		t.Log("in step after", n, "was suspended")
 	}
 	c.verify()
 }
@@ -133,12 +133,12 @@ func frozen() []explanation {
 	const timeout = `Error 3020 - Timeout sending request: `
 	return []explanation{
 		{"", `\[Keep Alive\] (Error sending keep alive: ` + timeout + `echo-c|Maximum number of failed keep alives reached\. Disconnecting\.)$`, "the master does not answer"},
-		{"", `\[Keep alive\] No keep alives have been received from w1 in the last minute\. Disconnecting$`, "the worker says nothing"},
+		{"", `\[Keep alive\] No keep alives have been received from w1 in the last minute\. Disconnecting$`, "the worker is suspended"},
 		{"", `Error asking for permission: ` + timeout + `syn_[ai]_w_m_p$`, "the master does not answer"},
-		{"", `Could not connect to master: ` + timeout + `hello\.`, "the master's system takes connections for it"},
+		{"", `Could not connect to master: ` + timeout + `hello\.`, "the kernel accepts connections for the suspended master"},
 		{"their master", `\[Main\] (There was an error while trying to send a string: )?` + timeout, "the worker does not answer"},
-		{"", `Error 3028 - Worker node ID already exists: w1`, "a real master that goes on keeps the old connection for a moment"},
-		{"their master", `\[Worker\] \[Main\] Error during handshake with incoming connection\.`, "so it takes leave of the second connection"},
-		{"our master", `The worker has connected again and its old connection does not answer\.`, "the connections of the worker's tries were waiting"},
+		{"", `Error 3028 - Worker node ID already exists: w1`, "a resumed real master keeps the old connection for a moment"},
+		{"their master", `\[Worker\] \[Main\] Error during handshake with incoming connection\.`, "it logs this when it closes the second connection"},
+		{"our master", `The worker has connected again and its old connection does not answer\.`, "the worker's earlier connection attempts were queued"},
 	}
 }

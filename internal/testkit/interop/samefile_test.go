@@ -133,7 +133,7 @@ func TestSameFile_InUse(t *testing.T) {
 			t.Fatal("our node runs beside a real database daemon", m.tail())
 		}
 		if code := m.process.cmd.ProcessState.ExitCode(); code == 0 {
-			t.Error("it ends as if all were well")
+			t.Error("the node exited with code 0, want a failure")
 		}
 		m.process = nil
 		const refusal = `global.db.* agent database is in use by another process: stop that, or set "services.agentdb: external" to be its client`

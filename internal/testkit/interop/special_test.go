@@ -162,7 +162,7 @@ func testNamesThatDoNotTravel(t *testing.T, p plan) {
 	names := `(line|tab|bell|not |their)`
 	c.explain(
 		explanation{"our worker", `Can't read metadata from file etc/lists/` + names, "it says why a file of its own is left alone"},
-		explanation{"our worker", `Error processing missing file 'etc/lists/their`, "it does not take a file of such a name"},
+		explanation{"our worker", `Error processing missing file 'etc/lists/their`, "it refuses a file with such a name"},
 	)
 	c.start()
 	c.waitInStep()

@@ -170,7 +170,7 @@ func TestConn_WriteWaitsForRoom(t *testing.T) {
 		synctest.Wait()
 		select {
 		case <-done:
-			t.Error("the buffer is larger than it says")
+			t.Error("the write didn't block on a full buffer")
 		default:
 		}
 		must(io.ReadFull(b, make([]byte, BufferSize)))(t)
