@@ -49,7 +49,7 @@ type root struct {
 	Node   nodeCmd   `cmd:"" group:"Node" help:"Run a node of a cluster."`
 	Status statusCmd `cmd:"" group:"Node" help:"Show whether the node is running and ready."`
 	Stop   stopCmd   `cmd:"" group:"Node" help:"Stop the node and wait for it to exit."`
-	Doctor doctorCmd `cmd:"" group:"Node" help:"Check a node and its home for problems, and suggest fixes."`
+	Doctor doctorCmd `cmd:"" group:"Node" help:"Check a node and its home for problems, and suggest fixes. The exit code is 1 for warnings, 2 for errors."`
 	DB     dbCmd     `cmd:"" group:"Node" name:"db" help:"Back up, restore and check a node's agent database."`
 
 	Ctl   ctlCmd   `cmd:"" group:"Cluster" help:"Show the cluster's nodes, health and problems."`

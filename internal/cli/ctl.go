@@ -19,7 +19,7 @@ type ctlCmd struct {
 	Nodes  ctlNodesCmd  `cmd:"" help:"List the nodes."`
 	Agents ctlAgentsCmd `cmd:"" hidden:"" help:"List the agents of the cluster."`
 	Health ctlHealthCmd `cmd:"" help:"Show the health of the nodes."`
-	Why    ctlWhyCmd    `cmd:"" help:"Explain why a node is behind or disconnected, and what to do."`
+	Why    ctlWhyCmd    `cmd:"" help:"Explain why a node is behind or disconnected, and what to do. The exit code is 3 if it isn't healthy."`
 	Watch  ctlWatchCmd  `cmd:"" help:"Show the cluster's state and refresh it until Ctrl-C."`
 	Forget ctlForgetCmd `cmd:"" help:"Make the master forget a worker that has left permanently."`
 }

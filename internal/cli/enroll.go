@@ -22,7 +22,7 @@ type enrollCmd struct {
 	Name         string        `help:"Name of the agent. Default: the name of this machine."`
 	Group        []string      `placeholder:"NAME" help:"Groups of the agent."`
 	Address      string        `placeholder:"ADDR" help:"Address that the agent may connect from: an address, a network, any, or src for the one that the server sees."`
-	AgentVersion string        `default:"v4.7.5" placeholder:"VERSION" help:"Version of the agent."`
+	AgentVersion string        `default:"v4.7.5" placeholder:"VERSION" help:"Version that the agent reports. Default: v4.7.5."`
 	PasswordFile string        `placeholder:"FILE" help:"Read the enrolment password from this file (- for standard input)."`
 	CA           string        `name:"ca" placeholder:"FILE" help:"CA certificate, or the server's own, to verify the server with. Default: don't verify it."`
 	Cert         string        `placeholder:"FILE" help:"Client certificate, if the server requires one."`

@@ -17,9 +17,9 @@ import (
 // logtestCmd shows which decoder and rule match a log line (docs/logtest.md).
 type logtestCmd struct {
 	homeFlag
-	Line     string `arg:"" optional:"" help:"The log line. Without it and --file, lines come from standard input or a prompt."`
+	Line     string `arg:"" optional:"" help:"The log line. If neither it nor --file is given, lines come from standard input or a prompt."`
 	File     string `short:"f" placeholder:"FILE" help:"Analyse every line of this file; - is standard input."`
-	Location string `default:"/var/log/test" placeholder:"FILE" help:"Name of the log file that the line is from."`
+	Location string `default:"/var/log/test" placeholder:"FILE" help:"Name of the log file that the line is from. Default: /var/log/test."`
 	Explain  bool   `short:"e" help:"Show which decoders and rules were tried, which condition failed, and why the rule won."`
 	All      bool   `help:"Like --explain, but show every failed match instead of only the closest."`
 	Rule     *int   `placeholder:"ID" help:"Explain why this rule did or didn't fire."`

@@ -27,8 +27,8 @@ type simulateAgentsCmd struct {
 	Nodes       []string      `required:"" placeholder:"HOME" help:"Homes of all nodes on this machine, including the master's. Or sockets of agent databases, to write the agents and groups to them directly."`
 	Count       int           `default:"100000" help:"Number of agents."`
 	Keepalive   time.Duration `default:"10s" help:"Time between two keep-alives of an agent."`
-	Light       bool          `help:"Keep-alives write only time and state. By default each writes all data of the agent, as 4.7.5 does."`
-	Churn       string        `default:"1%" placeholder:"SHARE" help:"Share of the agents per minute that move to another node, leave and return, or change groups."`
+	Light       bool          `help:"Keep-alives write only time and state. By default each writes all data of the agent, as Wazuh 4.7.5 does."`
+	Churn       string        `default:"1%" placeholder:"SHARE" help:"Share of the agents per minute that move to another node, leave and return, or change groups. Default: 1%."`
 	Groups      int           `default:"50" help:"Number of groups in addition to default."`
 	Duration    time.Duration `default:"1m" help:"How long to run; 0 runs until Ctrl-C."`
 	Seed        uint64        `default:"1" help:"Seed of the random numbers."`
