@@ -1,9 +1,9 @@
 package enrolment
 
 import (
-	"bytes"
-	"encoding/json"
 	"strings"
+
+	"testudo/internal/platform/jsontext"
 )
 
 // Settings holds the <auth> section of a node's configuration (docs/enrolment.md §14).
@@ -150,11 +150,9 @@ func (s Settings) Answer(command string) []byte {
 // compact encodes v as one line of JSON without HTML escaping. It panics if v can't be
 // encoded, which none of this package's types can cause.
 func compact(v any) []byte {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	if err := e.Encode(v); err != nil {
+	text, err := jsontext.Marshal(v)
+	if err != nil {
 		panic("enrolment: " + err.Error())
 	}
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n"))
+	return text
 }

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/explain"
 	"testudo/internal/analysis/ruleset"
+	"testudo/internal/platform/jsontext"
 )
 
 // Values of "error" in answers.
@@ -82,13 +83,7 @@ func (s *Server) answer(request []byte) ([]byte, error) {
 			r.Error = refused.code
 		}
 	}
-	var b bytes.Buffer
-	encoder := json.NewEncoder(&b)
-	encoder.SetEscapeHTML(false)
-	if err := encoder.Encode(&r); err != nil {
-		return nil, err
-	}
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
+	return jsontext.Marshal(&r)
 }
 
 // do executes a request. It returns an error only for an invalid request; problems with

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -50,7 +51,7 @@ func (s *Service) reply(ctx context.Context, request []byte) []byte {
 	if data == nil {
 		data = struct{}{}
 	}
-	reply, err := marshal(struct {
+	reply, err := jsontext.Marshal(struct {
 		Error   int    `json:"error"`
 		Message string `json:"message"`
 		Data    any    `json:"data"`

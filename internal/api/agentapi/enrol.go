@@ -1,7 +1,6 @@
 package agentapi
 
 import (
-	"bytes"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -49,15 +48,6 @@ func (x *Changes) askEnrolment(ctx context.Context, request enrolment.Message, r
 		return enrolment.Answer{}, refusal(answer.Refusal)
 	}
 	return answer, nil
-}
-
-// marshalUnescaped is like json.Marshal but does not escape HTML characters.
-func marshalUnescaped(v any) ([]byte, error) {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	err := e.Encode(v)
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), err
 }
 
 type addArgs struct {

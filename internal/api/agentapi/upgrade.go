@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -160,7 +161,7 @@ type upgradeTask struct {
 func (x *Changes) askUpgradeModule(ctx context.Context, command string, p upgradeParameters) ([]upgradeTask, error) {
 	ctx, cancel := context.WithTimeout(ctx, x.cfg.SocketTimeout)
 	defer cancel()
-	body, err := marshalUnescaped(struct {
+	body, err := jsontext.Marshal(struct {
 		Version    int               `json:"version"`
 		Origin     map[string]string `json:"origin"`
 		Command    string            `json:"command"`

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"testudo/internal/platform/jsontext"
 )
 
 // logLine is a parsed entry of the Wazuh log.
@@ -64,13 +66,7 @@ func newLogLine(zone *time.Location, at, tag, level, description string) (logLin
 
 // json encodes the line for a reply, without HTML escaping.
 func (l logLine) json() (json.RawMessage, error) {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(l); err != nil {
-		return nil, err
-	}
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
+	return jsontext.Marshal(l)
 }
 
 // tail collects the last lines of a file that is read backwards in chunks. Lines are

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/jsontext"
 )
 
 // Element names with a special meaning.
@@ -63,7 +64,7 @@ func Agent(roots []*ossecxml.Element) ([]json.RawMessage, error) {
 		o := new(object)
 		o.set("filters", b.filters)
 		o.set("config", b.config)
-		item, err := encode(o)
+		item, err := jsontext.Marshal(o)
 		if err != nil {
 			return nil, err
 		}

@@ -1,6 +1,9 @@
 package ossecjson
 
-import "testudo/internal/api/result"
+import (
+	"testudo/internal/api/result"
+	"testudo/internal/platform/jsontext"
+)
 
 // object is an ordered JSON object under construction. Its values are strings, nil,
 // []any or *object.
@@ -32,7 +35,7 @@ func (o *object) add(name string, values ...any) {
 func (o *object) members() (result.Object, error) {
 	list := make(result.Object, 0, len(o.names))
 	for _, name := range o.names {
-		value, err := encode(o.values[name])
+		value, err := jsontext.Marshal(o.values[name])
 		if err != nil {
 			return nil, err
 		}

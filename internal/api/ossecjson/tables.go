@@ -1,8 +1,6 @@
 package ossecjson
 
 import (
-	"bytes"
-	"encoding/json"
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
@@ -188,17 +186,6 @@ func (b *budget) split(text string, values int, f func(part string)) {
 	for part := range strings.SplitSeq(text, ",") {
 		f(part)
 	}
-}
-
-// encode marshals a value without HTML escaping.
-func encode(value any) (json.RawMessage, error) {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(value); err != nil {
-		return nil, err
-	}
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
 // Known reports whether the API shows the named section.

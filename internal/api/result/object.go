@@ -34,7 +34,7 @@ func (o Object) Has(name string) bool {
 
 // Set encodes v and stores it as the named member. A new member is added at the end.
 func (o *Object) Set(name string, v any) error {
-	text, err := encode(v)
+	text, err := jsontext.Marshal(v)
 	if err != nil {
 		return err
 	}

@@ -1,11 +1,11 @@
 package result
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/jsontext"
 )
 
 // ID names one resource, such as an agent or a rule.
@@ -34,7 +34,7 @@ func (*Plain) isResult() {}
 // NewPlain returns a result with the given body. It returns an error unless body
 // encodes to a JSON object.
 func NewPlain(body any) (*Plain, error) {
-	text, err := encode(body)
+	text, err := jsontext.Marshal(body)
 	if err != nil {
 		return nil, fmt.Errorf("encode result: %w", err)
 	}
@@ -73,7 +73,7 @@ func (*Affected) isResult() {}
 // Add encodes item, appends it to Items and increments Total. It returns an error if
 // item can't be encoded.
 func (a *Affected) Add(item any) error {
-	text, err := encode(item)
+	text, err := jsontext.Marshal(item)
 	if err != nil {
 		return fmt.Errorf("encode item: %w", err)
 	}
@@ -86,15 +86,4 @@ func (a *Affected) Add(item any) error {
 type Outcome struct {
 	Result Result
 	Err    *fault.Error
-}
-
-// encode is json.Marshal without HTML escaping.
-func encode(v any) (json.RawMessage, error) {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(v); err != nil {
-		return nil, err
-	}
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }

@@ -2,9 +2,10 @@ package config
 
 import (
 	"bytes"
-	"encoding/json"
 	"maps"
 	"slices"
+
+	"testudo/internal/platform/jsontext"
 )
 
 // JSON returns the section in the form that local programs expect (docs/local.md §2).
@@ -44,13 +45,9 @@ func (c *Cluster) JSON() ([]byte, error) {
 func writeJSON(b *bytes.Buffer, value any) error {
 	list, ok := value.([]string)
 	if !ok {
-		enc := json.NewEncoder(b)
-		enc.SetEscapeHTML(false)
-		if err := enc.Encode(value); err != nil {
-			return err
-		}
-		b.Truncate(b.Len() - 1) // drop the encoder's newline
-		return nil
+		text, err := jsontext.Marshal(value)
+		b.Write(text)
+		return err
 	}
 	before := ""
 	b.WriteByte('[')
