@@ -8,14 +8,12 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
-	"os"
 	"strings"
-	"syscall"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/certificate"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/textfile"
 )
 
@@ -62,19 +60,13 @@ func warnAboutPassword(password agent.Secret, log *slog.Logger) {
 }
 
 // ReadPassword returns the first line of etc/authd.pass in a home. Its errors include
-// fs.ErrNotExist, ErrPassword and certificate.ErrSpecial.
+// fs.ErrNotExist, ErrPassword and openfile.ErrNotRegular.
 func ReadPassword(root confine.Dir) (agent.Secret, error) {
-	f, err := root.OpenFile(PasswordPath, os.O_RDONLY|syscall.O_NONBLOCK, 0) // O_NONBLOCK: don't hang on a FIFO
+	f, _, err := openfile.Regular(root.OpenFile, PasswordPath)
 	if err != nil {
 		return agent.Secret{}, fmt.Errorf("read password for enrolment: %w", err)
 	}
 	defer f.Close()
-	switch info, err := f.Stat(); {
-	case err != nil:
-		return agent.Secret{}, fmt.Errorf("read password for enrolment: %w", err)
-	case !info.Mode().IsRegular():
-		return agent.Secret{}, fmt.Errorf("read password for enrolment %s: %w", PasswordPath, certificate.ErrSpecial)
-	}
 	data, err := io.ReadAll(io.LimitReader(f, 8*maxPassword)) // enough for UTF-32
 	if err != nil {
 		return agent.Secret{}, fmt.Errorf("read password for enrolment: %w", err)

@@ -159,7 +159,7 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 		return
 	}
 	for _, name := range []string{certificate.DefaultKey, PasswordPath} {
-		if want := name + ": no regular file"; !strings.Contains(book.String(), want) {
+		if want := name + " is not a regular file"; !strings.Contains(book.String(), want) {
 			t.Errorf("the log lacks %q: %s", want, book.String())
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"testudo/internal/platform/openfile"
 )
 
 func TestBuilder_WritesOnlyWhatDiffers(t *testing.T) {
@@ -300,10 +302,10 @@ func TestBuilder_FilesThatChangeMeanwhile(t *testing.T) {
 		w.unstable = s.unstable
 		return s
 	}
-	for _, errs := range [][]error{{errChanged}, {os.ErrNotExist}, {}, {errNotRegular}, {}} {
+	for _, errs := range [][]error{{errChanged}, {os.ErrNotExist}, {}, {openfile.ErrNotRegular}, {}} {
 		for n := 1; n <= maxUnstableScans+1; n++ {
 			s := scanOnce(errs...)
-			failed := len(errs) > 0 && (n > maxUnstableScans || errors.Is(errs[0], errNotRegular))
+			failed := len(errs) > 0 && (n > maxUnstableScans || errors.Is(errs[0], openfile.ErrNotRegular))
 			if waits := len(errs) > 0 && !failed; s.result.postponed != waits || len(s.errs) > 0 != failed {
 				t.Errorf("%v, look %d: waiting %v, failures %v", errs, n, s.result.postponed, s.errs)
 			}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/openfile"
 )
 
 // maxText bounds the files that are read into memory: agent.conf and files.yml. A larger
@@ -45,7 +46,7 @@ func (s *scan) vetConf(group string, t *tree) error {
 
 // readText returns the first maxText bytes of a regular file.
 func readText(root confine.Dir, name string) ([]byte, error) {
-	f, _, err := openFile(root, name)
+	f, _, err := openfile.Regular(root.OpenFile, name)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"testudo/internal/platform/openfile"
 )
 
 // downloadsFile is the file in etc/shared that lists the group files that Wazuh's
@@ -17,7 +19,7 @@ const downloadsFile = "files.yml"
 // no group is dropped from the list, because its agents would lose their configuration.
 func (s *scan) readDownloads() {
 	text, err := readText(s.shared, downloadsFile)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errNotRegular) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, openfile.ErrNotRegular) {
 		err = nil
 	}
 	var parsed struct {

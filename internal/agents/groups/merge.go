@@ -7,6 +7,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"testudo/internal/platform/openfile"
 )
 
 // part is a piece of a member's content: literal text, optionally followed by a file.
@@ -168,7 +170,7 @@ func (s *stream) Read(p []byte) (int, error) {
 func (s *stream) readFile(p []byte) (int, error) {
 	name := s.todo[0].path
 	if s.file == nil {
-		f, info, err := openFile(s.shared, name)
+		f, info, err := openfile.Regular(s.shared.OpenFile, name)
 		if err != nil {
 			return 0, err
 		}

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/openfile"
 )
 
 // output caches the state of one merged.mg.
@@ -94,7 +95,7 @@ func (s *scan) sumOf(p *plan) (got sum, err error) {
 // readSum stores the MD5 of the existing file in o. If the file changes meanwhile, the
 // next scan notices its new stamp.
 func (s *scan) readSum(name string, o *output) error {
-	f, _, err := openFile(s.cfg.Home, name)
+	f, _, err := openfile.Regular(s.cfg.Home.OpenFile, name)
 	if err != nil {
 		return err
 	}

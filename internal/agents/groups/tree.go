@@ -13,11 +13,11 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/openfile"
 )
 
 const (
@@ -34,7 +34,6 @@ const (
 var (
 	errTooManyFiles = fmt.Errorf("more than %d files", maxFiles)
 	errChanged      = errors.New("it changed while it was read")
-	errNotRegular   = errors.New("not a regular file")
 )
 
 // stamp is the metadata that shows whether a file has changed without reading it.
@@ -192,22 +191,6 @@ func fileOf(name string, info fs.FileInfo, until time.Time) file {
 // same reports whether f is unchanged since old was read.
 func (f *file) same(old file) bool { return f.stamp == old.stamp && f.settled == old.settled }
 
-// openFile opens a regular file and rejects other types. It doesn't block on a FIFO.
-func openFile(root confine.Dir, name string) (*os.File, fs.FileInfo, error) {
-	f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return nil, nil, err
-	}
-	info, err := f.Stat()
-	if err == nil && !info.Mode().IsRegular() {
-		err = &fs.PathError{Op: "read", Path: name, Err: errNotRegular}
-	}
-	if err != nil {
-		return nil, nil, errors.Join(err, f.Close())
-	}
-	return f, info, nil
-}
-
 // binaryWindow is the longest piece of a line that Wazuh examines at once.
 const binaryWindow = 64 << 10
 
@@ -215,7 +198,7 @@ const binaryWindow = 64 << 10
 // a NUL byte. Wazuh examines only the piece of a line that ends with the line feed, so
 // a NUL byte in an unterminated last line doesn't count.
 func isBinary(root confine.Dir, name string) (bool, error) {
-	f, info, err := openFile(root, name)
+	f, info, err := openfile.Regular(root.OpenFile, name)
 	if err != nil {
 		return false, err
 	}

@@ -13,11 +13,11 @@ import (
 	"path"
 	"strings"
 	"sync"
-	"syscall"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/openfile"
 )
 
 // sumCache caches the MD5 sums of the merged.mg files that have been requested.
@@ -81,18 +81,11 @@ func (s *sumCache) open(text string) (file *os.File, sum string, err error) {
 	if err != nil {
 		return nil, "", err
 	}
-	// Without O_NONBLOCK, opening a named pipe at this path would block.
-	if file, err = s.home.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0); err != nil {
+	file, info, err := openfile.Regular(s.home.OpenFile, name)
+	if err != nil {
 		return nil, "", err
 	}
-	info, err := file.Stat()
-	if err == nil && !info.Mode().IsRegular() {
-		err = fmt.Errorf("%s isn't a regular file", name)
-	}
-	if err == nil {
-		sum, err = s.sum(text, file, info)
-	}
-	if err != nil {
+	if sum, err = s.sum(text, file, info); err != nil {
 		_ = file.Close()
 		return nil, "", err
 	}

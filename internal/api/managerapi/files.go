@@ -4,15 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"strings"
-	"syscall"
+
+	"testudo/internal/platform/openfile"
 )
 
 // readFile reads a regular file. It fails if the file is larger than limit bytes.
 func readFile(path string, limit int64) ([]byte, error) {
-	file, _, err := openRegular(path)
+	file, _, err := openfile.Regular(os.OpenFile, path)
 	if err != nil {
 		return nil, err
 	}
@@ -25,22 +25,6 @@ func readFile(path string, limit int64) ([]byte, error) {
 		return nil, fmt.Errorf("%s is larger than %d bytes", path, limit)
 	}
 	return data, nil
-}
-
-// openRegular opens path for reading. It fails unless path is a regular file.
-func openRegular(path string) (*os.File, fs.FileInfo, error) {
-	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // don't block on a FIFO
-	if err != nil {
-		return nil, nil, err
-	}
-	info, err := file.Stat()
-	if err == nil && !info.Mode().IsRegular() {
-		err = &fs.PathError{Op: "read", Path: path, Err: fs.ErrInvalid}
-	}
-	if err != nil {
-		return nil, nil, errors.Join(err, file.Close())
-	}
-	return file, info, nil
 }
 
 // ignoreEOF returns err, or nil if err is io.EOF.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"os"
 	"slices"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"testudo/internal/api/query"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/openfile"
 )
 
 const (
@@ -176,7 +178,7 @@ func (a *API) onlyJSONLog() bool { return !exists(a.path(plainLog)) && exists(a.
 // lastLines returns up to maxLogLines lines from the end of a file. It truncates long
 // lines and reads at most maxLogBytes.
 func lastLines(path string) ([][]byte, error) {
-	file, info, err := openRegular(path)
+	file, info, err := openfile.Regular(os.OpenFile, path)
 	if err != nil {
 		return nil, err
 	}

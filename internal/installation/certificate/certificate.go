@@ -15,9 +15,9 @@ import (
 	"io"
 	"os"
 	"strings"
-	"syscall"
 	"time"
 
+	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/textfile"
 )
 
@@ -40,10 +40,6 @@ var (
 	// ErrNoKey is wrapped in the error for a file without a usable PEM private key. A
 	// password-protected key is not usable.
 	ErrNoKey = errors.New("no usable private key in PEM form")
-
-	// ErrSpecial is wrapped in the error for a special file, such as a pipe, that could
-	// block its reader.
-	ErrSpecial = errors.New("no regular file")
 )
 
 // Info summarises a certificate for display.
@@ -94,7 +90,7 @@ func ReadInfo(dir, name string) (Info, error) {
 // ReadChain reads all certificates in a PEM file, and fails if there is none. A
 // relative name is resolved against dir.
 func ReadChain(dir, name string) ([]*x509.Certificate, error) {
-	data, err := readFile(dir, name)
+	data, err := readFile(os.OpenFile, Path(dir, name))
 	if err != nil {
 		return nil, fmt.Errorf("read certificate: %w", err)
 	}
@@ -122,7 +118,7 @@ func ReadPair(dir, cert, key string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	data, err := readFile(dir, key)
+	data, err := readFile(os.OpenFile, Path(dir, key))
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("read private key: %w", err)
 	}
@@ -175,29 +171,14 @@ func parseKeyBlock(block *pem.Block) (key any, ok bool) {
 	return key, err == nil
 }
 
-// readFlags keep open from blocking on a named pipe.
-const readFlags = os.O_RDONLY | syscall.O_NONBLOCK
-
-// readFile opens a PEM file and reads it with readPEM.
-func readFile(dir, name string) ([]byte, error) {
-	f, err := os.OpenFile(Path(dir, name), readFlags, 0)
+// readFile reads a PEM file of at most maxFile bytes. It refuses special files, such as
+// a pipe, with openfile.ErrNotRegular.
+func readFile(open openfile.Opener, name string) ([]byte, error) {
+	f, _, err := openfile.Regular(open, name)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	return readPEM(f, name)
-}
-
-// readPEM reads a regular file of at most maxFile bytes, which was opened with
-// readFlags.
-func readPEM(f *os.File, name string) ([]byte, error) {
-	info, err := f.Stat()
-	if err != nil {
-		return nil, err
-	}
-	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s: %w", name, ErrSpecial)
-	}
 	data, err := io.ReadAll(io.LimitReader(f, maxFile+1))
 	switch {
 	case err != nil:

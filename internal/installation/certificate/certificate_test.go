@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"testudo/internal/platform/openfile"
 )
 
 var nobody = Place{UID: -1, GID: -1}
@@ -245,7 +247,7 @@ func TestRead_Pipe(t *testing.T) {
 		go func() { ended <- read() }()
 		select {
 		case err := <-ended:
-			if !errors.Is(err, ErrSpecial) || !strings.Contains(err.Error(), pipe) {
+			if !errors.Is(err, openfile.ErrNotRegular) || !strings.Contains(err.Error(), pipe) {
 				t.Errorf("%s: %v", name, err)
 			}
 		case <-time.After(5 * time.Second):

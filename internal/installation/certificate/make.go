@@ -83,13 +83,8 @@ func Make(root confine.Dir, p Place, names ...string) (fingerprint string, err e
 
 // keyFor reads the existing private key, or creates one.
 func keyFor(root confine.Dir, name string, o atomicfile.Options) (key crypto.Signer, made bool, err error) {
-	f, err := root.OpenFile(name, readFlags, 0)
+	data, err := readFile(root.OpenFile, name)
 	if err == nil {
-		defer f.Close()
-		data, err := readPEM(f, name)
-		if err != nil {
-			return nil, false, err
-		}
 		if key, _, err = parseKey(data); err != nil {
 			return nil, false, fmt.Errorf("private key %s: %w", name, err)
 		}

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"syscall"
 
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/openfile"
 )
 
 // MaxKeysSize bounds client.keys in bytes: ten million lines of usual length.
@@ -19,20 +19,10 @@ var ErrKeysTooLarge = fmt.Errorf("client.keys has more than %d bytes", MaxKeysSi
 // most MaxKeysSize bytes, and doesn't block on a named pipe. The error for a missing file
 // is fs.ErrNotExist.
 func OpenKeys(root confine.Dir) (*os.File, fs.FileInfo, error) {
-	f, err := root.OpenFile(KeysPath, os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return nil, nil, err
+	f, info, err := openfile.Regular(root.OpenFile, KeysPath)
+	if err == nil && info.Size() > MaxKeysSize {
+		f.Close()
+		return nil, nil, ErrKeysTooLarge
 	}
-	info, err := f.Stat()
-	switch {
-	case err != nil:
-	case !info.Mode().IsRegular():
-		err = fmt.Errorf("%s is not a regular file", KeysPath)
-	case info.Size() > MaxKeysSize:
-		err = ErrKeysTooLarge
-	default:
-		return f, info, nil
-	}
-	f.Close()
-	return nil, nil, err
+	return f, info, err
 }

@@ -1,10 +1,41 @@
-// Package openfile detects that an open file was deleted or replaced. Writes to such a
-// file succeed, but are lost.
+// Package openfile guards against two surprises of the file system: a path that names a
+// pipe or a device instead of a file, and an open file that was deleted or replaced.
 package openfile
 
-import "os"
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"syscall"
+)
 
-// HasName reports whether path still refers to the open file.
+// ErrNotRegular is wrapped in the error for a path that is not a regular file.
+var ErrNotRegular = errors.New("not a regular file")
+
+// Opener has the signature of os.OpenFile and of the method OpenFile of an os.Root.
+type Opener func(name string, flag int, perm fs.FileMode) (*os.File, error)
+
+// Regular opens a regular file for reading. For any other type of file it returns
+// ErrNotRegular; it doesn't block on a named pipe.
+func Regular(open Opener, name string) (*os.File, fs.FileInfo, error) {
+	file, err := open(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	info, err := file.Stat()
+	if err == nil && !info.Mode().IsRegular() {
+		err = fmt.Errorf("%s is %w", name, ErrNotRegular)
+	}
+	if err != nil {
+		file.Close()
+		return nil, nil, err
+	}
+	return file, info, nil
+}
+
+// HasName reports whether path still refers to the open file. Writes to a deleted or
+// replaced file succeed, but are lost.
 func HasName(file *os.File, path string) bool {
 	open, err := file.Stat()
 	if err != nil {
