@@ -210,6 +210,13 @@ func BenchmarkLists(b *testing.B) {
 		b.ReportMetric(float64(time.Since(began).Microseconds())/1000/float64(b.N), "ms/GC")
 		b.ReportMetric(float64(liveBytes()-before)/benchAgents, "B/agent")
 	})
+	b.Run("health", func(b *testing.B) { // as get_health asks in a cluster of 50 nodes
+		for b.Loop() {
+			for i := range 50 {
+				s.ActiveAgents(fmt.Sprint("worker", i))
+			}
+		}
+	})
 	for _, q := range []struct {
 		name string
 		f    Filter

@@ -108,36 +108,25 @@ type Counts struct {
 // Counts counts the agents by status and node, from memory.
 func (s *Store) Counts(ctx context.Context) (Counts, error) {
 	c := Counts{ByStatus: make(map[agent.Status]int), ByNode: make(map[string]map[agent.Status]int)}
-	err := s.roster.scan(ctx, beforeAll, func(r *record) {
-		if r.id == agent.Manager {
-			return
+	s.roster.mu.RLock()
+	defer s.roster.mu.RUnlock()
+	for key, n := range s.roster.counts {
+		if c.ByNode[key.node] == nil {
+			c.ByNode[key.node] = make(map[agent.Status]int)
 		}
-		byStatus := c.ByNode[r.node]
-		if byStatus == nil {
-			byStatus = make(map[agent.Status]int)
-			c.ByNode[r.node] = byStatus
-		}
-		byStatus[r.status]++
-	})
-	for _, byStatus := range c.ByNode {
-		for status, n := range byStatus {
-			c.ByStatus[status] += n
-			c.Total += n
-		}
+		c.ByNode[key.node][key.status] = n
+		c.ByStatus[key.status] += n
+		c.Total += n
 	}
-	return c, err
+	return c, context.Cause(ctx)
 }
 
 // ActiveAgents returns the number of active agents at a node, not counting the manager.
 // It answers from memory.
 func (s *Store) ActiveAgents(node string) int {
-	n := 0
-	for r := range s.roster.after(beforeAll) {
-		if r.id != agent.Manager && r.status == agent.Active && r.node == node {
-			n++
-		}
-	}
-	return n
+	s.roster.mu.RLock()
+	defer s.roster.mu.RUnlock()
+	return s.roster.counts[nodeStatus{node, agent.Active}]
 }
 
 // appendPadded appends an id with at least three digits, like agent.ID.String.

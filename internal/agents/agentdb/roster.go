@@ -73,6 +73,31 @@ type roster struct {
 	seq     uint64   // the highest record.seq; only the writer uses it
 
 	dirtyCount atomic.Int64 // number of records with syncDirty set
+
+	// counts holds the number of agents, except the manager, and has no zero values.
+	// Without it, get_health would make one pass over the records for each node
+	// (BenchmarkLists/health).
+	counts map[nodeStatus]int
+}
+
+// nodeStatus is a node's name and a connection status.
+type nodeStatus struct {
+	node   string
+	status agent.Status
+}
+
+// countLocked adds n to the count that the agent belongs to.
+func (r *roster) countLocked(a *record, n int) {
+	if a.id == agent.Manager {
+		return
+	}
+	if r.counts == nil {
+		r.counts = make(map[nodeStatus]int)
+	}
+	key := nodeStatus{a.node, a.status}
+	if r.counts[key] += n; r.counts[key] == 0 {
+		delete(r.counts, key)
+	}
 }
 
 // indexLocked returns the index of an agent, or the index at which it would be inserted.
@@ -152,7 +177,8 @@ func (r *roster) apply(changed []*record, removed []agent.ID) {
 		if i, ok := r.indexLocked(c.id); ok {
 			r.storeLocked(&r.records[i], c)
 		} else {
-			added = append(added, record{heardAt: steady.Seconds()})
+			added = append(added, record{id: c.id, heardAt: steady.Seconds()})
+			r.countLocked(&added[len(added)-1], 1) // storeLocked moves it to the right count
 			r.storeLocked(&added[len(added)-1], c)
 		}
 	}
@@ -160,7 +186,7 @@ func (r *roster) apply(changed []*record, removed []agent.ID) {
 	r.removeLocked(removed)
 }
 
-// storeLocked overwrites dst with src and updates dirtyCount.
+// storeLocked overwrites dst with src and updates the counts.
 func (r *roster) storeLocked(dst, src *record) {
 	switch {
 	case src.syncDirty && !dst.syncDirty:
@@ -175,6 +201,10 @@ func (r *roster) storeLocked(dst, src *record) {
 		dst.heardAt = steady.Seconds()
 	}
 	dst.ownStrings(&old)
+	if dst.node != old.node || dst.status != old.status {
+		r.countLocked(&old, -1)
+		r.countLocked(dst, 1)
+	}
 }
 
 // ownStrings copies the strings of r, or reuses those of old where they are equal. A
@@ -216,6 +246,7 @@ func (r *roster) removeLocked(ids []agent.ID) {
 	for _, id := range ids {
 		if i, ok := r.indexLocked(id); ok {
 			gaps = append(gaps, i)
+			r.countLocked(&r.records[i], -1)
 			if r.records[i].syncDirty {
 				r.dirtyCount.Add(-1)
 			}

@@ -208,10 +208,23 @@ func TestRoster_MatchesModel(t *testing.T) {
 		}
 		list := slices.SortedFunc(maps.Values(want), func(a, b record) int { return int(a.id - b.id) })
 		checkRecords(t, s.roster, list)
+		checkCounts(t, s.roster, list)
 		for range 20 {
 			checkSearch(t, s, list)
 		}
 	})
+}
+
+func checkCounts(t *rapid.T, r *roster, records []record) {
+	want := map[nodeStatus]int{}
+	for _, a := range records {
+		if a.id != agent.Manager {
+			want[nodeStatus{a.node, a.status}]++
+		}
+	}
+	if !maps.Equal(want, r.counts) {
+		t.Fatalf("the counts are %v, want %v", r.counts, want)
+	}
 }
 
 func checkRecords(t *rapid.T, r *roster, want []record) {

@@ -47,7 +47,10 @@ func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
 	}
 	s.roster.mu.Lock()
 	defer s.roster.mu.Unlock()
-	s.roster.records = records
+	s.roster.records, s.roster.counts = records, nil
+	for i := range records {
+		s.roster.countLocked(&records[i], 1)
+	}
 	s.roster.dirtyCount.Store(0)
 	return nil
 }
