@@ -61,11 +61,26 @@ func (s *Store) GroupsOfAgent(ctx context.Context, id agent.ID) (Page, error) {
 		" WHERE b.id_agent = ?1 ORDER BY b.priority", int64(id))
 }
 
+// largeGroup is the number of members from which AgentsOfGroup walks the memberships of
+// all groups in the order of the agents. The index by group isn't in that order, so each
+// page would sort the whole group: ten times as slow in BenchmarkAgentsOfGroup.
+const largeGroup = 20_000
+
 // AgentsOfGroup returns a page with the ids of a group's members that are above after,
 // ascending (docs/agentdb.md §18.5).
 func (s *Store) AgentsOfGroup(ctx context.Context, name string, after agent.ID) (Page, error) {
-	return s.flat(ctx, "SELECT id_agent FROM belongs WHERE id_group = (SELECT id FROM `group` WHERE name = ?1)"+
-		" AND id_agent > ?2 ORDER BY id_agent", name, int64(after))
+	const isGroup = "id_group = (SELECT id FROM `group` WHERE name = ?1)"
+	condition := isGroup
+	err := s.read(ctx, func(c *sqlitedb.Conn) error {
+		return sqlitedb.Select(c, "SELECT 1 FROM belongs WHERE "+isGroup+" LIMIT 1 OFFSET ?2", func(*sqlitedb.Stmt) error {
+			condition = "+" + isGroup // keeps SQLite from using the index by group
+			return nil
+		}, name, largeGroup-1)
+	})
+	if err != nil {
+		return Page{}, err
+	}
+	return s.flat(ctx, "SELECT id_agent FROM belongs WHERE "+condition+" AND id_agent > ?2 ORDER BY id_agent", name, int64(after))
 }
 
 // findGroupID returns the id of a group.

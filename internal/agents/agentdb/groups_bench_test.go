@@ -1,9 +1,12 @@
 package agentdb
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
+
+	"testudo/internal/installation/agent"
 )
 
 // assignments returns group assignments for n agents, split into chunks as a master
@@ -133,5 +136,19 @@ func BenchmarkRecalculateGroupHashes(b *testing.B) {
 	s := startWithGroups(b)
 	for b.Loop() {
 		must(b, s.RecalculateGroupHashes(b.Context()))
+	}
+}
+
+// BenchmarkAgentsOfGroup reads all pages of a group with 100,000 members.
+func BenchmarkAgentsOfGroup(b *testing.B) {
+	s := startWithGroups(b)
+	for b.Loop() {
+		for after, more := agent.Manager, true; more; {
+			p, err := s.AgentsOfGroup(b.Context(), "default", after)
+			must(b, err)
+			var ids []agent.ID
+			must(b, json.Unmarshal(p.JSON, &ids))
+			after, more = ids[len(ids)-1], p.More
+		}
 	}
 }

@@ -208,7 +208,7 @@ func TestDeleteGroup_ManyMembers(t *testing.T) {
 func TestAgentsOfGroup_Ascending(t *testing.T) {
 	skipIfShort(t)
 	s := start(t)
-	const n = 20_100
+	const n = largeGroup + 100
 	insert(t, s, n)
 	withGroups(t, s, 2)
 	must(t, s.write(t.Context(), false, func(tx *tx) error {
