@@ -254,9 +254,9 @@ func TestApply_ABadEntryDoesNotStopTheRest(t *testing.T) {
 	}
 	wantProblems(t, done.Problems,
 		"etc/rules/absent: missing from the package", "etc/rules/key: outside the directory", "etc/rules/key: unknown cluster_item_key",
-		"../outside: upwards", "/etc/passwd: absolute", "etc/ossec.conf: outside the directory", "etc/rules/../../x: upwards",
+		"../outside: .. component", "/etc/passwd: absolute", "etc/ossec.conf: outside the directory", "etc/rules/../../x: .. component",
 		`etc/rules/a\x00b: control`, "etc/rules/x.tmp: excluded", "etc/rules/new: twice",
-		"bin/x: outside", "etc/ossec.conf: not among", "etc/rules/twice: twice", "etc/rules/../../queue/db: upwards",
+		"bin/x: outside", "etc/ossec.conf: not among", "etc/rules/twice: twice", "etc/rules/../../queue/db: .. component",
 		"etc/rules/changed: match the announced digest")
 	if h.content("etc/rules/changed") != "old" || h.content("etc/ossec.conf") != "secret" || h.content("etc/rules/twice") != "2" || h.content("bin/x") != "1" {
 		t.Error("something was changed")
