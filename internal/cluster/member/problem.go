@@ -30,7 +30,7 @@ func (w *Worker) fail(text, remedy string, f *fault.Error) {
 	w.problem.Fail(text, remedy, err)
 }
 
-// undialled takes down a failed try to connect.
+// recordDialError records a failed connection attempt as the worker's problem.
 func (w *Worker) undialled(err error) {
 	text := dialText(err)
 	hint := "Check the master's address and port, and any firewall between the nodes."
@@ -41,7 +41,7 @@ func (w *Worker) undialled(err error) {
 	w.fail(text, hint, nil)
 }
 
-// ended takes down why a session is over.
+// recordSessionEnd records why a session ended as the worker's problem.
 func (w *Worker) ended(err error, try *attempt) {
 	var remote *session.RemoteError
 	switch {
