@@ -31,7 +31,7 @@ func (w *Worker) fail(text, remedy string, f *fault.Error) {
 }
 
 // recordDialError records a failed connection attempt as the worker's problem.
-func (w *Worker) undialled(err error) {
+func (w *Worker) recordDialError(err error) {
 	text := dialText(err)
 	hint := "Check the master's address and port, and any firewall between the nodes."
 	if errors.Is(err, syscall.ECONNREFUSED) {
@@ -42,7 +42,7 @@ func (w *Worker) undialled(err error) {
 }
 
 // recordSessionEnd records why a session ended as the worker's problem.
-func (w *Worker) ended(err error, try *attempt) {
+func (w *Worker) recordSessionEnd(err error, try *attempt) {
 	var remote *session.RemoteError
 	switch {
 	case errors.As(try.refused, &remote):

@@ -112,7 +112,7 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	conn, err := w.cfg.Dial(ctx, address)
 	if err != nil {
 		if ctx.Err() == nil {
-			w.undialled(err)
+			w.recordDialError(err)
 			w.unreachable(dialLine(err, w.cfg.Retry), slog.String("master", address))
 		}
 		return false
@@ -145,7 +145,7 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	err = s.Run(ctx)
 	w.connected.Store(0)
 	if ctx.Err() == nil {
-		w.ended(err, try)
+		w.recordSessionEnd(err, try)
 		w.explain(err, try)
 	}
 	return try.welcome

@@ -123,9 +123,9 @@ func (p *bareProcess) stop() error {
 	return errors.Join(p.stdin.Close(), p.cmd.Wait(), os.RemoveAll(p.dir))
 }
 
-// bare measures BareSocket with the same numbers of clients as the real calls. The
+// measureBareSocket measures BareSocket with the same numbers of clients as the real calls. The
 // result is the best rate that any server could reach on this machine.
-func (b *dapiBench) bare(ctx context.Context) (err error) {
+func (b *dapiBench) measureBareSocket(ctx context.Context) (err error) {
 	p, err := startBareProcess(ctx, b.o.Dir)
 	if err != nil {
 		return fmt.Errorf("measure the socket alone: %w", err)

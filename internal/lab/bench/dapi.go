@@ -94,7 +94,7 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 	b := &dapiBench{o: o, report: DAPIReport{Machine: thisMachine(), Agents: o.Agents}}
 	if len(o.Sockets) > 0 {
 		b.report.Agents = 0 // unknown for nodes that we didn't start
-		if err := b.bare(ctx); err != nil {
+		if err := b.measureBareSocket(ctx); err != nil {
 			return nil, err
 		}
 		for _, path := range o.Sockets {
@@ -131,7 +131,7 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 // small measures each call on the master and on a worker, and then again while the
 // second worker is stopped.
 func (b *dapiBench) small(ctx context.Context, f *fleet.Fleet) error {
-	if err := b.bare(ctx); err != nil {
+	if err := b.measureBareSocket(ctx); err != nil {
 		return err
 	}
 	for _, n := range []*fleet.Node{f.Master(), f.Workers()[0]} {

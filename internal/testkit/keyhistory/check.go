@@ -83,7 +83,7 @@ func (c *checker) report(k Kind, format string, args ...any) {
 
 // initial represents a pre-existing agent as a registration that precedes all others.
 func initial(e Entry) *Registration {
-	return &Registration{Name: e.Name, Address: bare(e.Address), Outcome: Done, Entry: e}
+	return &Registration{Name: e.Name, Address: plainAddress(e.Address), Outcome: Done, Entry: e}
 }
 
 func (c *checker) index() {
@@ -122,10 +122,10 @@ func (c *checker) checkFile(nodes []Final) {
 		if other, ok := names[e.Name]; ok {
 			c.report(File, "agents %s and %s are both named %s", other, e.ID, e.Name)
 		}
-		if other, ok := addresses[bare(e.Address)]; ok && e.Address != anyAddress {
+		if other, ok := addresses[plainAddress(e.Address)]; ok && e.Address != anyAddress {
 			c.report(File, "agents %s and %s both have the address %s", other, e.ID, e.Address)
 		}
-		c.liveByID[e.ID], names[e.Name], addresses[bare(e.Address)] = e, e.ID, e.ID
+		c.liveByID[e.ID], names[e.Name], addresses[plainAddress(e.Address)] = e, e.ID, e.ID
 	}
 	for _, e := range c.removed {
 		if other, ok := c.removedByID[e.ID]; ok {

@@ -52,8 +52,8 @@ func hideKey(line string) string {
 	return line
 }
 
-// bare returns address without its prefix length.
-func bare(address string) string {
+// plainAddress returns address without its prefix length.
+func plainAddress(address string) string {
 	address, _, _ = strings.Cut(address, "/")
 	return address
 }

@@ -9,7 +9,7 @@ import (
 func (c *checker) checkAnswer(r *Registration) {
 	switch r.Outcome {
 	case Done:
-		if r.Entry.Name != r.Name || !isNumber(r.Entry.ID) || bare(r.Entry.Address) != r.Address {
+		if r.Entry.Name != r.Name || !isNumber(r.Entry.ID) || plainAddress(r.Entry.Address) != r.Address {
 			c.report(Wrong, "%s (%s) got %s %s %s", r.Name, r.Address, r.Entry.ID, r.Entry.Name, r.Entry.Address)
 		}
 		c.checkKeyKept(r)
@@ -178,7 +178,7 @@ func (c *checker) checkLines() {
 			case r.Outcome == Done && r.Entry.ID == e.ID:
 				return true
 			case r.Outcome != Done && c.mayHaveRegistered(r) || !live && r.Node != c.Master:
-				return r.Address == bare(e.Address)
+				return r.Address == plainAddress(e.Address)
 			}
 			return false
 		})
@@ -229,7 +229,7 @@ func (c *checker) checkRows(n Final) {
 		switch {
 		case !ok:
 			c.report(Row, "%s has no row of %s (%s)", n.Node, e.ID, e.Name)
-		case row.Name != e.Name || row.Key != e.Key || bare(row.Address) != bare(e.Address):
+		case row.Name != e.Name || row.Key != e.Key || plainAddress(row.Address) != plainAddress(e.Address):
 			c.report(Row, "%s has %s as %s %s (same key: %t), client.keys as %s %s",
 				n.Node, e.ID, row.Name, row.Address, row.Key == e.Key, e.Name, e.Address)
 		}

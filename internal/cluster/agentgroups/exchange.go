@@ -1,0 +1,78 @@
+package agentgroups
+
+import (
+	"context"
+	"time"
+
+	"testudo/internal/installation/agent"
+)
+
+// Commands for sending changes, and for a full sync.
+const (
+	cmdChanges       = "syn_g_m_w"
+	cmdChangesDone   = "syn_w_g_e"
+	cmdChangesFailed = "syn_w_g_err"
+	cmdAsk           = "syn_w_g_c"
+	cmdFull          = "syn_g_m_w_c"
+	cmdFullDone      = "syn_wgc_e"
+	cmdFullFailed    = "syn_wgc_err"
+)
+
+// Tags of the log lines.
+const (
+	taskLocal    = "Local agent-groups"
+	taskSend     = "Agent-groups send"
+	taskSendFull = "Agent-groups send full"
+	taskRecv     = "Agent-groups recv"
+	taskRecvFull = "Agent-groups recv full"
+)
+
+const (
+	exchangeName = "agent-groups"
+
+	// setCommand and payload name the wazuh-db command that a 4.7.5 node runs for each
+	// chunk.
+	setCommand = "global set-agent-groups"
+	payload    = `{"mode": "override", "sync_status": "synced"}`
+)
+
+// Status describes the latest transfer of changes, or the latest full sync
+// (docs/agentsync.md §10).
+type Status struct {
+	Started time.Time // zero if there was none
+	Ended   time.Time // when its result arrived; zero until then
+	Chunks  int       // number of chunks stored
+}
+
+// Source is the master's database.
+type Source interface {
+	// PendingGroups returns the groups of all agents with unconfirmed changes. The last
+	// chunk includes the checksum of all groups:
+	// [{"data":[{"id":1,"groups":["default"]}],"hash":"…"}]. Call confirm when the
+	// workers have stored the chunks; agents that have changed again since stay
+	// pending.
+	PendingGroups(ctx context.Context) (chunks [][]byte, confirm func(context.Context) error, err error)
+	// AllGroups recomputes the checksums and returns the groups of all agents, without
+	// a checksum.
+	AllGroups(ctx context.Context) (chunks [][]byte, err error)
+}
+
+// Changer is implemented by a Source that signals its changes. One value on the channel
+// may stand for many changes.
+type Changer interface {
+	Changed() <-chan struct{}
+}
+
+// Sink is the worker's database.
+type Sink interface {
+	// SetSyncGroups replaces the groups of the agents in a JSON list of
+	// {"id":1,"groups":["default"]}.
+	SetSyncGroups(ctx context.Context, list []byte) error
+	// GroupsHash returns the checksum of all groups. ok is false if no agent has a
+	// group.
+	GroupsHash(ctx context.Context) (hash string, ok bool, err error)
+	RecalculateGroupHashes(ctx context.Context) error
+	GroupNames(ctx context.Context) ([]string, error)
+	// GroupsOf returns the groups of the given agents. It omits unknown agents.
+	GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error)
+}

@@ -1,0 +1,83 @@
+package agentinfo
+
+import (
+	"context"
+	"time"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/status"
+)
+
+// Commands of the exchange.
+const (
+	cmdPermission = "syn_a_w_m_p"
+	cmdString     = "syn_a_w_m"
+	cmdDone       = "syn_m_a_e"
+	cmdFailed     = "syn_m_a_err"
+	cmdBrief      = "t_ag_brief" // like cmdString, for brief rows (docs/extensions.md)
+)
+
+const (
+	task         = "Agent-info sync" // tag of the log lines
+	exchangeName = "agent-info"
+
+	// setCommand is the wazuh-db command that a 4.7.5 master runs for each chunk.
+	setCommand = "global sync-agent-info-set"
+	payload    = "{}"
+
+	// briefCommand replaces setCommand in strings of brief rows.
+	briefCommand = "testudo agents brief"
+)
+
+// Status describes the exchange with one worker (docs/agentsync.md §10).
+type Status struct {
+	Free    bool      // no transfer is in progress
+	Started time.Time // of the last finished exchange; zero when there was none
+	Ended   time.Time
+	Chunks  int // number of chunks stored in that exchange
+
+	Problem status.Problem // on a master: failures to store the worker's strings
+}
+
+// Source is the worker's database.
+type Source interface {
+	// ReportAll marks all agents of the node as pending.
+	ReportAll(ctx context.Context, node string) error
+	// PendingInfo returns the rows of at most max pending agents, as JSON lists of
+	// about 64 kB. Call confirm when the master has stored them; agents that have
+	// changed again since stay pending.
+	PendingInfo(ctx context.Context, max int) (chunks [][]byte, more bool, confirm func(context.Context) error, err error)
+}
+
+// Sink is the master's database.
+type Sink interface {
+	// SetSyncInfo stores a JSON list of agents.
+	SetSyncInfo(ctx context.Context, list []byte) error
+}
+
+// BriefSource is a Source that can also send brief rows. A brief row holds only the
+// fields that change often, for an agent whose other fields the master already has.
+type BriefSource interface {
+	Source
+	// PendingBrief returns the brief rows of at most max pending agents with ids above
+	// after, or nil if there are none. last is the highest id returned. confirm marks
+	// them as sent, except for the agents whose complete row the master wants.
+	PendingBrief(ctx context.Context, after agent.ID, max int) (list []byte, last agent.ID, confirm func(ctx context.Context, whole []agent.ID) error, err error)
+	// PendingWhole is like PendingBrief for the agents that need a complete row. It
+	// encodes them as PendingInfo does.
+	PendingWhole(ctx context.Context, after agent.ID, max int) (chunks [][]byte, last agent.ID, confirm func(context.Context) error, err error)
+}
+
+// BriefSink is a Sink that accepts brief rows.
+type BriefSink interface {
+	Sink
+	// SetBrief stores a list from PendingBrief, and returns the agents for which it
+	// needs a complete row.
+	SetBrief(ctx context.Context, list []byte) (whole []agent.ID, err error)
+}
+
+// Changer is implemented by a Source that signals its changes. One value on the channel
+// may stand for many changes.
+type Changer interface {
+	Changed() <-chan struct{}
+}
