@@ -67,7 +67,7 @@ func (x *Changes) ensureRow(ctx context.Context, db Memberships, name string) {
 	}
 	var refused *agentdb.QueryError // a concurrent insert won
 	if err != nil && !errors.As(err, &refused) {
-		x.cfg.Log.Warn("a new group is not in the agent database yet", slog.String("group", name), slog.Any("error", err))
+		x.cfg.Log.Warn("Can't add a new group to the agent database; the next comparison with etc/shared adds it.", slog.String("group", name), slog.Any("error", err))
 	}
 }
 
@@ -101,7 +101,7 @@ func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroups
 		}
 		err := groups.Remove(x.cfg.Home, name)
 		if errors.Is(err, groups.ErrLeft) { // the group is deleted despite the leftover files
-			x.cfg.Log.Warn("a deleted group has left files behind", slog.String("group", name), slog.Any("error", err))
+			x.cfg.Log.Warn("Can't delete all files of a removed group; the next start tries again.", slog.String("group", name), slog.Any("error", err))
 			err = nil
 		}
 		switch {
@@ -133,6 +133,6 @@ func (x *Changes) deleteRow(ctx context.Context, name string) {
 		return // the process that owns the database reconciles its rows
 	}
 	if err := db.DeleteGroup(ctx, name); err != nil {
-		x.cfg.Log.Warn("a deleted group is still in the agent database", slog.String("group", name), slog.Any("error", err))
+		x.cfg.Log.Warn("Can't remove a deleted group from the agent database; the next comparison with etc/shared removes it.", slog.String("group", name), slog.Any("error", err))
 	}
 }
