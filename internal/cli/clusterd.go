@@ -15,7 +15,7 @@ import (
 )
 
 // clusterdName is the name of Wazuh's cluster daemon. Under this name the program uses
-// that daemon's flags and exit codes (docs/configuration.md §4).
+// that daemon's flags and exit codes (docs/daemons.md#running-as-wazuh-clusterd).
 const clusterdName = home.Daemon
 
 // daemonNames lists the Wazuh daemon names under which the program starts the node.

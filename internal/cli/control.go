@@ -12,7 +12,8 @@ import (
 )
 
 // controlName is the name of Wazuh's cluster inspection tool. Under this name the
-// program uses that tool's flags, output format and exit codes (docs/ctl.md §2).
+// program uses that tool's flags, output format and exit codes
+// (docs/daemons.md#running-as-cluster_control).
 const controlName = "cluster_control"
 
 const controlUsage = `usage: cluster_control [-h] [-d] [-fn [NODE ...]] [-fs [STATE ...]]

@@ -10,8 +10,8 @@ import (
 )
 
 // endTrial restores the previous ossec.conf if the last node died while it was
-// validating a new one (docs/nodefunctions.md §3). Call it before loading the
-// configuration. It does nothing while a node runs in the home.
+// validating a new one (docs/protocol/node-functions.md#updating-and-validating). Call
+// it before loading the configuration. It does nothing while a node runs in the home.
 func endTrial(dir string) (warnings []config.Problem, err error) {
 	if !managerapi.Trial(dir) {
 		return nil, nil

@@ -6,7 +6,7 @@ import (
 )
 
 // executor returns the pool of external programs that runs API functions this node
-// lacks, or nil if no program is configured (docs/executor.md).
+// lacks, or nil if no program is configured (docs/protocol/executor.md).
 func (n *Node) executor() dapi.Fallback {
 	set := n.cfg.Testudo.Executor
 	if set.Program == "" {

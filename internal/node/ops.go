@@ -19,8 +19,8 @@ func (n *Node) publish() {
 	} else {
 		status.Publish(r, "connected_to_master_since", func() *time.Time { return optionalTime(n.worker.Connected()) })
 	}
-	status.Publish(r, "requests", n.api.requests.Status)  // docs/dapi.md §8
-	status.Publish(r, "local_socket", n.api.server.Stats) // docs/local.md §1
+	status.Publish(r, "requests", n.api.requests.Status)  // docs/protocol/dapi.md#the-queue
+	status.Publish(r, "local_socket", n.api.server.Stats) // docs/protocol/local-socket.md#connections
 	status.Publish(r, "enrolment", n.enrolmentStatus)
 	n.publishListener()
 	n.publishAnalysis()
@@ -48,7 +48,7 @@ type WorkerStatus struct {
 	Connected     time.Time  `json:"connected_since"`
 	LastKeepAlive *time.Time `json:"last_keep_alive,omitempty"`
 
-	// The exchanges of agent data; see docs/agentsync.md §10.
+	// The exchanges of agent data; see docs/protocol/agent-sync.md#status.
 	AgentInfoFree  *bool      `json:"sync_agent_info_free,omitempty"`
 	LastAgentInfo  *AgentSync `json:"last_sync_agentinfo,omitempty"`
 	LastAgentGroup *AgentSync `json:"last_sync_agentgroup,omitempty"`

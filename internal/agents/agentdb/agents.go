@@ -12,8 +12,8 @@ const (
 	syncReq = "syncreq"
 )
 
-// NewAgent describes an agent to insert (docs/agentdb.md §7.1). A nil string is stored
-// as NULL.
+// NewAgent describes an agent to insert (docs/protocol/agentdb-socket.md#agents). A nil
+// string is stored as NULL.
 type NewAgent struct {
 	ID          agent.ID
 	Name        string

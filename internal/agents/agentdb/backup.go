@@ -20,7 +20,7 @@ import (
 var ErrNoBackup = errors.New("no such backup of the agent database")
 
 // BackupOptions configures the directory, interval and number of backups
-// (docs/agentdb.md §14).
+// (docs/databases.md#backups).
 type BackupOptions struct {
 	// Dir is the backup directory, which is created if it is missing. The default is
 	// backup/db in the installation directory that holds the database.

@@ -14,7 +14,7 @@ import (
 // For most agents only the last keep-alive and the status change between two reports. A
 // Testudo worker sends these in a brief report, with a fingerprint of the other
 // columns. A Testudo master applies them if its own row has the same fingerprint, and
-// otherwise asks for the full row (docs/extensions.md).
+// otherwise asks for the full row (docs/protocol/extensions.md).
 
 // briefRow is one agent in a brief report.
 type briefRow struct {

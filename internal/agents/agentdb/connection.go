@@ -11,7 +11,7 @@ import (
 )
 
 // The values of status_code that this package sets on disconnection
-// (docs/agentdb.md §7.1).
+// (docs/protocol/agentdb-socket.md#agents).
 const (
 	codeSilent = 4
 	codeReset  = 5

@@ -9,9 +9,10 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Data is the information that an agent sends about itself (docs/agentdb.md §7.1). A
-// nil string is stored as NULL, with three exceptions: a nil AgentIP keeps the stored
-// address, a nil SyncStatus means "synced", and nil Labels means no labels.
+// Data is the information that an agent sends about itself
+// (docs/protocol/agentdb-socket.md#agents). A nil string is stored as NULL, with three
+// exceptions: a nil AgentIP keeps the stored address, a nil SyncStatus means "synced",
+// and nil Labels means no labels.
 type Data struct {
 	ID agent.ID
 
@@ -40,7 +41,7 @@ const updateData = "UPDATE agent SET os_name = ?1, os_version = ?2, os_major = ?
 
 // UpdateData stores an agent's data and sets its last keep-alive to now. The labels
 // replace all earlier ones. If a label is rejected, the row and the labels before it
-// stay written (docs/agentdb.md §7.2).
+// stay written (docs/protocol/agentdb-socket.md#labels).
 //
 // Listeners repeat the same data with every keep-alive, so unchanged data is not
 // written again.

@@ -26,7 +26,7 @@ const (
 // value is a number or a string in a report.
 type value struct {
 	kind   kind
-	number int32  // truncated and clamped to 32 bits (docs/agentdb.md §5)
+	number int32  // truncated and clamped to 32 bits (docs/protocol/agentdb-socket.md#json)
 	text   string // cut at the first NUL
 }
 

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// The modes of a GroupChange (docs/agentdb.md §9.2).
+// The modes of a GroupChange (docs/protocol/agentdb-socket.md#set-agent-groups).
 const (
 	GroupsOverride  = "override"   // replace the agent's groups
 	GroupsAppend    = "append"     // add the groups at the end
@@ -43,7 +43,7 @@ const setBatch = 2048
 // SetGroups changes the groups of agents. It returns ErrSetGroups if the change has an
 // unknown group or agent, an invalid name, or more than agent.MaxGroups groups for one
 // agent. In the last two cases that agent keeps its groups. The rest of the change is
-// still applied (docs/agentdb.md §9.2, §18.4).
+// still applied (docs/protocol/agentdb-socket.md#set-agent-groups).
 func (s *Store) SetGroups(ctx context.Context, change GroupChange) error {
 	switch change.Mode {
 	case GroupsOverride, GroupsAppend, GroupsEmptyOnly, GroupsRemove:

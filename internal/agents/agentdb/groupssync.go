@@ -23,7 +23,8 @@ const (
 // ErrCondition is returned by SyncGroups for an unknown GroupsQuery.Condition.
 var ErrCondition = errors.New("unknown condition")
 
-// GroupsQuery asks for the groups of agents (docs/agentdb.md §7.6).
+// GroupsQuery asks for the groups of agents
+// (docs/protocol/agentdb-socket.md#sync-agent-groups-get).
 type GroupsQuery struct {
 	Condition         string   // GroupsNone, GroupsPending or GroupsAll
 	LastID            agent.ID // return only ids above this one, and never agent 0

@@ -137,7 +137,8 @@ func appendPadded(dst []byte, id agent.ID) []byte {
 	return strconv.AppendInt(dst, int64(id), 10)
 }
 
-// AppendJSON appends the agent in the format of list-agents (docs/agentdb.md §21).
+// AppendJSON appends the agent in the format of list-agents
+// (docs/protocol/agentdb-socket.md#verbs-that-only-testudo-has).
 func (a *Agent) AppendJSON(dst []byte) []byte {
 	dst = append(appendPadded(append(dst, `{"id":"`...), a.ID), '"')
 	text := func(name, value string) {

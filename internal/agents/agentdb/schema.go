@@ -8,7 +8,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// SchemaVersion is the current db_version in the table metadata (docs/agentdb.md §8).
+// SchemaVersion is the current db_version in the table metadata
+// (docs/protocol/agentdb-schema.md#globaldb).
 const SchemaVersion = 6
 
 // managerKeepalive is the last keep-alive of the manager's own row: 31 December 9999.

@@ -9,11 +9,11 @@ import (
 )
 
 // SetSyncInfo applies a worker's report, a JSON array of agents in the format of
-// SyncInfo (docs/agentdb.md §7.4). For invalid JSON it writes nothing and returns
-// ErrSyntax. Valid JSON that isn't an array is ignored. The first agent that the
-// database rejects ends the call with a QueryError or ErrLabelID; earlier agents stay
-// written. Unknown agents are skipped. If one of them has labels, the call returns an
-// UnknownAgentError but still writes the others.
+// SyncInfo (docs/protocol/agentdb-socket.md#sync-agent-info-set). For invalid JSON it
+// writes nothing and returns ErrSyntax. Valid JSON that isn't an array is ignored. The
+// first agent that the database rejects ends the call with a QueryError or ErrLabelID;
+// earlier agents stay written. Unknown agents are skipped. If one of them has labels,
+// the call returns an UnknownAgentError but still writes the others.
 //
 // The newest report wins, so stale rows are skipped with their labels. A row can be
 // stale only if it doesn't name the same node as the stored row, which happens when the

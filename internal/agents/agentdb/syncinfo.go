@@ -11,7 +11,7 @@ import (
 )
 
 // reportColumns lists the columns that a worker reports for each agent, in the order of
-// docs/agentdb.md §7.3. Labels are read separately.
+// docs/protocol/agentdb-socket.md#sync-agent-info-get. Labels are read separately.
 const reportColumns = "id, name, ip, os_name, os_version, os_major, os_minor, os_codename, os_build, os_platform, os_uname," +
 	" os_arch, version, config_sum, merged_sum, manager_host, node_name, last_keepalive, connection_status," +
 	" disconnection_time, group_config_status, status_code"
@@ -77,9 +77,10 @@ func closeAgent(dst []byte, labels int) []byte {
 }
 
 // SyncInfo returns a page of the agents that wait to be reported
-// (docs/agentdb.md §7.3). It marks them as reported at once, for callers that can't
-// confirm. All callers share one cursor, which from sets if it isn't nil. The cursor
-// advances after a page with More set, and returns to 0 after any other.
+// (docs/protocol/agentdb-socket.md#sync-agent-info-get). It marks them as reported at
+// once, for callers that can't confirm. All callers share one cursor, which from sets
+// if it isn't nil. The cursor advances after a page with More set, and returns to 0
+// after any other.
 //
 // An agent that is larger than a whole page is skipped and keeps waiting.
 func (s *Store) SyncInfo(ctx context.Context, from *agent.ID) (Page, error) {

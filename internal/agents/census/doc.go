@@ -1,4 +1,4 @@
-// Package census tracks the status of agents (docs/agents.md §11). It marks agents that
+// Package census tracks the status of agents (docs/agents.md#states). It marks agents that
 // have been silent for too long as disconnected, and publishes the number of agents by
 // status and node.
 //

@@ -18,7 +18,8 @@ const AnyAddress = "any"
 var ErrAddress = errors.New("an agent's address is \"any\", an address, or a network with prefix length or netmask")
 
 // Address is the address or network that an agent may connect from, in its three
-// textual forms (docs/enrolment.md §7). For "any", all three are AnyAddress.
+// textual forms (docs/protocol/enrolment-messages.md#ids-keys-and-addresses). For
+// "any", all three are AnyAddress.
 type Address struct {
 	Asked  string // for replies: IPv6 expanded, IPv4 as the agent wrote it
 	Stored string // for client.keys

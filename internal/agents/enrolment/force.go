@@ -7,7 +7,8 @@ import (
 )
 
 // Force holds the rules for replacing an existing agent when a new agent wants its id,
-// name or address (docs/enrolment.md §6). Durations count in whole seconds.
+// name or address (docs/enrolment.md#when-a-name-or-address-is-taken). Durations count
+// in whole seconds.
 type Force struct {
 	Enabled             bool
 	KeyMismatch         bool // replace only if the new agent doesn't have the existing key

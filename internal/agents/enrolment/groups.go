@@ -14,7 +14,7 @@ const (
 )
 
 // CheckGroups validates the group list of a request line and returns its names without
-// duplicates. The error is a *Refusal (docs/enrolment.md §3, §4). It doesn't limit the
+// duplicates. The error is a *Refusal (docs/protocol/enrolment-messages.md). It doesn't limit the
 // number of names: see SplitGroups.
 func CheckGroups(text string) ([]string, error) {
 	if reason := groupListProblem(text); reason != "" {
@@ -66,8 +66,9 @@ func notIn(letters string) func(rune) bool {
 // SplitGroups splits a group list without validating the names, as the local socket
 // does. It drops empty names and returns nil if none is left.
 //
-// It removes duplicates as Wazuh does (docs/enrolment.md §3): the first 127 names are
-// compared one by one, and the rest of the text counts as a single name. The result may
+// It removes duplicates as Wazuh does
+// (docs/protocol/enrolment-messages.md#the-request): the first 127 names are compared
+// one by one, and the rest of the text counts as a single name. The result may
 // therefore be longer than agent.MaxGroups, and may repeat names from the 128th on.
 func SplitGroups(text string) []string {
 	var kept []string

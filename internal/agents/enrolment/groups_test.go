@@ -11,8 +11,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// TestCheckGroups_Refused covers every group error in docs/enrolment.md §4, and the
-// order of the checks.
+// TestCheckGroups_Refused covers every group error in
+// docs/protocol/enrolment-messages.md#the-reply, and the order of the checks.
 func TestCheckGroups_Refused(t *testing.T) {
 	long := strings.Repeat("g", 256)
 	shown := long[:255] + "... "

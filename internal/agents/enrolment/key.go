@@ -22,8 +22,8 @@ func NewKey() (agent.Secret, error) {
 }
 
 // KeyHash returns the hash with which an agent identifies its current key: 40
-// lower-case hexadecimal digits (docs/enrolment.md §3). id must be spelt as in
-// client.keys.
+// lower-case hexadecimal digits (docs/protocol/enrolment-messages.md#the-request). id
+// must be spelt as in client.keys.
 func KeyHash(id, name string, key agent.Secret) string {
 	sum := sha1.Sum([]byte(id + name + key.Reveal())) //nolint:gosec // the protocol requires SHA-1
 	return hex.EncodeToString(sum[:])

@@ -7,8 +7,9 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Functions of the local socket (docs/enrolment.md §9). FunctionConfirm is a Testudo
-// extension.
+// Functions of the local socket
+// (docs/protocol/enrolment-messages.md#the-enrolment-socket). FunctionConfirm is a
+// Testudo extension.
 const (
 	FunctionAdd     = "add"
 	FunctionRemove  = "remove"
@@ -85,7 +86,7 @@ func (m Message) JSON() []byte {
 }
 
 // Envelope wraps the message in the object that tells the master's cluster service to
-// deliver it to authd (docs/enrolment.md §10).
+// deliver it to authd (docs/protocol/enrolment-messages.md#from-a-worker-to-the-master).
 func (m Message) Envelope() []byte {
 	var b strings.Builder
 	b.WriteString(`{"daemon_name":"authd","message":`)

@@ -54,8 +54,9 @@ func TestParseMessage(t *testing.T) {
 	}
 }
 
-// TestParseMessage_Refused covers the error codes in docs/enrolment.md §9 that a
-// message alone can cause, in the order of the checks.
+// TestParseMessage_Refused covers the error codes in
+// docs/protocol/enrolment-messages.md#the-enrolment-socket that a message alone can
+// cause, in the order of the checks.
 func TestParseMessage_Refused(t *testing.T) {
 	add := func(arguments string) string { return `{"function":"add","arguments":{` + arguments + `}}` }
 	force := func(rules string) string { return add(`"name":"a","ip":"any","force":` + rules) }

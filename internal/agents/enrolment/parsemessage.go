@@ -11,8 +11,9 @@ import (
 
 // ParseMessage parses a message of the local socket and ignores text after the JSON
 // value. The error is a *Refusal with the code of the first check that fails
-// (docs/enrolment.md §9). Values that would corrupt client.keys are refused too. The
-// address isn't validated here, because other checks must come first.
+// (docs/protocol/enrolment-messages.md#the-enrolment-socket). Values that would corrupt
+// client.keys are refused too. The address isn't validated here, because other checks
+// must come first.
 func ParseMessage(data []byte) (Message, error) {
 	if len(data) > MaxMessage {
 		return Message{}, Refused(CodeJSON)

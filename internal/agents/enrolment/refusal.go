@@ -11,7 +11,8 @@ const (
 	// ErrorPrefix starts every reply that refuses an agent.
 	ErrorPrefix = "ERROR: "
 
-	// TextUnable is sent in a separate write after each refusal (docs/enrolment.md §4).
+	// TextUnable is sent in a separate write after each refusal
+	// (docs/protocol/enrolment-messages.md#the-reply).
 	TextUnable = "ERROR: Unable to add agent"
 
 	// TextInvalidPassword is the refusal for a wrong or missing password.
@@ -27,7 +28,7 @@ const (
 	maxShownGroup = 255
 )
 
-// Error codes of the local socket (docs/enrolment.md §9).
+// Error codes of the local socket (docs/protocol/enrolment-messages.md#the-enrolment-socket).
 const (
 	CodeInternal    = 9001
 	CodeJSON        = 9002
@@ -90,7 +91,7 @@ func (r *Refusal) Line() []byte {
 func Refused(code int) *Refusal { return &Refusal{Text: codeTexts[code], Code: code} }
 
 // The functions below build the refusals that the enrolment port sends after the
-// request line has been parsed (docs/enrolment.md §4).
+// request line has been parsed (docs/protocol/enrolment-messages.md#the-reply).
 
 // InvalidName refuses a name that is malformed or equals the node's host name.
 func InvalidName(name string) *Refusal { return refusal("Invalid agent name: ", name) }

@@ -16,14 +16,16 @@ var ErrAccepted = errors.New("the manager's reply holds no valid id, name, addre
 
 const maxIDDigits = 8
 
-// Accepted returns the reply that gives an agent its key (docs/enrolment.md §4),
-// without a newline. address has the form of Address.Asked.
+// Accepted returns the reply that gives an agent its key
+// (docs/protocol/enrolment-messages.md#the-reply), without a newline. address has the
+// form of Address.Asked.
 func Accepted(id, name, address string, key agent.Secret) []byte {
 	return fmt.Appendf(nil, "%s%s %s %s %s'", AcceptedPrefix, id, name, address, key.Reveal())
 }
 
-// ParseAccepted parses a reply with a key as agents do (docs/enrolment.md §12). It
-// ignores text after the closing quote. The error is ErrAccepted.
+// ParseAccepted parses a reply with a key as agents do
+// (docs/protocol/enrolment-messages.md#what-agents-do). It ignores text after the
+// closing quote. The error is ErrAccepted.
 func ParseAccepted(text []byte) (agent.Key, error) {
 	rest, ok := strings.CutPrefix(string(text), AcceptedPrefix)
 	if !ok {

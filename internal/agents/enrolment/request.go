@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// MaxLine is the most bytes of a request that a node reads (docs/enrolment.md §3).
+	// MaxLine is the most bytes of a request that a node reads
+	// (docs/protocol/enrolment-messages.md#the-request).
 	MaxLine = 65536 + 4096
 
 	minName    = 2
@@ -32,8 +33,9 @@ type Request struct {
 // AddressOfPeer asks the node to register the connection's remote address.
 const AddressOfPeer = "src"
 
-// Line encodes the request as an agent sends it (docs/enrolment.md §3), including the
-// newline. An empty password is omitted. Line doesn't validate the values: see Check.
+// Line encodes the request as an agent sends it
+// (docs/protocol/enrolment-messages.md#the-request), including the newline. An empty
+// password is omitted. Line doesn't validate the values: see Check.
 func (r Request) Line(password agent.Secret) []byte {
 	var b strings.Builder
 	if p := password.Reveal(); p != "" {

@@ -6,7 +6,8 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Settings holds the <auth> section of a node's configuration (docs/enrolment.md §14).
+// Settings holds the <auth> section of a node's configuration
+// (docs/configuration.md#auth-enrolment).
 type Settings struct {
 	Port             int
 	Disabled         bool

@@ -35,7 +35,7 @@ type Owner struct{ UID, GID int }
 
 // Password returns the enrolment password, like ReadPassword. If the file doesn't
 // exist, Password creates it with a random password and logs that password, because the
-// operator needs it to enrol agents (docs/enrolment.md §14).
+// operator needs it to enrol agents (docs/configuration.md#auth-enrolment).
 func Password(root confine.Dir, own Owner, log *slog.Logger) (agent.Secret, error) {
 	password, err := ReadPassword(root)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -21,7 +21,7 @@ const (
 	linesAtOnce    = 100
 )
 
-// reporter writes the log lines of the enrolment port (docs/logs.md, "Enrolment port").
+// reporter writes the log lines of the enrolment port (docs/logs.md#enrolment-port).
 type reporter struct {
 	log       *slog.Logger
 	recurring logging.Recurring

@@ -31,7 +31,7 @@ func (m *member) size() (n int64) {
 	return n
 }
 
-// plan lists the contents of a merged.mg (docs/agents.md §12.1).
+// plan lists the contents of a merged.mg (docs/protocol/agent-messages.md#mergedmg).
 type plan struct {
 	title   string // name of the group, or hash of the multigroup
 	members []member

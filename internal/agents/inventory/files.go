@@ -160,7 +160,7 @@ func newTemplate(dir string) (data []byte, err error) {
 }
 
 // Removal is the outcome of Remove for one agent, worded as in the wdb socket's reply
-// (docs/agentdb.md §13).
+// (docs/protocol/agentdb-socket.md#other-actors).
 type Removal string
 
 // The outcomes of a removal.

@@ -19,9 +19,10 @@ const MaxReply = 65536
 var routineWrite = regexp.MustCompile(`(?i)^\s*(delete from (fim_entry|pm_event)\s*;?\s*$|update vuln_metadata set |update sys_programs set cpe\b)`)
 
 // SQL runs the first statement in the text on the agent's database and returns the rows
-// as a JSON array (docs/agentdb.md §5), or "[]" if there are none. It stops adding rows
-// once the array exceeds MaxReply; the caller must truncate such a result. It returns
-// ErrQuery, ErrWriteRefused, ErrOpen, ErrClosed or the context's error.
+// as a JSON array (docs/protocol/agentdb-socket.md#json), or "[]" if there are none. It
+// stops adding rows once the array exceeds MaxReply; the caller must truncate such a
+// result. It returns ErrQuery, ErrWriteRefused, ErrOpen, ErrClosed or the context's
+// error.
 func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte, error) {
 	var rows []byte
 	err := s.withDB(ctx, id, func(ctx context.Context, db *sqlitedb.DB) error {

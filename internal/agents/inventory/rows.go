@@ -8,7 +8,7 @@ import (
 )
 
 // appendRow appends the current row of stmt as a JSON object. It keeps the column order
-// and omits NULLs (docs/agentdb.md §5).
+// and omits NULLs (docs/protocol/agentdb-socket.md#json).
 func appendRow(b []byte, stmt *sqlitedb.Stmt) []byte {
 	b = append(b, '{')
 	first := true

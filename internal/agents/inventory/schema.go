@@ -2,7 +2,8 @@ package inventory
 
 import "strconv"
 
-// schemaVersion is the current db_version in the metadata table (docs/agentdb.md §12).
+// schemaVersion is the current db_version in the metadata table
+// (docs/protocol/agentdb-socket.md#the-actor-agent).
 const schemaVersion = 13
 
 // schema returns the statements that create an agent's database, in order. Tables,

@@ -14,10 +14,11 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Sync stores or deletes one record of an agent's inventory (docs/agentdb.md §12). kind
-// selects the table, for example "packages". operation is INSERTED or MODIFIED, which
-// are both upserts, or DELETED. record is a JSON object. Sync returns ErrSync, ErrOpen,
-// ErrClosed or the context's error.
+// Sync stores or deletes one record of an agent's inventory
+// (docs/protocol/agentdb-socket.md#the-actor-agent). kind selects the table, for
+// example "packages". operation is INSERTED or MODIFIED, which are both upserts, or
+// DELETED. record is a JSON object. Sync returns ErrSync, ErrOpen, ErrClosed or the
+// context's error.
 //
 // Unlike Wazuh, it keeps numbers of up to 63 bits, and records with an empty key
 // replace one another.

@@ -1,6 +1,7 @@
 package inventory
 
-// column maps a member of a JSON record to a table column (docs/agentdb.md §12).
+// column maps a member of a JSON record to a table column
+// (docs/protocol/agentdb-socket.md#the-actor-agent).
 type column struct {
 	name   string
 	member string // name in the record; "" if it equals the column's name

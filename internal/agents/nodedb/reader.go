@@ -136,7 +136,7 @@ func isUnknownCommand(err error) bool {
 }
 
 // extensionBackend queries a Testudo node with its extension commands
-// (docs/extensions.md).
+// (docs/protocol/extensions.md).
 type extensionBackend struct{ conn *wdb.Conn }
 
 // listRequest is the argument of list-agents.

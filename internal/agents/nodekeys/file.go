@@ -94,9 +94,10 @@ func (k *fileKeys) close() error {
 	return errors.Join(errs...)
 }
 
-// add registers an agent as a node does (docs/enrolment.md §5), except that it ignores
-// the configured replacement rules: conflicting agents are replaced exactly if
-// a.Replace is set.
+// add registers an agent as a node does
+// (docs/protocol/enrolment-messages.md#order-of-checks), except that it ignores the
+// configured replacement rules: conflicting agents are replaced exactly if a.Replace is
+// set.
 func (k *fileKeys) add(ctx context.Context, a Addition) (agent.Key, error) {
 	if len(a.Groups) > 0 {
 		return agent.Key{}, ErrGroups

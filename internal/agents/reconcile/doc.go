@@ -1,6 +1,7 @@
 // Package reconcile keeps the agent database in step with the node's files
-// (docs/agentdb.md §15). Exactly the agents in etc/client.keys have a row, the group
-// table lists the directories in etc/shared, and agent 0 describes this node.
+// (docs/agents.md#the-database-follows-the-files). Exactly the agents in
+// etc/client.keys have a row, the group table lists the directories in etc/shared, and
+// agent 0 describes this node.
 //
 // It periodically compares the database with the files and fixes the differences.
 // Change notifications only make it compare sooner.

@@ -52,7 +52,7 @@ func lockOfID(id string) string           { return "id " + id }
 
 // checksAddress reports whether the address must be checked for duplicates, which
 // applies to every valid address but "any". An address with a prefix length never
-// matches another (docs/enrolment.md §5).
+// matches another (docs/protocol/enrolment-messages.md#order-of-checks).
 func (w *candidate) checksAddress() bool {
 	return !w.badAddress && w.address.Asked != enrolment.AnyAddress
 }
@@ -152,7 +152,7 @@ func (m *Master) placeLocked(ctx context.Context, w candidate, patient bool) (en
 }
 
 // examine checks the candidate against existing agents in Wazuh's order
-// (docs/enrolment.md §5, §9) and returns the agents to replace. If wait isn't nil, the
+// (docs/protocol/enrolment-messages.md) and returns the agents to replace. If wait isn't nil, the
 // caller must wait for that hold and then call removeWaiter.
 func (m *Master) examine(ctx context.Context, w candidate, patient bool) (replace []keystore.Entry, wait *hold, d *denial) {
 	check := func(old keystore.Entry, exists bool, deny func(candidate) *denial) {
@@ -282,7 +282,7 @@ func (m *Master) add(ctx context.Context, w candidate, replace []keystore.Entry)
 }
 
 // checkGroups denies a list that is too long or names a group without a directory
-// (docs/enrolment.md §5).
+// (docs/protocol/enrolment-messages.md#order-of-checks).
 func (m *Master) checkGroups(groups []string) *denial {
 	if len(groups) > agent.MaxGroups {
 		return tooManyGroups()

@@ -13,13 +13,15 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Answer returns the reply to a message on the local socket (docs/enrolment.md §9). The
-// reply may contain a key.
+// Answer returns the reply to a message on the local socket
+// (docs/protocol/enrolment-messages.md#the-enrolment-socket). The reply may contain a
+// key.
 func (m *Master) Answer(ctx context.Context, message []byte) []byte {
 	return m.answer(ctx, message, "local socket")
 }
 
-// AnswerWorker returns the reply to a message from a worker (docs/enrolment.md §10).
+// AnswerWorker returns the reply to a message from a worker
+// (docs/protocol/enrolment-messages.md#from-a-worker-to-the-master).
 func (m *Master) AnswerWorker(ctx context.Context, worker string, message []byte) []byte {
 	return m.answer(ctx, message, "worker "+worker)
 }
@@ -148,7 +150,7 @@ func (m *Master) revoke(ctx context.Context, entry keystore.Entry) {
 	}
 }
 
-// confirm ends the holds of agents that have received their keys (docs/extensions.md).
+// confirm ends the holds of agents that have received their keys (docs/protocol/extensions.md).
 // ids is a comma-separated list.
 func (m *Master) confirm(ids string) enrolment.Answer {
 	answer := enrolment.Answer{Text: textConfirmed}

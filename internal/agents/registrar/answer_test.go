@@ -45,7 +45,8 @@ func manyGroups(n int) string {
 }
 
 // TestRefusals_AtThePort checks the refusals that agents get from a master and from a
-// worker (docs/enrolment.md §4). Malformed lines are covered by ParseLine's tests.
+// worker (docs/protocol/enrolment-messages.md#the-reply). Malformed lines are covered
+// by ParseLine's tests.
 func TestRefusals_AtThePort(t *testing.T) {
 	plain := func(t *testing.T, w *fixture) {
 		w.enrol(t, line("web-01", "IP:'10.0.0.7'"))
@@ -142,7 +143,7 @@ func TestRefusals_WhenNothingCanBeStored(t *testing.T) {
 	}
 }
 
-// The reply and client.keys show addresses differently (docs/enrolment.md §4, §7).
+// The reply and client.keys show addresses differently (docs/protocol/enrolment-messages.md).
 func TestRegister_Addresses(t *testing.T) {
 	w := newFixture(t)
 	w.cfg.Settings.UseSourceIP = false
@@ -170,7 +171,7 @@ func TestRegister_Addresses(t *testing.T) {
 }
 
 // TestAnswer sends a sequence of messages to the local socket and checks each reply
-// (docs/enrolment.md §9).
+// (docs/protocol/enrolment-messages.md#the-enrolment-socket).
 func TestAnswer(t *testing.T) {
 	w := newFixture(t)
 	const (
@@ -285,7 +286,7 @@ func TestWorker_Answer(t *testing.T) {
 }
 
 // The replacement rules use the agent's state in the database. Rules in a message
-// override those in the settings (docs/enrolment.md §6).
+// override those in the settings (docs/enrolment.md#when-a-name-or-address-is-taken).
 func TestForce(t *testing.T) {
 	const old = 2 * time.Hour
 	gone := enrolment.Existing{Status: agent.Disconnected, DisconnectedAt: ago(old), AddedAt: ago(old)}
@@ -387,7 +388,8 @@ func TestRegister_Row(t *testing.T) {
 	}
 }
 
-// A worker without a master tries ten times, a second apart (docs/enrolment.md §10).
+// A worker without a master tries ten times, a second apart
+// (docs/protocol/enrolment-messages.md#from-a-worker-to-the-master).
 func TestWorker_Retries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked := 0

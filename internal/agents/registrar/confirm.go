@@ -27,7 +27,7 @@ const (
 )
 
 // confirmer tells a Testudo master which agents have received their keys
-// (docs/extensions.md).
+// (docs/protocol/extensions.md).
 type confirmer struct {
 	ask  func(context.Context, enrolment.Message) ([]byte, error)
 	wake chan struct{}

@@ -100,9 +100,10 @@ func (m *Master) updateGauges() {
 	m.cfg.Metrics.Set(registrationsHeld, float64(m.holds.len()))
 }
 
-// Register gives an agent a key if the rules allow it (docs/enrolment.md §5). from
-// names the client in the log. A refused request returns a *enrolment.Refusal; other
-// errors mean that ctx has ended or that r.Address is invalid.
+// Register gives an agent a key if the rules allow it
+// (docs/protocol/enrolment-messages.md#order-of-checks). from names the client in the
+// log. A refused request returns a *enrolment.Refusal; other errors mean that ctx has
+// ended or that r.Address is invalid.
 func (m *Master) Register(ctx context.Context, r enrolment.Request, from string) (*Registration, error) {
 	address, err := enrolment.ParseAddress(r.Address)
 	if err != nil {

@@ -19,7 +19,8 @@ type Registration struct {
 	lost      func(context.Context)
 }
 
-// Answer returns the reply to the agent (docs/enrolment.md §4). It contains the key.
+// Answer returns the reply to the agent
+// (docs/protocol/enrolment-messages.md#the-reply). It contains the key.
 func (r *Registration) Answer() []byte {
 	return enrolment.Accepted(r.Entry.ID, r.Entry.Name, r.Address, r.Entry.Secret)
 }

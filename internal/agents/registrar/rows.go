@@ -204,7 +204,8 @@ func (r *rowWriter) applyOne(ctx context.Context, c change) error {
 }
 
 // sharesRow reports whether another entry uses the same row as the removed entry e. The
-// ids "7" and "007" are two entries with one row (docs/enrolment.md §7).
+// ids "7" and "007" are two entries with one row
+// (docs/protocol/enrolment-messages.md#ids-keys-and-addresses).
 func (r *rowWriter) sharesRow(e keystore.Entry) bool {
 	for digits := 1; digits <= maxIDDigits; digits++ {
 		id := fmt.Sprintf("%0*d", digits, numericID(e))

@@ -12,7 +12,7 @@ import (
 )
 
 // SocketPath is the path of the local socket, relative to the home
-// (docs/enrolment.md §9).
+// (docs/protocol/enrolment-messages.md#the-enrolment-socket).
 const SocketPath = "queue/sockets/auth"
 
 // socketMode gives the socket's owner and group access.

@@ -27,10 +27,10 @@ const (
 // WorkerConfig configures a Worker.
 type WorkerConfig struct {
 	// Ask sends a request to the master's enrolment service and waits for the answer
-	// (docs/local.md §7).
+	// (docs/protocol/local-socket.md#daemons-of-the-master).
 	Ask func(ctx context.Context, client string, request []byte) ([]byte, error)
 	// MasterHolds reports whether the connected master supports held registrations
-	// (docs/extensions.md). Nil means that it doesn't.
+	// (docs/protocol/extensions.md). Nil means that it doesn't.
 	MasterHolds func() bool
 	// Learn installs a new key on this node before client.keys is synchronised. It may
 	// be nil.
@@ -72,7 +72,7 @@ func (w *Worker) Run(ctx context.Context) error {
 }
 
 // Answer returns the reply to a message on the local socket. A worker refuses all JSON
-// requests (docs/enrolment.md §9).
+// requests (docs/protocol/enrolment-messages.md#the-enrolment-socket).
 func (w *Worker) Answer(_ context.Context, message []byte) []byte {
 	if len(message) == 0 || message[0] != '{' {
 		return w.cfg.Settings.Answer(string(message))
@@ -80,8 +80,9 @@ func (w *Worker) Answer(_ context.Context, message []byte) []byte {
 	return refused(enrolment.CodeWorker).JSON()
 }
 
-// Register asks the master for a key for an agent (docs/enrolment.md §10). from names
-// the client in the log. The error is a *enrolment.Refusal.
+// Register asks the master for a key for an agent
+// (docs/protocol/enrolment-messages.md#from-a-worker-to-the-master). from names the
+// client in the log. The error is a *enrolment.Refusal.
 func (w *Worker) Register(ctx context.Context, r enrolment.Request, from string) (*Registration, error) {
 	start := time.Now()
 	reg, err := w.register(ctx, r)
@@ -134,7 +135,8 @@ func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registratio
 	if err != nil {
 		return nil, err
 	}
-	// The answer may omit the name and the address (docs/enrolment.md §10).
+	// The answer may omit the name and the address
+	// (docs/protocol/enrolment-messages.md#from-a-worker-to-the-master).
 	entry := keystore.Entry{ID: answer.ID, Name: r.Name, Address: r.Address, Secret: answer.Key, Added: time.Now()}
 	if address, err := enrolment.ParseAddress(r.Address); err == nil {
 		entry.Address = address.Stored

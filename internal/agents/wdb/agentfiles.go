@@ -17,7 +17,7 @@ func cannotOpen(name string) func(context.Context, string) reply {
 	return func(context.Context, string) reply { return fail("Couldn't open DB " + name) }
 }
 
-// handleAgent answers "agent ID VERB ..." (docs/agentdb.md §3).
+// handleAgent answers "agent ID VERB ..." (docs/protocol/agentdb-socket.md#requests).
 func (s *Server) handleAgent(ctx context.Context, rest string) reply {
 	word, rest, found := cut(rest)
 	if !found {
@@ -86,7 +86,8 @@ func noDatabase(id agent.ID) reply {
 	return fail(fmt.Sprintf("Couldn't open DB for agent %d", id))
 }
 
-// dbsync stores one change to an agent's inventory (docs/agentdb.md §12).
+// dbsync stores one change to an agent's inventory
+// (docs/protocol/agentdb-socket.md#the-actor-agent).
 func (s *Server) dbsync(ctx context.Context, id agent.ID, args string) reply {
 	w := strings.SplitN(args, " ", 3)
 	if len(w) < 3 || w[2] == "" {
@@ -134,7 +135,7 @@ func (s *Server) removeFile(ctx context.Context, id agent.ID, _ string) reply {
 	return ok()
 }
 
-// handleWazuhDB answers "wazuhdb VERB ..." (docs/agentdb.md §13).
+// handleWazuhDB answers "wazuhdb VERB ..." (docs/protocol/agentdb-socket.md#other-actors).
 func (s *Server) handleWazuhDB(ctx context.Context, rest string) reply {
 	if name, _, found := cut(rest); found && name != "remove" {
 		return fail("No agents id provided")
@@ -143,7 +144,7 @@ func (s *Server) handleWazuhDB(ctx context.Context, rest string) reply {
 }
 
 // removeFiles answers "wazuhdb remove ID ...", which deletes the databases of agents
-// (docs/agentdb.md §13).
+// (docs/protocol/agentdb-socket.md#other-actors).
 func (s *Server) removeFiles(ctx context.Context, args string) reply {
 	const invalid = inventory.Removal("Invalid agent ID")
 	list := words(args)

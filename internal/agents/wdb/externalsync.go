@@ -66,7 +66,7 @@ func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request strin
 
 // countAgents returns the number of agents in a page. A page of groups is a list with
 // one object, whose member "data" lists the agents. empty is true for the pages that
-// Wazuh doesn't send on (docs/agentdb.md §10).
+// Wazuh doesn't send on (docs/protocol/agent-sync.md#with-an-external-database).
 func countAgents(page []byte) (n int, empty bool, err error) {
 	v, err := decode(string(page))
 	if err != nil || !v.is(kindList) {

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// requestBytes is the maximum size of a request (docs/agentdb.md §2).
+// requestBytes is the maximum size of a request (docs/protocol/agentdb-socket.md#messages).
 const requestBytes = 65536
 
 // cleanRequest strips one trailing NUL or line feed from a message, and cuts the rest
@@ -105,7 +105,7 @@ func (a *actor) answer(ctx context.Context, id agent.ID, text string) reply {
 }
 
 // answer returns the reply to a request, and the actor's name for the metrics
-// (docs/agentdb.md §3).
+// (docs/protocol/agentdb-socket.md#requests).
 func (s *Server) answer(ctx context.Context, text string) (r reply, actorName string) {
 	if strings.HasPrefix(text, "{") {
 		return s.jsonCommand(text), "json"

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Error codes of the JSON commands (docs/agentdb.md §13).
+// Error codes of the JSON commands (docs/protocol/agentdb-socket.md#other-actors).
 const (
 	commandOK = iota
 	commandInvalid

@@ -9,8 +9,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// handleMitre answers "mitre VERB ..." (docs/agentdb.md §13). A missing database is
-// reported even if the verb is invalid.
+// handleMitre answers "mitre VERB ..." (docs/protocol/agentdb-socket.md#other-actors).
+// A missing database is reported even if the verb is invalid.
 func (s *Server) handleMitre(ctx context.Context, rest string) reply {
 	if _, err := os.Stat(s.o.Mitre); err != nil {
 		return fail("Couldn't open DB mitre")

@@ -7,10 +7,10 @@ import (
 )
 
 // replyBytes is the maximum size of a reply. A longer reply is truncated to it; clients
-// recognise that size and ask for less (docs/agentdb.md §2).
+// recognise that size and ask for less (docs/protocol/agentdb-socket.md#messages).
 const replyBytes = 65536
 
-// reply is the text of an answer (docs/agentdb.md §4).
+// reply is the text of an answer (docs/protocol/agentdb-socket.md#replies).
 type reply []byte
 
 func ok() reply { return reply("ok") }
@@ -42,8 +42,9 @@ func badData(text string) reply { return near("Invalid JSON data", text) }
 // failed reports whether r is an error reply.
 func (r reply) failed() bool { return len(r) >= 3 && string(r[:3]) == "err" }
 
-// number parses the integer at the start of text, like C's atoi (docs/agentdb.md §7.1).
-// If there are no digits, it returns 0 and false.
+// number parses the integer at the start of text, like C's atoi
+// (docs/protocol/agentdb-socket.md#agents). If there are no digits, it returns 0 and
+// false.
 func number(text string) (n int64, digits bool) {
 	for len(text) > 0 && (text[0] == ' ' || text[0] >= '\t' && text[0] <= '\r') {
 		text = text[1:]

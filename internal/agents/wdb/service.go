@@ -19,7 +19,7 @@ func (s *Server) sql(ctx context.Context, args string) reply {
 	}
 	defer release()
 	p, err := s.store.SQL(ctx, args, s.o.SQLWrites)
-	p.More = false // a truncated result still has the status "ok" (docs/agentdb.md §6)
+	p.More = false // a truncated result still has the status "ok" (docs/protocol/agentdb-socket.md#pages)
 	return s.rows(p, err)
 }
 
@@ -50,7 +50,7 @@ func sleep(ctx context.Context, args string) reply {
 }
 
 // backup answers "backup create", "backup get" and "backup restore"
-// (docs/agentdb.md §14).
+// (docs/databases.md#backups).
 func (s *Server) backup(ctx context.Context, args string) reply {
 	action, rest, _ := cut(args)
 	switch action {

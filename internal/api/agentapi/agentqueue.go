@@ -17,7 +17,7 @@ import (
 
 // agentQueuePath is the datagram socket of the daemon that agents connect to
 // (wazuh-remoted). The daemon forwards each message to its agent
-// (docs/agentfunctions.md §3).
+// (docs/protocol/agent-functions.md#messages-to-agents).
 const agentQueuePath = "queue/alerts/ar"
 
 // agentQueue sends messages to the agents that are connected to this node.

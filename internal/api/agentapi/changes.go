@@ -57,7 +57,7 @@ type ChangeConfig struct {
 }
 
 // Changes implements the API functions that modify groups and agents or send commands
-// to agents (docs/agentfunctions.md).
+// to agents (docs/protocol/agent-functions.md).
 type Changes struct {
 	cfg       ChangeConfig
 	keys      keyFile

@@ -41,7 +41,7 @@ const (
 	// short.
 	keysPerQuery = 2000
 	// maxStatementBytes is the longest statement that fits into a request
-	// (docs/agentdb.md §3).
+	// (docs/protocol/agentdb-socket.md#requests).
 	maxStatementBytes = 65000
 )
 

@@ -7,7 +7,8 @@ import (
 	"testudo/internal/api/query"
 )
 
-// agentTable describes the agent table for API queries (docs/functions.md §3).
+// agentTable describes the agent table for API queries
+// (docs/protocol/agent-functions.md#reading-agents).
 func (a *API) agentTable() *query.Table {
 	_, external := a.cfg.Database.(External)
 	return &query.Table{

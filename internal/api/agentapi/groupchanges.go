@@ -22,7 +22,7 @@ type createArgs struct {
 
 // createGroup implements create_group. It creates the directory and then the database
 // row, so that agents can be assigned immediately. A crash in between is harmless: rows
-// are reconciled with the directories (docs/agentdb.md §15).
+// are reconciled with the directories (docs/agents.md#the-database-follows-the-files).
 func (x *Changes) createGroup(ctx context.Context, c *dapi.Call, a createArgs) (result.Result, error) {
 	if err := requireMaster(c); err != nil {
 		return nil, err

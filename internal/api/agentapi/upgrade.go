@@ -20,7 +20,7 @@ import (
 )
 
 // upgradeSocket is the socket of the node's agent upgrade module
-// (docs/agentfunctions.md §5).
+// (docs/protocol/agent-functions.md#upgrades).
 const upgradeSocket = "queue/tasks/upgrade"
 
 // Initial number of agents per request to the upgrade module.

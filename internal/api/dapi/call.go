@@ -18,8 +18,8 @@ import (
 // This file is the path of one call, from top to bottom. A request of a local program
 // enters at Handle or Forward. A request of another node enters at link.serve.
 
-// Handle answers a request of a local program (`dapi`, docs/dapi.md §5). It passes the
-// answer to send, in one or more pieces; the answer counts against
+// Handle answers a request of a local program (`dapi`, docs/protocol/dapi.md#routing).
+// It passes the answer to send, in one or more pieces; the answer counts against
 // Config.AnswerBytes until send returns. The error is that of send, the context's
 // cause, or a *fault.Error if the request is malformed or the node is busy.
 func (m *Master) Handle(ctx context.Context, client string, request []byte, send func(answer ...[]byte) error) error {
@@ -131,7 +131,7 @@ func (e *engine) answer(ctx context.Context, id, asker string, request []byte) (
 	return answer, nil
 }
 
-// route decides which nodes run a request (docs/dapi.md §5).
+// route decides which nodes run a request (docs/protocol/dapi.md#routing).
 func (e *engine) route(ctx context.Context, r *Request) (plan, error) {
 	switch {
 	case e.cfg.Single,
@@ -146,7 +146,7 @@ func (e *engine) route(ctx context.Context, r *Request) (plan, error) {
 }
 
 // fanOut runs a request on all nodes of the plan concurrently, each with its own agents
-// (docs/dapi.md §7). It returns their replies in the order of the plan.
+// (docs/protocol/dapi.md#several-nodes). It returns their replies in the order of the plan.
 func (e *engine) fanOut(ctx context.Context, j *job, p plan) []reply {
 	replies := make([]reply, len(p.shares))
 	j.record.Hops = make([]Hop, len(p.shares))
@@ -217,7 +217,7 @@ func (e *engine) nodeFailed(r *Request, hop *Hop, err error, many bool) result.O
 }
 
 // merge combines the replies of the nodes, in the order of the plan
-// (docs/dapi.md §3.2). It adds the nodes that the plan rejected as failed items.
+// (docs/protocol/dapi.md#merging). It adds the nodes that the plan rejected as failed items.
 func (e *engine) merge(j *job, p plan, replies []reply) reply {
 	if p.passThrough() {
 		return replies[0]

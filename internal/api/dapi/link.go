@@ -18,7 +18,7 @@ const (
 	cmdResult  = "dapi_res" // "ID SID": the answer is in the long string SID
 	cmdError   = "dapi_err" // "ID error": the request couldn't be run
 
-	// Only between Testudo nodes (docs/extensions.md).
+	// Only between Testudo nodes (docs/protocol/extensions.md).
 	cmdTimed  = "t_dapi"     // "ID milliseconds request"
 	cmdAnswer = "t_dapi_res" // "ID answer"
 	cmdEnd    = "t_dapi_end" // "ID": cancel the request

@@ -48,7 +48,7 @@ type share struct {
 	agents []string
 }
 
-// plan lists the nodes that run a request (docs/dapi.md §7).
+// plan lists the nodes that run a request (docs/protocol/dapi.md#several-nodes).
 type plan struct {
 	here   bool // run on this node without a fan-out; the other fields are empty
 	shares []share

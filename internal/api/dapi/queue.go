@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// QueueConfig limits the running and waiting requests of a node (docs/dapi.md §8).
+// QueueConfig limits the running and waiting requests of a node (docs/protocol/dapi.md#the-queue).
 type QueueConfig struct {
 	Running  int // functions that run at once; 0 means 4 per processor, at least 16
 	Share    int // running functions per asker; 0 means three quarters of Running

@@ -35,7 +35,7 @@ const (
 	DistributedMaster RequestType = "distributed_master" // the nodes that the master selects
 )
 
-// Request is a decoded request (docs/dapi.md §1).
+// Request is a decoded request (docs/protocol/dapi.md#requests).
 type Request struct {
 	Function     result.Callable
 	Args         result.Object

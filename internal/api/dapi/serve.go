@@ -218,7 +218,7 @@ const (
 	// textQueued is the first reply when the answer follows separately.
 	textQueued = "Added request to API requests queue"
 	// answerMark prefixes a first reply that holds the answer itself
-	// (docs/extensions.md).
+	// (docs/protocol/extensions.md).
 	answerMark = "="
 	// replyWait is how long the first reply waits for the answer.
 	replyWait = 100 * time.Millisecond

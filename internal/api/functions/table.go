@@ -1,5 +1,5 @@
 // Package functions builds the table of all distributed API functions that a Testudo
-// node has (docs/functions.md). It implements the functions about the cluster; other
+// node has (docs/protocol/functions.md). It implements the functions about the cluster; other
 // packages contribute theirs as a Part.
 package functions
 
@@ -12,7 +12,7 @@ import (
 )
 
 // Nodes is implemented by nodeinfo.Master and nodeinfo.Worker. Results and the filter
-// of GetHealth are JSON (docs/nodeinfo.md); errors are *fault.Error.
+// of GetHealth are JSON (docs/protocol/node-info.md); errors are *fault.Error.
 type Nodes interface {
 	Names(ctx context.Context) ([]string, error)
 	List(ctx context.Context, filter nodeinfo.NodeFilter) (items []json.RawMessage, total int, err error)

@@ -131,7 +131,8 @@ func (w *clientCall) reply(f wire.Frame) {
 	}
 }
 
-// request handles a request from the node (docs/local.md §3). Most of these carry the
+// request handles a request from the node
+// (docs/protocol/local-socket.md#requests-from-the-node). Most of these carry the
 // result.
 func (w *clientCall) request(f wire.Frame) (session.Reply, error) {
 	switch f.Command {

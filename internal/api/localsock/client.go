@@ -128,8 +128,8 @@ func (c *Client) endTurn() {
 }
 
 // Call sends a request and returns its result, whether that arrives in the reply or
-// later (docs/local.md §4). An error from the node is a *session.RemoteError. Error
-// 3020 means a timeout, 3009 a lost connection.
+// later (docs/protocol/local-socket.md#writing-a-client). An error from the node is a
+// *session.RemoteError. Error 3020 means a timeout, 3009 a lost connection.
 func (c *Client) Call(ctx context.Context, command string, payload []byte) ([]byte, error) {
 	select {
 	case c.turn <- struct{}{}:

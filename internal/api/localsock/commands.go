@@ -8,7 +8,7 @@ import (
 
 // Commands holds the handlers of a node. A nil handler makes its command unknown. A
 // handler may keep its payload, and its ctx is cancelled when the client disconnects.
-// Errors are sent as JSON (docs/wire.md §5.1), except that a session.PlainError is sent
+// Errors are sent as JSON (docs/protocol/wire.md#errors), except that a session.PlainError is sent
 // as text.
 type Commands struct {
 	// Config and Hash, and on a master also Nodes and Health, run on the goroutine that
@@ -18,7 +18,7 @@ type Commands struct {
 	Hash          func(ctx context.Context) ([]byte, error)
 	// Status returns the JSON of /status, for Testudo's own clients.
 	Status func() ([]byte, error)
-	// Why explains the state of nodes, for Testudo's own clients (docs/ctl.md §4). In
+	// Why explains the state of nodes, for Testudo's own clients (docs/ctl.md#ctl-why). In
 	// both roles its answer follows the first reply as control_res.
 	Why func(ctx context.Context, payload []byte) ([]byte, error)
 	// Forget makes the master forget a node. Its answer is sent like that of Why.
@@ -39,7 +39,7 @@ type Commands struct {
 	Connected func() error
 }
 
-// Command names (docs/local.md §2 and §3).
+// Command names (docs/protocol/local-socket.md).
 const (
 	cmdConfig  = "get_config"
 	cmdNodes   = "get_nodes"

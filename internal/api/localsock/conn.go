@@ -57,7 +57,7 @@ func (c *conn) read(in *input) {
 			return
 		}
 		c.lastActive.Store(time.Now())
-		if first { // replies are matched by number, so keep ours far from the client's (docs/local.md §1)
+		if first { // replies are matched by number, so keep ours far from the client's (docs/protocol/local-socket.md#connections)
 			c.last, first = f.Counter+1<<31, false
 		}
 		if session.IsReply(f.Command) {

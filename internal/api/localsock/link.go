@@ -34,7 +34,7 @@ type link struct {
 }
 
 // write sends any buffered frames and then frames, in a single write
-// (docs/wire.md §2.1).
+// (docs/protocol/wire.md#never-send-a-header-alone).
 func (l *link) write(frames ...wire.Frame) error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
@@ -106,7 +106,7 @@ const (
 	// holdTime is how long a held frame waits to share a write with the next frame.
 	holdTime = 5 * time.Millisecond
 	// maxHeld limits the bytes held back. Wazuh's clients need each header in a single
-	// read (docs/wire.md §2.1), which a write of a few pages ensures.
+	// read (docs/protocol/wire.md#never-send-a-header-alone), which a write of a few pages ensures.
 	maxHeld = 4 << 10
 )
 

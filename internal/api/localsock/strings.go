@@ -15,12 +15,12 @@ const (
 	stringBytes = 512 << 10
 	// inOneWrite is the size of the largest answer that is written together with its
 	// dapi_res frame. Wazuh's clients need each header in a single read
-	// (docs/wire.md §2.1), and they read this much at once.
+	// (docs/protocol/wire.md#never-send-a-header-alone), and they read this much at once.
 	inOneWrite = keptBytes - 256
 )
 
 // sendResult sends the answer to an API request as a long string
-// (docs/wire.md §10.1), then names that string in dapi_res and waits for the reply.
+// (docs/protocol/wire.md#long-strings), then names that string in dapi_res and waits for the reply.
 func (l *link) sendResult(ctx context.Context, answer session.Pieces) error {
 	id, err := l.request(ctx, cmdNewString, strconv.AppendInt(nil, int64(answer.Len()), 10))
 	if err != nil {
@@ -40,7 +40,7 @@ func (l *link) sendResult(ctx context.Context, answer session.Pieces) error {
 }
 
 // sendShort sends the content of string id and its dapi_res in one write, which saves
-// a round trip (docs/local.md §3).
+// a round trip (docs/protocol/local-socket.md#requests-from-the-node).
 func (l *link) sendShort(ctx context.Context, id []byte, data session.Pieces) error {
 	update, result := l.expect(cmdStringUpdate), l.expect(cmdAPIResult)
 	defer l.forget(update)

@@ -18,7 +18,8 @@ type route struct {
 	keeps  bool // the handler keeps the payload, so it must not be recycled
 }
 
-// table returns the routes of this node's commands (docs/local.md §2).
+// table returns the routes of this node's commands
+// (docs/protocol/local-socket.md#requests-from-clients).
 func (s *Server) table() map[string]route {
 	t := map[string]route{
 		cmdEcho: {answer: func(c *conn, f wire.Frame) {
@@ -105,7 +106,7 @@ func (c *conn) relay(f wire.Frame, ask func(context.Context, []byte) ([]byte, er
 			return
 		}
 		if err != nil {
-			data = fault.From(err).JSON() // the client turns this back into an error (docs/local.md §4)
+			data = fault.From(err).JSON() // the client turns this back into an error (docs/protocol/local-socket.md#writing-a-client)
 		}
 		c.deliver(cmdControlResult, data)
 	})
@@ -159,7 +160,7 @@ func (c *conn) unknownNode(f wire.Frame, node string) bool {
 
 // sendSync handles sendsync and sendasync. It sends the daemon's answer as a request
 // named "ok" or "err", because Wazuh's C programs understand nothing else
-// (docs/local.md §3).
+// (docs/protocol/local-socket.md#requests-from-the-node).
 func sendSync(c *conn, f wire.Frame, first string) {
 	if c.refuseIfNoMaster(f) {
 		return
@@ -185,7 +186,8 @@ func plain(err error) string {
 	return fault.From(err).Error()
 }
 
-// sendFile rejects send_file, which never completes in Wazuh either (docs/local.md §6).
+// sendFile rejects send_file, which never completes in Wazuh either
+// (docs/protocol/local-socket.md#requests-from-clients).
 func sendFile(c *conn, f wire.Frame) {
 	_, node, ok := bytes.Cut(f.Payload, []byte{' '})
 	if !ok || bytes.IndexByte(node, ' ') >= 0 {

@@ -1,6 +1,6 @@
 // Package ossecjson converts ossec.conf and agent.conf to the JSON that Wazuh's API
-// returns (docs/nodefunctions.md §2). All values stay strings. A table defines which
-// options are lists and how repeated sections combine.
+// returns (docs/protocol/node-functions.md#ossecconf-as-json). All values stay strings.
+// A table defines which options are lists and how repeated sections combine.
 package ossecjson
 
 import (

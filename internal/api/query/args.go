@@ -1,7 +1,7 @@
 // Package query filters, searches, sorts and pages lists for the API
-// (docs/functions.md §2). Table builds SQL for rows of the agent database; Items works
-// on items in memory. Both implement the query language of the `q` argument, including
-// the differences that Wazuh has between the two.
+// (docs/protocol/functions.md#list-arguments). Table builds SQL for rows of the agent
+// database; Items works on items in memory. Both implement the query language of the
+// `q` argument, including the differences that Wazuh has between the two.
 //
 // User input reaches the database only as bound parameters, never as SQL text.
 package query

@@ -43,7 +43,7 @@ type Node struct {
 	Parts  []Node
 }
 
-// Parse parses the query language of `q` (docs/functions.md §2.2):
+// Parse parses the query language of `q` (docs/protocol/functions.md#queries):
 //
 //	query  = clause { (";" | ",") clause }         ";" is and, "," is or
 //	clause = "(" query ")" | field op value

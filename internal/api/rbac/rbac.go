@@ -1,6 +1,6 @@
 // Package rbac parses and evaluates the role-based permissions that a request carries
-// (docs/dapi.md §4). It does no I/O: the caller supplies the existing resources and the
-// members of groups.
+// (docs/protocol/dapi.md#permissions). It does no I/O: the caller supplies the existing
+// resources and the members of groups.
 package rbac
 
 import (

@@ -8,9 +8,9 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Merge combines the outcomes of two nodes without modifying either (docs/dapi.md §3).
-// Where the merge rules prefer one side, a wins. To merge more nodes, fold their
-// outcomes from left to right.
+// Merge combines the outcomes of two nodes without modifying either
+// (docs/protocol/dapi.md#errors-and-merging). Where the merge rules prefer one side, a
+// wins. To merge more nodes, fold their outcomes from left to right.
 func Merge(a, b Outcome) Outcome {
 	switch {
 	case a.Err != nil && b.Err != nil:

@@ -22,8 +22,8 @@ const UnknownNode = "unknown-node"
 const logFile = "WAZUH_HOME/logs/cluster.log"
 
 // Blame converts a function's error into the error of the answer, and names this node
-// in its `dapi_errors` (docs/dapi.md §3). An error forwarded from another node keeps
-// its own `dapi_errors`.
+// in its `dapi_errors` (docs/protocol/dapi.md#errors-and-merging). An error forwarded
+// from another node keeps its own `dapi_errors`.
 //
 // A numbered error keeps its class and code. Any other error, and error 1000 without an
 // extra message, becomes a generic error 1000, because its text may contain details

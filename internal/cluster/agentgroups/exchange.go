@@ -37,7 +37,7 @@ const (
 )
 
 // Status describes the latest transfer of changes, or the latest full sync
-// (docs/agentsync.md §10).
+// (docs/protocol/agent-sync.md#status).
 type Status struct {
 	Started time.Time // zero if there was none
 	Ended   time.Time // when its result arrived; zero until then

@@ -46,7 +46,7 @@ func (c *workerClock) lead() int64 {
 }
 
 // These expressions capture the timestamps in a chunk of complete rows and in a chunk
-// of brief rows (docs/extensions.md).
+// of brief rows (docs/protocol/extensions.md).
 var (
 	wholeTimes = regexp.MustCompile(`"(?:last_keepalive|disconnection_time)": ?(\d+)`)
 	briefTimes = regexp.MustCompile(`\d+ (\d+|-) [a-z] (\d+|-) [^;]*;`)

@@ -14,7 +14,7 @@ const (
 	cmdString     = "syn_a_w_m"
 	cmdDone       = "syn_m_a_e"
 	cmdFailed     = "syn_m_a_err"
-	cmdBrief      = "t_ag_brief" // like cmdString, for brief rows (docs/extensions.md)
+	cmdBrief      = "t_ag_brief" // like cmdString, for brief rows (docs/protocol/extensions.md)
 )
 
 const (
@@ -29,7 +29,7 @@ const (
 	briefCommand = "testudo agents brief"
 )
 
-// Status describes the exchange with one worker (docs/agentsync.md §10).
+// Status describes the exchange with one worker (docs/protocol/agent-sync.md#status).
 type Status struct {
 	Free    bool      // no transfer is in progress
 	Started time.Time // of the last finished exchange; zero when there was none

@@ -1,5 +1,5 @@
 // Package chunks implements the transfer that the agent-info and agent-groups exchanges
-// share (docs/agentsync.md). The sender uploads a "string", which is Wazuh's term for a
+// share (docs/protocol/agent-sync.md). The sender uploads a "string", which is Wazuh's term for a
 // large payload kept in memory. It holds a JSON list of chunks, and each chunk is
 // itself JSON with agent data. The sender then announces the string's ID with a
 // command, and the receiver stores the chunks and reports a Result.

@@ -23,7 +23,7 @@ import (
 )
 
 // MasterConfig configures a Master. Durations and sizes come from cluster.json
-// (docs/configuration.md, "cluster.json").
+// (docs/configuration.md#clusterjson).
 type MasterConfig struct {
 	Node           string
 	Version        string

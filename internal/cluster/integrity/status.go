@@ -9,7 +9,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Status is the state of the exchange with one worker (docs/nodeinfo.md §2).
+// Status is the state of the exchange with one worker (docs/protocol/node-info.md#get_health).
 type Status struct {
 	Free                     bool      // no check is running
 	CheckStarted, CheckEnded time.Time // the last finished check; zero if there was none

@@ -22,7 +22,7 @@ import (
 )
 
 // WorkerConfig configures a Worker. Durations come from cluster.json
-// (docs/configuration.md, "cluster.json").
+// (docs/configuration.md#clusterjson).
 type WorkerConfig struct {
 	Node           string
 	Interval       time.Duration // between checks

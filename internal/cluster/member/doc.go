@@ -1,5 +1,5 @@
 // Package member manages cluster membership: a master admits and registers its workers,
-// and a worker connects and reconnects to its master (docs/wire.md §6 to §8).
+// and a worker connects and reconnects to its master (docs/protocol/wire.md).
 //
 // The messages of an established session belong to the exchanges, which this package
 // knows only through the Exchange interface.

@@ -1,7 +1,7 @@
 package member
 
 // These tests play a hostile or broken peer during the handshake, and with commands
-// that the node has no handler for. Their names give the row in docs/wire.md §11.
+// that the node has no handler for. Their names give the row in docs/protocol/hostile-peers.md.
 // Package session tests frames, strings and files.
 
 import (

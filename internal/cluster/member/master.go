@@ -223,7 +223,7 @@ func (m *Master) memberLog(name string) *slog.Logger {
 
 // register adds a worker to the registry. If its name is in use, register probes the
 // old connection, which keeps the name if it answers within ProbeTimeout and is closed
-// otherwise (docs/wire.md §8).
+// otherwise (docs/protocol/wire.md#disconnecting-and-reconnecting).
 func (m *Master) register(ctx context.Context, h session.Hello, s *session.Session) (*member, error) {
 	w := newMember(h, s)
 	for {

@@ -20,7 +20,7 @@ func CheckName(name string) error {
 }
 
 // check validates a hello against the master's configuration, in the same order as
-// Wazuh (docs/wire.md §6). Wazuh reports a name in use before a wrong cluster or
+// Wazuh (docs/protocol/wire.md#hello). Wazuh reports a name in use before a wrong cluster or
 // version, so check does too. For a hello that is otherwise valid, register decides by
 // probing the old connection.
 func (m *Master) check(h session.Hello) error {

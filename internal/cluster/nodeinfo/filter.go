@@ -40,8 +40,8 @@ type NodeFilter struct {
 	Limit  int // 0 means no limit
 }
 
-// ParseNodeFilter parses the argument of get_nodes (docs/nodeinfo.md §1). The error is
-// a *fault.Error.
+// ParseNodeFilter parses the argument of get_nodes
+// (docs/protocol/node-info.md#get_nodes). The error is a *fault.Error.
 func ParseNodeFilter(argument []byte) (NodeFilter, error) {
 	f := NodeFilter{Limit: defaultLimit}
 	if len(argument) > maxArgument {

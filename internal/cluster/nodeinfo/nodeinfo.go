@@ -1,5 +1,5 @@
 // Package nodeinfo lists the nodes of a cluster and their health. It answers the
-// commands get_nodes, get_health and get_hash (docs/nodeinfo.md).
+// commands get_nodes, get_health and get_hash (docs/protocol/node-info.md).
 //
 // A master answers get_nodes and get_health from memory, so it answers even when its
 // database or other nodes are stuck. A worker forwards both commands to its master.
@@ -58,7 +58,7 @@ type Status struct {
 	Files         Files
 	AgentInfoFree bool // the master isn't storing agent data from this worker
 	AgentInfo     Transfer
-	Groups        Transfer // changed agent groups, docs/agentsync.md §8
+	Groups        Transfer // changed agent groups, docs/protocol/agent-sync.md#agent-groups
 	FullGroups    Transfer // all agent groups
 	LastKeepAlive time.Time
 }

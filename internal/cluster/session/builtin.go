@@ -14,7 +14,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// addBuiltins registers the commands that every session handles (docs/wire.md §9.1).
+// addBuiltins registers the commands that every session handles
+// (docs/protocol/wire.md#in-both-directions).
 func (s *Session) addBuiltins(m *Mux) {
 	m.HandleControl("echo", func(_ context.Context, _ *Session, payload []byte) (Reply, error) {
 		return Reply{replyOK, payload}, nil
@@ -37,7 +38,7 @@ func (s *Session) addBuiltins(m *Mux) {
 const introduce = "testudo"
 
 // Capabilities lists a Testudo peer's extensions of the 4.7.5 protocol
-// (docs/extensions.md).
+// (docs/protocol/extensions.md).
 type Capabilities struct {
 	Features []string `json:"features"`
 	Seed     string   `json:"seed,omitempty"` // this end's random input to the keys of sealed frames, in hex

@@ -20,7 +20,7 @@ import (
 // package of the same kind.
 var ErrSuperseded = errors.New("superseded by a newer transfer")
 
-// Delivery is an incoming package that the peer has announced (docs/wire.md §10.3). For
+// Delivery is an incoming package that the peer has announced (docs/protocol/wire.md#bundles). For
 // each kind of package, a session has at most one active and one queued delivery. A new
 // announcement supersedes deliveries whose package has not arrived yet.
 type Delivery struct {

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/cluster/wire"
 )
 
-// Hello is the first message of a worker, which identifies it (docs/wire.md §6).
+// Hello is the first message of a worker, which identifies it (docs/protocol/wire.md#hello).
 type Hello struct {
 	Name    string
 	Cluster string

@@ -1,7 +1,7 @@
 package session
 
 // These tests play a hostile or broken peer with frames, counters and tokens. Their
-// names give the row in docs/wire.md §11.
+// names give the row in docs/protocol/hostile-peers.md.
 
 import (
 	"bytes"

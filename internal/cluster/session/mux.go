@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Command names of replies (docs/wire.md §5). Such a frame is never answered, or two
-// peers could answer each other's errors for ever.
+// Command names of replies (docs/protocol/wire.md#requests-and-replies). Such a frame
+// is never answered, or two peers could answer each other's errors for ever.
 const (
 	replyOK     = "ok"
 	replyErr    = "err"
@@ -33,7 +33,7 @@ type Reply struct {
 func OK[T string | []byte](payload T) Reply { return Reply{replyOK, []byte(payload)} }
 
 // Handler answers one request. An error becomes an "err" reply: plain text for a
-// PlainError, and error JSON (docs/wire.md §5.1) otherwise.
+// PlainError, and error JSON (docs/protocol/wire.md#errors) otherwise.
 //
 // The handler must not keep the payload after it returns. ctx ends with the session.
 // Handlers run one at a time, so waiting for the peer in a handler can deadlock; start

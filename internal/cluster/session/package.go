@@ -20,7 +20,8 @@ import (
 // Files are sent in chunks of chunkBytes. A Testudo peer may have chunkWindow chunks in
 // flight: enough to fill a fast link, and few enough for fifty transfers at once. A
 // 4.7.5 peer gets one chunk at a time, because back-to-back frames can make one of its
-// reads end right after a header, which breaks its parser (docs/wire.md §2.1).
+// reads end right after a header, which breaks its parser
+// (docs/protocol/wire.md#never-send-a-header-alone).
 const (
 	chunkBytes  = 256 << 10
 	chunkWindow = 4
@@ -81,7 +82,7 @@ func (t *outgoingTransfers) cancel(task string, why *RemoteError) bool {
 }
 
 // SendPackage streams the output of write to the peer as a package of the given kind:
-// announcement, file, end (docs/wire.md §10.3). If the receiver cancels the transfer,
+// announcement, file, end (docs/protocol/wire.md#bundles). If the receiver cancels the transfer,
 // the error is a *CancelledError and Sent holds the number of bytes already sent.
 func (s *Session) SendPackage(ctx context.Context, kind string, write func(io.Writer) error) (Sent, error) {
 	answer, err := s.Request(ctx, kind, nil)
@@ -247,7 +248,7 @@ func (f *outgoing) flush() error {
 }
 
 // settle waits until at most n chunks are unanswered. A timeout is tolerated, because
-// TCP still delivers the chunk (docs/wire.md §10.2).
+// TCP still delivers the chunk (docs/protocol/wire.md#files).
 func (f *outgoing) settle(ctx context.Context, n int) error {
 	for len(f.window) > n {
 		c := f.window[0]

@@ -117,7 +117,7 @@ func (c *call) result(a answer) ([]byte, error) {
 }
 
 // calls holds the requests that wait for a reply. A request that times out is removed
-// at once, and its late reply is dropped (docs/wire.md §11, row 24).
+// at once, and its late reply is dropped (docs/protocol/hostile-peers.md, row 24).
 type calls struct {
 	mu     sync.Mutex
 	next   uint32
@@ -134,7 +134,7 @@ func (t *calls) init() {
 
 // startOpposite starts our request counter 2^31 away from the peer's. A 4.7.5 node
 // mistakes a request for a reply if it is waiting for a reply with the same counter
-// (docs/wire.md §5).
+// (docs/protocol/wire.md#requests-and-replies).
 func (t *calls) startOpposite(peer uint32) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

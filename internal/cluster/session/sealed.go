@@ -14,7 +14,7 @@ import (
 )
 
 // Between two Testudo nodes, files and long strings travel in sealed (AES-GCM) frames.
-// All other frames carry Fernet tokens (docs/extensions.md).
+// All other frames carry Fernet tokens (docs/protocol/extensions.md).
 const (
 	cmdSealedUpdate = "t_file_upd"
 	cmdSealedEnd    = "t_file_end"

@@ -36,7 +36,7 @@ type Config struct {
 	Key            *wire.Key
 	Tokens         *wire.TokenPolicy // shared by all connections of a node; if nil, each session makes one from Limits.TokenAge
 	Limits         Limits
-	RequestTimeout time.Duration // default 20 s (docs/wire.md §5)
+	RequestTimeout time.Duration // default 20 s (docs/protocol/wire.md#requests-and-replies)
 	Home           confine.Dir   // uploads are stored below its queue/cluster; if nil, uploads are refused
 	Log            *slog.Logger
 	Metrics        *status.Registry
@@ -179,7 +179,7 @@ func (s *Session) Close(cause error) {
 	}
 	s.cancel(cause)
 	// An explicit shutdown reaches the peer even where a child process
-	// inherited the socket (docs/wire.md §8).
+	// inherited the socket (docs/protocol/wire.md#disconnecting-and-reconnecting).
 	if c, ok := s.conn.(interface{ CloseWrite() error }); ok {
 		_ = c.CloseWrite()
 	}

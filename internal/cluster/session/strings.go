@@ -24,8 +24,8 @@ var (
 	ErrTooMuch = errors.New("limit reached")
 )
 
-// Strings collects the long strings that a peer sends in chunks (docs/wire.md §10.1).
-// It is safe for concurrent use.
+// Strings collects the long strings that a peer sends in chunks
+// (docs/protocol/wire.md#long-strings). It is safe for concurrent use.
 type Strings struct {
 	limits Limits
 

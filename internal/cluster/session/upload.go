@@ -21,7 +21,7 @@ import (
 )
 
 // errChecksum is the reply to a file_end whose digest does not match the received bytes
-// (docs/wire.md §5.1).
+// (docs/protocol/wire.md#errors).
 const errChecksum = PlainError("File wasn't correctly received. Checksums aren't equal.")
 
 var (
@@ -65,7 +65,7 @@ func (u *Upload) Close() error {
 	return errors.Join(u.file.Close(), u.home.Remove(u.path))
 }
 
-// uploadStore holds a peer's incomplete and unclaimed uploads (docs/wire.md §10.2).
+// uploadStore holds a peer's incomplete and unclaimed uploads (docs/protocol/wire.md#files).
 type uploadStore struct {
 	limits Limits
 	home   confine.Dir
@@ -152,7 +152,7 @@ func (st *uploadStore) failed(doing string, err error) error {
 
 // evictLocked deletes the oldest complete but unclaimed upload, and reports whether
 // there was one. A 4.7.5 node uploads its file even if the transfer was refused
-// (docs/wire.md §10.3).
+// (docs/protocol/wire.md#bundles).
 func (st *uploadStore) evictLocked() bool {
 	var oldest *Upload
 	for _, u := range st.files {

@@ -1,6 +1,6 @@
 // Package why explains the state of a node in plain words. If the node is behind or
 // gone, a report gives the cause, since when it has applied, what happens next and what
-// an operator can do (docs/ctl.md §4).
+// an operator can do (docs/ctl.md#ctl-why).
 //
 // A master reports from memory: its connected, departed and refused workers, the
 // snapshot of each worker's exchanges, and its own conditions. A worker reports on

@@ -95,7 +95,7 @@ func TestDecoder_OneByteAtATime(t *testing.T) {
 	}
 }
 
-// The decoder accepts the unusual divisions listed in docs/wire.md §4.
+// The decoder accepts the unusual divisions listed in docs/protocol/wire.md#divided-messages.
 func TestDecoder_Divided(t *testing.T) {
 	k := newKey(t, exampleKey)
 	token := string(k.Seal(nil, []byte("whole")))
@@ -142,7 +142,7 @@ func TestDecoder_Divided(t *testing.T) {
 	}
 }
 
-// Rows 1 and 2 of docs/wire.md §11: announced and divided bytes are bounded.
+// Rows 1 and 2 of docs/protocol/hostile-peers.md: announced and divided bytes are bounded.
 func TestDecoder_Refuses(t *testing.T) {
 	k := newKey(t, exampleKey)
 	limits := Limits{FrameBytes: 200, DividedMessages: 2, DividedBytes: 300, DividedAge: time.Minute}
@@ -236,7 +236,7 @@ func TestDecoder_CutConnection(t *testing.T) {
 }
 
 // Memory grows with the received bytes, not with the announced length
-// (docs/wire.md §11, row 1).
+// (docs/protocol/hostile-peers.md, row 1).
 func TestDecoder_AllocatesWhatArrives(t *testing.T) {
 	for _, arrived := range []int{0, 100, 5000, 100_000, 2_000_000} {
 		d := NewDecoder(nil, nil, DefaultLimits())

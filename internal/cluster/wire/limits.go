@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Limits bounds the memory that a peer can make a Decoder use (docs/wire.md §11).
+// Limits bounds the memory that a peer can make a Decoder use (docs/protocol/hostile-peers.md).
 type Limits struct {
 	FrameBytes      int           // longest encoded payload of one frame; 0 or more than MaxFrame means MaxFrame
 	DividedMessages int           // divided messages open at once; 0 refuses every divided message

@@ -23,7 +23,7 @@ var ErrTokenPolicy = errors.New("token is too old, too new or a repetition")
 const rememberedTokens = 1 << 17
 
 // TokenPolicy refuses authentic tokens that are too old, too new or replayed
-// (docs/wire.md §11, row 21). The protocol does not protect against a man in the
+// (docs/protocol/hostile-peers.md, row 21). The protocol does not protect against a man in the
 // middle; the policy only limits how long a recording is useful. The nodes' clocks must
 // agree within the age.
 //

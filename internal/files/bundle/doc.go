@@ -1,6 +1,6 @@
 // Package bundle writes and reads the package in which synchronised files are
-// transferred (docs/integrity.md §5). It also caches compressed files for several
-// receivers.
+// transferred (docs/protocol/integrity-exchange.md#bundles). It also caches compressed
+// files for several receivers.
 //
 //	package = member ( "|@@//@@|" member )*
 //	member  = PATH "|//@@//|" ZLIB(content)

@@ -2,7 +2,7 @@ package bundle
 
 import "fmt"
 
-// Limits bounds the size of a package that Read accepts (docs/wire.md §11). A field
+// Limits bounds the size of a package that Read accepts (docs/protocol/hostile-peers.md). A field
 // that is not positive takes its value from DefaultLimits.
 type Limits struct {
 	Members     int   // per package, including the metadata

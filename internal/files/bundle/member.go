@@ -32,7 +32,8 @@ var (
 )
 
 // MemberSize returns the bytes that a member counts towards the package limit
-// (docs/integrity.md §5.4): its path, both separators and its compressed size, packed.
+// (docs/protocol/integrity-exchange.md#size-limit): its path, both separators and its
+// compressed size, packed.
 func MemberSize(path string, packed int64) int64 {
 	return int64(len(path)) + 2*int64(separatorSize) + packed
 }

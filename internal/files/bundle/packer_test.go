@@ -46,7 +46,7 @@ func joined(parts ...any) []byte {
 }
 
 // adversarial returns contents whose plain compression would contain the separator
-// (docs/integrity.md §5.3), and related edge cases.
+// (docs/protocol/integrity-exchange.md#separators-in-compressed-data), and related edge cases.
 func adversarial() map[string][]byte {
 	border := noise(3 * segment)
 	copy(border[segment-4:], fileSeparator)
@@ -115,7 +115,7 @@ func checkPacked(t testing.TB, packed, content []byte) {
 	}
 }
 
-// Compressed output never contains the file separator (row 30 of docs/wire.md §11).
+// Compressed output never contains the file separator (row 30 of docs/protocol/hostile-peers.md).
 func TestPacker_NeverASeparator(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow; skipped with -short")

@@ -31,7 +31,8 @@ type Applied struct {
 }
 
 // Apply changes the synchronised directories as d describes, using the staged files. It
-// handles missing, extra and shared files in this order (docs/integrity.md §6).
+// handles missing, extra and shared files in this order
+// (docs/protocol/integrity-exchange.md#applying-a-bundle).
 //
 // Apply first checks each entry against Options.Items and each staged file against its
 // digest. It then syncs the staged files and renames them into place. After a crash

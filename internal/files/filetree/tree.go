@@ -1,6 +1,7 @@
 // Package filetree reads and writes the synchronised directories of a home. Scan lists
 // and hashes their files, Watch reports possible changes, and OpenFile opens a file for
-// sending. Stage and Apply install the files from a master (docs/integrity.md §6).
+// sending. Stage and Apply install the files from a master
+// (docs/protocol/integrity-exchange.md#applying-a-bundle).
 //
 // manifest.Items defines the directories. The path to an item's top directory may
 // contain symbolic links (see package confine). Below it, links to directories are

@@ -6,7 +6,7 @@ import (
 )
 
 // Difference lists the changes that make a worker's tree equal to its master's
-// (docs/integrity.md §4.3). Each list is sorted by path.
+// (docs/protocol/integrity-exchange.md#the-master). Each list is sorted by path.
 type Difference struct {
 	// Missing are the master's entries that the worker lacks.
 	Missing []Entry

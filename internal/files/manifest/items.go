@@ -10,7 +10,7 @@ import (
 const AllFiles = "all"
 
 // Item is one synchronised directory, as configured under "files" in cluster.json
-// (docs/integrity.md §3).
+// (docs/integrity.md#what-is-synchronised).
 type Item struct {
 	// Key is the directory relative to the home, with a trailing slash: "etc/rules/".
 	Key string
@@ -42,7 +42,7 @@ type Items struct {
 	ExcludedExtensions []string
 }
 
-// DefaultItems returns a new copy of the built-in table (docs/integrity.md §3).
+// DefaultItems returns a new copy of the built-in table (docs/integrity.md#what-is-synchronised).
 func DefaultItems() Items {
 	all := func(key string, removeEmpty bool, description string) Item {
 		return Item{

@@ -3,7 +3,8 @@
 // between two trees. It accesses no files, and every value that it returns may be
 // shared.
 //
-// Its JSON is the format of files_metadata.json (docs/integrity.md §3 and §5.1).
+// Its JSON is the format of files_metadata.json (docs/integrity.md,
+// docs/protocol/integrity-exchange.md).
 package manifest
 
 import (
@@ -34,8 +35,9 @@ type Entry struct {
 	ModTime float64
 	// Digest is the BLAKE2b-512 of the content.
 	Digest Digest
-	// Merged is the "merged" flag received from a peer (docs/integrity.md §3). We treat
-	// merged files as ordinary ones and always write false.
+	// Merged is the "merged" flag received from a peer
+	// (docs/integrity.md#what-is-synchronised). We treat merged files as ordinary ones
+	// and always write false.
 	Merged bool
 	// Size is the file's length in bytes, or SizeUnknown if the entry came from a peer.
 	Size int64

@@ -33,7 +33,7 @@ const (
 var ErrGroupName = errors.New("a group's name is 1 to 255 letters, digits, '_', '.' and '-', and neither \".\" nor \"..\"")
 
 // CheckGroupName returns ErrGroupName unless name is a valid group name
-// (docs/agentdb.md §9.1). The group's directory has the same name.
+// (docs/names.md#valid-names). The group's directory has the same name.
 func CheckGroupName(name string) error {
 	if name == "" || len(name) > maxGroupName || name == "." || name == ".." {
 		return ErrGroupName
@@ -81,7 +81,7 @@ func groupByte(c byte) bool {
 func GroupsText(names []string) string { return strings.Join(names, ",") }
 
 // GroupHash returns the first 8 lower-case hex digits of the SHA-256 of a GroupsText
-// (docs/agentdb.md §9.3), or "" for an empty text.
+// (docs/protocol/agentdb-schema.md#group-hash), or "" for an empty text.
 func GroupHash(text string) string {
 	if text == "" {
 		return ""
@@ -95,7 +95,7 @@ func GroupHash(text string) string {
 func MultigroupDir(text string) string { return path.Join(multigroups, GroupHash(text)) }
 
 // GlobalHash is a checksum over the groups of all agents of a node
-// (docs/agentdb.md §9.4). Create it with NewGlobalHash.
+// (docs/protocol/agentdb-schema.md#global-hash). Create it with NewGlobalHash.
 type GlobalHash struct {
 	sum   hash.Hash
 	empty bool

@@ -119,7 +119,7 @@ func (e LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.
 // Unwrap returns the cause.
 func (e LineError) Unwrap() error { return e.Err }
 
-// ReadKeys parses client.keys (docs/enrolment.md §8) and calls take for each key in
+// ReadKeys parses client.keys (docs/protocol/client-keys.md) and calls take for each key in
 // file order, including those of removed agents. It ignores empty lines and lines that
 // begin with '#' or a blank. It skips bad lines and returns them in bad. It accepts
 // every form that CleanKeys repairs.

@@ -1,6 +1,6 @@
 // Package certificate creates and reads the TLS certificate of the enrolment port. A
 // new one is self-signed, uses ECDSA P-256 and is valid for ten years
-// (docs/enrolment.md §2).
+// (docs/protocol/enrolment-messages.md#the-port).
 package certificate
 
 import (

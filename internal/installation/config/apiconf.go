@@ -22,9 +22,10 @@ const (
 
 const maxAPIConf = 1 << 20
 
-// APIConf holds the settings of the Wazuh API (docs/nodefunctions.md §4), in the order
-// of their JSON form. A node only reports them, except for Upload, which it enforces on
-// uploaded configurations.
+// APIConf holds the settings of the Wazuh API
+// (docs/protocol/node-functions.md#api-settings), in the order of their JSON form. A
+// node only reports them, except for Upload, which it enforces on uploaded
+// configurations.
 type APIConf struct {
 	Host          string      `json:"host"`
 	Port          json.Number `json:"port"`

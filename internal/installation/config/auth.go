@@ -9,7 +9,7 @@ import (
 )
 
 // Auth holds the enrolment settings: the section <auth> of ossec.conf and the internal
-// options auth.* (docs/enrolment.md §14). They are read only if enrolment is not
+// options auth.* (docs/configuration.md#auth-enrolment). They are read only if enrolment is not
 // external; see EnrolmentEmbedded.
 type Auth struct {
 	Present          bool // the section exists; without it, the node enrols no agents
@@ -34,7 +34,7 @@ type Auth struct {
 }
 
 // AuthForce is <force>: the conditions under which a new agent may replace one with the
-// same name or address (docs/enrolment.md §6).
+// same name or address (docs/enrolment.md#when-a-name-or-address-is-taken).
 type AuthForce struct {
 	Enabled             bool
 	KeyMismatch         bool

@@ -54,7 +54,7 @@ const (
 	Worker Role = "worker"
 )
 
-// Cluster is the <cluster> section (docs/configuration.md §1).
+// Cluster is the <cluster> section (docs/configuration.md#cluster).
 type Cluster struct {
 	Present  bool // ossec.conf has the section; without it, the cluster is disabled
 	Disabled bool
@@ -110,7 +110,7 @@ func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 func (s Secret) LogValue() slog.Value { return slog.StringValue(s.String()) }
 
 // Intervals are the periods, time-outs and sizes of cluster.json
-// (docs/configuration.md, "cluster.json").
+// (docs/configuration.md#clusterjson).
 type Intervals struct {
 	Worker        WorkerIntervals
 	Master        MasterIntervals
@@ -188,7 +188,7 @@ func Default(home string) *Config {
 
 // DebugLevel combines wazuh_clusterd.debug with the number of -d flags: 0 info, 1
 // debug, 2 debug2. A non-zero option overrides the flags, and an invalid one forces 0
-// (docs/configuration.md §3).
+// (docs/configuration.md#internal-options).
 func (c *Config) DebugLevel(flags int) int {
 	switch {
 	case c.DebugUnusable:

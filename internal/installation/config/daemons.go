@@ -3,7 +3,7 @@ package config
 import "time"
 
 // Agents holds the options about agents in the section <global> of ossec.conf
-// (docs/agents.md §11).
+// (docs/agents.md#states).
 type Agents struct {
 	// DisconnectionTime is how long an agent may be silent before it counts as
 	// disconnected, and also the period of that check. It is at least 1 s.
@@ -14,14 +14,14 @@ type Agents struct {
 }
 
 // Backup is <wdb><backup database="global"> of ossec.conf: the snapshots of the
-// agent database (docs/agentdb.md §14).
+// agent database (docs/databases.md#backups).
 type Backup struct {
 	Enabled  bool
 	Interval time.Duration // between backups; at least 1 s
 	MaxFiles int           // backups to keep; at least 1
 }
 
-// DatabaseOptions are the internal options wazuh_db.* (docs/agentdb.md §16). The
+// DatabaseOptions are the internal options wazuh_db.* (docs/configuration.md#internal-options). The
 // database socket reports all of them; OpenFiles is also enforced.
 type DatabaseOptions struct {
 	Workers            int           // worker_pool_size
@@ -36,7 +36,7 @@ type DatabaseOptions struct {
 }
 
 // SharedOptions are the internal options remoted.* about the groups' shared files
-// (docs/agents.md §12).
+// (docs/agents.md#shared-files).
 type SharedOptions struct {
 	Reload time.Duration // shared_reload: time between scans of the groups' files
 	Merge  bool          // merge_shared: make merged.mg

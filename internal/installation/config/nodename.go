@@ -13,7 +13,7 @@ func CheckWorkerName(name string) error {
 	if !nodeNameForm.MatchString(name) {
 		return fmt.Errorf("node name %.64q: 1 to 128 letters, digits, '_', '.', '-' and no leading dot", name)
 	}
-	// A worker named "master" crashes a 4.7.5 master (docs/wire.md §11, row 7). The
+	// A worker named "master" crashes a 4.7.5 master (docs/protocol/hostile-peers.md, row 7). The
 	// local socket is in the same directory as the workers' upload directories.
 	if name == "master" || name == "c-internal.sock" {
 		return fmt.Errorf("node name %q is reserved", name)

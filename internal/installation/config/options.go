@@ -15,7 +15,7 @@ type optionValue struct {
 	line int // 0 if the file does not set it
 }
 
-// readDebug applies wazuh_clusterd.debug (docs/configuration.md §3). The local file
+// readDebug applies wazuh_clusterd.debug (docs/configuration.md#internal-options). The local file
 // overrides the shipped one.
 //
 // A missing file sets nothing. Wazuh requires the shipped file, but here that would

@@ -91,7 +91,7 @@ type EnrolmentSettings struct {
 }
 
 // RequestSettings is the section requests, which limits the distributed API
-// (docs/dapi.md §8).
+// (docs/protocol/dapi.md#the-queue).
 type RequestSettings struct {
 	Running     int      // functions at once; 0 is 4 for each processor, at least 16
 	Open        int      // queued or running requests of one client
@@ -100,7 +100,7 @@ type RequestSettings struct {
 }
 
 // ExecutorSettings is the section executor: functions of the distributed API that
-// another program runs (docs/executor.md).
+// another program runs (docs/protocol/executor.md).
 type ExecutorSettings struct {
 	Program     string        // absolute path; empty: none
 	Processes   int           // concurrent processes

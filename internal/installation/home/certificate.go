@@ -15,8 +15,8 @@ import (
 )
 
 // certificate creates the enrolment certificate and its key, unless they exist
-// (docs/enrolment.md §2). An existing ossec.conf decides their paths. Absolute paths
-// are left to the operator.
+// (docs/protocol/enrolment-messages.md#the-port). An existing ossec.conf decides their
+// paths. Absolute paths are left to the operator.
 func (r *Report) certificate(dir string, root confine.Dir, s Spec) error {
 	auth := config.Default(dir).Auth
 	if s.Role == "" {

@@ -3,7 +3,7 @@
 // Each element records its line, for error messages.
 //
 // Wazuh repairs the text and then passes it to a strict XML parser
-// (docs/configuration.md §1). That gives these rules:
+// (docs/configuration.md#cluster). That gives these rules:
 //
 //   - '<' starts markup only before "!--", or if an optional '/' and a word character
 //     follow and the same line has a '>' at least one character later. Everything else

@@ -75,7 +75,7 @@ func (s *Simulation) forEachAgent(ctx context.Context, what string, do func(cont
 // Move makes an agent report to another node and returns how long the master takes to
 // notice. It first waits for the next full second. Keep-alive times are whole seconds,
 // and if two nodes report the same time, the master believes whichever report arrives
-// last (docs/agentdb.md §19).
+// last (docs/protocol/agent-sync.md#stale-reports).
 func (s *Simulation) Move(ctx context.Context, id agent.ID, to string) (took time.Duration, err error) {
 	m := s.find(id)
 	if m == nil {

@@ -1,5 +1,5 @@
 // Package doctor checks a home and the node that may be running in it. Each check
-// reports its result and, for a problem, a remedy (docs/ctl.md §6). It changes nothing.
+// reports its result and, for a problem, a remedy (docs/ctl.md#testudo-doctor). It changes nothing.
 package doctor
 
 import (

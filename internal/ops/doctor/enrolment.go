@@ -27,7 +27,7 @@ const (
 )
 
 // enrolment checks the socket, port, certificate and password that agents need to enrol
-// (docs/enrolment.md §14).
+// (docs/configuration.md#auth-enrolment).
 func (x *exam) enrolment(ctx context.Context) {
 	auth := &x.cfg.Auth
 	switch {

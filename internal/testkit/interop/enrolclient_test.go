@@ -105,7 +105,7 @@ type enrolTest struct {
 	*cluster
 	h *keyhistory.History
 	// atOnce is set if many agents enrol concurrently. Wazuh's enrolment server then
-	// loses database rows (docs/enrolment.md §15).
+	// loses database rows (docs/protocol/interop.md#limits-of-mixed-clusters).
 	atOnce bool
 	late   atomic.Int64 // keys that weren't yet in a Testudo node's client.keys when it answered
 }

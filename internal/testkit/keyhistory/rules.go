@@ -107,7 +107,7 @@ func (c *checker) effect(r *Registration) Span {
 }
 
 // unconfirmed reports whether the master may have decided later without knowing that
-// r's key was delivered (docs/extensions.md).
+// r's key was delivered (docs/protocol/extensions.md).
 func (c *checker) unconfirmed(r, later *Registration) bool {
 	if r.Start == 0 {
 		return false // a pre-existing agent
@@ -146,7 +146,7 @@ func (c *checker) checkRefusal(r *Registration) {
 }
 
 // maxWaiters is how many requests may wait for one held registration. The master refuses
-// further ones (docs/extensions.md).
+// further ones (docs/protocol/extensions.md).
 const maxWaiters = 2
 
 // crowded reports whether requests of other agents may have used up maxWaiters, so that
