@@ -2,6 +2,9 @@ package node
 
 import (
 	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -49,5 +52,22 @@ func TestNewRegistry_MetricsExistFromTheStart(t *testing.T) {
 		if got[name] != "0" {
 			t.Errorf("%s is %q, want 0", name, got[name])
 		}
+	}
+}
+
+func TestNewRegistry_NamesFollowTheRule(t *testing.T) {
+	page := httptest.NewRecorder()
+	NewRegistry("m", "master").Handler().ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	valid := regexp.MustCompile(`^(testudo|go|process|promhttp)_[a-z_]+ \S`)
+	seen := 0
+	for line := range strings.Lines(page.Body.String()) {
+		if help, ok := strings.CutPrefix(line, "# HELP "); ok {
+			if seen++; !valid.MatchString(help) {
+				t.Errorf("bad name or no help: %s", line)
+			}
+		}
+	}
+	if seen == 0 {
+		t.Error("no metric has a help text")
 	}
 }
