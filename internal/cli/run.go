@@ -82,7 +82,7 @@ func (r *runner) run() (err error) {
 	defer func() { err = errors.Join(err, lock.Release()) }()
 	stale, err := home.ClearPIDs(r.cfg.Home)
 	if inUse, ok := errors.AsType[*home.InUseError](err); ok {
-		return fmt.Errorf("Wazuh's cluster daemon is running in %s (process %d); stop it first", inUse.Home, inUse.PID)
+		return fmt.Errorf("a Wazuh cluster daemon is running in %s (process %d); stop it first", inUse.Home, inUse.PID)
 	} else if err != nil {
 		return err
 	}

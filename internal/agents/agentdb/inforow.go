@@ -147,26 +147,22 @@ func (s *scanner) label(r *infoRow) {
 		s.Skip(maxDepth)
 		return
 	}
-	var parts [3]value
-	var seen [3]bool
+	var id, key, content value
+	var hasID, hasKey, hasContent bool // of a repeated member, the first one counts
 	for s.Enter('{'); s.More('}'); {
-		i := -1
-		switch s.Key() {
-		case "id":
-			i = 0
-		case "key":
-			i = 1
-		case "value":
-			i = 2
-		}
-		if i < 0 || seen[i] {
+		switch name := s.Key(); {
+		case name == "id" && !hasID:
+			id, hasID = s.value(maxDepth), true
+		case name == "key" && !hasKey:
+			key, hasKey = s.value(maxDepth), true
+		case name == "value" && !hasContent:
+			content, hasContent = s.value(maxDepth), true
+		default:
 			s.Skip(maxDepth)
-			continue
 		}
-		seen[i], parts[i] = true, s.value(maxDepth)
 	}
-	if parts[0].kind == number && parts[1].kind == text && parts[2].kind == text {
-		r.labels = append(r.labels, label{id: parts[0].number, key: parts[1].text, value: parts[2].text})
+	if id.kind == number && key.kind == text && content.kind == text {
+		r.labels = append(r.labels, label{id: id.number, key: key.text, value: content.text})
 	}
 }
 

@@ -63,8 +63,9 @@ func (s *Store) unpackNewest(ctx context.Context, path string) (string, error) {
 
 // writeRoster makes the agent table match the roster.
 func (s *Store) writeRoster(c *sqlitedb.Conn) error {
-	var ids, stale []agent.ID
+	var stale []agent.ID
 	s.roster.mu.Lock()
+	ids := make([]agent.ID, 0, len(s.roster.records))
 	for i := range s.roster.records {
 		r := &s.roster.records[i]
 		r.clearFingerprints() // so that the next report is written in full

@@ -16,10 +16,10 @@ const (
 	// SocketPath is where a node serves its database, relative to its home.
 	SocketPath = "queue/db/wdb"
 
-	// MaxRequest and MaxReply limit requests and replies, in bytes. A server truncates
-	// a longer reply to MaxReply.
+	// MaxRequest is the size of the largest request, in bytes.
 	MaxRequest = requestBytes
-	MaxReply   = replyBytes
+	// MaxReply is the size in bytes to which a server truncates a longer reply.
+	MaxReply = replyBytes
 
 	// writeTime is how long a server may take to read a request.
 	writeTime = 30 * time.Second

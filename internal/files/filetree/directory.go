@@ -85,7 +85,7 @@ type walker struct {
 
 // walkRoot scans the item's top directory and its subdirectories.
 func (w *walker) walkRoot(d *directory) error {
-	fd, err := openat(int(w.dir.Fd()), d.path, openDirFlags&^unix.O_NOFOLLOW, 0)
+	fd, err := openat(int(w.dir.Fd()), d.path, openDirFlags&^unix.O_NOFOLLOW)
 	if errors.Is(err, unix.ENOENT) {
 		// Behind a link to a disk that isn't mounted, the files are unreadable, not deleted.
 		if _, cause := w.root.Stat(d.path); cause != nil {
@@ -127,7 +127,7 @@ func (w *walker) walk(fd int, d *directory, depth int) error {
 	}
 	w.out.Unreadable = append(w.out.Unreadable, d.badNames...)
 	for _, sub := range d.dirs {
-		subFD, err := openat(fd, sub.name(), openDirFlags, 0)
+		subFD, err := openat(fd, sub.name(), openDirFlags)
 		if err != nil {
 			// The subdirectory was deleted or replaced, so the next scan lists d again.
 			if isErrno(err, unix.ENOENT, unix.ENOTDIR, unix.ELOOP) {

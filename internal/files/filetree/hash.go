@@ -94,7 +94,7 @@ func (t *Tree) hash(ctx context.Context, dirfd int, j *job) error {
 	if !j.link {
 		flags |= unix.O_NOFOLLOW
 	}
-	fd, err := openat(dirfd, j.file.name, flags, 0)
+	fd, err := openat(dirfd, j.file.name, flags)
 	if err != nil {
 		return err
 	}

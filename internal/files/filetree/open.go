@@ -83,7 +83,7 @@ func (t *Tree) openForReading(item manifest.Item, path string) (int, error) {
 	if fd, ok := t.openBeneath(home, path, openFileFlags); ok {
 		return fd, nil
 	}
-	root, err := openat(home, item.Dir(), openDirFlags&^unix.O_NOFOLLOW, 0)
+	root, err := openat(home, item.Dir(), openDirFlags&^unix.O_NOFOLLOW)
 	if err != nil {
 		return -1, err
 	}
@@ -103,5 +103,5 @@ func (t *Tree) openForReading(item manifest.Item, path string) (int, error) {
 	if st.Mode&unix.S_IFMT != unix.S_IFREG {
 		return -1, ErrNotRegular
 	}
-	return openat(dir, below[slash+1:], openFileFlags, 0)
+	return openat(dir, below[slash+1:], openFileFlags)
 }

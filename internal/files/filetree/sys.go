@@ -102,9 +102,9 @@ func fstatat(dirfd int, name string, st *unix.Stat_t, flags int) error {
 	}
 }
 
-func openat(dirfd int, name string, flags int, mode uint32) (int, error) {
+func openat(dirfd int, name string, flags int) (int, error) {
 	for {
-		if fd, err := unix.Openat(dirfd, name, flags, mode); err != unix.EINTR {
+		if fd, err := unix.Openat(dirfd, name, flags, 0); err != unix.EINTR {
 			return fd, err
 		}
 	}
@@ -134,7 +134,7 @@ func readNames(fd int, buf []byte) ([]string, error) {
 // descend opens the directory rel below dir without following links. An empty rel opens
 // dir itself. The caller must close the returned descriptor.
 func descend(dir int, rel string) (int, error) {
-	fd, err := openat(dir, ".", openDirFlags, 0)
+	fd, err := openat(dir, ".", openDirFlags)
 	if rel == "" {
 		return fd, err
 	}
@@ -143,7 +143,7 @@ func descend(dir int, rel string) (int, error) {
 			return -1, err
 		}
 		var next int
-		next, err = openat(fd, name, openDirFlags, 0)
+		next, err = openat(fd, name, openDirFlags)
 		unix.Close(fd)
 		fd = next
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// AllFiles, as the only element of Item.Files, matches every file name.
+// AllFiles matches every file name if it is the only element of Item.Files.
 const AllFiles = "all"
 
 // Item is one synchronised directory, as configured under "files" in cluster.json

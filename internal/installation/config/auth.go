@@ -29,8 +29,8 @@ type Auth struct {
 	HigherVersions   bool   // agents may be newer than their manager
 	Force            AuthForce
 	KeyRequest       AuthKeyRequest
-	WaitSeconds      time.Duration // auth.timeout_seconds
-	WaitMicros       int           // auth.timeout_microseconds
+	Timeout          time.Duration // auth.timeout_seconds
+	TimeoutMicros    int           // auth.timeout_microseconds
 }
 
 // AuthForce is <force>: the conditions under which a new agent may replace one with the
@@ -57,7 +57,7 @@ type AuthKeyRequest struct {
 
 // ReadTime returns how long an agent may take to send its request.
 func (a *Auth) ReadTime() time.Duration {
-	return a.WaitSeconds + time.Duration(a.WaitMicros)*time.Microsecond
+	return a.Timeout + time.Duration(a.TimeoutMicros)*time.Microsecond
 }
 
 // DefaultCiphers is the default of <ciphers>.
@@ -76,8 +76,8 @@ func defaultAuth() Auth {
 		Force: AuthForce{
 			Enabled: true, KeyMismatch: true, DisconnectedEnabled: true, Disconnected: time.Hour, AfterRegistration: time.Hour,
 		},
-		KeyRequest:  AuthKeyRequest{Enabled: true, Timeout: 60, Threads: 1, QueueSize: 1024},
-		WaitSeconds: time.Second,
+		KeyRequest: AuthKeyRequest{Enabled: true, Timeout: 60, Threads: 1, QueueSize: 1024},
+		Timeout:    time.Second,
 	}
 }
 
@@ -133,8 +133,8 @@ func keyRequestFields() []field {
 // authOptionFields returns the internal options of enrolment.
 func authOptionFields() []field {
 	return []field{
-		{path: readSeconds, max: hour, at: func(c *Config) any { return &c.Auth.WaitSeconds }},
-		{path: readMicroseconds, max: 999999, at: func(c *Config) any { return &c.Auth.WaitMicros }},
+		{path: readSeconds, max: hour, at: func(c *Config) any { return &c.Auth.Timeout }},
+		{path: readMicroseconds, max: 999999, at: func(c *Config) any { return &c.Auth.TimeoutMicros }},
 	}
 }
 

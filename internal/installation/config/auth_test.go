@@ -35,7 +35,7 @@ func TestAuth_EveryOption(t *testing.T) {
 		Present: true, Port: 1615, IPv6: true, UseSourceIP: true, Purge: true, UsePassword: true, Ciphers: "HIGH",
 		AgentCA: "etc/ca.pem", VerifyHost: true, Certificate: "/c", CertificateKey: "/k", AutoNegotiate: true, HigherVersions: true,
 		Force:      AuthForce{Disconnected: 2 * time.Hour, AfterRegistration: 90 * time.Second},
-		KeyRequest: defaultAuth().KeyRequest, WaitSeconds: time.Second,
+		KeyRequest: defaultAuth().KeyRequest, Timeout: time.Second,
 	}
 	const warning = "etc/ossec.conf:2: warning: auth.port: overrides the value on line 2; remove one of the two\n"
 	if diff := cmp.Diff(want, c.Auth); diff != "" || problems != warning {

@@ -139,7 +139,7 @@ func (b *agentBench) readAgents(ctx context.Context, n *fleet.Node, number int, 
 		return false, err
 	})
 	if ctx.Err() != nil {
-		return nil //nolint:nilerr // the end of ctx is the end of the measurement
+		return nil // the end of ctx is the end of the measurement
 	}
 	return err
 }

@@ -17,8 +17,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Keep, as UID or GID, preserves the owner or group of the replaced file if the process
-// is permitted to. Otherwise the file belongs to the process.
+// Keep is a UID or GID that preserves the owner or group of the replaced file, if the
+// process is permitted to. Otherwise the file belongs to the process.
 const Keep = -1
 
 // Options sets the mode, owner and durability of a file.

@@ -7,7 +7,7 @@ import (
 
 // Literal consumes a number, true, false or null, and returns its text.
 func (s *Scanner[T]) Literal() T {
-	word := ""
+	var word string
 	switch s.Peek() {
 	case 't':
 		word = "true"
@@ -28,7 +28,7 @@ func (s *Scanner[T]) Literal() T {
 // Number consumes a number and returns its text.
 func (s *Scanner[T]) Number() T {
 	s.Peek()
-	n := 0
+	var n int
 	if s.dialect == Shallow {
 		n = s.numberRun()
 	} else if n = numberLength(s.Rest(), s.dialect == Strict); s.refill != nil && len(s.Rest())-n <= len("e+") {

@@ -183,7 +183,7 @@ func (s *Scanner[T]) More(closing byte) bool {
 	case s.take(','):
 		return true
 	case s.take(closing) || s.accept(closing):
-	case s.take(','): // after the white space that accept skipped
+	case s.accept(','): // after white space
 		return true
 	case closing == '}':
 		s.Expected("',' or '}'")

@@ -52,12 +52,12 @@ func (r *Registry) family(m *metric) *family {
 			return created
 		}
 	}
-	return f.(*family) //nolint:errcheck // nothing else is stored
+	return f.(*family)
 }
 
 // series returns a series of m, as the type that its handle guarantees.
 func series[T any](r *Registry, m *metric, labels []string) T {
-	return r.family(m).get(labels).(T) //nolint:errcheck // see above
+	return r.family(m).get(labels).(T)
 }
 
 // Inc adds one to a counter. Here and below, labels are the values of the metric's labels.

@@ -68,8 +68,8 @@ func (c *Conn) reset() {
 	}
 }
 
-// SetLinger(0) makes Close reset the connection, as in TCP. Any other value restores
-// the orderly close.
+// SetLinger with 0 makes Close reset the connection, as in TCP. Any other value
+// restores the orderly close.
 func (c *Conn) SetLinger(seconds int) error {
 	c.abrupt.Store(seconds == 0)
 	return nil
