@@ -23,7 +23,7 @@ func asAccount(t *testing.T) string {
 		t.Skip("no other user to run as: needs root, setpriv and the user " + home.Account)
 	}
 	dir := t.TempDir()
-	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // also the parent of the homes
+	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	binary := filepath.Join(dir, "testudo")
@@ -63,6 +63,10 @@ func copyProgram(to string) error {
 func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 	uid, gid, _ := home.Identity()
 	f := startCluster(t, fleet.Options{Workers: 1, Program: asAccount(t), Prepare: func(n *fleet.Node) error {
+		// The account must be able to enter the temporary directory that holds the homes.
+		if err := os.Chmod(filepath.Dir(n.Home), 0o755); err != nil {
+			return err
+		}
 		return os.Chown(filepath.Join(n.Home, "etc/cluster.json"), uid, gid)
 	}})
 	master, worker := f.Master(), f.Workers()[0]
