@@ -24,7 +24,7 @@ type candidate struct {
 	hash       string // hash of the agent's current key, if any
 	force      enrolment.Force
 	held       bool // the caller will report whether the key was delivered
-	fromPort   bool // the request came from this node's port, which logs refusals itself
+	fromPort   bool // the request came from this node's enrolment port, which logs refusals
 	from       string
 }
 
@@ -51,14 +51,14 @@ func lockOfAddress(address string) string { return "address " + address }
 func lockOfID(id string) string           { return "id " + id }
 
 // checksAddress reports whether the address must be checked for duplicates, which
-// applies to every valid address but "any". An address with a prefix length never
-// matches another (docs/protocol/enrolment-messages.md#order-of-checks).
+// applies to every valid address but "any". An address with a prefix length is never
+// found to be a duplicate (docs/protocol/enrolment-messages.md#order-of-checks).
 func (w *candidate) checksAddress() bool {
 	return !w.badAddress && w.address.Asked != enrolment.AnyAddress
 }
 
-// maxConflicts limits how often a registration is decided again because the keys
-// changed concurrently.
+// maxConflicts is the maximum number of attempts at one registration. An attempt is
+// repeated if the keys change concurrently.
 const maxConflicts = 16
 
 // admit registers a candidate, or returns the reason why not. It adds the key, removes
@@ -77,7 +77,7 @@ func (m *Master) admit(ctx context.Context, w candidate) (keystore.Entry, *denia
 		now, exists := m.cfg.Keys.ByID(old.ID)
 		switch {
 		case old.ID == entry.ID:
-			m.rows.apply(ctx, deletion(old)) // the old row must go before the new one is inserted
+			m.rows.apply(ctx, deletion(old)) // same id: delete the old row before inserting the new one
 		case exists && !now.Secret.Equal(old.Secret):
 			m.rows.unreserve(1) // another agent has taken over the id and its row
 		default:
@@ -118,8 +118,8 @@ func (m *Master) place(ctx context.Context, w candidate) (entry keystore.Entry, 
 	}
 }
 
-// waitSettled waits until the hold ends or is settleTime old. It returns an error only
-// if ctx is cancelled.
+// waitSettled waits until the key's delivery is confirmed, the agent is removed, or
+// settleTime has passed since h.since. It returns an error only if ctx is cancelled.
 func (h *hold) waitSettled(ctx context.Context) error {
 	ctx, cancel := context.WithDeadline(ctx, h.since.Add(settleTime))
 	defer cancel()
@@ -135,8 +135,9 @@ func (h *hold) waitSettled(ctx context.Context) error {
 }
 
 // placeLocked checks for conflicts and adds the key, and starts over if the keys
-// changed in between. If wait isn't nil, the caller must release its locks, wait for
-// that hold and try again.
+// changed in between. A non-nil wait is a conflicting registration whose key may still
+// be on its way to its agent. The caller must then release its locks, call
+// wait.waitSettled and try again.
 func (m *Master) placeLocked(ctx context.Context, w candidate, patient bool) (entry keystore.Entry, replaced []keystore.Entry, wait *hold, d *denial) {
 	var conflict *keystore.ConflictError
 	for range maxConflicts {
@@ -152,8 +153,9 @@ func (m *Master) placeLocked(ctx context.Context, w candidate, patient bool) (en
 }
 
 // examine checks the candidate against existing agents in Wazuh's order
-// (docs/protocol/enrolment-messages.md) and returns the agents to replace. If wait isn't nil, the
-// caller must wait for that hold and then call removeWaiter.
+// (docs/protocol/enrolment-messages.md) and returns the agents to replace. A non-nil
+// wait is a conflicting registration that isn't confirmed yet; the caller must then
+// call waitSettled, followed by removeWaiter.
 func (m *Master) examine(ctx context.Context, w candidate, patient bool) (replace []keystore.Entry, wait *hold, d *denial) {
 	check := func(old keystore.Entry, exists bool, deny func(candidate) *denial) {
 		if !exists || wait != nil || d != nil || contains(replace, old) {
@@ -201,13 +203,14 @@ func contains(list []keystore.Entry, e keystore.Entry) bool {
 // verdict is the decision about an existing agent that conflicts with a candidate.
 type verdict struct {
 	replace bool
-	wait    *hold // undecided until this hold settles
+	wait    *hold // if set, wait for this unconfirmed registration and decide again
 	why     string
 }
 
-// judge applies the replacement rules to an agent that conflicts with the candidate. A
-// held agent that has never connected is replaced regardless of the rules: the
-// candidate may be the same agent, retrying after a lost reply.
+// judge applies the replacement rules to an agent that conflicts with the candidate.
+// There is one exception: an agent that has never connected, and whose key isn't known
+// to have been delivered, is always replaced. The candidate may be that same agent,
+// retrying after a lost reply.
 func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, patient bool) verdict {
 	hash := enrolment.KeyHash(old.ID, old.Name, old.Secret)
 	h := m.holds.find(old)

@@ -16,7 +16,7 @@ var ErrRefused = errors.New("refused by the agent database")
 type NewAgent struct {
 	ID         agent.ID
 	Name       string
-	RegisterIP string // without prefix length, or "any"
+	RegisterIP string // IP address without prefix length, or "any"
 	Key        agent.Secret
 	Groups     []string // nil if none were requested; the first keep-alive then assigns a group
 	GroupSync  string   // sync_status of its groups: "syncreq" in a cluster, else "synced"

@@ -101,8 +101,9 @@ func (m *Master) answerRemove(ctx context.Context, id string, purge bool, from s
 	return refused(enrolment.CodeInternal)
 }
 
-// remove removes an agent. If only isn't nil, the agent must still have that entry's
-// key; otherwise remove returns keystore.ErrUnknown.
+// remove removes the agent with the given id. If the parameter "only" is set and the
+// agent's key differs from only.Secret, it removes nothing and returns
+// keystore.ErrUnknown.
 func (m *Master) remove(ctx context.Context, id string, purge bool, only *keystore.Entry) (entry keystore.Entry, err error) {
 	defer func() { m.cfg.Metrics.Inc(keyRemovalsTotal, resultOf(err)) }()
 	release, err := m.locks.acquire(ctx, lockOfID(id))
@@ -144,14 +145,15 @@ func resultOf(err error) string {
 func (m *Master) revoke(ctx context.Context, entry keystore.Entry) {
 	_, err := m.remove(ctx, entry.ID, true, &entry)
 	if err != nil && !errors.Is(err, keystore.ErrUnknown) {
-		// The entry stays held, so the agent can still replace it by enrolling again.
+		// The registration stays unconfirmed, so the agent can still replace it by
+		// enrolling again.
 		m.log.Warn("Can't remove an agent whose key wasn't delivered.", slog.String("agent", entry.ID),
 			slog.String("name", entry.Name), slog.Any("err", err))
 	}
 }
 
-// confirm ends the holds of agents that have received their keys (docs/protocol/extensions.md).
-// ids is a comma-separated list.
+// confirm records that the given agents have received their keys
+// (docs/protocol/extensions.md). ids is a comma-separated list.
 func (m *Master) confirm(ids string) enrolment.Answer {
 	answer := enrolment.Answer{Text: textConfirmed}
 	for id := range strings.SplitSeq(ids, ",") {
@@ -164,7 +166,9 @@ func (m *Master) confirm(ids string) enrolment.Answer {
 	return answer
 }
 
-// answerRenew restarts the hold of an agent whose key a worker is about to deliver.
+// answerRenew answers a worker that is about to deliver a key late and asks for more
+// time. It restarts the period (settleTime) in which conflicting registrations wait for
+// the delivery.
 func (m *Master) answerRenew(ctx context.Context, id string) enrolment.Answer {
 	entry, exists := m.cfg.Keys.ByID(id)
 	if !exists {
@@ -179,9 +183,9 @@ func (m *Master) answerRenew(ctx context.Context, id string) enrolment.Answer {
 	return enrolment.Answer{Text: textConfirmed}
 }
 
-// renewHold restarts the hold of entry and reports whether the entry still exists. It
-// first waits for any registration that is replacing the entry. It returns an error
-// only if ctx ends.
+// renewHold allows another settleTime for delivering entry's key, and reports whether
+// the entry still exists. It first waits for any registration that is replacing the
+// entry. It returns an error only if ctx ends.
 func (m *Master) renewHold(ctx context.Context, entry keystore.Entry) (bool, error) {
 	release, err := m.locks.acquire(ctx, locksOf(entry)...)
 	if err != nil {
@@ -191,7 +195,8 @@ func (m *Master) renewHold(ctx context.Context, entry keystore.Entry) (bool, err
 	return m.hold(entry), nil
 }
 
-// hold starts to hold entry. It returns false if the entry no longer exists.
+// hold records that entry's key has yet to reach its agent. It returns false if the
+// entry no longer exists.
 func (m *Master) hold(entry keystore.Entry) bool {
 	m.holds.add(entry, time.Now())
 	now, exists := m.cfg.Keys.ByID(entry.ID)
@@ -218,8 +223,8 @@ func (m *Master) insertion(e keystore.Entry, w candidate) change {
 
 // reportKeyWrite raises a health condition when a write of client.keys fails, and
 // clears it after the next successful write. It ignores transient errors. It also
-// ignores an unreadable file, which has its own conditions that end when the file is
-// repaired.
+// ignores the error for an unreadable client.keys, because separate health conditions
+// report that until the file is repaired.
 func (m *Master) reportKeyWrite(err error) {
 	const name = "keys-not-written"
 	_, passing := errors.AsType[*keystore.ConflictError](err)

@@ -9,10 +9,10 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// Ask sends one message to the enrolment socket of a home, which a Testudo node or
-// wazuh-authd serves, and waits up to timeout for the answer. A refusal is part of the
-// answer, not an error. The error is a *unixsock.DialError if Ask can't connect, and
-// enrolment.ErrAnswer if the answer is malformed.
+// Ask sends one message to the enrolment socket in the installation directory home, and
+// waits up to timeout for the answer. The server may be a Testudo node or wazuh-authd.
+// A refusal is part of the answer, not an error. The error is a *unixsock.DialError if
+// Ask can't connect, and enrolment.ErrAnswer if the answer is malformed.
 func Ask(ctx context.Context, home string, timeout time.Duration, m enrolment.Message) (enrolment.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -135,8 +135,9 @@ func (w *fixture) removeAgent(h *history, id string) {
 	}
 }
 
-// check compares the keys and the database with the history. If kept is true,
-// replacement is off, so every key that was handed out must exist until it is removed.
+// check compares the keys and the database with the history. Pass kept as true if
+// agents can't be replaced: every key that was handed out must then exist, unless a
+// client removed it.
 func (w *fixture) check(t *testing.T, h *history, kept bool) {
 	live := w.liveKeys(t)
 	if len(h.duplicateIDs) > 0 {

@@ -16,7 +16,7 @@ const (
 	// maxConfirms limits the queued confirmations. Beyond it the oldest are dropped;
 	// their agents keep their keys.
 	maxConfirms = 10_000
-	// confirmBatch is the most ids in one message.
+	// confirmBatch is the maximum number of agent ids in one message.
 	confirmBatch = 1000
 	// confirmDelay is how long ids are collected before they are sent. It must be much
 	// shorter than settleTime.
@@ -55,8 +55,8 @@ func (c *confirmer) trimLocked() {
 	}
 }
 
-// renew asks the master to restart an agent's hold. If it returns an error, the key
-// must not be delivered: the agent may have been replaced.
+// renew asks the master for more time to deliver an agent's key. If it returns an
+// error, the key must not be delivered: the agent may have been replaced.
 func (c *confirmer) renew(ctx context.Context, id string) error {
 	m := confirmation(id)
 	m.Arguments.Held = true

@@ -34,14 +34,14 @@ func unknownGroup(name string) *denial {
 	}
 }
 
-// idTaken denies an id that is in use. Only the local socket can cause it, so the port
-// text appears only in the log.
+// idTaken denies an id that is in use. Only requests on the local socket can contain an
+// id, so the text in denial.port is only logged, never sent to an agent.
 func idTaken(candidate) *denial {
 	return &denial{port: enrolment.Refused(enrolment.CodeIDUsed), code: enrolment.CodeIDUsed, outcome: "id"}
 }
 
-// noAddress denies an invalid address. Only the local socket can cause it, so the port
-// text appears only in the log.
+// noAddress denies an invalid address. This happens only to requests on the local
+// socket, so the text in denial.port is only logged, never sent to an agent.
 func noAddress(candidate) *denial {
 	return &denial{port: enrolment.Refused(enrolment.CodeNoAddress), code: enrolment.CodeNoAddress, outcome: "address invalid"}
 }
@@ -86,7 +86,7 @@ func conflictDenial(w candidate, c *keystore.ConflictError) *denial {
 // logDenial logs a denial, with a rate limit so that clients can't flood the log.
 func (m *Master) logDenial(w candidate, d *denial) {
 	if w.fromPort && d.why == "" {
-		return // the port logs the refusal, and there is nothing to add
+		return // the enrolment port logs this refusal, and we have no reason to add
 	}
 	attrs := []slog.Attr{slog.String("from", w.from)}
 	if d.conflictID != "" {

@@ -28,7 +28,7 @@ type fakeDatabase struct {
 	mu      sync.Mutex
 	rows    map[agent.ID]NewAgent
 	states  map[agent.ID]enrolment.Existing
-	deleted []string // "ID NAME"
+	deleted []string // one "ID NAME" for each call of Delete
 	err     error    // if set, every call fails with it
 	inserts int
 	gate    chan struct{} // if set, insertions block until it is closed
@@ -120,7 +120,8 @@ func (d *fakeDatabase) len() int {
 	return len(d.rows)
 }
 
-// fixture is a running master with a temporary home and a fake database.
+// fixture is a running master with a temporary installation directory and a fake
+// database.
 type fixture struct {
 	*Master
 	dir    string
@@ -157,7 +158,7 @@ func newFixture(t testing.TB, tweaks ...option) *fixture {
 	return openFixture(t, dir, newFakeDatabase(), tweaks...)
 }
 
-// openFixture starts a master in an existing home.
+// openFixture starts a master in the existing installation directory dir.
 func openFixture(t testing.TB, dir string, db *fakeDatabase, tweaks ...option) *fixture {
 	t.Helper()
 	root, err := os.OpenRoot(dir)

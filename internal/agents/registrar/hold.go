@@ -9,13 +9,16 @@ import (
 )
 
 const (
-	// maxHolds limits the number of held registrations. The oldest are evicted first.
+	// maxHolds limits the number of unconfirmed registrations that are tracked. The
+	// oldest are evicted first.
 	maxHolds = 100_000
-	// holdTime is how long a registration stays held without a confirmation.
+	// holdTime is how long an unconfirmed registration is tracked. After that, its key
+	// counts as delivered.
 	holdTime = time.Hour
-	// maxWaitersPerHold and maxWaiters limit the requests that wait for a hold to
-	// settle. An agent retries one request at a time, and each waiting request ties up
-	// capacity that other agents need.
+	// maxWaitersPerHold and maxWaiters limit how many requests may wait for a
+	// conflicting registration to be confirmed: per registration, and in total. The
+	// limits are low because an agent retries one request at a time, and each waiting
+	// request ties up capacity that other agents need.
 	maxWaitersPerHold = 2
 	maxWaiters        = 128
 )
@@ -24,18 +27,18 @@ const (
 type hold struct {
 	entry keystore.Entry
 	since time.Time
-	ended chan struct{} // closed when the hold ends
+	ended chan struct{} // closed when the hold is removed from its holdSet
 
-	waiters int // requests waiting for this hold to settle; guarded by holdSet.mu
+	waiters int // number of requests waiting for this hold; guarded by holdSet.mu
 }
 
-// holdSet is the set of held registrations, indexed by agent id.
+// holdSet is the set of unconfirmed registrations, indexed by agent id.
 type holdSet struct {
 	limit int
 	now   func() time.Time
 
 	mu    sync.Mutex
-	order list.List // of *hold, oldest first
+	order list.List // elements are *hold, oldest first
 	byID  map[string]*list.Element
 
 	waiters int
@@ -45,7 +48,8 @@ func newHoldSet(limit int) *holdSet {
 	return &holdSet{limit: limit, now: time.Now, byID: make(map[string]*list.Element)}
 }
 
-// add starts a hold for entry, replacing any earlier hold of the same id.
+// add records entry as unconfirmed since the given time. It replaces any earlier record
+// for the same agent id.
 func (h *holdSet) add(entry keystore.Entry, since time.Time) {
 	held := &hold{entry: entry, since: since, ended: make(chan struct{})}
 	h.mu.Lock()
@@ -58,7 +62,8 @@ func (h *holdSet) add(entry keystore.Entry, since time.Time) {
 	h.byID[entry.ID] = h.order.PushBack(held)
 }
 
-// find returns the hold of entry, or nil if it isn't held.
+// find returns the unconfirmed registration with entry's id and key, or nil if there is
+// none.
 func (h *holdSet) find(entry keystore.Entry) *hold {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -71,15 +76,15 @@ func (h *holdSet) find(entry keystore.Entry) *hold {
 	return nil
 }
 
-// end ends the hold of an agent whose key was delivered or removed.
+// end stops tracking an agent's registration, because its key was delivered or removed.
 func (h *holdSet) end(id string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.endLocked(h.byID[id])
 }
 
-// addWaiter registers a request that will wait for a hold to settle. It returns false
-// if too many requests are waiting already.
+// addWaiter counts a request that is about to wait for held to be confirmed. It returns
+// false if too many requests are waiting already.
 func (h *holdSet) addWaiter(held *hold) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

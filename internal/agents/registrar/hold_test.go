@@ -81,8 +81,8 @@ func TestHeld_Expires(t *testing.T) {
 	}, noReplacing)
 }
 
-// A request for the name of a held agent waits until that hold is confirmed or the
-// agent is removed.
+// A request for the name of an unconfirmed agent waits until that agent's key is
+// confirmed as delivered or the agent is removed.
 func TestHeld_WaitedFor(t *testing.T) {
 	tests := map[string]struct {
 		happens func(w *fixture, id string)
@@ -110,8 +110,8 @@ func TestHeld_WaitedFor(t *testing.T) {
 	}
 }
 
-// A held agent isn't replaced if it has connected or if the request proves that the key
-// arrived, even though the confirmation was lost.
+// An agent's confirmation is lost. The agent still isn't replaced if it has connected,
+// or if the key hash in the new request proves that its key arrived.
 func TestHeld_AgentHasItsKey(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		w.addUnconfirmed(t, line("web-01"))
@@ -130,7 +130,7 @@ func TestHeld_AgentHasItsKey(t *testing.T) {
 	}, noReplacing)
 }
 
-// While the database is down, a held agent whose row is still queued can't have
+// While the database is down, an unconfirmed agent whose row is still queued can't have
 // connected, so it may be replaced.
 func TestHeld_WithoutDatabase(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
@@ -145,7 +145,8 @@ func TestHeld_WithoutDatabase(t *testing.T) {
 	}, noReplacing)
 }
 
-// A held agent may also be replaced while the insertion of its row is being retried.
+// An unconfirmed agent may also be replaced while the insertion of its row is being
+// retried.
 func TestHeld_DuringRowRetry(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		w.db.setError(errDown)
@@ -194,8 +195,9 @@ func TestRegistration_NeitherDeliveredNorLost(t *testing.T) {
 	}, noReplacing)
 }
 
-// The number of waiting requests is limited per hold and in total. Further requests are
-// answered at once, as if the held key had been delivered.
+// The number of requests that wait for a conflicting registration to be confirmed is
+// limited, per registration and in total. Further requests are answered at once, as if
+// that registration had been confirmed.
 func TestHeld_WaitersAreBounded(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		names := maxWaiters/maxWaitersPerHold + 10

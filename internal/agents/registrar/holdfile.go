@@ -13,16 +13,18 @@ import (
 )
 
 const (
-	// heldPath is the file in which a master saves its holds when it stops.
+	// heldPath is the file in which a master saves its unconfirmed registrations when
+	// it stops.
 	heldPath = "queue/db/testudo-held"
 	heldMode = 0o640
 
-	// crashWindow is the period before a crashed process's last write of client.keys in
-	// which new entries may not have been delivered.
+	// crashWindow decides which keys may not have been delivered when a process
+	// crashed: those added up to this long before its last write of client.keys.
 	crashWindow = time.Minute
-	// clockSlack is how much later than that write an entry's timestamp may be, since
-	// file times and entry times come from different clocks. Later entries were added
-	// after the crash by another program, which has their keys.
+	// clockSlack extends crashWindow past the modification time of client.keys, because
+	// file times and entry timestamps come from different clocks. An entry with a still
+	// later timestamp was added by another program after the crash, so its key wasn't
+	// lost.
 	clockSlack = 2 * time.Second
 )
 
@@ -32,14 +34,15 @@ type savedHold struct {
 	Since time.Time `json:"since"`
 }
 
-// loadHolds restores the holds that the previous process saved, for the rest of their
-// holdTime. It leaves the file in place in case this process crashes.
+// loadHolds restores the unconfirmed registrations that the previous process saved.
+// They keep their original expiry time. It leaves the file in place in case this
+// process crashes.
 func (m *Master) loadHolds() {
 	left, err := readHolds(m.cfg.Home)
 	if err != nil {
 		m.log.Warn("Can't read the list of unconfirmed registrations; their agents may be refused if they enrol again.", slog.Any("err", err))
 	}
-	settled := time.Now().Add(-settleTime) // no delivery of these keys is in progress any more
+	settled := time.Now().Add(-settleTime) // backdate, so that no request waits for these keys
 	for _, saved := range left {
 		if e, exists := m.cfg.Keys.ByID(saved.ID); exists {
 			m.holds.add(e, earlier(saved.Since, settled))
@@ -54,8 +57,9 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// holdAfterCrash holds the entries that were added just before the previous process
-// crashed. It does nothing after a clean shutdown.
+// holdAfterCrash marks the agents that were added just before the previous process
+// crashed as unconfirmed, since they may not have received their keys. It does nothing
+// after a clean shutdown.
 func (m *Master) holdAfterCrash() {
 	modified, unclean := m.cfg.Keys.Unclean()
 	if !unclean {
@@ -82,7 +86,8 @@ func readHolds(home confine.Dir) (left []savedHold, err error) {
 	return left, json.Unmarshal(data, &left)
 }
 
-// saveHolds writes the current holds to heldPath. It runs after the last request.
+// saveHolds writes the unconfirmed registrations to heldPath. It runs at shutdown,
+// after the last request.
 func (m *Master) saveHolds() {
 	left := m.holds.snapshot()
 	if len(left) == 0 {

@@ -16,8 +16,9 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// journalPath is the file in which a master records the groups of agents whose rows are
-// still queued. The rest of a row can be rebuilt from client.keys.
+// journalPath is the file in which a master records the groups of new agents whose
+// database rows haven't been written yet. The other columns can be rebuilt from
+// client.keys.
 const journalPath = "queue/db/testudo-unwritten"
 
 // journalEntry records the groups of one agent. An entry without groups cancels earlier
@@ -51,9 +52,10 @@ func groupsOf(changes []change) (list []journalEntry) {
 	return list
 }
 
-// add calls begin, which queues changes, and appends them to the file. Both happen
-// under one lock, so compact can't run in between. If the file is stale, add rewrites
-// it from all, which returns every pending change. It doesn't sync the file.
+// add calls begin, which must queue the changes, and then appends the changes to the
+// file without syncing it. Both steps happen under one lock, so compact can't run in
+// between. If the file is stale, add rewrites it instead with the result of all(),
+// which must return every pending change.
 func (j *journal) add(changes []change, begin func(), all func() []change) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -97,8 +99,8 @@ func (j *journal) recordResultLocked(err error) {
 	j.failing.Recovered(j.log, "Saving the groups of new agents works again.")
 }
 
-// compact rewrites the file with only the changes that waiting returns, or removes it
-// if none of them has groups.
+// compact rewrites the file so that it has only the changes returned by waiting(). If
+// none of them has groups, it removes the file.
 func (j *journal) compact(waiting func() []change, sync bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

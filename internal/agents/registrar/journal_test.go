@@ -24,7 +24,7 @@ func changeFor(id string, groups ...string) change {
 	return c
 }
 
-// newTestJournal returns a journal in a temporary home, and the path of its file.
+// newTestJournal returns a journal in a temporary directory, and the path of its file.
 func newTestJournal(t *testing.T) (*journal, string) {
 	t.Helper()
 	dir := t.TempDir()

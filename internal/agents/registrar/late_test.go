@@ -67,8 +67,8 @@ func (g *gatedKeys) Add(ctx context.Context, a keystore.Addition) (keystore.Entr
 	return g.Keys.Add(ctx, a)
 }
 
-// A worker renews the hold of an agent that is just being replaced. The renewal waits
-// for the replacement and then fails.
+// A worker asks for more time to deliver a key while the master is replacing that
+// agent. The request waits for the replacement to finish and then fails.
 func TestRenew_DuringReplacement(t *testing.T) {
 	for _, other := range []string{line("web-01"), line("web-02", "IP:'10.0.0.7'")} {
 		bubble(t, func(t *testing.T, w *fixture) {
@@ -117,7 +117,8 @@ func (s *idStealingKeys) Add(ctx context.Context, a keystore.Addition) (keystore
 	return s.Keys.Add(ctx, a)
 }
 
-// If another agent takes over the id of a replaced agent, its row isn't deleted.
+// If another agent takes over the id of a replaced agent, the other agent's row isn't
+// deleted.
 func TestRegister_IDGivenToAnotherMeanwhile(t *testing.T) {
 	w := newFixture(t, withForce(replaceAll()))
 	old := w.enrol(t, line("web-01"))

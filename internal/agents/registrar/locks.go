@@ -15,7 +15,7 @@ type namedLocks struct {
 
 type lock struct {
 	token chan struct{} // contains a token while the lock is free
-	users int           // holders and waiters; guarded by namedLocks.mu
+	users int           // number of goroutines holding or waiting; guarded by namedLocks.mu
 }
 
 // acquire locks all names and returns a function that unlocks them. If ctx ends first,

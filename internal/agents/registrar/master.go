@@ -16,9 +16,9 @@ import (
 )
 
 // settleTime is the time allowed for delivering a key and confirming the delivery. A
-// request that conflicts with a held registration waits until the hold is this old. To
-// stay within it, a key older than maxAnswerAge is delivered only after its hold has
-// been renewed.
+// request that conflicts with an unconfirmed registration waits until that registration
+// is this old. If issuing a key takes longer than maxAnswerAge, the period is restarted
+// before the key is delivered.
 const settleTime = 5 * time.Second
 
 // Keys is the master's key store. *keystore.Store implements it.
@@ -39,9 +39,9 @@ type MasterConfig struct {
 	Agents    Agents
 	Home      confine.Dir        // the installation directory, which contains etc/shared
 	HostName  string             // no agent may use this name
-	Settings  enrolment.Settings // for the replacement rules and "getconfig auth"
-	InCluster bool               // the cluster section is enabled
-	MaxQueued int                // most changes queued for the database; default 10,000
+	Settings  enrolment.Settings // source of the replacement rules and the "getconfig auth" reply
+	InCluster bool               // clustering is enabled in the configuration
+	MaxQueued int                // maximum number of changes queued for the database; default 10,000
 	Log       *slog.Logger
 	Metrics   *status.Registry
 	Health    *status.Board
@@ -76,8 +76,8 @@ func NewMaster(cfg MasterConfig) *Master {
 }
 
 // Run retries failed database changes and updates the gauges until ctx ends. It then
-// saves the pending changes and the holds for the next start, so no requests may be
-// made after that.
+// saves the pending changes and the unconfirmed registrations for the next start, so no
+// requests may be made after that.
 func (m *Master) Run(ctx context.Context) error {
 	var counting sync.WaitGroup
 	defer counting.Wait()

@@ -12,7 +12,7 @@ import (
 // reports the outcome with Delivered or Lost; only the first call has an effect.
 type Registration struct {
 	Entry   keystore.Entry
-	Address string // for the reply, with the prefix length as requested
+	Address string // address to put in the reply; keeps the requested prefix length
 
 	once      sync.Once
 	delivered func()

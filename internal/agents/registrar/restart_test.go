@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Holds survive a restart of the master.
+// A master remembers its unconfirmed registrations across a restart.
 func TestMaster_HoldsAfterRestart(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		w.addUnconfirmed(t, line("web-01"))
@@ -192,7 +192,7 @@ func TestMaster_EndlessConflicts(t *testing.T) {
 	}
 }
 
-// After a crash, only the agents that were added just before it are held.
+// After a crash, only the agents that were added just before it count as unconfirmed.
 func TestMaster_AfterUncleanStart(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		entries := []keystore.Entry{
@@ -210,8 +210,9 @@ func TestMaster_AfterUncleanStart(t *testing.T) {
 	})
 }
 
-// After a clean shutdown, exactly the saved holds are restored until they expire, even
-// if a later process is killed before it saves its own.
+// After a clean shutdown, every later start restores exactly the saved unconfirmed
+// registrations, until they expire. This includes a start that follows a killed
+// process, which has saved nothing itself.
 func TestMaster_SavesHolds(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		lost := w.addUnconfirmed(t, line("web-01"))

@@ -19,7 +19,8 @@ import (
 
 const (
 	// databaseTimeout limits one database call. It is shorter than settleTime, so that
-	// a slow insert doesn't let another agent replace the new one.
+	// a slow insert can't delay a key until another agent is allowed to replace the new
+	// one.
 	databaseTimeout = 4 * time.Second
 	// minRetryPause and maxRetryPause bound the backoff between retries.
 	minRetryPause = time.Second
@@ -57,17 +58,17 @@ func numericID(e keystore.Entry) agent.ID {
 type rowWriter struct {
 	agents     Agents
 	keys       Keys
-	limit      int // most changes that are queued or in progress
+	limit      int // maximum number of changes that are queued or in progress
 	log        *slog.Logger
 	metrics    *status.Registry
 	health     *status.Board
 	failing    logging.Recurring
 	wake       chan struct{}
-	agentLocks namedLocks // by agent id: serialises the changes of each agent
+	agentLocks namedLocks // one lock per agent id, to serialise that agent's changes
 	journal    journal
 
 	mu       sync.Mutex
-	reserved int      // slots reserved for upcoming changes and for retrying
+	reserved int      // queue slots reserved for upcoming changes and the batch being retried
 	retrying []change // the batch that is being retried
 	waiting  []change
 }
@@ -216,7 +217,7 @@ func (r *rowWriter) sharesRow(e keystore.Entry) bool {
 	return false
 }
 
-// maxIDDigits is the most digits that an entry's id can have.
+// maxIDDigits is the maximum number of digits in an agent id in client.keys.
 const maxIDDigits = 8
 
 // report logs that the database is unavailable, without repeating itself, and raises a

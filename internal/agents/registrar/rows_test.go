@@ -109,8 +109,8 @@ func TestRows_RemovedWhileInserted(t *testing.T) {
 	})
 }
 
-// Entries whose ids are the same number share a row, which is deleted with the last of
-// them.
+// Agent ids that differ only in leading zeros share a database row. The row is deleted
+// when the last of these agents is removed.
 func TestRows_Shared(t *testing.T) {
 	w := newFixture(t)
 	w.enrol(t, line("web-01"))

@@ -11,20 +11,20 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// SocketPath is the path of the local socket, relative to the home
+// SocketPath is the path of the local socket, relative to the installation directory
 // (docs/protocol/enrolment-messages.md#the-enrolment-socket).
 const SocketPath = "queue/sockets/auth"
 
-// socketMode gives the socket's owner and group access.
+// socketMode lets the socket's owner and group connect to it.
 const socketMode = 0o660
 
 // SocketConfig configures the server of the local socket.
 type SocketConfig struct {
 	Path        string // where to create the socket
-	UID, GID    int    // the socket's owner; negative to keep the process's
+	UID, GID    int    // the socket's owner and group; negative to leave them unchanged
 	Answer      func(ctx context.Context, message []byte) []byte
 	ReadTime    time.Duration // time for a client to send its request; default 1 s
-	Connections int           // most open connections; default 1024
+	Connections int           // maximum number of open connections; default 1024
 	Log         *slog.Logger
 }
 

@@ -18,9 +18,12 @@ const (
 	// askClient is the client name to which the master addresses its answers.
 	askClient = "enrolment"
 
-	// maxAnswerAge is the age beyond which a key is delivered only after its hold has
-	// been renewed. Another agent may replace the entry after settleTime, so the
-	// difference must suffice to deliver the key and confirm it to the master.
+	// maxAnswerAge is the longest time between requesting a key and starting to deliver
+	// it. If the request took longer, the master is first asked for more time.
+	//
+	// The master lets another agent replace an unconfirmed registration after
+	// settleTime. So settleTime minus maxAnswerAge must be enough to deliver the key
+	// and confirm the delivery.
 	maxAnswerAge = 2 * time.Second
 )
 
@@ -29,14 +32,15 @@ type WorkerConfig struct {
 	// Ask sends a request to the master's enrolment service and waits for the answer
 	// (docs/protocol/local-socket.md#daemons-of-the-master).
 	Ask func(ctx context.Context, client string, request []byte) ([]byte, error)
-	// MasterHolds reports whether the connected master supports held registrations
+	// MasterHolds reports whether the connected master tracks new keys until their
+	// delivery is confirmed, which is a Testudo extension
 	// (docs/protocol/extensions.md). Nil means that it doesn't.
 	MasterHolds func() bool
 	// Learn installs a new key on this node before client.keys is synchronised. It may
 	// be nil.
 	Learn    func(keystore.Entry) error
 	Settings enrolment.Settings // returned by "getconfig auth"
-	Attempts int                // most attempts to reach the master; default 10
+	Attempts int                // maximum number of attempts to reach the master; default 10
 	Pause    time.Duration      // delay between attempts; default 1 s
 	Log      *slog.Logger
 	Metrics  *status.Registry
@@ -95,7 +99,7 @@ func (w *Worker) Register(ctx context.Context, r enrolment.Request, from string)
 	}
 	recordRegistration(w.cfg.Metrics, outcome, start)
 	if err != nil {
-		return nil, err // the port logs it
+		return nil, err // the enrolment port logs the refusal
 	}
 	e := reg.Entry
 	w.log.Info("New agent.", slog.String("agent", e.ID), slog.String("name", e.Name), slog.String("address", e.Address), slog.String("from", from))
@@ -159,9 +163,10 @@ func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registratio
 	}, nil
 }
 
-// renewIfLate makes sure that a key requested at the time asked may still be delivered.
-// While the master's last answer is older than maxAnswerAge, it renews the hold. Errors
-// have the same meaning as in attempt.
+// renewIfLate makes sure that an agent's key may still be delivered; asked is when the
+// key was requested. If more than maxAnswerAge has passed, it asks the master for more
+// time, and asks again if that request was too slow as well. Errors have the same
+// meaning as in [Worker.attempt].
 func (w *Worker) renewIfLate(ctx context.Context, id string, asked time.Time) error {
 	for range w.cfg.Attempts {
 		if time.Since(asked) <= maxAnswerAge {
@@ -172,7 +177,7 @@ func (w *Worker) renewIfLate(ctx context.Context, id string, asked time.Time) er
 			return err
 		}
 	}
-	return enrolment.NoMaster() // a refusal, because retrying with so slow a master wouldn't help
+	return enrolment.NoMaster() // a final refusal: retrying with such a slow master wouldn't help
 }
 
 func (w *Worker) ask(ctx context.Context, m enrolment.Message) ([]byte, error) {
@@ -191,7 +196,7 @@ func (w *Worker) askTestudo(ctx context.Context, m enrolment.Message) ([]byte, e
 }
 
 // learn installs the key on this node. If that fails, the key arrives with the next
-// integrity check.
+// file synchronisation from the master.
 func (w *Worker) learn(e keystore.Entry) {
 	if w.cfg.Learn == nil {
 		return
@@ -224,7 +229,7 @@ func (w *Worker) revoke(ctx context.Context, e keystore.Entry) {
 		case answer.Refusal != nil && answer.Refusal.Code != enrolment.CodeUnknownID:
 			last = answer.Refusal
 		default:
-			return // the port has already logged the failed delivery
+			return // the enrolment port has already logged the failed delivery
 		}
 		break
 	}

@@ -39,8 +39,9 @@ func TestWorker_AnswerLost(t *testing.T) {
 	}, noReplacing)
 }
 
-// The worker renews the hold before it delivers an answer older than maxAnswerAge. If
-// the agent was replaced meanwhile, it is refused.
+// If the master's answer takes longer than maxAnswerAge, the worker asks the master for
+// more time before it delivers the key. If the agent was replaced meanwhile, the worker
+// refuses the agent.
 func TestWorker_LateAnswer(t *testing.T) {
 	for name, stolen := range map[string]bool{"not replaced": false, "replaced": true} {
 		t.Run(name, func(t *testing.T) {
