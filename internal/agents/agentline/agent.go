@@ -11,8 +11,8 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// Agent is a simulated agent. Create it with New and connect it with Run. Events may be
-// offered at any time.
+// Agent is a simulated agent. Create it with New and connect it with Run. Offer may be
+// called at any time to queue events.
 type Agent struct {
 	c       Config
 	key     *envelope.Key
@@ -33,8 +33,9 @@ func New(c Config) (*Agent, error) {
 	}
 	a := &Agent{
 		c: c, key: envelope.NewKey(c.Key.Text, c.Key.Name, c.Key.Secret),
-		// Real agents persist their counter in a file. Starting at the Unix time also
-		// keeps it above that of earlier runs, for nodes that verify counters.
+		// Real agents persist their message counter in a file. We start at the Unix
+		// time instead, which also keeps the counter above that of earlier runs. Nodes
+		// that verify counters require this.
 		counter: envelope.Counter{Global: uint32(time.Now().Unix())},
 	}
 	a.out.limit = c.Buffer
@@ -51,9 +52,9 @@ func (a *Agent) Offer(event []byte) bool {
 	return len(event) > 0 && len(event) <= envelope.MaxMessage && a.out.add(event, 0)
 }
 
-// OfferSealed is like Offer for an event already encrypted by envelope.Key.SealAs
-// without an id. With AES, agents that share a secret can all send the same sealed
-// events, which makes load generation cheap (see BenchmarkFrame).
+// OfferSealed is like Offer, but takes an event that envelope.Key.SealAs has already
+// encrypted, with an empty agent id. With AES, agents that share a secret can all send
+// the same encrypted events, which makes load generation cheap (see BenchmarkFrame).
 func (a *Agent) OfferSealed(event []byte) bool {
 	return len(event) > 0 && len(event) <= envelope.MaxSize && a.out.add(event, sealedMark)
 }

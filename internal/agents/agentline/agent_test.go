@@ -59,8 +59,8 @@ func TestAgent_StartsAndTakesTheSharedConfiguration(t *testing.T) {
 
 func event(i int) string { return fmt.Sprintf("1:/var/log/syslog:event %d", i) }
 
-// events reads up to limit events, or until the connection ends, and returns their
-// numbers.
+// events reads events until it has the given number of them or the connection ends. It
+// returns their sequence numbers.
 func (n *node) events(most int) (numbers []int) {
 	n.t.Helper()
 	for len(numbers) < most {

@@ -26,11 +26,11 @@ type Config struct {
 
 	Version string   // default "v4.7.5"
 	System  string   // OS description in keep-alives; default Debian 12 with the agent's name
-	Labels  []string // label lines in keep-alives, such as "site":berlin
+	Labels  []string // label lines to send in keep-alives, such as `"site":berlin`
 
 	NotifyTime    time.Duration // interval between keep-alives; default 10 s
 	Silence       time.Duration // reconnect if the node sends nothing for this long; default 60 s
-	AckTimeout    time.Duration // wait for the start-up's ack; default 60 s
+	AckTimeout    time.Duration // time to wait for the reply to the start-up message; default 60 s
 	Retries       int           // failed attempts before trying the next server; default 5
 	RetryInterval time.Duration // delay between attempts; default 10 s
 	LeaveTime     time.Duration // time to send queued events at shutdown; default 5 s
@@ -46,7 +46,7 @@ type Config struct {
 	Watcher Watcher     // may be nil
 }
 
-// Server is a node's address for agents, as HOST:PORT.
+// Server is the address, as HOST:PORT, at which a node listens for agents.
 type Server struct {
 	Address string
 	UDP     bool
@@ -55,7 +55,7 @@ type Server struct {
 // Watcher observes an agent. Its methods are called from several goroutines and must
 // not block.
 type Watcher interface {
-	// Connected is called when a node has acknowledged the start-up.
+	// Connected is called when a node has acknowledged the agent's start-up message.
 	Connected(server Server, took time.Duration)
 	// Refused is called when an attempt to connect has failed.
 	Refused(server Server, err error)

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/agents/envelope"
 )
 
-// ack is the node's reply to a start-up or keep-alive.
+// ack is the node's reply to a start-up message or a keep-alive.
 const ack = "agent ack "
 
 // handle processes one message from the node.

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// startKeepalives schedules the first keep-alive for due, and further ones every
-// Config.NotifyTime.
+// startKeepalives schedules the first keep-alive at the given time, and further ones
+// every Config.NotifyTime.
 func (l *link) startKeepalives(due time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

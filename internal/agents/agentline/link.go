@@ -31,7 +31,8 @@ type link struct {
 
 const (
 	frameHeader = 4
-	// batchSize is the number of bytes after which a batch of events is written.
+	// batchSize is how many bytes of events are collected for one write to the
+	// connection.
 	batchSize = 32 << 10
 )
 
@@ -113,8 +114,8 @@ func (l *link) send() {
 	}
 }
 
-// writeEvents writes one batch from the start of records. Completely written events
-// count as sent, even if the write then fails.
+// writeEvents sends the first events in records, about batchSize bytes of them, in one
+// write. Completely written events count as sent, even if the write then fails.
 func (l *link) writeEvents(records []byte) error {
 	r := writeBuffers.Get().(*scratch)
 	defer writeBuffers.Put(r)

@@ -10,12 +10,12 @@ import (
 type outbox struct {
 	mu        sync.Mutex
 	link      *link // nil while disconnected
-	sending   bool  // a sending goroutine is running, or has finished with link for good
+	sending   bool  // the sending goroutine is running, or has exited as the connection ends
 	closeMode closeMode
-	control   [][]byte // dropped when the connection ends
+	control   [][]byte // queued control messages; dropped when the connection ends
 	incoming  []byte   // queued events, as length-prefixed records
 	waiting   int      // number of unsent events
-	limit     int      // maximum for waiting
+	limit     int      // maximum number of unsent events
 
 	// The fields below are owned by the sending goroutine.
 	outgoing []byte // records taken from incoming
@@ -103,8 +103,8 @@ func (o *outbox) wake() {
 // work is the next task of the sending goroutine. Only one field is set.
 type work struct {
 	control   []byte
-	events    []byte    // all queued records
-	closeMode closeMode // close the connection
+	events    []byte    // all queued events, as length-prefixed records
+	closeMode closeMode // if set, close the connection in this way
 }
 
 // next returns the next task of the sending goroutine. If ok is false, there is none

@@ -32,8 +32,9 @@ func (r recorded) text(t *testing.T) string {
 	return message[min(len(message), len("000000000000000:0000:")):]
 }
 
-// TestHandle_ReportsTheSumsOfRealAgents replays a real manager's messages to an agent,
-// and checks that it reports the same checksums as the recorded agent.
+// TestHandle_ReportsTheSumsOfRealAgents feeds a real manager's recorded messages to a
+// simulated agent. It checks that the simulated agent reports the same checksums as the
+// real agent in the recording.
 func TestHandle_ReportsTheSumsOfRealAgents(t *testing.T) {
 	for _, scenario := range []string{"tcp-start", "tcp-blowfish", "udp-start", "group-change", "agent-4.14"} {
 		t.Run(scenario, func(t *testing.T) {

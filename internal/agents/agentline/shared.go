@@ -28,8 +28,8 @@ type push struct {
 	inside bool      // the current part is agent.conf
 }
 
-// newPush starts receiving the file announced by text, which is "file SUM NAME" and a
-// newline.
+// newPush starts receiving a file. text is the node's announcement of it: "file SUM
+// NAME" and a newline.
 func newPush(text string) *push {
 	sum, name, _ := strings.Cut(strings.TrimPrefix(strings.TrimSuffix(text, "\n"), "file "), " ")
 	return &push{name: name, sum: sum, whole: md5.New()} //nolint:gosec // see above
@@ -67,7 +67,7 @@ func (p *push) startPart(header string) {
 	size, name, _ := strings.Cut(header, " ")
 	n, err := strconv.Atoi(strings.TrimPrefix(size, "!"))
 	if err != nil || n < 0 || !strings.HasPrefix(size, "!") {
-		return // the comment line
+		return // not a part header, such as the comment in the first line
 	}
 	p.left, p.inside = n, name == "agent.conf"
 	if p.inside {

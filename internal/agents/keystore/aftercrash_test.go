@@ -101,8 +101,9 @@ func TestAdd_NoIDTwiceAfterACrashAndAnEdit(t *testing.T) {
 	}
 }
 
-// If a tool changes the keys after a crash, the next regular store still reports the
-// crash with its original time, and the store after that doesn't.
+// A tool changes the keys after a crash. The next store that isn't ShortLived must
+// still report the crash, with its original time. Stores opened after that one must
+// not.
 func TestUnclean_SurvivesAChangeByATool(t *testing.T) {
 	for name, change := range map[string]func(*testing.T, *os.Root){
 		"a short-lived store": func(t *testing.T, root *os.Root) {

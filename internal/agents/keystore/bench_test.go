@@ -61,7 +61,7 @@ func BenchmarkAdd(b *testing.B) {
 				root, dir := newHome(b)
 				fill(b, dir, count)
 				s, _ := start(b, root, Options{})
-				if _, err := s.Add(b.Context(), newcomer("first", "any")); err != nil { // the first addition also writes the mark
+				if _, err := s.Add(b.Context(), newcomer("first", "any")); err != nil { // warm up: the first addition also writes the state file
 					b.Fatal(err)
 				}
 				unix.Sync()

@@ -50,7 +50,7 @@ func TestOpen_CutOffAtEveryByte(t *testing.T) {
 	}
 }
 
-// mountSmallDisk mounts a small tmpfs on the home's etc, or skips the test.
+// mountSmallDisk mounts a small tmpfs on dir/etc. It skips the test if it can't.
 func mountSmallDisk(t *testing.T, dir string, kib int) {
 	t.Helper()
 	if err := unix.Mount("none", filepath.Join(dir, "etc"), "tmpfs", 0, fmt.Sprintf("size=%dk", kib)); err != nil {
@@ -127,8 +127,8 @@ func stampsOf(s *Store) string {
 	return string(b)
 }
 
-// If the disk is too full to rewrite the file, the plain additions of a batch still
-// succeed.
+// If the disk is too full to rewrite the file, the operations of a batch that only
+// append a line still succeed.
 func TestCommit_AdditionsBesideAFailedRemoval(t *testing.T) {
 	root, dir := newHome(t)
 	mountSmallDisk(t, dir, 64)

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// write writes a file in a home.
+// write writes text to the file dir/name.
 func write(t testing.TB, dir, name, text string) {
 	t.Helper()
 	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o640); err != nil {
@@ -21,7 +21,7 @@ func write(t testing.TB, dir, name, text string) {
 	}
 }
 
-// wantFile checks the content of a file in a home.
+// wantFile checks the content of the file dir/name.
 func wantFile(t testing.TB, dir, name, want string) {
 	t.Helper()
 	got, err := os.ReadFile(filepath.Join(dir, name))
@@ -41,7 +41,7 @@ func mustAdd(t testing.TB, s *Store, a Addition) Entry {
 	return e
 }
 
-// markCrashed writes the mark that a crashed store would have left.
+// markCrashed writes the state file that a crashed store would have left.
 func markCrashed(t *testing.T, dir string, highest int) {
 	t.Helper()
 	data, err := json.Marshal(mark{Highest: highest, Open: true})
@@ -171,7 +171,8 @@ func TestAdd_Replace(t *testing.T) {
 	if _, err := s.Add(t.Context(), a); !errors.Is(err, ErrDuplicateName) {
 		t.Error(err)
 	}
-	// A replaceable entry is kept if the addition conflicts with another one.
+	// An entry listed in Replace is kept if the addition fails because of a conflict
+	// with a different entry.
 	three, _ = s.ByID("003")
 	a = newcomer("b", "any")
 	a.Replace = []Entry{three}
@@ -219,7 +220,8 @@ func TestOutsideEdits(t *testing.T) {
 		t.Error("b is still there")
 	}
 
-	// The file is replaced by a rename and loses its highest id, which isn't reused.
+	// The file is replaced, by a rename, with one that lacks the highest id. That id
+	// still isn't reused.
 	write(t, dir, "etc/new", "001 a any aa\n")
 	if err := os.Rename(filepath.Join(dir, "etc/new"), filepath.Join(dir, keysPath)); err != nil {
 		t.Fatal(err)
@@ -244,8 +246,8 @@ func TestOutsideEdits(t *testing.T) {
 	wantFile(t, dir, keysPath, "001 a any aa\n052 d any key-of-d\n053 e any key-of-e\n")
 }
 
-// Two stores of one home see each other's changes. The mark stays open until both are
-// closed.
+// Two stores on the same directory see each other's changes. The state file says "open"
+// until both are closed.
 func TestTwoStoresOfAHome(t *testing.T) {
 	root, dir := newHome(t)
 	node, stopNode := start(t, root, Options{})

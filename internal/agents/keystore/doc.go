@@ -5,7 +5,8 @@
 // concurrent changes share one write. A Local is a worker's copy, to which a new key
 // can be added before the master's file arrives.
 //
-// Two more files help. The "mark", queue/db/testudo-keys, records the highest id ever
-// given and whether a writer is active, which reveals a crash. The "keys lock"
+// The package keeps two files of its own. The state file, queue/db/testudo-keys (type
+// mark), records the highest agent id ever assigned. It also records whether a writer
+// is active, so that a crash can be detected. The lock file, var/run/testudo-keys.lock,
 // serialises all Testudo processes that change client.keys.
 package keystore

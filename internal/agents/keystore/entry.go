@@ -14,7 +14,7 @@ import (
 type Entry struct {
 	ID      string // as written in the file: "7" and "007" are different entries
 	Name    string
-	Address string // as in client.keys: "any", an address or a network
+	Address string // allowed source, as in client.keys: "any", an IP address or a network
 	Secret  agent.Secret
 	Added   time.Time // enrolment time, in whole seconds; zero if unknown
 }
@@ -28,8 +28,9 @@ func (e Entry) Same(o Entry) bool {
 type Addition struct {
 	Entry // an empty ID means the next free id; a zero Added means now
 
-	// Asked is the address that is checked for duplicates; it defaults to Address. The
-	// two differ for "10.0.0.7/32", which is stored without its prefix length.
+	// Asked is the address as the agent requested it, and is used to check for
+	// duplicates. It defaults to Address. The two differ for an address such as
+	// "10.0.0.7/32", which is stored without its prefix length.
 	Asked string
 
 	// Replace lists entries to remove together with this addition. An entry that has
@@ -82,7 +83,7 @@ func Bare(address string) string {
 }
 
 const (
-	maxID       = 99_999_999 // eight digits
+	maxID       = 99_999_999 // highest agent id (eight digits)
 	maxIDDigits = 8
 	maxLine     = agent.MaxKeyLine
 )

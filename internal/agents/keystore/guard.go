@@ -11,8 +11,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Guard holds the keys lock for a program that writes client.keys directly instead of
-// using a Store. Open stores reread the file afterwards.
+// Guard holds the lock on client.keys for a program that writes the file directly
+// instead of using a Store. Any Store that is open rereads the file afterwards.
 type Guard struct {
 	root    confine.Dir
 	o       Options
@@ -23,8 +23,8 @@ type Guard struct {
 	Open bool
 }
 
-// Lock acquires the keys lock of the home at root. Other programs hold it only briefly;
-// Lock returns ErrLocked after waiting ten seconds.
+// Lock acquires the lock on client.keys in the installation directory root. Other
+// programs hold it only briefly; Lock returns ErrLocked after waiting ten seconds.
 func Lock(ctx context.Context, root confine.Dir) (*Guard, error) {
 	o := Options{}.withDefaults()
 	o.UID, o.GID = keysOwner(root)
@@ -44,8 +44,9 @@ func Lock(ctx context.Context, root confine.Dir) (*Guard, error) {
 	return &Guard{root: root, o: o, release: release, Open: !alone}, nil
 }
 
-// keysOwner returns the owner of the directory of client.keys, for files that root
-// creates. For other users, who can't change ownership, it returns 0, 0.
+// keysOwner returns the owner to give to new files. In a process that runs as root, it
+// is the owner of the directory that contains client.keys. Other users can't change
+// ownership, so for them it returns 0, 0.
 func keysOwner(root confine.Dir) (uid, gid int) {
 	info, err := root.Stat(path.Dir(keysPath))
 	if err != nil || os.Geteuid() != 0 {
@@ -57,8 +58,9 @@ func keysOwner(root confine.Dir) (uid, gid int) {
 	return 0, 0
 }
 
-// Highest returns the highest id that the mark records. Its agent may have been purged
-// from client.keys, and the file may contain higher ids.
+// Highest returns the highest agent id recorded in the state file (markPath). That
+// agent may have been purged from client.keys since, and client.keys may contain higher
+// ids.
 func (g *Guard) Highest() (agent.ID, error) {
 	m, err := readMark(g.root)
 	return agent.ID(m.Highest), err

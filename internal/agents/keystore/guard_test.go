@@ -73,8 +73,8 @@ func TestLock_BesideAStore(t *testing.T) {
 	}
 }
 
-// Lock files that root creates belong to the home's owner, so that a node running as
-// that user can open them later.
+// Lock files that root creates get the owner of the etc directory, so that a node
+// running as that user can open them later.
 func TestLock_OwnerOfNewFiles(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can give files away")

@@ -2,13 +2,13 @@ package keystore
 
 import "hash/maphash"
 
-// index is a chained hash table from a key to lines. It stores only positions, which
-// takes about ten bytes per line.
+// index is a chained hash table for looking up lines of client.keys by id, name or
+// address. It stores only the lines' positions, and so takes about ten bytes per line.
 type index struct {
 	key   func(*line) string // returns "" for a line that isn't indexed
 	seed  maphash.Seed
-	heads []int32 // by hash: 1 + position of the last line with that hash; 0 if none
-	next  []int32 // by position: 1 + position of the previous line with the same hash
+	heads []int32 // for each hash: 1 + position of the last line with it; 0 if none
+	next  []int32 // for each line: 1 + position of the previous line with the same hash
 	count int
 }
 
@@ -54,7 +54,8 @@ func (x *index) grow(lines []line) {
 	}
 }
 
-// find returns the position of the first line that has key and isn't in gone, or -1.
+// find returns the position of the first line whose index key equals key, or -1. It
+// skips the positions listed in the map gone.
 func (x *index) find(lines []line, key string, gone map[int]bool) int {
 	found := -1
 	if key == "" {

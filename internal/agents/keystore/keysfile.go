@@ -26,16 +26,16 @@ var (
 	errMoved = errors.New("client.keys was replaced during the write")
 )
 
-// keysFile reads and writes client.keys. A Store changes the file only under the keys
-// lock.
+// keysFile reads and writes client.keys. A Store changes the file only while it holds
+// the lock at lockPath.
 type keysFile struct {
 	root confine.Dir
 	o    Options
 
-	seen         fs.FileInfo // state after our last access; nil if missing or unknown
+	seen         fs.FileInfo // file info after our last access; nil if the file is missing or unknown
 	missing      bool        // the file didn't exist at the last check
 	unterminated bool        // the last line has no newline
-	end          *os.File    // append handle for seen, opened on first use
+	end          *os.File    // the file that seen describes, opened for appending on first use
 }
 
 // modified reports whether another program has changed the file. A missing file doesn't
@@ -67,7 +67,8 @@ func (k *keysFile) read() (string, error) {
 	defer f.Close()
 	var b strings.Builder
 	b.Grow(int(info.Size()))
-	// Bytes beyond this size belong to a later change, which the next check finds.
+	// Read only up to the size in info. Any further bytes were appended since, and the
+	// next check for changes will find them.
 	if _, err := io.Copy(&b, io.LimitReader(f, info.Size())); err != nil {
 		return "", err
 	}
@@ -107,8 +108,8 @@ func (k *keysFile) openEnd() error {
 	return nil
 }
 
-// append appends complete lines to the file. After an error, either the lines aren't in
-// the file or the next check finds it modified.
+// append appends complete lines to the file. If it fails, it removes the lines again.
+// If it can't do that, the next check for changes reports the file as modified.
 func (k *keysFile) append(lines []byte) error {
 	if k.unterminated {
 		lines = append([]byte{'\n'}, lines...)
@@ -144,8 +145,8 @@ func (k *keysFile) endLine() error {
 	return k.append(nil)
 }
 
-// truncate shrinks the file from size from to size to. It does nothing if another
-// program has changed the size.
+// truncate shrinks the file to the size "to". It does nothing if the current size isn't
+// "from", because another program has then changed the file.
 func (k *keysFile) truncate(to, from int64) error {
 	info, err := k.end.Stat()
 	if err != nil || info.Size() != from || from == to {

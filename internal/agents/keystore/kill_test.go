@@ -14,7 +14,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// homeVariable names the home in which the child process of TestStore_Killed works.
+// homeVariable is the environment variable that passes the installation directory to
+// the child process of TestStore_Killed.
 const homeVariable = "TESTUDO_KEYSTORE_KILLED"
 
 // runChild adds and removes agents until the process is killed, and prints each
@@ -41,7 +42,8 @@ func runChild(dir string) error {
 				if n%8 != 7 {
 					continue
 				}
-				// The process may be killed after the removal but before reporting it.
+				// Announce the removal first: the process may be killed after the
+				// removal but before it prints "removed".
 				fmt.Printf("removing %s\n", e.ID)
 				if _, err := s.Remove(context.Background(), e.ID, true); err != nil {
 					panic(err)
@@ -106,8 +108,8 @@ func TestStore_Killed(t *testing.T) {
 	}
 }
 
-// runAndKill starts the child process, passes each line of its output to said, and
-// kills it after the given number of lines.
+// runAndKill starts the child process and calls said with each line of its output. It
+// kills the process after the given number of lines.
 func runAndKill(t *testing.T, dir string, after int, said func(words []string, line string)) {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestStore_Killed$")

@@ -37,7 +37,9 @@ func (s *Store) load(alone bool) error {
 	s.modified, s.unclean = m.crash(alone, s.modified)
 	if m.Open && alone {
 		s.cleanTemporary()
-		// We never write CR or UTF-16, so a tail with either comes from an editor.
+		// An unterminated last line may be our own interrupted write. But we never
+		// write CR or UTF-16, so if the text has either, it comes from an editor and is
+		// kept.
 		tail := text[strings.LastIndexByte(text, '\n')+1:]
 		if tail != "" && !strings.Contains(tail, "\r") && agent.CheckKeysEncoding(text) == nil {
 			if text, err = s.cutTail(text); err != nil {
@@ -121,8 +123,8 @@ func (s *Store) logBad(bad []int) {
 	s.badLines = text
 }
 
-// reload rereads the file if another program has changed it. The caller must hold the
-// keys lock.
+// reload rereads client.keys if another program has changed it. The caller must hold
+// the lock on the file (see withLock).
 func (s *Store) reload() error {
 	touched, err := s.file.modified()
 	if err != nil {
@@ -172,8 +174,10 @@ func (s *Store) reload() error {
 	return nil
 }
 
-// refresh is the periodic check of the file. It takes the keys lock only if it has to
-// reload or tidy the file, or to make the file or the mark safe against a later crash.
+// refresh is the periodic check of client.keys. It locks the file only if there is work
+// to do: reloading or tidying the file, adding a missing final newline, or recording a
+// new highest id in the state file. The last two keep a later crash from losing a key
+// or reusing an id.
 func (s *Store) refresh(ctx context.Context) {
 	touched, err := s.file.modified()
 	switch {
@@ -198,7 +202,7 @@ func (s *Store) refresh(ctx context.Context) {
 	}
 }
 
-// withLock calls do while holding the keys lock.
+// withLock calls do while holding the lock on client.keys.
 func (s *Store) withLock(ctx context.Context, do func() error) error {
 	release, err := s.o.lock(ctx, s.root)
 	if err != nil {
@@ -233,7 +237,8 @@ func (s *Store) tidy() error {
 	return errors.Join(err, s.reload())
 }
 
-// writeMark records in the mark that the store is open, and raises its highest id.
+// writeMark updates the state file (markPath): it records that the store is open, and
+// raises the recorded highest agent id to at least highest.
 func (s *Store) writeMark(highest int) error {
 	m, err := readMark(s.root)
 	if err != nil {
@@ -247,7 +252,8 @@ func (s *Store) writeMark(highest int) error {
 	return nil
 }
 
-// unmark records a clean shutdown in the mark, unless another process has a Store open.
+// unmark records a clean shutdown in the state file, unless another process has a Store
+// open.
 func (s *Store) unmark() error {
 	release, err := s.o.lock(context.Background(), s.root)
 	if err != nil {
@@ -264,8 +270,9 @@ func (s *Store) unmark() error {
 	return s.o.writeMark(s.root, mark{Highest: max(m.Highest, s.highest), Crashed: s.crashTimeToKeep(m)})
 }
 
-// crashTimeToKeep returns the value of Crashed for the next mark. Only a ShortLived
-// store passes it on; any other store has reported the crash through Unclean.
+// crashTimeToKeep returns the value of mark.Crashed to write back to the state file. A
+// ShortLived store keeps the value, so that the next master learns of the crash. Any
+// other store clears it, having reported the crash through Unclean.
 func (s *Store) crashTimeToKeep(m mark) int64 {
 	if s.o.ShortLived {
 		return m.Crashed

@@ -22,15 +22,15 @@ import (
 )
 
 const (
-	learnedTime   = 30 * time.Second // how long a learned key is restored
+	learnedTime   = 30 * time.Second // how long after Learn a key is restored if it goes missing
 	checkInterval = time.Second      // time between checks of the file
-	maxRestores   = 3                // most times that one key is restored
-	maxLearned    = 10_000           // most keys remembered; further ones aren't restored
-	localTail     = 64 << 10         // bytes at the end of the file that are searched for duplicates
+	maxRestores   = 3                // maximum number of times that one key is restored
+	maxLearned    = 10_000           // maximum number of keys remembered; further ones aren't restored
+	localTail     = 64 << 10         // number of bytes at the end of the file to search for duplicates
 )
 
-// Local is a worker's copy of client.keys, which file synchronisation replaces with the
-// master's. It lets the worker "learn" a new key before the master's file contains it.
+// Local is a worker's copy of client.keys. File synchronisation replaces this copy with
+// the master's, but Learn can add a new key before the master's file contains it.
 // Writes aren't synced to disk, because the master has the key. It is safe for
 // concurrent use.
 type Local struct {
@@ -40,24 +40,25 @@ type Local struct {
 	failing logging.Recurring
 
 	mu         sync.Mutex
-	learned    map[string]*learned // by id
-	seen       fs.FileInfo         // last state of the file known to contain all learned keys
+	learned    map[string]*learned // keys added by Learn, indexed by agent id
+	seen       fs.FileInfo         // file info from when the file last had all the learned keys
 	appendedTo fs.FileInfo         // the file that we last appended to
 }
 
-// learned is a key that the master's file may not have yet.
+// learned is a key added by Learn, which the master's client.keys may not have yet.
 type learned struct {
 	entry    Entry
 	until    time.Time
-	restores int // times it was restored
+	restores int // number of times the key was appended again after going missing
 }
 
-// OpenLocal returns a Local for the home at root. The caller must keep root open.
+// OpenLocal returns a Local for the installation directory root. The caller must keep
+// root open.
 func OpenLocal(root confine.Dir) *Local { return &Local{root: root, learned: map[string]*learned{}} }
 
-// Learn appends an entry to the file immediately. For learnedTime afterwards, the entry
-// is restored if the file is replaced by one that lacks it. If there is no file yet,
-// the entry is added when the first one arrives.
+// Learn appends an entry to client.keys immediately. If, within learnedTime, the file
+// is replaced by one that lacks the entry, the entry is appended again. If there is no
+// file yet, the entry is added when the first one arrives from the master.
 func (l *Local) Learn(e Entry) error {
 	if err := e.check(); err != nil {
 		return err
@@ -70,7 +71,7 @@ func (l *Local) Learn(e Entry) error {
 		return err
 	}
 	if len(l.learned) == 0 || filetree.Unchanged(l.seen, before) {
-		l.seen = after // otherwise the next check must look for missing keys
+		l.seen = after // safe only if the file had all earlier learned keys
 	}
 	if len(l.learned) < maxLearned {
 		l.learned[e.ID] = &learned{entry: e, until: time.Now().Add(learnedTime)}
@@ -99,7 +100,8 @@ func (l *Local) Expected() map[agent.ID]bool {
 	return expected
 }
 
-// Ahead reports whether the file differs from the master's only by learned keys.
+// Ahead reports whether keys added by Learn are the only difference between this
+// client.keys and the last one received from the master.
 func (l *Local) Ahead() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -111,8 +113,9 @@ func (l *Local) Ahead() bool {
 	return err == nil && filetree.Unchanged(l.seen, info)
 }
 
-// Run restores learned keys whenever the file is replaced, until ctx ends. A value on
-// changed triggers a check immediately; otherwise it checks every second.
+// Run restores the keys added by Learn whenever client.keys is replaced, until ctx
+// ends. It checks the file every second, and immediately when it receives from the
+// channel changed.
 func (l *Local) Run(ctx context.Context, changed <-chan struct{}) error {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
@@ -169,7 +172,7 @@ func (l *Local) restoreLocked() error {
 	missing := make([]Entry, 0, len(l.learned))
 	for _, id := range slices.Sorted(maps.Keys(l.learned)) {
 		if numericID(id) < newest {
-			delete(l.learned, id) // the file is newer than the key, so the agent was removed
+			delete(l.learned, id) // the file has a higher id, so the master has removed this agent
 			continue
 		}
 		l.learned[id].restores++
@@ -182,9 +185,10 @@ func (l *Local) restoreLocked() error {
 	return err
 }
 
-// arrivedLocked forgets the learned keys that text contains and returns the highest id
-// in text. Ids are assigned in ascending order, so that id shows how recent the file
-// is. Lines that we may have appended ourselves don't count towards it.
+// arrivedLocked removes from l.learned the keys that are present in text, the content
+// of client.keys. It returns the highest agent id in text, ignoring lines that we may
+// have appended ourselves. Ids are assigned in ascending order, so this id shows how
+// recent the master's file is.
 func (l *Local) arrivedLocked(text string, info fs.FileInfo) (newest int) {
 	ours := l.appendedTo != nil && info != nil && os.SameFile(l.appendedTo, info)
 	var arrived []string
@@ -251,8 +255,8 @@ func (l *Local) appendOnce(entries []Entry) (before, after fs.FileInfo, err erro
 	return before, after, err
 }
 
-// missingLines returns the bytes to append to f for the entries that aren't in its last
-// localTail bytes.
+// missingLines returns the lines to append to f. It skips entries that already appear
+// in the last localTail bytes of f.
 func missingLines(f *os.File, size int64, entries []Entry) ([]byte, error) {
 	tail := make([]byte, 1+min(size, localTail))
 	tail[0] = '\n'

@@ -52,11 +52,11 @@ func runLocal(t *testing.T, l *Local) (runCheck func()) {
 	}
 }
 
-// old is the master's file before any key is learned.
+// old is the content of the master's client.keys before any new agent enrols.
 const old = "001 a any aa\n"
 
-// newLocal returns a Local whose client.keys contains old, and a function that runs one
-// check.
+// newLocal returns a Local whose client.keys has the content of the constant old, and a
+// function that checks the file once.
 func newLocal(t *testing.T) (dir string, l *Local, runCheck func()) {
 	t.Helper()
 	root, dir := newHome(t)
@@ -112,7 +112,8 @@ func TestLocal_LearnsAndRestores(t *testing.T) {
 	wantFile(t, dir, keysPath, old)
 }
 
-// A learned key isn't restored to a file that has a higher id: its agent was removed.
+// A key added by Learn isn't restored if the master's file has a higher id, because the
+// master must then have removed that agent.
 func TestLocal_RemovedBeforeItArrived(t *testing.T) {
 	dir, l, runCheck := newLocal(t)
 	two := learn(t, l, "002", "b")
@@ -125,14 +126,15 @@ func TestLocal_RemovedBeforeItArrived(t *testing.T) {
 	}
 }
 
-// A line that the worker appended itself doesn't make the file count as newer.
+// A line that the worker appended itself is ignored when judging how recent the
+// master's file is. Its higher id doesn't stop an earlier key from being restored.
 func TestLocal_OwnLineIsNoSignOfAge(t *testing.T) {
 	dir, l, runCheck := newLocal(t)
 	two := learn(t, l, "002", "b")
 	three := newcomer("c", "any").Entry
 	three.ID = "003"
 	l.mu.Lock()
-	receiveFile(t, dir, old) // just before a key is appended
+	receiveFile(t, dir, old) // the master's file arrives just before a key is appended
 	if _, _, err := l.appendLocked([]Entry{three}); err != nil {
 		t.Error(err)
 	}
@@ -155,7 +157,7 @@ func TestLocal_Forget(t *testing.T) {
 	wantFile(t, dir, keysPath, old+lineText(two))
 }
 
-// If there is no client.keys yet, a learned key is added when the file arrives.
+// If there is no client.keys yet, a key passed to Learn is added when the file arrives.
 func TestLocal_NoFileYet(t *testing.T) {
 	root, dir := newHome(t)
 	l := OpenLocal(root)
@@ -166,7 +168,7 @@ func TestLocal_NoFileYet(t *testing.T) {
 	wantFile(t, dir, keysPath, old+lineText(two))
 }
 
-// No learned key is lost if the file is replaced while keys are being learned.
+// No key is lost if the file is replaced during concurrent calls of Learn.
 func TestLocal_ManyAtOnce(t *testing.T) {
 	dir, l, _ := newLocal(t)
 	runCheck := runLocal(t, l)
@@ -193,7 +195,8 @@ func TestLocal_Bound(t *testing.T) {
 	}
 }
 
-// Ahead is true only while learned keys are the sole difference from the master's file.
+// Ahead is true only while keys added by Learn are the sole difference from the
+// master's file.
 func TestLocal_Ahead(t *testing.T) {
 	dir, l, runCheck := newLocal(t)
 	check := func(what string, want bool) {

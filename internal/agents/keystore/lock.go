@@ -13,15 +13,16 @@ import (
 )
 
 const (
-	// lockPath is the keys lock. Every Testudo program that changes client.keys holds
-	// it while reading and writing the file.
+	// lockPath is the lock file for client.keys. Every Testudo program that changes
+	// client.keys holds this lock while reading and writing the file.
 	lockPath = "var/run/testudo-keys.lock"
-	// openPath has a shared lock from every process with an open Store. A process that
-	// can lock it exclusively knows that an open mark was left by a crash.
+	// openPath is a lock file on which every process with an open Store holds a shared
+	// lock. It is used to detect crashes: if the state file says that a Store is open
+	// but nobody holds this lock, that Store's process has crashed.
 	openPath = "var/run/testudo-keys.open"
 
 	lockRetry   = 5 * time.Millisecond // time between attempts to get the lock
-	lockTimeout = 10 * time.Second     // time after which lock gives up
+	lockTimeout = 10 * time.Second     // how long to keep trying to get the lock
 )
 
 // ErrLocked is returned when another program holds the keys lock for too long.
@@ -56,7 +57,7 @@ func flock(f *os.File, how int) (bool, error) {
 	}
 }
 
-// lock acquires the keys lock of a home.
+// lock acquires the lock on client.keys in the installation directory root.
 func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), err error) {
 	f, err := o.lockFile(root, lockPath)
 	if err != nil {
@@ -83,8 +84,8 @@ func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), e
 	}
 }
 
-// presence is the shared lock on openPath. Its method alone reports whether no other
-// process holds one, and must be called under the keys lock.
+// presence is this process's shared lock on openPath. [presence.alone] reports whether
+// no other process holds such a lock; its caller must hold the lock on client.keys.
 type presence struct{ f *os.File }
 
 func (o *Options) openPresence(root confine.Dir) (p presence, alone bool, err error) {

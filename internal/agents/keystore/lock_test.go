@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// An addition waits while another program holds the keys lock. If the store stops
-// meanwhile, the addition has no effect.
+// An addition waits while another program holds the lock on client.keys. If the store
+// stops meanwhile, the addition has no effect.
 func TestAdd_WaitsForTheLock(t *testing.T) {
 	root, dir := newHome(t)
 	s, err := Open(root, Options{CheckInterval: -1})

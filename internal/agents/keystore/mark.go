@@ -11,12 +11,14 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// markPath is the path of the mark, relative to the home.
+// markPath is the path of the store's state file, relative to the installation
+// directory.
 const markPath = "queue/db/testudo-keys"
 
-// mark is the persistent state that client.keys itself can't hold.
+// mark is the content of the state file: what must be remembered across restarts but
+// can't be stored in client.keys.
 type mark struct {
-	Highest int  `json:"highest"` // highest id given; updated before that id leaves client.keys
+	Highest int  `json:"highest"` // highest agent id assigned; saved before that id leaves client.keys
 	Open    bool `json:"open"`    // a writer is active, or has crashed
 
 	// Crashed is the modification time of client.keys at a crash, in Unix seconds. A
@@ -37,8 +39,9 @@ func (m mark) crash(alone bool, modified time.Time) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// keepCrash sets Crashed if the mark shows a crash. That preserves the time of the
-// crash across later changes of client.keys.
+// keepCrash saves the modification time of client.keys in mark.Crashed if the state
+// file shows that a writer has crashed. This preserves the time of the crash when
+// client.keys is changed later.
 func (o *Options) keepCrash(root confine.Dir, alone bool) error {
 	m, err := readMark(root)
 	if err != nil || !m.Open || !alone || m.Crashed > 0 {
@@ -55,7 +58,7 @@ func (o *Options) keepCrash(root confine.Dir, alone bool) error {
 	return o.writeMark(root, m)
 }
 
-// readMark reads the mark. A missing file counts as the zero mark.
+// readMark reads the state file. If the file is missing, it returns the zero value.
 func readMark(root confine.Dir) (m mark, err error) {
 	data, err := root.ReadFile(markPath)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -70,7 +73,7 @@ func readMark(root confine.Dir) (m mark, err error) {
 	return m, nil
 }
 
-// writeMark writes the mark atomically and syncs it, unless NoSync is set.
+// writeMark writes the state file atomically. It syncs the file unless NoSync is set.
 func (o *Options) writeMark(root confine.Dir, m mark) error {
 	data, err := json.Marshal(m)
 	if err != nil {

@@ -52,8 +52,8 @@ type model struct {
 	o       Options
 	s       *Store
 	stop    func()
-	entries map[string]Entry // by id
-	given   map[string]bool  // ids given so far
+	entries map[string]Entry // expected entries, indexed by agent id
+	given   map[string]bool  // agent ids assigned so far
 }
 
 func (w *model) start() { w.s, w.stop = start(w.T, w.root, w.o) }
@@ -115,7 +115,8 @@ func (w *model) reopen(*rapid.T) {
 	w.start()
 }
 
-// crash restarts the store with the mark that it had while open, as after a crash.
+// crash simulates a crash: it restarts the store with the state file as it was before
+// the clean shutdown.
 func (w *model) crash(rt *rapid.T) {
 	before, err := readMark(w.root)
 	if err != nil {
@@ -294,8 +295,8 @@ func FuzzTable(f *testing.F) {
 	})
 }
 
-// FuzzTimestamps checks that only live entries get an enrolment time, and that the
-// times survive being written and read again.
+// FuzzTimestamps checks that comments and removed agents never get an enrolment time,
+// and that the times survive being written and read again.
 func FuzzTimestamps(f *testing.F) {
 	f.Add("007 web-01 any 2026-01-02 03:04:05\n")
 	f.Add("008 db-01 any 2026-01-02 03:04:05\n007 web-01 any 2026-01-02 03:04:05")

@@ -19,13 +19,15 @@ type op struct {
 	err    error
 }
 
-// begin claims the operations of a batch and drops the cancelled ones.
+// begin marks the operations of a batch as started, and drops those that their callers
+// have cancelled.
 func begin(batch []*op) []*op {
 	return slices.DeleteFunc(batch, func(o *op) bool { return !o.Start() })
 }
 
-// run applies the operation to a plan. It is repeated when a batch is retried, and then
-// recognises an addition that the first attempt has already written.
+// run applies the operation to a plan. It runs again when a batch is retried. If the
+// first attempt has already written an addition to the file, run keeps that result
+// instead of adding the entry twice.
 func (o *op) run(p *plan, purge bool) {
 	done := o.result
 	o.result, o.err = Entry{}, nil

@@ -10,8 +10,8 @@ type plan struct {
 	base    *table
 	fresh   *table       // the added lines
 	gone    map[int]bool // positions in base to remove; true to purge, leaving no "!" line
-	dropped map[int]bool // likewise for fresh
-	highest int          // highest id given so far
+	dropped map[int]bool // like gone, for positions in fresh
+	highest int          // highest agent id assigned so far
 	now     time.Time
 }
 
@@ -22,7 +22,7 @@ func newPlan(base *table, highest int, now time.Time) *plan {
 	}
 }
 
-// position identifies a live line in a plan's base or fresh table.
+// position identifies the line of an existing agent in plan.base or plan.fresh.
 type position struct {
 	fresh bool
 	at    int
@@ -35,7 +35,8 @@ func (p *plan) line(at position) *line {
 	return &p.base.lines[at.at]
 }
 
-// find looks up key in the index that of selects, ignoring removed lines.
+// find looks up key in both of the plan's tables, ignoring removed lines. The function
+// "of" selects the index to use: byID, byName or byAddress.
 func (p *plan) find(of func(*table) *index, key string) (position, bool) {
 	if at := of(p.base).find(p.base.lines, key, p.gone); at >= 0 {
 		return position{false, at}, true
@@ -112,7 +113,7 @@ func (p *plan) add(a *Addition, purge bool) (e Entry, err error) {
 	return l.entry(), nil
 }
 
-// conflict returns a *ConflictError if the id, address or name of a is taken.
+// conflict returns a *ConflictError if the addition's id, address or name is taken.
 func (p *plan) conflict(a *Addition) error {
 	asked := a.Asked
 	if asked == "" {
@@ -131,7 +132,7 @@ func (p *plan) conflict(a *Addition) error {
 }
 
 // rewritten returns the table that results from the plan. The lines of removed agents
-// come last, in order of removal; purge omits them.
+// come last, in order of removal, or are omitted if purge is true.
 func (p *plan) rewritten(purge bool) *table {
 	t := newTable(len(p.base.lines) + len(p.fresh.lines))
 	var before, now []line // lines of agents removed earlier, and by this plan

@@ -17,11 +17,11 @@ import (
 // Options configures a Store.
 type Options struct {
 	Purge         bool // delete the lines of removed agents instead of marking them
-	UID, GID      int  // owner of new files; 0 or less keeps the process's
+	UID, GID      int  // owner and group of new files; 0 or less to leave them unchanged
 	Log           *slog.Logger
-	ShortLived    bool             // for tools: leave a crash recorded for the next store (see Unclean)
+	ShortLived    bool             // set by tools, so that the next master still sees a crash (see Unclean)
 	NoSync        bool             // don't sync writes to disk
-	MaxQueued     int              // most queued operations; default 16,384
+	MaxQueued     int              // maximum number of queued operations; default 16,384
 	CheckInterval time.Duration    // how often Run checks for outside edits; default 2 s, negative for never
 	Now           func() time.Time // default time.Now
 }
@@ -54,14 +54,14 @@ type Store struct {
 	modified  time.Time // modification time of the file at the crash, if unclean
 
 	mu sync.RWMutex
-	t  *table // only the writer changes or replaces it, holding mu
+	t  *table // changed or replaced only by the writer goroutine, which then holds mu
 
 	// After Open, only the writer goroutine uses the remaining fields.
 	file              keysFile
 	presence          presence
-	marked            bool // we have marked the store as open on disk
-	highest           int  // highest id ever given
-	markedHighest     int  // highest id in the mark
+	marked            bool // we have recorded in the state file that the store is open
+	highest           int  // highest agent id ever assigned
+	markedHighest     int  // highest agent id recorded in the state file
 	badLines          string
 	emptiedByOthers   bool              // another program emptied the file
 	missingFile       logging.Recurring // the file doesn't exist
@@ -72,8 +72,9 @@ type Store struct {
 	untidy     bool  // agent.CleanKeys would change the file
 }
 
-// Open reads the keys of the home at root, which must stay open as long as the store.
-// It changes client.keys only to remove a partial last line after a crash.
+// Open reads client.keys in the installation directory root, which must stay open as
+// long as the store. It changes client.keys only to remove a partial last line after a
+// crash.
 func Open(root confine.Dir, o Options) (*Store, error) {
 	o = o.withDefaults()
 	s := &Store{
@@ -110,9 +111,9 @@ func (s *Store) Close() error {
 
 // Add adds an entry and returns it as written, after it has reached the disk. It
 // returns a *ConflictError if the id, name or address is taken, which can happen even
-// if the caller has just checked. Other errors are ErrEntry, ErrNoID, ErrBusy,
-// ErrClosed, that of ctx, and I/O errors. Once the write has begun, Add waits for it
-// even if ctx ends.
+// if the caller has just checked. It can also fail with ErrEntry, ErrNoID, ErrBusy,
+// ErrClosed, the context's error or an I/O error. Once the write has begun, Add waits
+// for it even if ctx ends.
 func (s *Store) Add(ctx context.Context, a Addition) (Entry, error) {
 	if err := a.check(); err != nil {
 		return Entry{}, err
@@ -154,8 +155,8 @@ func (s *Store) ByID(id string) (Entry, bool) { return s.find(byID, id) }
 // ByName returns the entry with the given name.
 func (s *Store) ByName(name string) (Entry, bool) { return s.find(byName, name) }
 
-// ByBareAddress returns the entry whose address, without its prefix length, is bare.
-// "any" matches no entry.
+// ByBareAddress returns the entry whose address, without its prefix length, equals the
+// argument. "any" matches no entry.
 func (s *Store) ByBareAddress(bare string) (Entry, bool) { return s.find(byAddress, bare) }
 
 func (s *Store) find(of func(*table) *index, key string) (Entry, bool) {

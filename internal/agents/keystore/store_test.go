@@ -10,14 +10,14 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// newHome creates a home without keys.
+// newHome creates an installation directory without a client.keys.
 func newHome(t testing.TB) (*os.Root, string) {
 	t.Helper()
 	return homeAt(t, t.TempDir())
 }
 
-// homeInMemory is like newHome but uses /dev/shm if it can, for tests that create many
-// homes.
+// homeInMemory is like newHome but uses /dev/shm if it can, for tests that call it many
+// times.
 func homeInMemory(t testing.TB) (*os.Root, string) {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "keystore")

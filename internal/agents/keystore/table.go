@@ -18,7 +18,7 @@ const (
 	comment      // a comment or any other line that is kept verbatim
 )
 
-// line is a line of client.keys. For live and removed lines it records the offset at
+// line is a line of client.keys. Unless the line is a comment, it records the offset at
 // which each field ends; the next field starts one byte later.
 type line struct {
 	text                                  string // without the newline
@@ -50,7 +50,8 @@ func lineOf(parsed agent.KeyLine) line {
 	return l
 }
 
-// newLine returns the line for e. k is live or removed.
+// newLine returns the line of client.keys for e. k must be one of the kinds "live" and
+// "removed".
 func newLine(e Entry, k kind) line {
 	name := e.Name
 	if k == removed {
@@ -67,7 +68,8 @@ func newLine(e Entry, k kind) line {
 	return l
 }
 
-// id, name and bareAddress return the index keys of a line, or "" if it isn't live.
+// id, name and bareAddress return the fields by which a line is indexed. They return ""
+// for a comment or the line of a removed agent.
 
 func (l *line) id() string {
 	if l.kind != live {
@@ -97,7 +99,8 @@ func (l *line) bareAddress() string {
 	return ""
 }
 
-// entry returns the Entry of a live line.
+// entry converts l to an Entry. l must be the line of an agent that hasn't been
+// removed.
 func (l *line) entry() Entry {
 	e := Entry{ID: l.id(), Name: l.name(), Address: l.address(), Secret: agent.NewSecret(l.text[l.addressEnd+1 : l.secretEnd])}
 	if l.added != 0 {
@@ -155,7 +158,8 @@ func parseTable(text string) (t *table, bad []int) {
 	return t, bad
 }
 
-// sameEntries reports whether two tables have the same live lines in the same order.
+// sameEntries reports whether two tables have the same agents' lines in the same order.
+// It ignores comments and removed agents.
 func (t *table) sameEntries(o *table) bool {
 	if t.live != o.live {
 		return false

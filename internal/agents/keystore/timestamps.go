@@ -15,7 +15,7 @@ import (
 
 const (
 	timestampsPath = "queue/agents-timestamp"
-	maxTimestamp   = 1024 // longer lines are ignored
+	maxTimestamp   = 1024 // maximum line length in bytes; longer lines are ignored
 )
 
 // readTimestamps sets the enrolment times of t's lines from timestampsPath. It skips
@@ -44,9 +44,10 @@ func readTimestamps(root confine.Dir, t *table) error {
 	}
 }
 
-// stamp applies one line "ID NAME ADDRESS YYYY-MM-DD HH:MM:SS", in local time, to the
-// entry with that id and name. Both files usually have the same order, so it tries
-// position next first. It returns the position to try for the following line.
+// stamp parses one line of the timestamps file, "ID NAME ADDRESS YYYY-MM-DD HH:MM:SS"
+// in local time, and sets the enrolment time of the agent with that id and name. That
+// file usually has the same order as client.keys, so stamp looks at t.lines[next]
+// first. It returns the value of next for the following call.
 func (t *table) stamp(text string, next int) int {
 	text = strings.TrimRight(text, "\r\n")
 	id, rest, _ := strings.Cut(text, " ")
@@ -65,8 +66,8 @@ func (t *table) stamp(text string, next int) int {
 	return at + 1
 }
 
-// timestamp appends the timestamp line of l to b, unless l isn't live or its time is
-// unknown.
+// timestamp appends l's line for the timestamps file to b. It appends nothing for a
+// comment, a removed agent or an unknown enrolment time.
 func timestamp(b []byte, l *line) []byte {
 	if l.kind != live || l.added == 0 {
 		return b
@@ -119,7 +120,8 @@ func (o *Options) appendTimestamps(root confine.Dir, lines []line) (undo func(),
 	return undo, err
 }
 
-// cutFile truncates a file to size to, provided that its size is still from.
+// cutFile truncates a file to the size "to". It does nothing if the file's current size
+// isn't "from".
 func cutFile(root confine.Dir, name string, to, from int64) error {
 	f, err := root.OpenFile(name, os.O_WRONLY, 0)
 	if err != nil {

@@ -65,8 +65,8 @@ func (s *Store) commit(ctx context.Context, batch []*op) {
 		switch {
 		case errors.Is(err, errMoved) && tries < maxTries:
 		case p != nil && p.needsRewrite():
-			// The disk may be too full for a second copy of the file but not for a few
-			// more lines, so retry the plain additions alone.
+			// The disk may be too full for a second copy of the file, yet have room for
+			// a few more lines. So retry only the operations that just append a line.
 			var additions []*op
 			if additions, batch = splitAdditions(batch); len(additions) == 0 {
 				answer(batch, err)
@@ -130,9 +130,10 @@ func (s *Store) write(p *plan) error {
 	return err
 }
 
-// markOpen marks the store as open before its first write. It first terminates an
-// unfinished last line: that line comes from another program, and after a crash it
-// would be mistaken for a partial line of ours and removed.
+// markOpen records in the state file that the store is open, before the store's first
+// write. If client.keys lacks a final newline, it adds one first. Otherwise, after a
+// crash, that last line from another program would be mistaken for our own partial
+// write and removed.
 func (s *Store) markOpen() error {
 	if s.marked {
 		return nil
@@ -177,13 +178,14 @@ func (s *Store) append(p *plan) error {
 func (s *Store) rewrite(p *plan) error {
 	t := p.rewritten(s.o.Purge)
 	if t.highest < p.highest {
-		// The highest id is about to leave the file, so record it first.
+		// The agent with the highest id is about to be purged. Save the id in the state
+		// file first, so that it is never reused.
 		if err := s.writeMark(p.highest); err != nil {
 			return err
 		}
 	}
 	s.emptied.Store(t.live == 0 && !s.emptiedByOthers) // set before the new file becomes visible
-	if s.o.ShortLived && s.Emptied() {                 // a tool's store: tell the master that this is intended
+	if s.o.ShortLived && s.Emptied() {                 // a tool removed the last agent: tell the master that it was deliberate
 		removal.Announce(s.root, keysPath)
 	}
 	if err := s.file.rewrite(t); err != nil {
