@@ -6,10 +6,11 @@ import (
 	"time"
 )
 
-// batchInterval is how often unchanged keep-alives are written, as one batch.
+// batchInterval is how often the times of repeated keep-alives, whose content hasn't
+// changed, are written to the database in one batch.
 const batchInterval = 250 * time.Millisecond
 
-// batch collects agents until the next tick.
+// batch collects agents until writeBatches takes them, every batchInterval.
 type batch[T any] struct {
 	mu     sync.Mutex
 	agents []T
@@ -30,7 +31,8 @@ func (b *batch[T]) take() []T {
 }
 
 // writeBatches writes the times of unchanged keep-alives every batchInterval, and once
-// more when ending is closed. It also queues deferred agents and forgets idle ones.
+// more when the channel ending is closed. It also moves the agents in h.deferred to the
+// writers' queue, and drops agents that have long been silent.
 func (h *Handler) writeBatches(ctx context.Context, ending <-chan struct{}) {
 	ticks := time.NewTicker(batchInterval)
 	defer ticks.Stop()

@@ -26,7 +26,7 @@ import (
 
 // Line sends messages to agents. listener.Listener implements it.
 type Line interface {
-	// Reply sends a message over the connection that to describes.
+	// Reply sends a message to an agent, over the connection that the Peer describes.
 	Reply(to listener.Peer, message []byte) error
 	// IsCurrent reports whether p still describes the agent's connection.
 	IsCurrent(p listener.Peer) bool
@@ -42,7 +42,8 @@ type Store interface {
 
 // StatusStore is the part of Store that updates only the status of agents.
 type StatusStore interface {
-	// UpdateArrival marks an agent as pending at the given node.
+	// UpdateArrival records that an agent has connected to the given node, and sets its
+	// status to "pending".
 	UpdateArrival(ctx context.Context, id agent.ID, node, sync string) error
 	UpdateKeepalive(ctx context.Context, id agent.ID, status, sync string) error
 	UpdateConnectionStatus(ctx context.Context, id agent.ID, status, sync string, code int64) error
@@ -53,14 +54,14 @@ type StatusStore interface {
 
 // Files distributes the shared files of groups to agents.
 type Files interface {
-	// Sum returns the MD5 of the merged.mg for a comma-separated list of groups. ok is
-	// false if this node doesn't have the file.
+	// Sum returns the MD5 of merged.mg, the bundle of shared files, for a
+	// comma-separated list of groups. ok is false if this node doesn't have the file.
 	Sum(groups string) (sum string, ok bool)
-	// Push starts sending that file to an agent, unless a push is already in progress.
-	// It doesn't block.
+	// Push starts sending the groups' merged.mg to an agent, unless a transfer to that
+	// agent is already in progress. It doesn't block.
 	Push(to listener.Peer, groups string)
-	// Stop cancels the push to an agent. No more of the file is sent after Stop
-	// returns.
+	// Stop cancels the file transfer to an agent. No more of the file is sent after
+	// Stop returns.
 	Stop(id string)
 }
 
@@ -71,9 +72,9 @@ type Groups interface {
 	Assign(ctx context.Context, id agent.ID, sum string) (groups string, err error)
 }
 
-// Events passes events to the analysis.
+// Events passes events to the analysis engine.
 type Events interface {
-	// Submit blocks while the analysis is behind.
+	// Submit queues an event. It blocks while the analysis engine can't keep up.
 	Submit(ctx context.Context, event []byte) error
 }
 
@@ -92,7 +93,7 @@ type Config struct {
 	Host    string // host name
 	Version string // the manager's version, such as "4.7.5"
 	Worker  bool   // mark changed rows for synchronisation to the master
-	// AllowHigher accepts agents that are newer than the manager
+	// AllowHigher accepts agents whose version is newer than the manager's
 	// (<agents><allow_higher_versions>).
 	AllowHigher bool
 
@@ -104,7 +105,7 @@ type Handler struct {
 	c          Config
 	line       Line
 	log        *slog.Logger
-	limitedLog *slog.Logger // rate-limited, for lines that agents can trigger
+	limitedLog *slog.Logger // rate-limited logger, for log messages that agents can trigger
 	sync       string       // value written to the sync_status column
 	seed       maphash.Seed
 
@@ -113,8 +114,8 @@ type Handler struct {
 
 	queue    queue
 	seen     batch[agent.ID]      // agents that only need their keep-alive time updated
-	deferred batch[*trackedAgent] // agents to add to queue at the next tick
-	stopped  chan string          // "Agent stopped" events waiting for the analysis
+	deferred batch[*trackedAgent] // agents to move to the queue within the next batchInterval
+	stopped  chan string          // "Agent stopped" events waiting to be passed to the analysis engine
 	waiting  atomic.Int64
 
 	orphaned   atomic.Uint64
@@ -147,7 +148,7 @@ func New(c Config) *Handler {
 	return h
 }
 
-// Attach sets the Line used to reply to agents.
+// Attach sets the [Line] through which replies are sent to agents.
 func (h *Handler) Attach(line Line) { h.line = line }
 
 // Orphaned returns how many messages were dropped because the agent's connection had
@@ -234,7 +235,7 @@ func (h *Handler) reply(id agent.ID, to listener.Peer, message []byte) {
 	}
 }
 
-// reportStop queues an "Agent stopped" event, which Run submits to the analysis.
+// reportStop queues an "Agent stopped" event, which Run submits to the analysis engine.
 func (h *Handler) reportStop(from listener.Peer) {
 	event := "1:" + from.Origin() + "->wazuh-remoted:ossec: Agent stopped: '" + from.Name + "->" + from.ShownAddress() + "'."
 	select {
@@ -275,8 +276,9 @@ func (h *Handler) Run(ctx context.Context) error {
 	return nil
 }
 
-// reset marks this node's agents as disconnected until they report again. It retries
-// while the database is unavailable; agents still get replies meanwhile.
+// reset marks this node's agents as disconnected, which they remain until their next
+// message. It retries while the database is unavailable; agents still get replies
+// meanwhile.
 func (h *Handler) reset(ctx context.Context) {
 	for ctx.Err() == nil {
 		err := h.c.Store.ResetConnectionsAt(ctx, h.c.Node, "synced")
@@ -293,8 +295,8 @@ func (h *Handler) reportOutage(err error) {
 	h.outage.Fail(h.log, slog.LevelWarn, "Can't write agent states to the database; agents are still served, and their states are queued", slog.Any("err", err))
 }
 
-// sendStops submits "Agent stopped" events to the analysis until ending is closed and
-// the queue is empty.
+// sendStops submits "Agent stopped" events to the analysis engine. It returns once the
+// channel ending is closed and no events are left.
 func (h *Handler) sendStops(ctx context.Context, ending <-chan struct{}) {
 	for {
 		select {

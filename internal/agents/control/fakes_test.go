@@ -54,7 +54,7 @@ func (l *fakeLine) take() []string {
 	return messages
 }
 
-// fakeEvents records the events submitted to the analysis.
+// fakeEvents records the events submitted to the analysis engine.
 type fakeEvents struct {
 	mu     sync.Mutex
 	events []string

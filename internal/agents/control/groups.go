@@ -23,14 +23,14 @@ type GroupStore interface {
 type MasterGroups struct {
 	Store     GroupStore
 	InCluster bool // mark assignments for synchronisation to workers
-	// Guess, if set, returns the groups whose merged.mg has the given sum
-	// (remoted.guess_agent_group).
+	// Guess, if set, returns the groups whose merged.mg has the given MD5 sum. It
+	// implements the option remoted.guess_agent_group.
 	Guess func(sum string) (groups []string, ok bool)
 }
 
-// Assign returns the agent's groups. An agent without any is first put into the guessed
-// groups or the default group. Assign returns those groups even if the database doesn't
-// have the agent yet.
+// Assign returns the agent's groups. An agent that has none is first put into the
+// groups that Guess returns, or else into the default group. Assign returns those
+// groups even if the database doesn't have the agent yet.
 func (g *MasterGroups) Assign(ctx context.Context, id agent.ID, sum string) (string, error) {
 	state, err := g.Store.AgentState(ctx, id, "")
 	if err != nil || state.Groups != "" {
@@ -67,8 +67,8 @@ type WorkerGroups struct {
 // askTimeout limits how long the update of an agent's row waits for the master.
 const askTimeout = 3 * time.Second
 
-// errMasterDown is returned immediately while the master is failing and another request
-// is already probing it.
+// errMasterDown is returned without asking the master if the previous request failed
+// and another request is already testing whether the master is back.
 var errMasterDown = errors.New("the master doesn't answer")
 
 // Assign asks the master to assign groups to an agent and returns them. The local

@@ -182,7 +182,7 @@ func TestKeepalive_OnlyWhatIsNew(t *testing.T) {
 		wantCalls(t, m, "push web to 001", "seen [001]")
 		h.Control(peer(1), keepAlive("Linux", "bb"))
 		wantCalls(t, m, "001 is Linux, files synced")
-		h.Control(peer(1), []byte(startupMark)) // forces a full write: it may have been at another node
+		h.Control(peer(1), []byte(startupMark)) // forces a full write: the agent may have been at another node
 		h.Control(peer(1), keepAlive("Linux", "bb"))
 		wantCalls(t, m, "001 at m1", "001 is Linux, files synced")
 	})
@@ -216,9 +216,9 @@ func TestKeepalive_WithoutGroup(t *testing.T) {
 	})
 }
 
-// TestDatabaseAway checks that during a database outage agents still get replies and
-// the files of their last known groups, and that only their latest state is written
-// afterwards.
+// TestDatabaseAway checks that during a database outage agents still get replies, and
+// the shared files of their last known groups. After the outage, only their latest
+// state is written.
 func TestDatabaseAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &fakeStore{groups: map[agent.ID]string{1: "web"}, sums: map[string]string{"web": "aa"}}
@@ -273,8 +273,9 @@ func TestKeepalive_Panic(t *testing.T) {
 	})
 }
 
-// TestNewAgent checks that a keep-alive that arrives before the agent's row is written
-// once the row exists, and that the wait for a missing row is bounded.
+// TestNewAgent sends a keep-alive before the agent has a row in the database. The
+// keep-alive must be written once the row exists, or after a limited wait if it never
+// does.
 func TestNewAgent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &fakeStore{unknown: true, groups: map[agent.ID]string{1: "default"}}

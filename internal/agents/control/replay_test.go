@@ -21,8 +21,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// scenario names a recording of a real manager's traffic with agents, its database and
-// the analysis.
+// scenario names a recording of a real manager's traffic: with its agents, its database
+// and its analysis daemon.
 type scenario struct {
 	name        string
 	node        string // the node to replay, if the recording has two
@@ -61,7 +61,7 @@ type command struct {
 type recorded struct {
 	scenario
 	messages []message
-	commands map[agent.ID][]command // writes and select-agent-group, by agent
+	commands map[agent.ID][]command // each agent's database writes and "select-agent-group" queries
 	events   []string
 	answers  []string // the master's replies to a worker
 	node     string
@@ -235,7 +235,7 @@ type script struct {
 	mu sync.Mutex // held by each method that the Handler calls
 	*recorded
 	current agent.ID                    // the agent whose keep-alive is being handled
-	last    map[agent.ID]map[string]any // the latest update-agent-data
+	last    map[agent.ID]map[string]any // fields of each agent's latest "update-agent-data" command
 }
 
 // next removes the agent's next recorded command and checks it against verb and fields.
@@ -324,8 +324,8 @@ func (s *script) UpdateData(_ context.Context, d agentdb.Data) error {
 
 func (s *script) ResetConnectionsAt(context.Context, string, string) error { return nil }
 
-// UpdateSeen expects a repeat of the agent's latest update-agent-data, which is what
-// Wazuh sends for an unchanged keep-alive.
+// UpdateSeen expects the next recorded command to repeat the agent's latest
+// "update-agent-data", because that is what Wazuh sends for an unchanged keep-alive.
 func (s *script) UpdateSeen(_ context.Context, ids []agent.ID, _ string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -335,8 +335,9 @@ func (s *script) UpdateSeen(_ context.Context, ids []agent.ID, _ string) error {
 	return nil
 }
 
-// Sum returns a mismatching sum if the recorded manager found the agent out of sync,
-// and otherwise reports that there is no file.
+// Sum makes the Handler reach the same verdict as the recorded manager. If that manager
+// found the agent's files outdated, Sum returns a checksum that can't match. Otherwise
+// it reports that there is no file, which counts as up to date.
 func (s *script) Sum(string) (sum string, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -29,7 +29,7 @@ var (
 // none after a refusal.
 func (h *Handler) startup(id agent.ID, from listener.Peer, text []byte) {
 	h.log.Debug(fmt.Sprintf("Agent %s sent HC_STARTUP from '%s'", from.Name, from.Remote.Addr()))
-	h.c.Files.Stop(from.ID) // the agent expects the reply as its first message
+	h.c.Files.Stop(from.ID) // stop any file transfer: the agent expects our reply first
 	version, known := parseStartup(text)
 	switch {
 	case !known:
@@ -45,8 +45,9 @@ func (h *Handler) startup(id agent.ID, from listener.Peer, text []byte) {
 	}
 }
 
-// parseStartup returns the version from {"version":"v4.7.5"}. Agents before 4.6 send no
-// JSON, which is accepted. known is false for JSON without a version.
+// parseStartup returns the agent's version from a start-up payload such as
+// {"version":"v4.7.5"}. Agents before 4.6 send no JSON; for them it returns "" and
+// true. It returns false for JSON without a version.
 func parseStartup(text []byte) (version string, known bool) {
 	var value any
 	if json.NewDecoder(bytes.NewReader(text)).Decode(&value) != nil {

@@ -13,15 +13,15 @@ import (
 // change is a pending update of an agent's row, caused by one control message.
 type change struct {
 	kind    traffic.Kind // Startup, Keepalive or Shutdown
-	code    int64        // status code of a refused Startup, otherwise 0
-	version *string      // agent version of a refused Startup
+	code    int64        // status_code to store if a Startup was refused, otherwise 0
+	version *string      // the agent's version, if a Startup was refused because of it
 	text    []byte       // text of a Keepalive; nil if maxWaiting was exceeded
 	hash    uint64       // hash of text; 0 if there is none
 
 	// The fields below are set by checkFiles for a Keepalive.
 	merged  string // sum of the agent's merged.mg; "" if it sent none
-	inSync  bool   // merged matches the file of the agent's groups
-	pushed  bool   // a push of the correct file has been started
+	inSync  bool   // the agent's merged.mg is the same as that of its groups
+	pushed  bool   // we have started sending the correct merged.mg
 	settled bool   // the row hasn't changed since we last wrote it
 }
 
@@ -36,9 +36,9 @@ type trackedAgent struct {
 	id agent.ID
 
 	mu          sync.Mutex
-	peer        listener.Peer // source of its latest message
-	waiting     []change      // in order, at most one of each kind
-	busy        bool          // queued, deferred, or being written
+	peer        listener.Peer // sender and connection of the agent's latest message
+	waiting     []change      // unwritten changes, in order; at most one of each kind
+	busy        bool          // the agent is in Handler.queue or Handler.deferred, or is being written
 	lastHash    uint64        // hash of the latest message if it was a keep-alive, otherwise 0
 	lastMessage time.Time     // time of its latest message
 
@@ -50,7 +50,7 @@ type trackedAgent struct {
 type rowCache struct {
 	hash   uint64 // hash of the keep-alive stored in the row; 0 if unknown
 	inSync bool   // the row's group_config_status is "synced"
-	merged string // merged.mg sum in that keep-alive; "" if it had none
+	merged string // MD5 of merged.mg reported in the stored keep-alive; "" if none
 	groups string // last known groups; "" if none or unknown
 
 	refused bool // the database rejected the latest change
@@ -80,14 +80,15 @@ func (h *Handler) enqueue(id agent.ID, from listener.Peer, c change) {
 	m.mu.Unlock()
 	switch {
 	case !wake:
-	case repeated: // defer the common case: waking a writer costs more than the write
+	case repeated: // unchanged keep-alive: batch it, as waking a writer costs more than the write
 		h.deferred.add(m)
 	default:
 		h.queue.push(m)
 	}
 }
 
-// add appends c to waiting, removing an earlier change that it replaces.
+// add appends c to the list waiting, and removes an earlier change that c makes
+// redundant.
 func (h *Handler) add(waiting []change, c change) []change {
 	for i := range waiting {
 		if c.replaces(&waiting[i]) {
@@ -135,7 +136,7 @@ func (h *Handler) putBack(m *trackedAgent, changes []change) {
 		m.waiting = h.add(m.waiting, c)
 	}
 	for i := range since {
-		h.waiting.Add(-int64(len(since[i].text))) // add counted them a second time
+		h.waiting.Add(-int64(len(since[i].text))) // these were already counted before h.add counted them again
 	}
 }
 
@@ -165,7 +166,8 @@ type queue struct {
 
 func (q *queue) init() { q.changed.L = &q.mu }
 
-// perWriter is the number of queued agents for which push wakes one writer.
+// perWriter limits wake-ups: push wakes one writer for every perWriter agents that it
+// queues, rounded up.
 const perWriter = 256
 
 func (q *queue) push(members ...*trackedAgent) {

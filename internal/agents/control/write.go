@@ -65,7 +65,8 @@ func (h *Handler) write(ctx context.Context) {
 // enrolled, perhaps at another node.
 var errNoRow = errors.New("the database doesn't have the agent yet")
 
-// maxMissing is how many times a missing row is looked up, once per batchInterval.
+// maxMissing limits how many times we look again for an agent that has no row in the
+// database. There is one lookup per batchInterval.
 const maxMissing = 60
 
 // apply writes an agent's changes. If the database is unavailable, it returns the
@@ -78,7 +79,8 @@ func (h *Handler) apply(ctx context.Context, m *trackedAgent, peer listener.Peer
 		}
 	}()
 	if !h.line.IsCurrent(peer) {
-		// The agent may have moved to another node. Don't overwrite that node's newer
+		// The agent's connection has ended, and it may have moved to another node. Drop
+		// all changes except a shutdown, so as not to overwrite that node's newer
 		// state.
 		all := len(changes)
 		changes = slices.DeleteFunc(changes, func(c change) bool { return c.kind != traffic.Shutdown })
@@ -129,9 +131,9 @@ func (h *Handler) writeStatus(ctx context.Context, id agent.ID, c *change) error
 	return h.c.Store.UpdateArrival(ctx, id, h.c.Node, h.sync)
 }
 
-// checkFiles looks up the agent's groups, assigning one if necessary, and compares the
-// agent's merged.mg with theirs. While the database is unavailable, it uses the last
-// known groups.
+// checkFiles looks up the agent's groups, assigning a group if it has none. It then
+// compares the agent's merged.mg with that of its groups, and starts sending the file
+// if they differ. While the database is unavailable, it uses the last known groups.
 func (h *Handler) checkFiles(ctx context.Context, m *trackedAgent, peer listener.Peer, c *change) error {
 	c.merged = m.row.merged
 	if c.hash != m.row.hash {
@@ -180,8 +182,8 @@ func (h *Handler) assign(ctx context.Context, id agent.ID, merged string) string
 	return groups
 }
 
-// pushIfOutdated reports whether the agent's merged.mg is up to date, and starts a push
-// if it isn't. Each keep-alive starts at most one push.
+// pushIfOutdated reports whether the agent's merged.mg is up to date, and starts
+// sending the current file if it isn't. Each keep-alive starts at most one transfer.
 func (h *Handler) pushIfOutdated(m *trackedAgent, peer listener.Peer, c *change) (inSync bool) {
 	if m.row.groups == "" {
 		return true

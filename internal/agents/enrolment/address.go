@@ -21,9 +21,9 @@ var ErrAddress = errors.New("an agent's address is \"any\", an address, or a net
 // textual forms (docs/protocol/enrolment-messages.md#ids-keys-and-addresses). For
 // "any", all three are AnyAddress.
 type Address struct {
-	Asked  string // for replies: IPv6 expanded, IPv4 as the agent wrote it
-	Stored string // for client.keys
-	Bare   string // without prefix length: for the database and for finding duplicates
+	Asked  string // form used in replies: IPv6 expanded, IPv4 as the agent wrote it
+	Stored string // form written to client.keys
+	Bare   string // form without prefix length, used in the database and to find duplicates
 }
 
 // ParseAddress parses an address from a request or from client.keys. It drops a leading

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// TextRemoved is the data of the answer to a successful removal.
+// TextRemoved is the "data" member of the answer to a successful removal.
 const TextRemoved = "Agent deleted successfully."
 
 // ErrAnswer is returned for a malformed answer from the local socket.
@@ -18,7 +18,7 @@ type Answer struct {
 	Refusal *Refusal // nil on success
 	ID      string   // "" if the answer holds Text instead of an agent
 	Name    string
-	IP      string // in the form of Address.Asked
+	IP      string // the agent's address, formatted like Address.Asked
 	Key     agent.Secret
 	Text    string
 }
@@ -43,7 +43,7 @@ type agentJSON struct {
 // JSON encodes the answer for the socket. The result contains the key in clear text.
 func (a Answer) JSON() []byte {
 	switch r := a.Refusal; {
-	case r != nil && r.Code == 0: // refusals made for the port have no code
+	case r != nil && r.Code == 0: // refusals meant for the enrolment port have no error code
 		return compact(refusedJSON{CodeInternal, r.Text})
 	case r != nil:
 		return compact(refusedJSON{r.Code, r.Text})
@@ -70,7 +70,7 @@ func ParseAnswer(data []byte) (Answer, error) {
 		message, _ := o.get("message")
 		reply, ok := text(message)
 		if !ok {
-			reply = "(undefined)" // the text that Wazuh's workers use
+			reply = "(undefined)" // what Wazuh's workers report if the message is missing
 		}
 		return Answer{Refusal: &Refusal{Code: int(number), Text: reply}}, nil
 	}

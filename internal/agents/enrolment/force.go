@@ -14,7 +14,7 @@ type Force struct {
 	KeyMismatch         bool // replace only if the new agent doesn't have the existing key
 	DisconnectedEnabled bool
 	Disconnected        time.Duration // how long the agent must have been disconnected
-	AfterRegistration   time.Duration // minimum time since its registration; 0 for none
+	AfterRegistration   time.Duration // minimum time since the agent was registered; 0 for no minimum
 }
 
 // DefaultForce returns the rules that apply when none are configured.
@@ -34,9 +34,9 @@ type Existing struct {
 	KeyHash        string
 }
 
-// Decide reports whether e may be replaced at the time now (Unix seconds). newcomerHash
-// is the key hash that the new agent sent, or "". If e must stay, why names the rule,
-// for the log.
+// Decide reports whether the existing agent e may be replaced. now is the current time
+// in Unix seconds. newcomerHash is the key hash that the new agent sent, or "". If e
+// may not be replaced, the second result names the rule that forbids it, for the log.
 func (f Force) Decide(e Existing, newcomerHash string, now int64) (replace bool, why string) {
 	switch {
 	case !f.Enabled:

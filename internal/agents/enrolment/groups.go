@@ -67,9 +67,10 @@ func notIn(letters string) func(rune) bool {
 // does. It drops empty names and returns nil if none is left.
 //
 // It removes duplicates as Wazuh does
-// (docs/protocol/enrolment-messages.md#the-request): the first 127 names are compared
-// one by one, and the rest of the text counts as a single name. The result may
-// therefore be longer than agent.MaxGroups, and may repeat names from the 128th on.
+// (docs/protocol/enrolment-messages.md#the-request): only the first 127 names are
+// compared individually, and everything after them is compared as if it were a single
+// name. The result may therefore be longer than agent.MaxGroups, and may contain
+// duplicates from the 128th name on.
 func SplitGroups(text string) []string {
 	var kept []string
 	for _, piece := range strings.SplitN(text, groupSeparator, agent.MaxGroups) {

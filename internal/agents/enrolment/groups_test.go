@@ -71,7 +71,7 @@ func TestSplitGroups_ManyNames(t *testing.T) {
 	if got := SplitGroups(agent.GroupsText(names)); !slices.Equal(got, names) {
 		t.Error(len(got), "of 200")
 	}
-	same := strings.Repeat("a,", 199) + "a" // 127 single names, then 73 that count as one
+	same := strings.Repeat("a,", 199) + "a" // 127 names compared singly, then 73 that are compared as one
 	if got := SplitGroups(same); len(got) != 1+73 {
 		t.Error(len(got))
 	}

@@ -74,9 +74,9 @@ func (l *lineReader) name() (string, error) {
 	return name, CheckName(name)
 }
 
-// part consumes an optional quoted field such as V:'4.7.5'. The value ends before the
-// first character in ends, or after size bytes. If no closing quote follows, part
-// returns a refusal that calls the field word.
+// part consumes an optional quoted field such as V:'4.7.5'. The value stops before the
+// first of the characters listed in ends, or after size bytes. If no closing quote
+// follows, part returns the refusal "Unterminated <word> field".
 func (l *lineReader) part(prefix, word string, size int, ends string) (value string, present bool, err error) {
 	if !strings.HasPrefix(l.rest, prefix) {
 		return "", false, nil

@@ -280,7 +280,7 @@ func FuzzParseLine(f *testing.F) {
 		}
 		reparsed, err := ParseLine(r.Line(o.Password), peer, LineOptions{WantPassword: true, Password: o.Password, Version: "4.7.5"})
 		if bytes.Count(line, []byte(",")) >= agent.MaxGroups-1 {
-			reparsed.Groups = r.Groups // a second pass may remove more duplicates: see SplitGroups
+			reparsed.Groups = r.Groups // parsing twice may remove more duplicates: see SplitGroups
 		}
 		if err != nil || !cmp.Equal(r, reparsed) {
 			t.Fatalf("%+v is read back as %+v, %v", r, reparsed, err)

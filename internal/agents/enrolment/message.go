@@ -7,7 +7,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Functions of the local socket
+// Values of Message.Function: the operations of the local socket
 // (docs/protocol/enrolment-messages.md#the-enrolment-socket). FunctionConfirm is a
 // Testudo extension.
 const (
@@ -17,7 +17,7 @@ const (
 	FunctionConfirm = "confirm"
 )
 
-// MaxMessage is the longest message of the local socket, in bytes.
+// MaxMessage is the maximum size of a message on the local socket, in bytes.
 const MaxMessage = 65536
 
 // Message is a request to the local socket. Workers send the same requests to their
@@ -35,10 +35,10 @@ type Arguments struct {
 	ID      string // compared as a string, so "7" isn't "007"
 	Key     agent.Secret
 	KeyHash string
-	Groups  []string // see SplitGroups
-	Force   *Force   // nil to use the node's settings
+	Groups  []string // group names, not validated: see SplitGroups
+	Force   *Force   // replacement rules; nil to use the node's settings
 	Purge   bool
-	Held    bool // extension: the sender will confirm delivery of the key
+	Held    bool // Testudo extension: the sender will confirm delivery of the key
 }
 
 // messageJSON and its nested types list their members in the same order as Wazuh.

@@ -208,7 +208,7 @@ func FuzzParseMessage(f *testing.F) {
 		}
 		reparsed, err := ParseMessage(m.JSON())
 		if n := len(m.Arguments.Groups); n >= agent.MaxGroups {
-			reparsed.Arguments.Groups = m.Arguments.Groups // see SplitGroups
+			reparsed.Arguments.Groups = m.Arguments.Groups // parsing twice may remove more duplicates: see SplitGroups
 		}
 		if m.Arguments.IP == "" && m.Function == FunctionAdd {
 			var r *Refusal

@@ -10,7 +10,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// recordings calls line for each line of the recordings that match pattern.
+// recordings calls the given function for each line of the recorded files whose names
+// match pattern.
 func recordings(t *testing.T, pattern string, line func([]byte)) {
 	t.Helper()
 	for _, name := range recording.Glob(t, "golden/"+pattern) {
@@ -82,8 +83,8 @@ func TestMessage_AsRecorded(t *testing.T) {
 			if err != nil {
 				t.Errorf("%s: %v", frame.Payload, err)
 			}
-			// Only "add" messages come from the worker's authd, whose formatting we
-			// match.
+			// Compare the bytes only for "add" messages: only they come from the
+			// worker's authd, whose JSON formatting we reproduce.
 			if got := string(m.Envelope()); m.Function == FunctionAdd && got != frame.Payload {
 				t.Errorf("%s is written %s", frame.Payload, got)
 			}

@@ -17,7 +17,8 @@ const (
 
 	// TextInvalidPassword is the refusal for a wrong or missing password.
 	TextInvalidPassword = "Invalid password"
-	// TextInvalidRequest is the refusal for a line without OSSEC A:'NAME' in its place.
+	// TextInvalidRequest is the refusal for a request that lacks the field OSSEC
+	// A:'NAME' at the expected position.
 	TextInvalidRequest = "Invalid request for new agent"
 
 	// maxReply is the longest reply to an agent, in bytes. Longer replies are
@@ -42,7 +43,7 @@ const (
 	CodeNoID        = 9010
 	CodeUnknownID   = 9011
 	CodeIDUsed      = 9012
-	CodeTooMany     = 9013 // no longer returned
+	CodeTooMany     = 9013 // never returned by Testudo
 	CodeGroups      = 9014
 	CodeWorker      = 9015
 )
@@ -68,7 +69,7 @@ var codeTexts = map[int]string{
 
 // Refusal is the error that a client receives when its request is refused.
 type Refusal struct {
-	Text string // without ErrorPrefix; may quote arbitrary bytes of the request
+	Text string // reason, without ErrorPrefix; may quote arbitrary bytes of the request
 	Code int    // 9001 or above on the local socket; 0 on the enrolment port
 }
 
@@ -80,8 +81,8 @@ func (r *Refusal) Error() string {
 	return fmt.Sprintf("enrolment refused: %q", r.Text)
 }
 
-// Line returns the first of the two writes to a refused agent. The second is
-// TextUnable.
+// Line returns the first of the two messages that are sent to a refused agent. The
+// second is TextUnable.
 func (r *Refusal) Line() []byte {
 	text := ErrorPrefix + r.Text
 	return []byte(text[:min(len(text), maxReply)])
@@ -96,10 +97,12 @@ func Refused(code int) *Refusal { return &Refusal{Text: codeTexts[code], Code: c
 // InvalidName refuses a name that is malformed or equals the node's host name.
 func InvalidName(name string) *Refusal { return refusal("Invalid agent name: ", name) }
 
-// DuplicateAddress refuses the address of an agent that can't be replaced.
+// DuplicateAddress returns the refusal for an address that is taken by an agent that
+// can't be replaced.
 func DuplicateAddress(address string) *Refusal { return refusal("Duplicate IP: ", address) }
 
-// DuplicateName refuses the name of an agent that can't be replaced.
+// DuplicateName returns the refusal for a name that is taken by an agent that can't be
+// replaced.
 func DuplicateName(name string) *Refusal { return refusal("Duplicate agent name: ", name) }
 
 // TooManyGroups refuses a list of more than agent.MaxGroups groups.
@@ -107,7 +110,7 @@ func TooManyGroups() *Refusal {
 	return refusal("Maximum multigroup reached: Limit is ", fmt.Sprint(agent.MaxGroups))
 }
 
-// UnknownGroup refuses a group that has no directory.
+// UnknownGroup returns the refusal for a group that has no directory in etc/shared.
 func UnknownGroup(name string) *Refusal { return refusal("Invalid group: ", name) }
 
 // InternalError returns the refusal for a key that couldn't be stored.

@@ -11,7 +11,8 @@ import (
 // AcceptedPrefix starts every reply that carries a key.
 const AcceptedPrefix = "OSSEC K:'"
 
-// ErrAccepted is returned for a malformed reply with a key.
+// ErrAccepted is returned by ParseAccepted if the reply that should carry a key is
+// malformed.
 var ErrAccepted = errors.New("the manager's reply holds no valid id, name, address and key")
 
 const maxIDDigits = 8
@@ -23,8 +24,8 @@ func Accepted(id, name, address string, key agent.Secret) []byte {
 	return fmt.Appendf(nil, "%s%s %s %s %s'", AcceptedPrefix, id, name, address, key.Reveal())
 }
 
-// ParseAccepted parses a reply with a key as agents do
-// (docs/protocol/enrolment-messages.md#what-agents-do). It ignores text after the
+// ParseAccepted parses the reply that gives an agent its key, in the same way as agents
+// do (docs/protocol/enrolment-messages.md#what-agents-do). It ignores text after the
 // closing quote. The error is ErrAccepted.
 func ParseAccepted(text []byte) (agent.Key, error) {
 	rest, ok := strings.CutPrefix(string(text), AcceptedPrefix)

@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	// MaxLine is the most bytes of a request that a node reads
+	// MaxLine is the maximum number of bytes that a node reads of a request
 	// (docs/protocol/enrolment-messages.md#the-request).
 	MaxLine = 65536 + 4096
 
 	minName    = 2
 	maxName    = 128
 	maxVersion = 2048
-	maxGroups  = 65536 // bytes in the whole group list
+	maxGroups  = 65536 // maximum size of the whole group list, in bytes
 	maxAddress = 46
 	hashSize   = 40
 )
@@ -24,9 +24,9 @@ const (
 // Request is an agent's request for a key.
 type Request struct {
 	Name    string
-	Version string   // as sent; "" when absent
+	Version string   // the agent's version as it was sent; "" if absent
 	Groups  []string // nil if no groups are requested
-	Address string   // parsed: as in Address.Asked; to send: "", AddressOfPeer or an address
+	Address string   // "", AddressOfPeer or an address; ParseLine resolves it to an Address.Asked
 	KeyHash string   // KeyHash of the agent's current key; "" if it has none
 }
 

@@ -149,7 +149,7 @@ func (s Settings) Answer(command string) []byte {
 }
 
 // compact encodes v as one line of JSON without HTML escaping. It panics if v can't be
-// encoded, which none of this package's types can cause.
+// encoded, which never happens with this package's types.
 func compact(v any) []byte {
 	text, err := jsontext.Marshal(v)
 	if err != nil {
