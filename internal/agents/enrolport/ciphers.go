@@ -14,11 +14,11 @@ import (
 type suite struct {
 	id    uint16
 	name  string
-	words string // each keyword has a space before and after it
+	words string // OpenSSL keywords that select the suite, each surrounded by spaces
 }
 
-// suites lists all suites that Go implements, strongest first. Keywords that select
-// none of them are in emptyWords.
+// suites lists all cipher suites that Go implements, strongest first. OpenSSL keywords
+// that select none of them are listed in emptyWords.
 var suites = [...]suite{ // read-only
 	{tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, "ECDHE-ECDSA-AES256-GCM-SHA384", ecdhe + ecdsaWords + gcm256},
 	{tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384, "ECDHE-RSA-AES256-GCM-SHA384", ecdhe + rsaWords + gcm256},
@@ -71,8 +71,9 @@ const emptyWords = " LOW EXP EXPORT EXPORT40 EXPORT56 eNULL NULL aNULL COMPLEMEN
 	" MD5 PSK kPSK aPSK kECDHEPSK kDHEPSK kRSAPSK SRP kSRP aSRP GOST kGOST aGOST aGOST01 aGOST12 GOST94 GOST89MAC GOST2012" +
 	" COMPLEMENTOFDEFAULT SHA384 "
 
-// suiteB returns the suites and curves of a list that begins with a Suite B mode
-// (RFC 6460), else nil. OpenSSL ignores the rest of such a list.
+// suiteB returns the cipher suites and curves for a cipher list that begins with the
+// name of a Suite B mode (RFC 6460). OpenSSL ignores the rest of such a list. For any
+// other list, suiteB returns nil.
 func suiteB(list string) ([]uint16, []tls.CurveID) {
 	const aes128, aes256 = tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
 	switch {
@@ -94,14 +95,15 @@ func (s suite) is(word string) bool {
 
 // Ciphers parses an OpenSSL cipher list, such as "HIGH:!ADH:@STRENGTH", and returns the
 // suites of TLS 1.2 and older that it enables. TLS 1.3 suites are always enabled. Go
-// picks the order of preference itself, so ordering rules have no effect. unknown holds
-// the rules that weren't recognised; like OpenSSL, Ciphers skips them.
+// picks the order of preference itself, so entries that only change the order have no
+// effect. Like OpenSSL, Ciphers skips entries that it doesn't recognise; it returns
+// them as the second result.
 func Ciphers(list string) (ids []uint16, unknown []string) {
 	if ids, _ := suiteB(list); ids != nil {
 		return ids, nil
 	}
 	var on, killed [len(suites)]bool
-	list = strings.ReplaceAll(list, "@", ":@") // as in DEFAULT@SECLEVEL=2
+	list = strings.ReplaceAll(list, "@", ":@") // '@' also starts a new entry, as in DEFAULT@SECLEVEL=2
 	for _, rule := range strings.FieldsFunc(list, func(r rune) bool { return r == ':' || r == ',' || r == ' ' || r == ';' }) {
 		if strings.HasPrefix(rule, "@") {
 			if rule != "@STRENGTH" && !strings.HasPrefix(rule, "@SECLEVEL=") {

@@ -24,15 +24,15 @@ const (
 	// master, which can take ten seconds.
 	DefaultTimeout = 30 * time.Second
 
-	// maxReply limits a server's reply, in bytes. maxTexts limits how many of its error
-	// messages are kept.
+	// maxReply limits a server's reply, in bytes. maxTexts limits how many of the
+	// server's error messages are kept.
 	maxReply = 64 << 10
 	maxTexts = 8
 )
 
-// ClientConfig holds the server to enrol at and the identity of the agent.
+// ClientConfig specifies the enrolment server and the identity of the agent.
 type ClientConfig struct {
-	Address string // host, or host:port; the port is enrolment.DefaultPort unless given
+	Address string // host or host:port; the default port is enrolment.DefaultPort
 
 	CA          string // path of the CA certificates; the server's certificate must be signed by one and match the host of Address. Empty accepts any server
 	Certificate string // path of the client certificate; empty for none
@@ -41,7 +41,7 @@ type ClientConfig struct {
 	Request  enrolment.Request
 	Password agent.Secret // empty for none
 
-	Timeout time.Duration // for the whole enrolment; DefaultTimeout unless set
+	Timeout time.Duration // time limit for the whole enrolment; default DefaultTimeout
 }
 
 // RefusedError is returned when the server refuses to issue a key.
@@ -95,9 +95,9 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 		CurvePreferences: []tls.CurveID{tls.X25519, tls.CurveP256, tls.CurveP384},
 		// Send the request as one TLS record: Wazuh servers read only the first record.
 		DynamicRecordSizingDisabled: true,
-		// verify checks the certificate instead, because it also accepts certificates
-		// without subject alternative names. Without a CA any server is accepted, as
-		// Wazuh agents do.
+		// Skip Go's own check, which rejects certificates without subject alternative
+		// names. If a CA is configured, our function verify checks the certificate
+		// instead. Without a CA any server is accepted, as Wazuh agents do.
 		InsecureSkipVerify: true, //nolint:gosec // see above
 	}
 	if cfg.CA != "" {

@@ -16,9 +16,9 @@ import (
 
 // Registrar decides who gets a key.
 type Registrar interface {
-	// Register registers an agent that connected from the IP address from. The error is
-	// an *enrolment.Refusal, which is sent to the agent, or an internal error, which is
-	// only logged. Register is called concurrently.
+	// Register registers an agent; from is the IP address of its connection. The error
+	// is an *enrolment.Refusal, which is sent to the agent, or an internal error, which
+	// is only logged. Register is called concurrently.
 	Register(ctx context.Context, r enrolment.Request, from string) (Registration, error)
 }
 
@@ -52,15 +52,15 @@ type Config struct {
 	Certificate string // path of the server certificate; certificate.DefaultCertificate unless set
 	Key         string // path of its private key; certificate.DefaultKey unless set
 	ClientCA    string // path of the CA certificates that must have signed an agent's certificate; empty requires no certificate
-	VerifyHost  bool   // with ClientCA, the agent's certificate must also match its IP address
+	VerifyHost  bool   // if ClientCA is set, the agent's certificate must also match its IP address
 	// AutoNegotiate also allows TLS 1.0 and 1.1.
 	AutoNegotiate bool
 	Ciphers       string // OpenSSL cipher list for TLS 1.2 and older; enrolment.DefaultCiphers unless set
 
 	Line enrolment.LineOptions
 
-	ReadTime      time.Duration // from the handshake to the end of the request; DefaultReadTime unless set
-	HandshakeTime time.Duration // from the connection to the end of the handshake; DefaultHandshakeTime unless set
+	ReadTime      time.Duration // time limit for sending the request after the handshake; default DefaultReadTime
+	HandshakeTime time.Duration // time limit for the TLS handshake; default DefaultHandshakeTime
 	Grace         time.Duration // time that running registrations get to finish at shutdown; 5 s unless set
 
 	Connections int // limit on open connections; DefaultConnections unless set

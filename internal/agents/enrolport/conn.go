@@ -52,8 +52,8 @@ func (c *conn) interrupt() {
 	_ = c.net.SetDeadline(time.Unix(1, 0)) // fails only on a closed connection
 }
 
-// setDeadline sets the deadline for reads and writes. It returns errInterrupted after
-// interrupt.
+// setDeadline sets the deadline for reads and writes. It returns errInterrupted once
+// [conn.interrupt] has been called.
 func (c *conn) setDeadline(t time.Time) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -75,7 +75,7 @@ type peekedConn struct {
 	*net.TCPConn
 	first    []byte // data that Read returns before it reads from the connection
 	sent     int
-	answered int  // the value of sent just after the answer was written
+	answered int  // total bytes sent up to the end of the answer
 	ended    bool // the peer had closed its side before the answer was written
 	reset    bool // the peer reset the connection after the answer was written
 }
@@ -254,12 +254,13 @@ func (s *Server) linger(c *conn) error {
 	return err
 }
 
-// arrived waits for the peer to close and reports whether its kernel received the
-// answer.
+// arrived waits for the peer to close the connection and reports whether the peer's
+// kernel received the answer.
 //
-// Agents close as soon as they have read the key and leave the TLS close alert unread.
-// Their kernel then sends a reset, which acknowledges nothing. So a reset also counts
-// as delivery, unless the peer had closed its side before the answer was sent.
+// Normally the TCP acknowledgement shows that. But agents close as soon as they have
+// read the key, leaving the TLS close alert unread, and their kernel then sends a reset
+// instead of an acknowledgement. So a reset also counts as delivery, unless the peer
+// had closed its side before the answer was sent.
 func (s *Server) arrived(c *conn, wire *peekedConn) bool {
 	err := s.linger(c)
 	reset := wire.reset || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
@@ -287,7 +288,7 @@ func (s *Server) noRequest(c *conn, err error) {
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		s.stats.silent.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "silent")
-	default: // includes agents that reject our certificate; TLS 1.3 reports that after the handshake
+	default: // includes agents that reject our certificate after a TLS 1.3 handshake
 		s.stats.noTLS.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "no tls")
 		s.report.noTLS(c.peer, err)

@@ -12,12 +12,13 @@ import (
 type connTable struct {
 	admit.Conns[*conn]
 	limit    int
-	entering sync.Mutex // keeps another listener from taking the place that enter has freed
+	entering sync.Mutex // held in enter, so that no other listener takes the slot freed by an eviction
 	stopping atomic.Bool
 }
 
-// enter adds c as an idle connection. At the limit it evicts the connection that has been
-// idle longest; ok is false if none is idle.
+// enter adds c as an idle connection. If the table is full, it first evicts the
+// connection that has been idle longest. ok is false if the table is full and no
+// connection is idle.
 func (r *connTable) enter(c *conn) (evicted, ok bool) {
 	r.entering.Lock()
 	defer r.entering.Unlock()
@@ -32,8 +33,8 @@ func (r *connTable) enter(c *conn) (evicted, ok bool) {
 	return evicted, r.Add(c, r.limit)
 }
 
-// markIdle restarts the idle time of c, because data has arrived or because the server waits
-// for the peer again. During shutdown it interrupts c.
+// markIdle restarts the idle time of c. It is called when data has arrived, and when
+// the server starts to wait for the peer again. During shutdown it interrupts c.
 func (r *connTable) markIdle(c *conn) {
 	r.MarkIdle(c)
 	if r.stopping.Load() {
@@ -45,8 +46,8 @@ func (r *connTable) markIdle(c *conn) {
 // if c has been evicted or the server is shutting down.
 func (r *connTable) markBusy(c *conn) bool { return !r.stopping.Load() && r.MarkBusy(c) }
 
-// stop interrupts the idle connections, and the busy ones when they become idle. It is
-// called after the last enter.
+// stop interrupts the idle connections at once, and the busy ones when they become
+// idle. No connections may be added afterwards.
 func (r *connTable) stop() {
 	r.stopping.Store(true)
 	for c, ok := r.Evict(nil); ok; c, ok = r.Evict(nil) {

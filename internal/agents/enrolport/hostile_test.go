@@ -31,8 +31,8 @@ func (p *testServer) dial(t testing.TB) net.Conn {
 	return nc
 }
 
-// hold makes the registrar block until release is called. inside is closed when a
-// request reaches the registrar.
+// hold makes the registrar block until release is called. The returned channel is
+// closed when a request reaches the registrar.
 func (d *fakeRegistrar) hold(t testing.TB) (inside <-chan struct{}, release func()) {
 	t.Helper()
 	in, out := make(chan struct{}), make(chan struct{})
@@ -240,8 +240,8 @@ func TestServer_AgentThatClosedIsNotDelivered(t *testing.T) {
 	}
 }
 
-// Agents close as soon as they have read the key, and the unread rest makes their
-// kernel reset the connection. The key still counts as delivered.
+// Agents close as soon as they have read the key. The unread TLS close alert then makes
+// their kernel reset the connection. The key still counts as delivered.
 func TestServer_AgentThatResetsAfterTheKeyHasIt(t *testing.T) {
 	p := open(t)
 	for i := range 40 {

@@ -80,7 +80,7 @@ func (p *pending) Answer() []byte {
 func (p *pending) Delivered()           { p.registrar.events <- "delivered " + p.r.Name }
 func (p *pending) Lost(context.Context) { p.registrar.events <- "lost " + p.r.Name }
 
-// testServer is a running Server with its registrar and home.
+// testServer is a running Server with its registrar and installation directory.
 type testServer struct {
 	*Server
 	registrar *fakeRegistrar

@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	// PasswordPath is the path of the password file, relative to the home.
+	// PasswordPath is the path of the password file, relative to the installation
+	// directory.
 	PasswordPath = "etc/authd.pass" //nolint:gosec // a path, not a credential
 
 	maxPassword = 4096
@@ -59,15 +60,15 @@ func warnAboutPassword(password agent.Secret, log *slog.Logger) {
 	}
 }
 
-// ReadPassword returns the first line of etc/authd.pass in a home. Its errors include
-// fs.ErrNotExist, ErrPassword and openfile.ErrNotRegular.
+// ReadPassword returns the first line of etc/authd.pass in the installation directory
+// root. Its errors include fs.ErrNotExist, ErrPassword and openfile.ErrNotRegular.
 func ReadPassword(root confine.Dir) (agent.Secret, error) {
 	f, _, err := openfile.Regular(root.OpenFile, PasswordPath)
 	if err != nil {
 		return agent.Secret{}, fmt.Errorf("read password for enrolment: %w", err)
 	}
 	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, 8*maxPassword)) // enough for UTF-32
+	data, err := io.ReadAll(io.LimitReader(f, 8*maxPassword)) // enough for the longest password, even in UTF-32
 	if err != nil {
 		return agent.Secret{}, fmt.Errorf("read password for enrolment: %w", err)
 	}

@@ -25,7 +25,7 @@ type rates struct {
 
 	mu     sync.Mutex
 	known  map[netip.Addr]*list.Element
-	recent *list.List // of *visitor, least recently seen first
+	recent *list.List // elements are *visitor, least recently seen first
 }
 
 type visitor struct {

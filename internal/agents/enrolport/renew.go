@@ -16,7 +16,7 @@ import (
 )
 
 // renewEvery is the interval between checks of the certificate and password files. A
-// changed file is reloaded once two checks in a row find it the same.
+// changed file is reloaded only after it has stayed the same for two checks in a row.
 const renewEvery = 2 * time.Second
 
 // credentials holds the TLS configuration and the password for new connections.
@@ -36,7 +36,8 @@ type watchedFiles struct {
 	failing logging.Recurring
 }
 
-// filesToWatch returns the server's sets of files with their current state.
+// filesToWatch returns the files to reload when they change, with their current state:
+// one set for the certificates and key, and one for the password if it is required.
 func (s *Server) filesToWatch() []*watchedFiles {
 	pair := &watchedFiles{name: "certificate", files: []string{s.cfg.Certificate, s.cfg.Key}, read: func(n *credentials) (err error) {
 		n.tls, n.info, err = serverTLS(s.cfg, s.report)

@@ -73,7 +73,8 @@ func TestServer_CertificateIsRenewed(t *testing.T) {
 	}
 	enrols(info.Fingerprint)
 
-	// When the key file disappears, the loaded key stays in use. Its return is logged.
+	// When the key file disappears, the loaded key stays in use. A message is logged
+	// when the file is back.
 	if err := os.Rename(key, key+".away"); err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +167,7 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 }
 
 // When the password file disappears, the old password stays in use and no reload is
-// logged. The file's return is logged.
+// logged. A message is logged when the file is back.
 func TestServer_PasswordIsGone(t *testing.T) {
 	var book logBuffer
 	p := open(t, func(c *Config) {

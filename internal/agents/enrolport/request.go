@@ -21,9 +21,9 @@ const (
 // errNothing is returned when the client sent no request.
 var errNothing = errors.New("no request received")
 
-// readRequest reads one request, which may arrive in several pieces. At the deadline
-// end it returns the data read so far. It calls until to set the read deadline, and
-// heard after each piece.
+// readRequest reads one request, which may arrive in several pieces. If the request is
+// still incomplete at the time given by end, it returns the data read so far. It calls
+// until() to set the read deadline, and heard() after each piece.
 func readRequest(in io.Reader, end time.Time, until func(time.Time) error, heard func()) ([]byte, error) {
 	if err := until(end); err != nil {
 		return nil, err
@@ -55,8 +55,9 @@ func readRequest(in io.Reader, end time.Time, until func(time.Time) error, heard
 	}
 }
 
-// readEnded interprets a read error after n bytes. A timeout or EOF ends a request
-// normally, or gives errNothing if n is 0.
+// readEnded converts the error that stopped the reading of a request after n bytes. For
+// a timeout or EOF it returns nil, or errNothing if n is 0. It returns other errors
+// unchanged.
 func readEnded(n int, err error) error {
 	switch {
 	case !isTimeout(err) && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF):
@@ -79,7 +80,8 @@ const (
 	nameWord     = "OSSEC A:'"
 )
 
-// fieldPrefixes start the optional fields that may follow the name.
+// fieldPrefixes are the prefixes of the optional fields that may follow the agent's
+// name in a request.
 var fieldPrefixes = [...]string{" V:'", " G:'", " IP:'", " K:'"}
 
 // extent describes how much of a request has arrived.
@@ -113,12 +115,13 @@ func extentOf(line []byte) extent {
 	case !named && (strings.HasPrefix(nameWord, rest) || strings.HasPrefix(passwordWord, rest)):
 		return partial
 	case !named:
-		return complete // not a request
+		return complete // invalid request: more data wouldn't help
 	}
 	return extentOfParts(after)
 }
 
-// extentOfParts continues extentOf after the opening quote of the name.
+// extentOfParts is the second half of extentOf. rest is the text after the opening
+// quote of the agent's name.
 func extentOfParts(rest string) extent {
 	for {
 		_, tail, closed := strings.Cut(rest, "'")

@@ -46,7 +46,8 @@ func TestExtentOf(t *testing.T) {
 	}
 }
 
-// pieces is a reader that returns one piece per Read, and then the error end.
+// pieces is a reader that returns one element of list per Read, and then the error in
+// its end field.
 type pieces struct {
 	list [][]byte
 	end  error
@@ -106,9 +107,9 @@ func TestReadRequest_Interrupted(t *testing.T) {
 	}
 }
 
-// FuzzReadRequest splits input into pieces. It checks that readRequest returns a prefix
-// of the input within the size limit, and that it reads a valid request completely
-// wherever that is split.
+// FuzzReadRequest feeds input to readRequest in pieces. It checks that the result is a
+// prefix of the input and within the size limit. It also checks that a valid request is
+// read completely, no matter where it is split.
 func FuzzReadRequest(f *testing.F) {
 	f.Add([]byte("OSSEC A:'web-01' V:'v4.7.5'\n"), "web-01", "web", byte(3), byte(9))
 	f.Add([]byte("OSSEC PASS: x OSSEC A:'"), "a", "", byte(0), byte(0))

@@ -7,8 +7,9 @@ import (
 )
 
 // unacknowledged returns the number of sent bytes that the peer's kernel hasn't
-// acknowledged; it also works after a reset. The sending side must be closed. The
-// kernel counts the FIN as one byte, which is subtracted.
+// acknowledged. It also works after a reset. The caller must have closed the sending
+// side: the kernel counts the FIN as one byte, and unacknowledged always subtracts that
+// byte.
 func unacknowledged(c *net.TCPConn) (int, error) {
 	raw, err := c.SyscallConn()
 	if err != nil {
@@ -22,8 +23,7 @@ func unacknowledged(c *net.TCPConn) (int, error) {
 	return max(left-1, 0), failed
 }
 
-// peerEnded reports whether the peer has closed its side of the connection, or all of
-// it.
+// peerEnded reports whether the peer has closed or half-closed the connection.
 func peerEnded(c *net.TCPConn) bool {
 	raw, err := c.SyscallConn()
 	if err != nil {

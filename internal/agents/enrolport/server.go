@@ -156,8 +156,9 @@ func (s *Server) Serve(ctx context.Context) error {
 	}
 }
 
-// accept calls each for every admitted connection until ctx ends or ln fails. It backs
-// off and retries when descriptors or memory run out.
+// accept accepts connections until ctx ends or ln fails, and passes those within the
+// limits to the callback each. It backs off and retries when descriptors or memory run
+// out.
 func (s *Server) accept(ctx context.Context, ln *net.TCPListener, each func(*conn)) error {
 	pause := time.Duration(0)
 	for {

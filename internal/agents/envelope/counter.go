@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// maxLocal is the highest local counter; the next message increments the global one.
+// maxLocal is the highest value of Counter.Local. After it, Local restarts at 1 and
+// Global is incremented.
 const maxLocal = 9997
 
 // Counter is a sender's message sequence number. The zero value precedes the first

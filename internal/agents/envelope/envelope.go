@@ -31,8 +31,9 @@ const (
 )
 
 var (
-	// ErrFormat is returned for a malformed message, for example one without the second
-	// "!", with letters in the id, or without a cipher mark.
+	// ErrFormat is returned for a malformed message. Examples are an "!id!" prefix that
+	// is unterminated or contains letters, and a missing cipher prefix ("#AES:" or
+	// ":").
 	ErrFormat = errors.New("incorrectly formatted message")
 	// ErrKey is returned for a message that was encrypted with a different key.
 	ErrKey = errors.New("wrong key or corrupt payload")
@@ -89,7 +90,8 @@ func SplitID(wire []byte) (id, sealed []byte, err error) {
 	return id, sealed, nil
 }
 
-// splitMark returns the cipher that a message's mark names, and the ciphertext.
+// splitMark parses a message's cipher prefix, "#AES:" or ":", and returns the cipher
+// and the ciphertext.
 func splitMark(sealed []byte) (Cipher, []byte, error) {
 	if rest, ok := bytes.CutPrefix(sealed, []byte(aesMark)); ok {
 		return AES, rest, nil

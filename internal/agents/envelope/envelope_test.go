@@ -27,8 +27,9 @@ func TestNewKey(t *testing.T) {
 	}
 }
 
-// example is a worked example from the protocol specification. packed is the zlib
-// stream given there; Go's zlib compresses the same text to different bytes.
+// example is a worked example from the protocol specification. The field packed holds
+// the specification's zlib stream, because Go's zlib compresses the same text to
+// different bytes.
 type example struct {
 	name    string
 	id      string
@@ -36,7 +37,7 @@ type example struct {
 	counter Counter
 	message string
 	packed  string
-	wire    map[Cipher]string // in hex, without the length prefix
+	wire    map[Cipher]string // the encrypted message in hex, without the length prefix
 }
 
 var examples = []example{
@@ -274,8 +275,8 @@ func TestOpen_LegacyForm(t *testing.T) {
 	}
 }
 
-// TestOpen_Bounds checks that Open rejects oversized messages and garbage of every
-// short length.
+// TestOpen_Bounds checks that Open rejects oversized messages, and garbage of every
+// length below 100 bytes.
 func TestOpen_Bounds(t *testing.T) {
 	k := exampleKey()
 	var o Opener

@@ -17,8 +17,8 @@ type huffman struct {
 	lookup [1 << lookupBits]uint16
 	mask   uint64 // selects the input bits that index lookup
 
-	ordered [maxSymbols]uint16  // entries as in lookup, sorted by code
-	counts  [maxBits + 1]uint16 // number of codes of each length; valid if long
+	ordered [maxSymbols]uint16  // symbol<<4 | length for each code, sorted by code
+	counts  [maxBits + 1]uint16 // number of codes of each length; set only if the field long is true
 	long    bool                // some codes are longer than lookupBits
 }
 
@@ -55,7 +55,8 @@ func (h *huffman) build(list []symbolLength) bool {
 		h.ordered[*at%maxSymbols] = c.symbol<<4 | uint16(c.length)
 		*at++
 	}
-	// Size the table for the longest code only; short messages have short codes.
+	// Make the table only as wide as the longest code needs. Short messages have short
+	// codes, so their tables are quick to fill.
 	width := min(longest, lookupBits)
 	h.mask = 1<<width - 1
 	h.fill(width, &counts, unused > 0)
@@ -84,7 +85,7 @@ func (h *huffman) fill(width int, counts *[maxBits + 1]uint16, incomplete bool) 
 	if incomplete {
 		return
 	}
-	for code >>= 1; code < 1<<width; code++ { // prefixes of longer codes
+	for code >>= 1; code < 1<<width; code++ { // clear the entries that are prefixes of longer codes
 		h.lookup[bits.Reverse16(uint16(code))>>(16-width)&(1<<lookupBits-1)] = 0
 	}
 }

@@ -12,13 +12,13 @@ import (
 // from the symbols in use. BenchmarkInflate compares it with compress/zlib.
 type inflater struct {
 	literals, distances huffman
-	lengths             huffman // decodes the code lengths of the other two
+	lengths             huffman // code with which the code lengths of the two above are encoded
 	list                [maxSymbols + maxDistances]symbolLength
 
 	in   []byte // the whole stream
-	next int    // index of the first byte of in not yet loaded into bits
+	next int    // index of the next input byte to load into the bit buffer
 	bits uint64
-	have uint // number of valid bits in bits
+	have uint // number of valid bits in the bit buffer above
 	out  []byte
 	size int // bytes of out in use
 }
@@ -68,9 +68,9 @@ var fixedCodes = sync.OnceValue(func() *[2]huffman {
 	return fixed
 })
 
-// inflate decompresses the zlib stream at the start of in into out and returns the
-// decompressed size, which is limited to len(out)-slack. Bytes after the stream are
-// ignored.
+// inflate decompresses the zlib stream at the start of the input into out, and returns
+// the decompressed size. That size is limited to len(out)-slack. Bytes after the stream
+// are ignored.
 func (f *inflater) inflate(out, in []byte) (size int, ok bool) {
 	if len(in) < 2 || in[0]&0x0f != 8 || in[0]>>4 > 7 || in[1]&0x20 != 0 || (int(in[0])<<8|int(in[1]))%31 != 0 {
 		return 0, false
@@ -106,7 +106,8 @@ func (f *inflater) inflate(out, in []byte) (size int, ok bool) {
 }
 
 // refill ensures that at least 56 bits are buffered. Past the end of the input it
-// supplies zeros and still advances next, so inflate detects truncation at the end.
+// supplies zeros but still advances f.next, which is how inflate later detects a
+// truncated stream.
 func (f *inflater) refill() {
 	if f.next+8 <= len(f.in) {
 		f.bits |= binary.LittleEndian.Uint64(f.in[f.next:]) << (f.have & 63)
@@ -185,8 +186,9 @@ func (f *inflater) readCodes() bool {
 	return f.distances.build(used[split:])
 }
 
-// readLengths reads the code lengths of all symbols. It returns the symbols that have a
-// code: used[:split] are literals and lengths, the rest are distances.
+// readLengths reads the code lengths of all symbols and returns the symbols that have a
+// code. used[:split] belong to the literal/length alphabet, and the rest to the
+// distance alphabet.
 func (f *inflater) readLengths(literals, all int) (split int, used []symbolLength, ok bool) {
 	count := 0
 	previous := uint8(0)
@@ -256,7 +258,7 @@ func (f *inflater) compressed(literals, distances *huffman) bool {
 	out, size := f.out, f.size
 	limit := len(out) - slack
 	for {
-		if next+8 <= len(in) { // refill, inlined
+		if next+8 <= len(in) { // inlined copy of refill's fast path
 			bits |= binary.LittleEndian.Uint64(in[next:]) << (have & 63)
 			next += int(63-have) >> 3
 			have |= 56
@@ -265,7 +267,8 @@ func (f *inflater) compressed(literals, distances *huffman) bool {
 			f.refill()
 			next, bits, have = f.next, f.bits, f.have
 		}
-		// 56 bits are enough for two literals and any match.
+		// After a refill there are 56 bits, enough for two literals and the code of the
+		// next symbol.
 		entry := literals.find(bits)
 		for range 2 {
 			if entry-1 >= endOfBlock<<4-1 || size >= limit {
@@ -289,8 +292,8 @@ func (f *inflater) compressed(literals, distances *huffman) bool {
 	}
 }
 
-// symbol handles the cases that the fast loop doesn't: a match, the end of the block,
-// or a literal with a long code.
+// symbol handles the cases that the fast loop in [inflater.compressed] doesn't: a
+// back-reference, the end of the block, or a literal with a long code.
 func (f *inflater) symbol(entry uint32, literals, distances *huffman) (ended, ok bool) {
 	limit := len(f.out) - slack
 	if entry == 0 {
@@ -323,7 +326,8 @@ func (f *inflater) symbol(entry uint32, literals, distances *huffman) (ended, ok
 	return false, true
 }
 
-// match decodes the length and distance of a match. It returns zeros for invalid input.
+// match decodes the length and distance of a back-reference. It returns zeros for
+// invalid input.
 func (f *inflater) match(symbol uint32, distances *huffman) (length, distance int) {
 	symbol = (symbol - endOfBlock - 1) & 31
 	extra := uint(lengthBits[symbol])

@@ -10,7 +10,8 @@ import (
 
 // Message is a decrypted message.
 type Message struct {
-	// Text is valid until the Opener opens another message.
+	// Text is the message's content. It is valid only until the next call of
+	// Opener.Open.
 	Text    []byte
 	Cipher  Cipher
 	Counter Counter

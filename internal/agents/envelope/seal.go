@@ -20,8 +20,9 @@ func (k *Key) Seal(dst []byte, c Cipher, n Counter, message []byte) ([]byte, err
 	return k.seal(dst, c, n, salt(), message, len(message) >= minCompressSize)
 }
 
-// SealAs encrypts a message from agent id to a node and appends its wire form to dst.
-// If id is "", the prefix is omitted and the node identifies the agent by its address.
+// SealAs encrypts a message from the agent with the given id to a node, and appends its
+// wire form to dst. If id is "", the "!id!" prefix is omitted and the node identifies
+// the agent by its address.
 func (k *Key) SealAs(dst []byte, id string, c Cipher, n Counter, message []byte) ([]byte, error) {
 	if id != "" {
 		dst = append(dst, '!')
@@ -109,11 +110,12 @@ func (s *sealer) compress() error {
 	return s.zlib.Close()
 }
 
-// paddingSize is the multiple to which the plaintext is padded with leading "!".
+// paddingSize is a size in bytes: the plaintext is padded with leading "!" characters
+// to a multiple of it.
 const paddingSize = 8
 
-// encrypt pads and encrypts packed, and appends the cipher mark and the ciphertext to
-// dst.
+// encrypt pads and encrypts the zlib stream packed. It appends the cipher prefix
+// ("#AES:" or ":") and the ciphertext to dst.
 func (k *Key) encrypt(dst []byte, c Cipher, packed []byte) []byte {
 	if c == Blowfish {
 		dst = append(dst, blowfishMark...)
