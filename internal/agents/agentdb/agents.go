@@ -25,8 +25,8 @@ type NewAgent struct {
 }
 
 // InsertAgent adds an agent that has never connected. It returns a QueryError if the id
-// is taken. The exception is an agent that FollowAgent added on a master: the first
-// InsertAgent updates that row instead.
+// is taken. The exception is an id that FollowAgent added on a master: the first
+// InsertAgent for that id updates the existing row instead.
 func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 	return s.write(ctx, true, func(t *tx) error {
 		if t.isProvisional(a.ID) {
@@ -37,9 +37,9 @@ func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 }
 
 // FollowAgent adds an agent that was found in client.keys, unless it exists already.
-// Enrolment writes the key first and calls InsertAgent a moment later, so on a master
-// that call still succeeds. A DateAdd that is 0 or in the future becomes the current
-// time.
+// Enrolment writes the key first and calls InsertAgent a moment later. On a master,
+// that InsertAgent call succeeds even if FollowAgent has added the agent in between. A
+// DateAdd that is 0 or in the future becomes the current time.
 func (s *Store) FollowAgent(ctx context.Context, a NewAgent) error {
 	return s.write(ctx, true, func(t *tx) error {
 		if _, exists := t.get(a.ID); exists {
@@ -131,8 +131,8 @@ func (s *Store) UpdateKeepalive(ctx context.Context, id agent.ID, status, sync s
 	})
 }
 
-// clearFingerprints invalidates both fingerprints after a write that may have changed
-// the columns they cover.
+// clearFingerprints resets fingerprint and ackedFingerprint. Call it after a write that
+// may have changed the columns that these hashes cover.
 func (r *record) clearFingerprints() { r.fingerprint, r.ackedFingerprint = 0, 0 }
 
 // setStatus updates the record after connection_status and sync_status were written to

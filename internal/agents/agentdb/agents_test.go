@@ -137,7 +137,7 @@ func TestUpdateData_Manager(t *testing.T) {
 func TestUpdateData_Labels(t *testing.T) {
 	tests := []struct {
 		name   string
-		labels []*string // one UpdateData call each
+		labels []*string // UpdateData is called once with each element
 		want   string
 		err    string
 	}{

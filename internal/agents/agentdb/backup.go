@@ -86,9 +86,9 @@ func (s *Store) createBackup(ctx context.Context, tag string) (name string, err 
 	if s.flushAll(ctx) != nil && ctx.Err() != nil {
 		return "", context.Cause(ctx)
 	}
-	// A failed flush doesn't stop the backup: a database that can't be written needs
-	// one most. The copy includes the journal, so Testudo loses no keep-alive. Wazuh
-	// ignores the journal and sees slightly older ones.
+	// Ignore a failed flush: a backup matters most when the database can't be written.
+	// The backup includes the keep-alive journal table, so Testudo loses no keep-alives
+	// on a restore. Wazuh ignores that table and would see slightly older keep-alives.
 	s.backupMu.Lock()
 	defer s.backupMu.Unlock()
 	return writeBackup(ctx, s.db.Load(), s.backupOptions().Dir, tag)
@@ -148,8 +148,8 @@ func compact(ctx context.Context, path string) error {
 	return errors.Join(err, db.Close())
 }
 
-// pack gzips the file from into the new file to, with the time and order of b in the
-// header.
+// pack compresses the file at path "from" into a new gzip file at path "to". It stores
+// b's creation time and sort key in the gzip header.
 func pack(ctx context.Context, from, to string, b BackupInfo) (err error) {
 	in, err := os.Open(from)
 	if err != nil {

@@ -62,7 +62,7 @@ func ListBackups(dir string) ([]BackupInfo, error) {
 func describeBackup(dir string, info fs.FileInfo) BackupInfo {
 	name, modified := info.Name(), info.ModTime().Unix()
 	made, order, err := readBackupComment(filepath.Join(dir, name))
-	if err != nil { // a backup by Wazuh or by an earlier Testudo release
+	if err != nil { // no such header comment: made by Wazuh or an earlier Testudo release
 		made = modified
 		if named, _ := backupDate(name); info.ModTime().Sub(named) > zoneSpread {
 			made = named.Unix() // the file was copied later
@@ -95,7 +95,8 @@ func nextBackup(others []BackupInfo, now time.Time, tag string) BackupInfo {
 	if len(others) > 0 {
 		newest := others[len(others)-1]
 		b.order = max(b.order, newest.order+1)
-		// In a burst, don't reuse the name of a backup that rotation has just deleted.
+		// If backups follow each other quickly, pick a name after the newest one. An
+		// earlier name may look free only because its backup was just deleted.
 		if last, _ := backupDate(newest.Name); !last.Before(named) && last.Sub(named) < time.Minute {
 			named = last.Add(time.Second)
 		}
@@ -138,8 +139,10 @@ func backupDate(name string) (at time.Time, ok bool) {
 	return at, err == nil
 }
 
-// prune deletes the oldest backups beyond the limit. Backups made before an upgrade are
-// the only way back to the older release, so they are counted separately.
+// prune deletes the oldest backups beyond BackupOptions.MaxFiles. preUpgrade selects
+// either the backups made before a schema upgrade or all others. The two kinds are
+// counted separately, because a pre-upgrade backup is the only way back to the older
+// release.
 func (s *Store) prune(preUpgrade bool) {
 	s.backupMu.Lock()
 	defer s.backupMu.Unlock()

@@ -11,7 +11,7 @@ import (
 func TestBackups_KeepTheirOrder(t *testing.T) {
 	const day = 24 * time.Hour
 	for what, other := range map[string]struct {
-		named, modified time.Duration // relative to now
+		named, modified time.Duration // time in the file's name and its mtime, relative to now
 		due             bool
 	}{
 		"zone moved west": {named: 8 * time.Hour, modified: -time.Hour},
@@ -29,7 +29,7 @@ func TestBackups_KeepTheirOrder(t *testing.T) {
 			if wait := s.backupWait(o); wait <= 0 != other.due {
 				t.Errorf("the next backup is due in %s", wait)
 			}
-			for i := range 3 { // usually all within one second
+			for i := range 3 { // these backups usually fall within the same second
 				path, err := s.Backup(t.Context())
 				must(t, err)
 				if i > 0 { // copying the directory can give the files arbitrary times

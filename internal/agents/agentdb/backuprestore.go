@@ -92,11 +92,11 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 	})
 }
 
-// swap replaces the file at path with fresh and keeps a hard link to the previous file
-// at old. The database must be closed.
+// swap replaces the file at path with the file at fresh. The previous file stays
+// available as a hard link at the path old. The database must be closed.
 func swap(path, fresh, old string) error {
-	// A log that wasn't checkpointed belongs to the old file, and SQLite would apply it
-	// to the new one.
+	// A non-empty write-ahead log or rollback journal belongs to the old file, but
+	// SQLite would apply it to the new one.
 	for _, suffix := range []string{"-wal", "-journal"} {
 		if info, err := os.Stat(path + suffix); err == nil && info.Size() > 0 {
 			return fmt.Errorf("%s%s is still in use", path, suffix)
@@ -171,6 +171,6 @@ func (s *Store) checkAndUpgrade(ctx context.Context, path string) (err error) {
 // to.
 func keepOwner(path string, of fs.FileInfo) {
 	if st, ok := of.Sys().(*syscall.Stat_t); ok {
-		_ = os.Chown(path, int(st.Uid), int(st.Gid)) // without permission the file stays ours
+		_ = os.Chown(path, int(st.Uid), int(st.Gid)) // ignore the error: the file then keeps its current owner
 	}
 }

@@ -15,7 +15,8 @@ import (
 
 const benchAgents = 100_000
 
-// reports returns a full report of n agents, split into chunks as a worker sends them.
+// reports returns the data that a worker sends to the master for n agents, split into
+// chunks.
 func reports(n int, keepalive int64) (chunks [][]byte) {
 	const perChunk = 110
 	for i := 1; i <= n; i += perChunk {
@@ -32,7 +33,8 @@ func setAllInfo(b *testing.B, s *Store, chunks [][]byte) {
 	}
 }
 
-// BenchmarkSetSyncInfo measures how fast a master stores a report of 100,000 agents.
+// BenchmarkSetSyncInfo measures how fast a master stores the data of 100,000 agents
+// that a worker has sent.
 func BenchmarkSetSyncInfo(b *testing.B) {
 	s := start(b)
 	insert(b, s, benchAgents)
@@ -167,7 +169,7 @@ func BenchmarkUpdateKeepalive(b *testing.B) {
 }
 
 // BenchmarkOpen measures startup with 100,000 agents: checking the file and loading the
-// roster.
+// agents into memory.
 func BenchmarkOpen(b *testing.B) {
 	s, err := Open(b.Context(), Options{Path: b.TempDir() + "/global.db"})
 	if err != nil {
@@ -191,7 +193,8 @@ func BenchmarkOpen(b *testing.B) {
 	}
 }
 
-// BenchmarkLists measures lists, counts and the roster's memory with 100,000 agents.
+// BenchmarkLists measures listing and counting 100,000 agents, and the memory that
+// their records take.
 func BenchmarkLists(b *testing.B) {
 	s := start(b)
 	before := liveBytes()
@@ -210,7 +213,7 @@ func BenchmarkLists(b *testing.B) {
 		b.ReportMetric(float64(time.Since(began).Microseconds())/1000/float64(b.N), "ms/GC")
 		b.ReportMetric(float64(liveBytes()-before)/benchAgents, "B/agent")
 	})
-	b.Run("health", func(b *testing.B) { // as get_health asks in a cluster of 50 nodes
+	b.Run("health", func(b *testing.B) { // the calls that a get_health request makes with 50 nodes
 		for b.Loop() {
 			for i := range 50 {
 				s.ActiveAgents(fmt.Sprint("worker", i))
@@ -253,7 +256,7 @@ func liveBytes() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// timed benchmarks ask and also reports its 99th percentile latency.
+// timed benchmarks the function ask, and also reports its 99th percentile latency.
 func timed(b *testing.B, ask func() error) {
 	b.ReportAllocs()
 	var times []time.Duration

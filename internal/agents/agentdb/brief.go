@@ -11,8 +11,9 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// For most agents only the last keep-alive and the status change between two reports. A
-// Testudo worker sends these in a brief report, with a fingerprint of the other
+// Workers regularly report their changed agents to the master. For most agents only the
+// last keep-alive and the status change between two reports. A Testudo worker sends
+// just these values, in a "brief report", with a hash (fingerprint) of the other
 // columns. A Testudo master applies them if its own row has the same fingerprint, and
 // otherwise asks for the full row (docs/protocol/extensions.md).
 
@@ -25,12 +26,13 @@ type briefRow struct {
 	fingerprint               uint64
 }
 
-// PendingBrief returns a brief report for SetBrief, or nil if no agent qualifies. It
-// covers at most limit agents with an id above after that wait to be reported and whose
-// full row the master has already acknowledged. last is the highest id in the report.
+// PendingBrief returns a brief report for the master's SetBrief, or nil if no agent
+// qualifies. An agent qualifies if it has changes to send and the master has already
+// acknowledged its full row. The report covers at most limit agents with id > after;
+// last is the highest id in it.
 //
 // Call confirm with the ids that the master refused; PendingWhole returns these agents
-// next. The others are marked as reported unless they have changed in the meantime.
+// next. The others are marked as synced unless they have changed in the meantime.
 func (s *Store) PendingBrief(ctx context.Context, after agent.ID, limit int) (list []byte, last agent.ID, confirm func(ctx context.Context, refused []agent.ID) error, err error) {
 	if ctx.Err() != nil {
 		return nil, after, nil, context.Cause(ctx)
@@ -59,9 +61,9 @@ func (s *Store) PendingBrief(ctx context.Context, after agent.ID, limit int) (li
 	return list, last, confirm, nil
 }
 
-// PendingWhole is like PendingInfo for the agents that can't be sent in a brief report.
-// It returns at most limit agents with an id above after. Once confirmed, they qualify
-// for brief reports.
+// PendingWhole is like PendingInfo, but returns only the agents whose full row must be
+// sent because the master hasn't acknowledged it. It returns at most limit agents with
+// id > after. After confirm is called, PendingBrief handles these agents.
 func (s *Store) PendingWhole(ctx context.Context, after agent.ID, limit int) (chunks [][]byte, last agent.ID, confirm func(context.Context) error, err error) {
 	var pending []pendingAgent
 	last = after
@@ -91,8 +93,8 @@ func (s *Store) PendingWhole(ctx context.Context, after agent.ID, limit int) (ch
 	return chunks, last, confirm, err
 }
 
-// setFingerprint stores the fingerprint of an agent's JSON in d, if fingerprints are
-// wanted.
+// setFingerprint computes the fingerprint of text, an agent's JSON, and stores it in d.
+// It does nothing unless r.wantFingerprints is set.
 func (r *reportWriter) setFingerprint(d *pendingAgent, text []byte) {
 	if !r.wantFingerprints {
 		return
@@ -167,8 +169,8 @@ func (r *briefRow) read(text []byte) bool {
 	return true
 }
 
-// readTime parses a time, or "-" for NULL. Times are limited to 32 bits, as in full
-// reports.
+// readTime parses a Unix time, or "-" for NULL. The value must fit in 32 bits, the same
+// limit that SetSyncInfo has.
 func readTime(text string) (int64, error) {
 	if text == "-" {
 		return nullTime, nil
@@ -177,12 +179,14 @@ func readTime(text string) (int64, error) {
 	return at, err
 }
 
-// SetBrief applies a brief report. It returns the agents whose fingerprint doesn't
-// match, which the worker must report in full. Unknown agents are skipped. If list is
-// malformed, SetBrief writes nothing and returns ErrSyntax.
+// SetBrief applies a worker's brief report (see PendingBrief). It returns the agents
+// whose fingerprint differs from the stored one; the worker must send their full rows.
+// Unknown agents are skipped. If list is malformed, SetBrief writes nothing and returns
+// ErrSyntax.
 //
-// Stale rows are skipped as in SetSyncInfo. The fingerprint covers the node name, so
-// only rows without a node can be stale.
+// Like SetSyncInfo, it skips rows that are older than the stored ones. That can happen
+// only for agents without a node: equal fingerprints imply equal node names, and a row
+// from the agent's current node always wins.
 func (s *Store) SetBrief(ctx context.Context, list []byte) (refused []agent.ID, err error) {
 	rows, err := readBrief(list)
 	if err != nil {

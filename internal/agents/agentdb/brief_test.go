@@ -8,8 +8,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// sendBrief sends the worker's brief report to the master. It returns the ids that were
-// sent and the ids that the master refused.
+// sendBrief passes the result of the worker's PendingBrief to the master's SetBrief. It
+// returns the ids that were sent and the ids that the master refused.
 func sendBrief(t *testing.T, worker, master *Store) (sent string, refused []agent.ID) {
 	t.Helper()
 	list, _, confirm, err := worker.PendingBrief(t.Context(), 0, 100)
@@ -55,8 +55,8 @@ func reportData(t *testing.T, s *Store, id agent.ID, node, os string) {
 	}))
 }
 
-// workerAndMaster returns two stores with three agents that the worker has already
-// reported in full.
+// workerAndMaster returns two stores with three agents, whose full rows the worker has
+// already sent to the master.
 func workerAndMaster(t *testing.T) (worker, master *Store) {
 	t.Helper()
 	worker, master = start(t), start(t)
@@ -94,7 +94,7 @@ func TestBrief_CarriesVolatileColumns(t *testing.T) {
 	if due, _, _ := pendingIDs(t, worker, 0); len(due) != 0 {
 		t.Error("still to be sent:", due)
 	}
-	must(t, worker.ReportAll(ctx, "w1")) // a new session with the same master
+	must(t, worker.ReportAll(ctx, "w1")) // as if the worker had reconnected to the same master
 	if sent, refused := sendBrief(t, worker, master); sent != "[001 002 003]" || len(refused) > 0 {
 		t.Error(sent, refused)
 	}
@@ -194,8 +194,9 @@ func FuzzReadBrief(f *testing.F) {
 	})
 }
 
-// Rows without a node have the same fingerprint on all workers, so the master must
-// compare their keep-alives.
+// An agent without a node name has the same fingerprint on every worker. The
+// fingerprint then can't reveal outdated data, so the master must compare the
+// keep-alive times.
 func TestBrief_WithoutNode(t *testing.T) {
 	const row = "SELECT last_keepalive, connection_status FROM agent WHERE id = 1"
 	for before, want := range map[int64]string{

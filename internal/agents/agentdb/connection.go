@@ -32,9 +32,9 @@ func (e *DisconnectError) Error() string {
 // Unwrap returns the error for the first agent that failed.
 func (e *DisconnectError) Unwrap() error { return e.err }
 
-// DisconnectAgents disconnects the active and pending agents with an id above after
-// whose last keep-alive is earlier than before, in seconds since 1970. It returns their
-// ids and stops when the page is full.
+// DisconnectAgents disconnects the active and pending agents with id > after and
+// last_keepalive < before (in seconds since 1970). It returns their ids, and stops when
+// no more ids fit in the Page.
 func (s *Store) DisconnectAgents(ctx context.Context, after agent.ID, before int64, sync string) (Page, error) {
 	return s.disconnectIf(ctx, after, sync, func(r *record) bool { return r.keepalive < before })
 }
@@ -101,8 +101,8 @@ func (t *tx) disconnect(id agent.ID, sync string, code int64) error {
 	return nil
 }
 
-// batchSize is how many agents a bulk update changes in one operation, so that it
-// doesn't hold up other writes.
+// batchSize is how many agents a bulk update changes in one operation. Small batches
+// keep other writes from waiting long.
 const batchSize = 512
 
 // ResetConnections disconnects all active and pending agents except agent 0. A node
@@ -124,9 +124,10 @@ func (s *Store) ResetConnectionsAt(ctx context.Context, node, sync string) error
 	return s.updateMatching(ctx, here, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
 }
 
-// FillUnknownTimes sets missing registration times, and missing disconnection times of
-// disconnected agents, to now. Other programs and older releases store them as 0, which
-// reads as 1970 or as "connected".
+// FillUnknownTimes replaces two kinds of missing time with the current time:
+// registration times, and the disconnection times of disconnected agents. Other
+// programs and older releases store 0 there, which clients take to mean 1970 or "still
+// connected".
 func (s *Store) FillUnknownTimes(ctx context.Context) error {
 	unknown := func(r *record) bool { return r.addedAt <= 0 || r.status == agent.Disconnected && r.disconnectedAt <= 0 }
 	return s.updateMatching(ctx, unknown, func(t *tx, id agent.ID) error {
@@ -162,8 +163,8 @@ func (s *Store) rejectSyncStatus(ctx context.Context, sync string) error {
 	})
 }
 
-// updateMatching calls change for every agent that match selects, in batches of
-// batchSize. match runs with the roster locked.
+// updateMatching calls change for every agent for which match returns true, in batches
+// of batchSize. match runs while s.roster is locked.
 func (s *Store) updateMatching(ctx context.Context, match func(*record) bool, change func(*tx, agent.ID) error) error {
 	for after, more := beforeAll, true; more; {
 		err := s.writeInNewTx(ctx, false, func(t *tx) error {
@@ -193,10 +194,10 @@ func (s *Store) updateMatching(ctx context.Context, match func(*record) bool, ch
 	return nil
 }
 
-// ReportAll marks all agents of the node that have ever connected as waiting to be
-// reported. A worker calls it for a new session, because the master may know nothing
-// about them. It skips agents that ResetConnections disconnected: they are likely to
-// reconnect in a moment, here or elsewhere.
+// ReportAll marks the node's agents for sending to the master. A worker calls it
+// whenever it connects to the master, which may know nothing about them. It skips
+// agents that have never connected. It also skips agents that ResetConnections
+// disconnected, since they are likely to reconnect soon, to this node or another.
 func (s *Store) ReportAll(ctx context.Context, node string) error {
 	mine := func(r *record) bool {
 		return r.node == node && !r.syncreq && r.id > agent.Manager &&

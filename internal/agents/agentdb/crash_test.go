@@ -15,8 +15,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// crashPathEnv names the environment variable that gives TestCrash's child process its
-// database.
+// crashPathEnv names the environment variable that passes the database's path to
+// TestCrash's child process.
 const crashPathEnv = "AGENTDB_CRASH_PATH"
 
 // writeForever inserts and updates agents from several goroutines, and prints each
@@ -92,8 +92,8 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// killAfter starts a child process, kills it after acks acknowledgements, and records
-// all acknowledgements in acked.
+// killAfter starts a child process and kills it once it has acknowledged the given
+// number of writes. It records every acknowledged write in acked.
 func killAfter(t *testing.T, path string, acks int, acked map[agent.ID]int) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestCrash$")
@@ -122,7 +122,7 @@ func killAfter(t *testing.T, path string, acks int, acked map[agent.ID]int) {
 			}
 		}
 	}
-	_ = cmd.Wait() // it was killed
+	_ = cmd.Wait() // ignore the error: we killed the process
 	if seen < acks {
 		t.Fatalf("the writing process ended by itself after %d of %d", seen, acks)
 	}

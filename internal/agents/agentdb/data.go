@@ -40,11 +40,11 @@ const updateData = "UPDATE agent SET os_name = ?1, os_version = ?2, os_major = ?
 	" last_keepalive = ?16, connection_status = ?17, sync_status = ?18"
 
 // UpdateData stores an agent's data and sets its last keep-alive to now. The labels
-// replace all earlier ones. If a label is rejected, the row and the labels before it
-// stay written (docs/protocol/agentdb-socket.md#labels).
+// replace all earlier ones. If a label is rejected, the agent's row and the preceding
+// labels are still stored (docs/protocol/agentdb-socket.md#labels).
 //
-// Listeners repeat the same data with every keep-alive, so unchanged data is not
-// written again.
+// Callers pass the same data with every keep-alive, so unchanged data is not written
+// again.
 func (s *Store) UpdateData(ctx context.Context, d Data) error {
 	fingerprint := s.fingerprint(&d)
 	return s.write(ctx, false, func(t *tx) error {

@@ -9,7 +9,8 @@ import (
 // maxDepth is the deepest nesting of arrays and objects allowed in a report.
 const maxDepth = 64
 
-// scanner reads the JSON of reports and group assignments.
+// scanner reads the JSON that cluster nodes exchange: agent reports and group
+// assignments.
 type scanner struct{ jsontext.Scanner[string] }
 
 func newScanner(text string) scanner { return scanner{jsontext.NewScanner(text, jsontext.Strict)} }
@@ -30,8 +31,8 @@ type value struct {
 	text   string // cut at the first NUL
 }
 
-// value reads one value of at most depth levels. Arrays, objects, true and false count
-// as absent.
+// value reads one JSON value that is nested at most depth levels deep. Arrays, objects
+// and booleans are skipped and get the kind "absent".
 func (s *scanner) value(depth int) value {
 	switch c := s.Peek(); {
 	case c == '"':

@@ -12,9 +12,9 @@ import (
 const (
 	condUnwritable = "agent-database-unwritable"
 
-	// quietPeriod is how long no write may fail for lack of space before the disk
-	// counts as writable again. One success proves little: a small write may fit on a
-	// full disk.
+	// quietPeriod is how much time must pass after the last "disk full" error before
+	// the disk counts as writable again. One successful write isn't enough, because a
+	// small write may fit on a full disk.
 	quietPeriod = 5 * time.Second
 )
 
@@ -23,9 +23,9 @@ const (
 type diskFull struct {
 	failing logging.Recurring
 	last    time.Time     // time of the last failure; zero if writes work
-	quiet   time.Duration // quietPeriod, or shorter in tests
+	quiet   time.Duration // set to quietPeriod; tests shorten it
 	timer   *time.Timer
-	due     <-chan time.Time // fires for the next probe; nil if writes work
+	due     <-chan time.Time // fires when the next test write is due; nil if writes work
 }
 
 // checkDiskFull raises a health condition if the transaction or one of its operations
@@ -49,7 +49,7 @@ func (s *Store) checkDiskFull(ran []*op, err error) {
 	s.diskFull.arm()
 }
 
-// arm schedules the next probe unless one is scheduled already.
+// arm schedules the next test write (see probe) unless one is scheduled already.
 func (b *diskFull) arm() {
 	if b.due == nil {
 		b.timer = time.NewTimer(b.quiet)
@@ -63,8 +63,8 @@ func (b *diskFull) stop() {
 	}
 }
 
-// probe returns an operation that tests whether the file can be written again. An idle
-// node might otherwise never find out.
+// probe returns an operation that tests whether the file can be written again. Without
+// it, an idle node might never notice that the disk has space again.
 func (s *Store) probe() *op {
 	s.diskFull.due = nil
 	return &op{needsNewTx: true, fn: func(t *tx) error {

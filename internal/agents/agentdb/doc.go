@@ -6,14 +6,15 @@
 // operations into transactions and answers each caller after the commit. Readers run
 // concurrently and see only committed data.
 //
-// The store also keeps the roster, a small record of each agent in memory, which the
-// writer updates after each commit. The roster answers lists and counts, and lets the
-// writer skip updates that would change nothing.
+// The store also keeps a small record of each agent in memory. This cache is called the
+// roster, and the writer updates it after each commit. The roster answers lists and
+// counts, and lets the writer skip updates that would change nothing.
 //
-// In a cluster, workers report changed agents to the master, and the master sends
-// changed groups to the workers. The columns sync_status and group_sync_status are
-// "syncreq" while an agent waits for the one or the other.
+// In a cluster, a worker sends its changed agents to the master in a "report"; the
+// column sync_status is "syncreq" until then. The master sends changed groups to the
+// workers; the column group_sync_status is "syncreq" until then.
 //
-// Two frequent changes reach an agent's row only later, in a flush: keep-alives, which
-// go to a journal table first (journal.go), and some changes of sync_status (flush.go).
+// Two frequent changes are written to an agent's row with a delay, in a "flush":
+// keep-alives, which go to a journal table first (journal.go), and some changes of
+// sync_status (flush.go).
 package agentdb

@@ -28,7 +28,8 @@ var (
 	// numeric id.
 	ErrLabelID = errors.New("Cannot update labels due to invalid id.") //nolint:staticcheck // clients get this text, as from Wazuh
 
-	// ErrSyntax is returned for a report or a list of groups that can't be parsed.
+	// ErrSyntax is returned if a worker's agent report or a master's list of group
+	// assignments can't be parsed.
 	ErrSyntax = errors.New("not JSON")
 )
 

@@ -13,14 +13,15 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// An agent's sync_status changes twice per report: to "syncreq" when the agent changes,
-// and back to "synced" when the master confirms. The confirmation, and ReportAll,
-// change only the roster and mark the record as dirty. The row is updated with its next
-// write, or by a flush after flushDelay.
+// An agent's sync_status changes twice each time a worker sends the agent to the
+// master: to "syncreq" when the agent changes, and back to "synced" when the master
+// confirms. To save writes, the confirmation and ReportAll change only the in-memory
+// record and mark it as dirty. The row is updated with its next write, or by a flush
+// after flushDelay.
 //
-// A crash before the flush is harmless. Agents that the file still lists as unreported
-// are reported again, and the next session calls ReportAll anyway. Methods that return
-// the column, except Query, flush it first.
+// A crash before the flush is harmless. Agents whose rows still say "syncreq" are sent
+// again, and the worker calls ReportAll anyway when it reconnects. Methods that return
+// the column flush it first, except for Query.
 
 const (
 	// flushDelay is how long rows may stay out of date. Most agents send a keep-alive
@@ -30,8 +31,8 @@ const (
 	flushPause = 10 * time.Millisecond
 )
 
-// setSyncreq sets whether an agent waits to be reported, in the roster only. The row is
-// updated later.
+// setSyncreq sets whether an agent has changes to send to the master. It changes only
+// the in-memory record; the row's sync_status is written later.
 func (t *tx) setSyncreq(id agent.ID, syncreq bool) {
 	if r := t.edit(id); r != nil && r.syncreq != syncreq {
 		r.syncreq, r.syncDirty = syncreq, !r.syncDirty
@@ -47,8 +48,9 @@ type flushTimer struct {
 	failing logging.Recurring
 }
 
-// arm starts the timer if there is unflushed data and the timer isn't running, and
-// stops it if there is none. more is true if the current flush has batches left.
+// arm starts the timer if there is unflushed data, unless it is running already.
+// Without unflushed data it stops the timer. more tells whether the current flush has
+// batches left.
 func (l *flushTimer) arm(unflushed, more bool) {
 	switch {
 	case !unflushed:
@@ -92,7 +94,8 @@ func (s *Store) afterFlush(l *flushTimer, flush *op) {
 	l.failing.Fail(s.log, slog.LevelError, "Can't write keep-alives and sync states to the agents' rows; retrying in 30 s.", slog.Any("error", err))
 }
 
-// flushSyncStatus writes the sync_status of the given agents whose record is dirty.
+// flushSyncStatus writes sync_status to the rows of the given agents, skipping rows
+// that are up to date.
 func (t *tx) flushSyncStatus(ids []agent.ID) error {
 	for _, id := range ids {
 		if r, ok := t.get(id); ok && r.syncDirty {
@@ -118,7 +121,8 @@ func (r *roster) dirtyIDs(limit int) (ids []agent.ID) {
 	return ids
 }
 
-// hasUnflushed reports whether any record is dirty or the journal has entries.
+// hasUnflushed reports whether a flush is needed: some sync_status hasn't been written
+// yet, or the keep-alive journal has entries.
 func (s *Store) hasUnflushed() bool {
 	return s.roster.dirtyCount.Load() > 0 || s.journal.inUse.Load()
 }
@@ -172,16 +176,16 @@ func (s *Store) flushAll(ctx context.Context) error {
 	return nil
 }
 
-// readGuard notes whether a statement reads last_keepalive or sync_status, and denies
-// the read while these columns may be out of date.
+// readGuard records whether an SQL statement reads last_keepalive or sync_status. It
+// denies such reads while these columns may be out of date.
 type readGuard struct {
 	keepalive, syncStatus bool
 	flushed               bool // the rows are up to date, so reads are allowed
 }
 
-// newReadGuard returns the guard for one statement. SQLite's authorizer doesn't report
-// the columns that a NATURAL or USING join compares, so such a statement is assumed to
-// read both.
+// newReadGuard returns the guard for one statement. A statement with a NATURAL or USING
+// join is assumed to read both last_keepalive and sync_status, because SQLite's
+// authorizer doesn't report the columns that such a join compares.
 func newReadGuard(statement string, flushed bool) readGuard {
 	lower := strings.ToLower(statement)
 	joins := strings.Contains(lower, "natural") || strings.Contains(lower, "using")
@@ -203,9 +207,9 @@ func (n *readGuard) mayRead(table, column string) bool {
 	return n.flushed
 }
 
-// flushDirectly brings all rows up to date on c and empties the journal table. It
-// doesn't update the state in memory: unless the store is closing, the caller must
-// reload the roster and clear the journal.
+// flushDirectly brings all rows up to date through the connection c, and empties the
+// keep-alive journal table. It doesn't update the state in memory: unless the store is
+// closing, the caller must reload s.roster and clear s.journal.
 func (s *Store) flushDirectly(c *sqlitedb.Conn) error {
 	for _, id := range s.journal.allBehind() {
 		if r, ok := s.roster.get(id); ok {

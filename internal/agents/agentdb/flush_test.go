@@ -23,8 +23,8 @@ func rowSyncStatus(t *testing.T, s *Store, id agent.ID) (text string) {
 	return text
 }
 
-// startConfirmed returns a store with three agents whose confirmed report hasn't been
-// flushed to the rows yet.
+// startConfirmed returns a store with three agents that the master has confirmed. They
+// are "synced" in memory, but their rows still say "syncreq".
 func startConfirmed(t *testing.T, change ...func(*Options)) *Store {
 	t.Helper()
 	s := start(t, change...)
@@ -102,7 +102,7 @@ func TestSyncStatus_FlushedByTimerAndClose(t *testing.T) {
 		}
 		_, _, confirm := pendingIDs(t, s, 0)
 		must(t, confirm(t.Context()))
-		time.Sleep(flushDelay + time.Second) // synctest's fake clock
+		time.Sleep(flushDelay + time.Second) // instant, because synctest's clock is fake
 		synctest.Wait()
 		if n := s.roster.dirtyCount.Load(); n != 0 || rowSyncStatus(t, s, 3) != synced {
 			t.Error(n, "records are dirty, and the row has", rowSyncStatus(t, s, 3))
@@ -121,8 +121,8 @@ func TestSyncStatus_SurvivesSQLWrite(t *testing.T) {
 	checkRoster(t, s)
 }
 
-// A statement sees the current last_keepalive however it reaches the column. Statements
-// that don't read the column leave the journal running.
+// An SQL statement sees the current last_keepalive no matter how it refers to the
+// column. Only statements that read the column pause the keep-alive journal.
 func TestSQL_SeesJournalledKeepalives(t *testing.T) {
 	const first, later = 1990000000, 1990000001
 	s := start(t, func(o *Options) { o.AllowWrites = true })
@@ -152,7 +152,7 @@ func TestSQL_SeesJournalledKeepalives(t *testing.T) {
 		{"SELECT * FROM labels", `[]`, false},
 		{"SELECT id, 'last_keepalive' AS x FROM agent WHERE id = 2", `[{"id":2,"x":"last_keepalive"}]`, false},
 	} {
-		for _, at := range []int64{first - 1, first} { // the second one goes to the journal
+		for _, at := range []int64{first - 1, first} { // the second keep-alive goes to the journal
 			must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", at, agent.Active)))
 		}
 		s.journal.pausedUntil.Store(0)

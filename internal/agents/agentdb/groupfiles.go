@@ -29,8 +29,8 @@ const (
 )
 
 // RunGroupImport moves the group assignments in queue/agent-groups into a master's
-// database. It waits until ready reports that the database has all agents and groups,
-// and returns only when ctx is done.
+// database. It first waits for ready to return true, which must mean that the database
+// has all agents and groups. It returns only when ctx is done.
 func (s *Store) RunGroupImport(ctx context.Context, ready func() bool) error {
 	dir := s.homePath(groupFilesDir)
 	if _, err := os.Stat(dir); s.o.Master && !errors.Is(err, fs.ErrNotExist) {
@@ -107,9 +107,10 @@ func (s *Store) importGroupFiles(ctx context.Context, dir string) error {
 	return nil
 }
 
-// importable returns the wanted groups that exist, or nil if the agent's groups must
-// not be changed. Groups assigned in a database of Wazuh 4.4 or later are newer than
-// any file, so they are kept.
+// importable returns those groups in wanted that exist. It returns nil if the agent is
+// unknown or must keep its current groups. That is the case if they were assigned in a
+// database of Wazuh 4.4 or later, since they are then newer than the agent's group
+// file.
 func (s *Store) importable(id agent.ID, wanted, known []string) []string {
 	r, exists := s.roster.get(id)
 	assigned := r.group != "" && r.group != agent.DefaultGroup && r.group != agent.GroupsText(wanted)

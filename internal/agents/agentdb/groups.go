@@ -61,19 +61,20 @@ func (s *Store) GroupsOfAgent(ctx context.Context, id agent.ID) (Page, error) {
 		" WHERE b.id_agent = ?1 ORDER BY b.priority", int64(id))
 }
 
-// largeGroup is the number of members from which AgentsOfGroup walks the memberships of
-// all groups in the order of the agents. The index by group isn't in that order, so each
-// page would sort the whole group: ten times as slow in BenchmarkAgentsOfGroup.
+// largeGroup is the group size at which AgentsOfGroup stops using the index on id_group
+// and scans all memberships in agent order instead. That index isn't ordered by agent,
+// so SQLite would sort the whole group for every page, which is ten times as slow in
+// BenchmarkAgentsOfGroup.
 const largeGroup = 20_000
 
-// AgentsOfGroup returns a page with the ids of a group's members that are above after,
-// ascending (docs/protocol/agentdb-socket.md#groups).
+// AgentsOfGroup returns a page with the ids of a group's members in ascending order,
+// limited to id > after (docs/protocol/agentdb-socket.md#groups).
 func (s *Store) AgentsOfGroup(ctx context.Context, name string, after agent.ID) (Page, error) {
 	const isGroup = "id_group = (SELECT id FROM `group` WHERE name = ?1)"
 	condition := isGroup
 	err := s.read(ctx, func(c *sqlitedb.Conn) error {
 		return sqlitedb.Select(c, "SELECT 1 FROM belongs WHERE "+isGroup+" LIMIT 1 OFFSET ?2", func(*sqlitedb.Stmt) error {
-			condition = "+" + isGroup // keeps SQLite from using the index by group
+			condition = "+" + isGroup // the unary plus keeps SQLite from using the index on id_group
 			return nil
 		}, name, largeGroup-1)
 	})
@@ -129,8 +130,8 @@ func (s *Store) DistinctGroups(ctx context.Context, afterHash string) (Page, err
 	return p.page(), nil
 }
 
-// distinctGroupLists returns the set of comma-separated group lists of the agents above
-// 0.
+// distinctGroupLists returns the distinct comma-separated group lists of all agents
+// except the manager (id 0).
 func (r *roster) distinctGroupLists() map[string]bool {
 	texts := make(map[string]bool)
 	for a := range r.after(agent.Manager) {

@@ -13,7 +13,8 @@ import (
 )
 
 // TestGroups_Dialogue replays recorded commands and compares the replies with Wazuh's.
-// A line that begins with "=" holds Testudo's reply where it differs on purpose.
+// Where Testudo deliberately replies differently, the recording has its reply in an
+// extra line that begins with "=".
 func TestGroups_Dialogue(t *testing.T) {
 	s := start(t, func(o *Options) { o.Master = true })
 	data, err := os.ReadFile("testdata/groups.txt")
@@ -156,7 +157,7 @@ func TestSetGroups_Limits(t *testing.T) {
 		want     string
 	}{
 		{GroupsOverride, 0, 128, false, `[{"n":128,"p":127}]`},
-		{GroupsOverride, 0, 129, true, `[{"n":128,"p":127}]`}, // validated first: nothing is lost
+		{GroupsOverride, 0, 129, true, `[{"n":128,"p":127}]`}, // too many groups: rejected before the old ones are deleted
 		{GroupsAppend, 0, 1, true, `[{"n":128,"p":127}]`},
 		{GroupsRemove, 0, 27, false, `[{"n":101,"p":127}]`},
 		{GroupsAppend, 0, 27, false, `[{"n":128,"p":154}]`},

@@ -14,7 +14,8 @@ type groupList struct {
 	names []string
 	bad   string // why the list is invalid; "" if it is valid
 
-	// resolve sets these fields, which are valid for one transaction.
+	// The method resolve sets the fields below. They are valid for one transaction
+	// only.
 	resolved  bool
 	relations []relation
 	missing   bool // one of the groups doesn't exist
@@ -234,8 +235,8 @@ func (g *groupWriter) reassign(id agent.ID, old []relation, l *groupList) error 
 		if slices.Contains(l.relations, r) {
 			continue
 		}
-		// If another group takes this priority, one UPDATE replaces a DELETE and an
-		// INSERT.
+		// If a new group gets this group's priority, change the row with one UPDATE
+		// instead of a DELETE and an INSERT.
 		i := slices.IndexFunc(l.relations, func(n relation) bool { return n.priority == r.priority })
 		var err error
 		if i >= 0 && !slices.ContainsFunc(old, func(o relation) bool { return o.group == l.relations[i].group }) {

@@ -48,8 +48,9 @@ func (s *Store) GroupsHash(ctx context.Context) (hash string, ok bool, err error
 
 // groupsHash is like GroupsHash, but reads through c on a cache miss.
 func (s *Store) groupsHash(c *sqlitedb.Conn) (hash string, ok bool, err error) {
-	// If a change is committed but the epoch hasn't grown yet, the hash is cached under
-	// the older epoch. That only costs one extra computation.
+	// Just after a commit, groupsEpoch may not have been incremented yet. The new hash
+	// is then cached under the old epoch, which only means that it is computed once
+	// more.
 	at := s.groupsEpoch.Load()
 	if hash, ok, valid := s.hashCache.get(at); valid {
 		return hash, ok, nil
@@ -151,8 +152,8 @@ func (s *Store) RecalculateGroupHashes(ctx context.Context) error {
 	return nil
 }
 
-// recalculate repairs at most limit agents with an id above after, and returns the last
-// id that it checked.
+// recalculate repairs the group and group_hash columns of at most limit agents with id
+// > after. It returns the last id that it checked.
 func (t *tx) recalculate(after agent.ID, limit int) (last agent.ID, more bool, err error) {
 	type state struct {
 		text, hash string

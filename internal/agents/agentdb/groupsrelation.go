@@ -7,7 +7,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// relation is an agent's membership in one group: a row of the table belongs.
+// relation is an agent's membership in one group: a row of the "belongs" table.
 type relation struct {
 	group    int64
 	priority int64
@@ -50,7 +50,8 @@ func eachRelations(c *sqlitedb.Conn, ids []agent.ID, fn func(agent.ID, []relatio
 	return nil
 }
 
-// relationsOf appends one agent's memberships, ordered by priority.
+// relationsOf appends one agent's group memberships to the given slice, ordered by
+// priority.
 func relationsOf(c *sqlitedb.Conn, id agent.ID, to []relation) ([]relation, error) {
 	st, err := c.Prepare("SELECT id_group, priority FROM belongs WHERE id_agent = ?1 ORDER BY priority")
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// The modes of a GroupChange (docs/protocol/agentdb-socket.md#set-agent-groups).
+// The values of GroupChange.Mode (docs/protocol/agentdb-socket.md#set-agent-groups).
 const (
 	GroupsOverride  = "override"   // replace the agent's groups
 	GroupsAppend    = "append"     // add the groups at the end
@@ -188,8 +188,9 @@ func (g *groupWriter) validate(a *AgentGroups, had int) bool {
 	return true
 }
 
-// addGroups appends the named groups to now. A group that is in now already moves to
-// the end. missing is true if one of the groups doesn't exist.
+// addGroups appends the named groups to the membership list "now". A group that is
+// already in the list moves to the end. missing is true if one of the groups doesn't
+// exist.
 func (g *groupWriter) addGroups(names []string, now []relation) (_ []relation, missing bool, err error) {
 	next := int64(0)
 	if n := len(now); n > 0 {
@@ -203,8 +204,8 @@ func (g *groupWriter) addGroups(names []string, now []relation) (_ []relation, m
 	return now, missing, err
 }
 
-// removeGroups removes the named groups from now, one by one. Whenever none is left,
-// the agent gets the default group.
+// removeGroups removes the named groups from the membership list "now", one by one.
+// Whenever the list becomes empty, the default group is added to it.
 func (g *groupWriter) removeGroups(a *AgentGroups, now []relation) (_ []relation, missing bool, err error) {
 	missing, err = g.eachGroupID(a.Groups, func(number int64) (err error) {
 		now, err = g.orDefault(a.ID, removeGroup(now, number))
@@ -213,8 +214,8 @@ func (g *groupWriter) removeGroups(a *AgentGroups, now []relation) (_ []relation
 	return now, missing, err
 }
 
-// eachGroupID calls do with the id of each named group that exists. missing is true if
-// any doesn't.
+// eachGroupID calls the function do with the id of each named group. It skips groups
+// that don't exist, and then returns missing = true.
 func (g *groupWriter) eachGroupID(names []string, do func(number int64) error) (missing bool, err error) {
 	for _, name := range names {
 		number, err := g.groupID(name)
@@ -237,7 +238,8 @@ func removeGroup(now []relation, group int64) []relation {
 	return slices.DeleteFunc(now, func(r relation) bool { return r.group == group })
 }
 
-// orDefault returns now, or a membership in the default group if now is empty.
+// orDefault returns the given memberships or, if there are none, a membership in the
+// default group.
 func (g *groupWriter) orDefault(id agent.ID, now []relation) ([]relation, error) {
 	if len(now) > 0 {
 		return now, nil

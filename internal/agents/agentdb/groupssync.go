@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// The conditions of a GroupsQuery.
+// The values of GroupsQuery.Condition.
 const (
 	GroupsNone    = ""            // no agents
 	GroupsPending = "sync_status" // agents whose groups wait to be sent to the workers
@@ -38,8 +38,8 @@ const (
 	// to the two brackets.
 	groupsOverhead = 7
 
-	// groupsCandidates is how many agents are taken from the roster at once. It is more
-	// than fit on a page.
+	// groupsCandidates is how many agents groupsPage fetches from memory at once. The
+	// number is larger than one page can hold.
 	groupsCandidates = 3200
 )
 
@@ -136,8 +136,8 @@ func hashText(hash string, ok bool) []byte {
 	return appendText([]byte(`,"hash":`), hash)
 }
 
-// groupCandidates returns at most limit agents with an id above after that match q. A
-// negative limit means all.
+// groupCandidates returns the ids of at most limit agents that match q and have id >
+// after. A negative limit means no limit.
 func (r *roster) groupCandidates(after agent.ID, q GroupsQuery, now int64, limit int) []agent.ID {
 	var ids []agent.ID
 	for a := range r.after(after) {
@@ -285,7 +285,7 @@ func (s *Store) AllGroups(ctx context.Context) (chunks [][]byte, err error) {
 		return nil, err
 	}
 	q := GroupsQuery{Condition: GroupsAll}
-	ids := s.roster.groupCandidates(agent.Manager, q, math.MaxInt64, -1) // includes agents added this second
+	ids := s.roster.groupCandidates(agent.Manager, q, math.MaxInt64, -1) // "now" is the maximum so that no agent is skipped as too new
 	if len(ids) == 0 {
 		return nil, nil
 	}
@@ -325,9 +325,9 @@ func (s *Store) confirmGroups(ctx context.Context, sent []sentGroups) error {
 	return nil
 }
 
-// confirmRange confirms a whole batch with one statement, which BenchmarkConfirmGroups
-// needs. It does nothing and returns false if an agent in the batch's id range has
-// changed its groups since they were sent.
+// confirmRange marks the groups of a whole batch as synced with one UPDATE over the
+// batch's id range, for speed (BenchmarkConfirmGroups). It does nothing and returns
+// false if the groups of any agent in that range have changed since the batch was sent.
 func (t *tx) confirmRange(sent []sentGroups) (whole bool, err error) {
 	first, last := sent[0].id, sent[len(sent)-1].id
 	if !t.s.roster.pendingGroupsEqual(sent) {
@@ -346,8 +346,9 @@ func (t *tx) confirmRange(sent []sentGroups) (whole bool, err error) {
 	return true, nil
 }
 
-// pendingGroupsEqual reports whether list holds exactly the agents in its id range
-// whose groups wait to be sent, and none of them has changed since.
+// pendingGroupsEqual reports whether list is still up to date. Within its id range, it
+// must contain exactly the agents whose groups wait to be sent to the workers, and
+// their groups must not have changed since the list was made.
 func (r *roster) pendingGroupsEqual(list []sentGroups) bool {
 	i := 0
 	for a := range r.after(list[0].id - 1) {

@@ -122,7 +122,7 @@ func TestPendingGroups_UntilConfirmed(t *testing.T) {
 		}
 		return ids, func() { t.Helper(); must(t, ok(t.Context())) }
 	}
-	if ids, _ := pending(); len(ids) != n { // never confirmed
+	if ids, _ := pending(); len(ids) != n { // don't confirm this call, so the next returns the same agents
 		t.Fatalf("%d agents", len(ids))
 	}
 	ids, confirm := pending()
@@ -131,7 +131,7 @@ func TestPendingGroups_UntilConfirmed(t *testing.T) {
 	}
 	must(t, set(t, s, GroupsOverride, syncReq, 7, "default"))
 	must(t, set(t, s, GroupsOverride, syncReq, 8, "default"))
-	must(t, set(t, s, GroupsOverride, syncReq, 8, "default", "group-2")) // changed back, but the first change may already have been sent
+	must(t, set(t, s, GroupsOverride, syncReq, 8, "default", "group-2")) // back to its old groups, but must still be sent again
 	must(t, s.DeleteAgent(t.Context(), 9))
 	must(t, s.UpdateKeepalive(t.Context(), 10, "active", synced))
 	confirm()
@@ -178,7 +178,7 @@ func TestSetSyncGroups(t *testing.T) {
 			`[{"id":1,"group":"default"},{"id":2,"group":"default,group-1"}]`},
 		{` [ {"groups" : [ "group-0" ] , "x":{"y":[1]}, "id" : 1 } ] `, nil,
 			`[{"id":1,"group":"group-0"},{"id":2,"group":"default,group-1"}]`},
-		{`[{"id":2,"groups":["group-1","default"]},{"id":1,"groups":["group-0","group-1","group-0"]}]`, nil, // not ascending, a name twice
+		{`[{"id":2,"groups":["group-1","default"]},{"id":1,"groups":["group-0","group-1","group-0"]}]`, nil, // ids out of order, and one group listed twice
 			`[{"id":1,"group":"group-1,group-0"},{"id":2,"group":"group-1,default"}]`},
 		{`[{"id":1,"groups":["nope","default"]},{"id":99,"groups":["default"]},7,{"id":"x","groups":["default"]},{"id":3},{"id":3,"groups":["default"]}]`, ErrSetGroups,
 			`[{"id":1,"group":"default"},{"id":2,"group":"group-1,default"},{"id":3,"group":"default"}]`},
@@ -199,8 +199,8 @@ func TestSetSyncGroups(t *testing.T) {
 	checkGroupsConsistent(t, s)
 }
 
-// checkGroupsConsistent checks that memberships, group columns, the roster and the
-// global hash agree.
+// checkGroupsConsistent checks that the "belongs" table, the agents' group columns, the
+// in-memory records and the global hash agree.
 func checkGroupsConsistent(t interface {
 	Helper()
 	Errorf(string, ...any)
@@ -364,7 +364,7 @@ func FuzzReadAssignments(f *testing.F) {
 }
 
 // Groups that change between sending and confirmation must be sent again, even if the
-// roster is reloaded in between.
+// in-memory records are reloaded in between.
 func TestPendingGroups_ChangedBeforeConfirm(t *testing.T) {
 	s := start(t, func(o *Options) { o.Master, o.AllowWrites = true, true })
 	insert(t, s, 1)

@@ -8,8 +8,9 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Indexes of a report's columns, without the id. The stable columns, which rarely
-// change, come first, and the volatile ones follow.
+// Indexes of the columns that a worker sends for each agent, not counting the id. The
+// columns that rarely change ("stable") come first, and those that change often
+// ("volatile") follow.
 const (
 	colName = iota
 	colIP
@@ -90,7 +91,7 @@ func columnOf(name string) int {
 	}
 }
 
-// infoRow is one agent in a report.
+// infoRow holds one agent's data from a worker's report to the master.
 type infoRow struct {
 	id        value
 	columns   [allColumns]value
@@ -98,13 +99,14 @@ type infoRow struct {
 	labels    []label
 }
 
-// label is one label in a report. Its id may differ from that of the enclosing agent.
+// label is one label in a worker's report. id is an agent id, and may differ from the
+// id of the agent whose "labels" array contains the label.
 type label struct {
 	id         int32
 	key, value string
 }
 
-// reset clears the row for the next agent and keeps the memory of its labels.
+// reset clears the row for the next agent, but keeps the labels slice for reuse.
 func (r *infoRow) reset() {
 	labels := r.labels
 	clear(labels)
@@ -148,7 +150,7 @@ func (s *scanner) label(r *infoRow) {
 		return
 	}
 	var id, key, content value
-	var hasID, hasKey, hasContent bool // of a repeated member, the first one counts
+	var hasID, hasKey, hasContent bool // if a JSON key is repeated, the first one wins
 	for s.Enter('{'); s.More('}'); {
 		switch name := s.Key(); {
 		case name == "id" && !hasID:

@@ -18,8 +18,8 @@ import (
 var ErrInUse = errors.New("agent database is in use by another process: stop that, or set \"services.agentdb: external\" to be its client")
 
 const (
-	// socketName is the name of the socket in the database's directory on which its
-	// owner serves requests.
+	// socketName is the name of the Unix socket on which the process that has the
+	// database open serves requests. It is in the database's directory.
 	socketName = "wdb"
 
 	lockMode = 0o640
@@ -42,8 +42,9 @@ func claim(ctx context.Context, path string) (release func() error, err error) {
 	return lock.Close, nil
 }
 
-// lockFile takes the lock that Testudo processes hold on the database at path. The lock
-// file is never removed, or two processes could lock different files of the same name.
+// lockFile takes the lock that keeps other Testudo processes from opening the database
+// at path. The lock file is never removed, because two processes could then lock
+// different files of the same name.
 func lockFile(path string) (*os.File, error) {
 	name := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".lock")
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, lockMode)

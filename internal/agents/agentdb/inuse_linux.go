@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	maxProcesses   = 8192 // most processes to inspect
-	maxDescriptors = 4096 // most open files to inspect per process
+	maxProcesses   = 8192 // maximum number of processes to inspect
+	maxDescriptors = 4096 // maximum number of open files to inspect per process
 )
 
 // openedBy describes another process that has the file open, or returns "" if it finds

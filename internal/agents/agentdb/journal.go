@@ -18,24 +18,24 @@ import (
 
 // Most writes only change an agent's last keep-alive, and updating large rows all over
 // the file is expensive. So each transaction appends its keep-alives to a journal table
-// instead. A flush later copies them to the rows, once per agent and in id order. That
-// happens after flushDelay, before the column is read, at shutdown, and when the file
-// is opened after a crash.
+// instead. A flush later copies them to the agents' rows, once per agent and in id
+// order. A flush runs after flushDelay, before last_keepalive is read, at shutdown, and
+// when the file is opened after a crash.
 //
 // Two invariants hold:
-//   - An agent's last entry matches the roster. Any other change to an agent that is in
-//     the journal adds a new entry.
-//   - An entry's time is never earlier than the row's, and is NULL if the row's is. So
-//     if another program reuses the id of a removed agent, the new agent inherits
-//     nothing.
+//   - An agent's latest journal entry equals its in-memory record. To keep it so, every
+//     change to an agent that is in the journal adds a new entry.
+//   - An entry's keep-alive is never earlier than the one in the agent's row, and is
+//     NULL if the row's is NULL. This lets replayQuery recognise a new agent for which
+//     another program has reused a removed agent's id.
 
 const (
 	// maxJournalIDs bounds the number of ids in all journal entries together. Beyond
 	// it, keep-alives are written straight to the rows.
 	maxJournalIDs = 4 << 20
-	// journalPauseSeconds is how long keep-alives bypass the journal after a query has
-	// read last_keepalive. Such queries tend to repeat, and each would force a full
-	// flush.
+	// journalPauseSeconds is how long keep-alives are written straight to the agents'
+	// rows after a query has read last_keepalive. Such queries tend to repeat, and each
+	// would otherwise have to flush the whole journal first.
 	journalPauseSeconds = 30
 )
 
@@ -44,23 +44,25 @@ const (
 const journalTable = "CREATE TABLE IF NOT EXISTS t_keepalive" +
 	" (number INTEGER PRIMARY KEY, last_keepalive INTEGER, sync_status TEXT NOT NULL, agents TEXT NOT NULL)"
 
-// journal mirrors the journal table in memory. Only the writer changes it. Other
-// goroutines use the atomic fields, and read agents while holding mu.
+// journal mirrors the keep-alive journal table in memory. Only the writer goroutine
+// changes it. Other goroutines may use the atomic fields, and may read the agents map
+// while holding mu.
 type journal struct {
 	lastNumber int64 // number of the last entry
-	idCount    int   // ids in all entries, counting repeats
+	idCount    int   // total number of agent ids in all entries, counting repeats
 
-	// State of the current flush. queue holds the agents still to be flushed. When it
-	// is empty, the entries up to cutNumber, which hold cutIDCount ids, are deleted.
+	// State of the current flush. queue holds the agents still to be flushed. Once it
+	// is empty, the journal entries numbered up to cutNumber are deleted. cutIDCount is
+	// the number of agent ids in those entries.
 	queue      []agent.ID
 	cutNumber  int64
 	cutIDCount int
 
 	mu          sync.RWMutex
 	agents      map[agent.ID]journalState
-	behind      atomic.Int64 // number of rows that are older than their entry
-	inUse       atomic.Bool  // agents is not empty
-	pausedUntil atomic.Int64 // seconds since 1970
+	behind      atomic.Int64 // number of agent rows older than their journal entry
+	inUse       atomic.Bool  // true if the agents map is not empty
+	pausedUntil atomic.Int64 // end of the pause (see accepts), in seconds since 1970
 }
 
 // journalState describes an agent that has entries in the journal.
@@ -74,7 +76,7 @@ type journalChanges struct {
 	deferred map[agent.ID]struct{} // agents whose keep-alive goes to the journal only
 	flushed  map[agent.ID]struct{} // agents whose rows were brought up to date
 	entered  []agent.ID
-	behind   []bool // for each agent in entered: its row is out of date
+	behind   []bool // behind[i] is true if the row of entered[i] is out of date
 	number   int64
 	popped   int  // number of agents taken from journal.queue
 	cut      bool // the entries up to journal.cutNumber were deleted
@@ -130,8 +132,9 @@ func (j *journal) allBehind() (ids []agent.ID) {
 }
 
 // setKeepalive sets an agent's last keep-alive (nullTime keeps the old one) and whether
-// it waits to be reported. A newer keep-alive goes to the journal if possible; any
-// other change goes to the row. An unknown agent is ignored.
+// the agent must be sent to the master (syncreq). A newer keep-alive goes to the
+// journal if possible; any other change goes to the agent's row. An unknown agent is
+// ignored.
 func (t *tx) setKeepalive(id agent.ID, keepalive int64, syncreq bool) error {
 	r := t.edit(id)
 	if r == nil {
@@ -159,7 +162,7 @@ func (t *tx) setKeepalive(id agent.ID, keepalive int64, syncreq bool) error {
 
 const keepaliveQuery = "UPDATE agent SET last_keepalive = ?1, sync_status = ?2 WHERE id = ?3"
 
-// writeKeepalive writes the two columns that the journal holds to an agent's row.
+// writeKeepalive writes last_keepalive and sync_status to an agent's row.
 func writeKeepalive(c *sqlitedb.Conn, id agent.ID, entry journalEntry) error {
 	st, err := c.Prepare(keepaliveQuery)
 	if err != nil {
@@ -177,7 +180,7 @@ func writeSyncStatus(c *sqlitedb.Conn, id agent.ID, syncreq bool) error {
 }
 
 // flushKeepalives copies the given agents' keep-alives from the journal to their rows,
-// where these are out of date.
+// skipping rows that are up to date.
 func (t *tx) flushKeepalives(ids []agent.ID) error {
 	for _, id := range ids {
 		if _, deferred := t.journal.deferred[id]; !deferred && !t.s.journal.agents[id].behind {
@@ -333,12 +336,13 @@ func (s *Store) replayJournal(ctx context.Context) error {
 	return nil
 }
 
-// replayQuery skips rows that another program has updated or replaced since the entry
-// was written. In such a row last_keepalive is later than in the entry, or NULL.
+// replayQuery writes a journal entry to an agent's row, unless another program has
+// updated or replaced the row since the entry was made. Such a row is recognised by a
+// last_keepalive that is NULL or later than the entry's.
 const replayQuery = keepaliveQuery + " AND (last_keepalive <= ?1 OR last_keepalive IS ?1)"
 
-// readJournal returns each agent's last entry, and the number of ids that aren't
-// numbers. Only another program can have written those.
+// readJournal returns each agent's latest journal entry. malformed counts the agent ids
+// that aren't numbers, which only another program can have written.
 func readJournal(c *sqlitedb.Conn) (last map[agent.ID]journalEntry, malformed int, err error) {
 	last = make(map[agent.ID]journalEntry)
 	const query = "SELECT last_keepalive, sync_status, agents FROM t_keepalive ORDER BY number"
@@ -360,9 +364,10 @@ func readJournal(c *sqlitedb.Conn) (last map[agent.ID]journalEntry, malformed in
 	return last, malformed, err
 }
 
-// LeftInJournal returns the keep-alives in the journal, for callers that read the file
-// without a Store. A running or crashed process may not have copied them to the rows
-// yet. The caller must ignore a keep-alive if the row's own is later or NULL.
+// LeftInJournal returns the keep-alives in the journal table, for callers that read the
+// file without a Store. A running or crashed process may not have copied them to the
+// agents' rows yet. The caller must ignore a returned keep-alive if last_keepalive in
+// the agent's row is later or NULL.
 func LeftInJournal(c *sqlitedb.Conn) (map[agent.ID]int64, error) {
 	tables := 0
 	err := sqlitedb.Select(c, "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 't_keepalive'", func(*sqlitedb.Stmt) error {

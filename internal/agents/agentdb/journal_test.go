@@ -130,7 +130,8 @@ func TestJournal_IsFlushed(t *testing.T) {
 	must(t, s.Close())
 	synctest.Test(t, func(t *testing.T) {
 		s := startAt(t, behind.o)
-		// synctest's clock starts in 2000, so the agent needs an earlier keep-alive.
+		// synctest's clock starts in 2000. Set an earlier keep-alive first, so that the
+		// next one counts as newer and goes to the journal.
 		must(t, s.SetSyncInfo(t.Context(), fullReport(1, 1, "worker1", 1, agent.Active)))
 		must(t, s.UpdateKeepalive(t.Context(), 1, "active", syncReq))
 		if n := s.journal.behind.Load(); n != 1 {
@@ -148,8 +149,8 @@ func TestJournal_IsFlushed(t *testing.T) {
 	})
 }
 
-// After a crash, a write that followed a keep-alive must win over the journal's older
-// entry.
+// If an agent is written again after a keep-alive, replaying the journal after a crash
+// must not undo that write.
 func TestJournal_LaterWritesWin(t *testing.T) {
 	for name, write := range map[string]func(context.Context, *Store) error{
 		"status": func(ctx context.Context, s *Store) error {
@@ -178,7 +179,8 @@ func TestJournal_LaterWritesWin(t *testing.T) {
 	}
 }
 
-// A keep-alive that another program wrote after our crash wins over the journal.
+// If another program writes a newer keep-alive between our crash and our restart,
+// replaying the journal must not overwrite it.
 func TestJournal_AnotherProgramInBetween(t *testing.T) {
 	s := startWithJournal(t)
 	now, _ := s.roster.get(1)

@@ -44,8 +44,8 @@ func appendColumnText(dst []byte, s *sqlitedb.Stmt, col int) []byte {
 // members holds the prefix `"name":` for each column of a result.
 type members [][]byte
 
-// membersOf returns the prefixes for a statement's columns. SQLite names an expression
-// without an alias after its text.
+// membersOf returns the `"name":` prefixes for a statement's result columns. For an
+// expression without an alias, SQLite uses the expression's text as the name.
 func membersOf(s *sqlitedb.Stmt) members {
 	m := make(members, s.ColumnCount())
 	for i := range m {

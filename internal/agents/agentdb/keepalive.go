@@ -28,8 +28,8 @@ func (s *Store) AgentState(_ context.Context, id agent.ID, node string) (AgentSt
 	return AgentState{Known: true, Groups: r.group, UpToDate: r.status == agent.Active && r.node == node && r.fingerprint != 0}, nil
 }
 
-// seenBatch is how many agents UpdateSeen changes in one operation, so that it doesn't
-// hold up other writes.
+// seenBatch is how many agents UpdateSeen changes in one operation. Small batches keep
+// other writes from waiting long.
 const seenBatch = 1024
 
 // UpdateSeen sets the last keep-alive of active agents to now. It ignores unknown

@@ -18,7 +18,7 @@ type Filter struct {
 	Name    string // a substring of the agent's name, case-sensitive
 
 	After agent.ID // only ids above this one; 0 excludes the manager, -1 includes it
-	Limit int      // most agents to return; default 500, at most 10,000
+	Limit int      // maximum number of agents to return; default 500, at most 10,000
 }
 
 const (
@@ -32,11 +32,11 @@ type Agent struct {
 	Name          string
 	IP            string // the last address seen; "" if unknown
 	Status        agent.Status
-	Node          string // "unknown" or "" when no node has reported it
+	Node          string // the agent's node; "unknown" or "" if it has none
 	Version       string
 	Groups        []string
-	LastKeepalive int64 // seconds since 1970; 0 is never
-	Cut           bool  // the caller has shortened the fields; Agents never sets it
+	LastKeepalive int64 // seconds since 1970; 0 if there was none
+	Cut           bool  // set by callers that truncate the fields; Store.Agents never sets it
 }
 
 // Agents returns the matching agents by ascending id, from memory. total counts all
@@ -186,10 +186,10 @@ func (s *Store) EachAgent(ctx context.Context, f func(id agent.ID, name string))
 	return nil
 }
 
-// EachNode calls f with each agent's node name, which is "" or "unknown" if it has
-// none. It visits the existing agents in ids in that order or, if ids is nil, all
-// agents including the manager by ascending id. It answers from memory. f must not use
-// the store.
+// EachNode calls f with each agent's node name, which is "" or "unknown" if the agent
+// has no node. It visits the agents in ids in the given order and skips unknown ones.
+// If ids is nil, it visits all agents, including the manager, by ascending id. It
+// answers from memory. f must not use the store.
 func (s *Store) EachNode(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error {
 	if ids == nil {
 		return s.roster.scan(ctx, beforeAll, func(r *record) { f(r.id, r.node) })

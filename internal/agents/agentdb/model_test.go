@@ -18,8 +18,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// model pairs a store with the state that its acknowledged writes imply: each agent's
-// name, status and last keep-alive.
+// model holds the store under test and the state that it should have after its
+// acknowledged writes: each agent's name, status and last keep-alive.
 type model struct {
 	s       *Store
 	agents  map[agent.ID]agentModel
@@ -69,8 +69,8 @@ func (p *model) kill(t *rapid.T, inBetween func(*sqlitedb.Conn) error) {
 	p.open(t, path)
 }
 
-// recordKeepalive checks that an agent's keep-alive lies between since and now, and
-// stores it in the model.
+// recordKeepalive checks that the store's keep-alive for an agent is between the time
+// "since" and the current time, and copies it to the model.
 func (p *model) recordKeepalive(t *rapid.T, since int64, id agent.ID, status agent.Status) {
 	was, exists := p.agents[id]
 	if !exists {
@@ -104,7 +104,7 @@ func (p *model) limitPages(t *rapid.T, n int) {
 	}))
 }
 
-// checkMemory checks that the roster matches the model.
+// checkMemory checks that the store's in-memory records match the model.
 func (p *model) checkMemory(t *rapid.T) {
 	p.s.journal.pausedUntil.Store(0) // end any pause, so that the journal is exercised
 	got := map[agent.ID]agentModel{}
@@ -263,14 +263,15 @@ func (p *model) keepalives(ctx context.Context) map[string]func(*rapid.T) {
 	}
 }
 
-// report applies a report from node w1 whose time is up to 5 s in the past or future.
+// report calls SetSyncInfo with agents of node w1, whose keep-alive is up to 5 s in the
+// past or future.
 func (p *model) report(ctx context.Context, t *rapid.T) {
 	from := int(someID().Draw(t, "from"))
 	to := min(4, from+rapid.IntRange(0, 3).Draw(t, "more"))
 	before := time.Now().Unix()
 	at := before + rapid.Int64Range(-5, 5).Draw(t, "at")
 	status := someStatus().Draw(t, "status")
-	placed := map[agent.ID]bool{} // the agent has a node, which can only be w1
+	placed := map[agent.ID]bool{} // agents that have a node, which in this test is always w1
 	for id := range p.agents {
 		r, _ := p.s.roster.get(id)
 		placed[id] = isNode(r.node)
@@ -288,8 +289,8 @@ func (p *model) report(ctx context.Context, t *rapid.T) {
 	}
 }
 
-// disruptions returns the actions that bypass the roster: SQL writes, backups,
-// restores, restarts and crashes.
+// disruptions returns the actions that make the store reload its in-memory records: SQL
+// writes, backups and restores, restarts and crashes.
 func (p *model) disruptions(ctx context.Context) map[string]func(*rapid.T) {
 	return map[string]func(*rapid.T){
 		"statement": func(t *rapid.T) {

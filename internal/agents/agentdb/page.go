@@ -20,7 +20,7 @@ type Page struct {
 // pager collects the rows of a page up to a limit.
 type pager struct {
 	buf   []byte
-	size  int // bytes counted against limit: 2, plus each row's length + 1
+	size  int // bytes counted against limit: 2 for "[]", plus len+1 per row
 	limit int
 	rows  int
 	full  bool // a row did not fit
@@ -31,7 +31,7 @@ func newPager() *pager { return newPagerOf(pageLimit) }
 
 func newPagerOf(limit int) *pager { return &pager{buf: []byte{'['}, size: 2, limit: limit} }
 
-// add appends one element, which the function row writes. If the element doesn't fit,
+// add appends one element, which it gets by calling row. If the element doesn't fit,
 // add marks the page as full, adds nothing and returns false.
 func (p *pager) add(row func(dst []byte) []byte) bool {
 	before := len(p.buf)

@@ -8,9 +8,10 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// provisionalTTL is how long an agent stays provisional. Enrolment inserts an agent a
-// moment after writing its key. No enrolment follows if the database is being refilled
-// from client.keys.
+// provisionalTTL is how long an agent stays provisional, that is, added from
+// client.keys but not yet inserted by enrolment. Normally enrolment inserts the agent a
+// moment after writing its key. The limit is for agents added while the database is
+// rebuilt from client.keys, for which no enrolment follows.
 const provisionalTTL = 24 * time.Hour
 
 // provisionalAgents holds the agents that FollowAgent added from client.keys and that
@@ -19,8 +20,8 @@ const provisionalTTL = 24 * time.Hour
 // uses it.
 type provisionalAgents map[agent.ID]int64
 
-// isProvisional reports whether an agent is provisional, including this transaction's
-// changes.
+// isProvisional reports whether an agent is provisional (see provisionalAgents), taking
+// this transaction's changes into account.
 func (t *tx) isProvisional(id agent.ID) bool {
 	_, exists := t.get(id)
 	if provisional, changed := t.provisional[id]; changed {

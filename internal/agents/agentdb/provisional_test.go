@@ -57,12 +57,12 @@ func TestInsertAgent_AfterFollowAgent(t *testing.T) {
 	}
 }
 
-// provisionalPathEnv names the environment variable that gives TestProvisional_Crash's
-// child process its database.
+// provisionalPathEnv names the environment variable that passes the database's path to
+// TestProvisional_Crash's child process.
 const provisionalPathEnv = "AGENTDB_PROVISIONAL_PATH"
 
-// If a master is killed between FollowAgent and InsertAgent, the agent is still
-// provisional after the restart and can be inserted exactly once.
+// If a master is killed between FollowAgent and InsertAgent, InsertAgent must still
+// succeed for that agent after the restart, but only once.
 func TestProvisional_Crash(t *testing.T) {
 	if path := os.Getenv(provisionalPathEnv); path != "" {
 		s := startAt(t, Options{Path: path, Master: true})
@@ -95,8 +95,9 @@ func TestProvisional_Crash(t *testing.T) {
 	checkRoster(t, s)
 }
 
-// followUntilKilled starts a child process, kills it after acks agents, and returns the
-// last acknowledged id.
+// followUntilKilled starts a child process that calls FollowAgent in a loop, and kills
+// it once it has acknowledged the given number of agents. It returns the last
+// acknowledged id.
 func followUntilKilled(t *testing.T, path string, acks int) (last agent.ID) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestProvisional_Crash$")
@@ -119,14 +120,15 @@ func followUntilKilled(t *testing.T, path string, acks int) (last agent.ID) {
 			}
 		}
 	}
-	_ = cmd.Wait() // it was killed
+	_ = cmd.Wait() // ignore the error: we killed the process
 	if int(last) < acks {
 		t.Fatalf("the process ended by itself after %d of %d", last, acks)
 	}
 	return last
 }
 
-// An agent that an SQL statement deletes is no longer provisional.
+// Deleting an agent with an SQL statement also removes the mark that FollowAgent set,
+// so the id can be inserted only once.
 func TestProvisional_DeletedBySQL(t *testing.T) {
 	s := start(t, asMaster, func(o *Options) { o.AllowWrites = true })
 	if err := s.FollowAgent(t.Context(), NewAgent{ID: 1, Name: "a"}); err != nil {
@@ -143,7 +145,8 @@ func TestProvisional_DeletedBySQL(t *testing.T) {
 	}
 }
 
-// An agent stops being provisional when it is deleted, or after provisionalTTL.
+// The "provisional" mark that FollowAgent sets ends when the agent is deleted, or after
+// provisionalTTL.
 func TestProvisional_Expires(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "global.db")
 	s := startAt(t, Options{Path: path, Master: true})
@@ -177,7 +180,8 @@ func TestProvisional_Expires(t *testing.T) {
 	}
 }
 
-// Workers don't enrol agents, so FollowAgent doesn't make them provisional there.
+// Workers don't enrol agents, so on a worker InsertAgent must fail for an agent that
+// FollowAgent has added.
 func TestFollowAgent_OnAWorker(t *testing.T) {
 	s := start(t)
 	if err := s.FollowAgent(t.Context(), NewAgent{ID: 1, Name: "web"}); err != nil {

@@ -40,7 +40,8 @@ func (s *Store) FindAgent(ctx context.Context, name, ip string) (Page, error) {
 		" substr(register_ip, 1, length(?2) + 1) = ?2 || '/' AND length(register_ip) > length(?2) + 1)", name, ip)
 }
 
-// AllAgents returns a page with the ids above after, ascending.
+// AllAgents returns a page with the ids of all agents with id > after, in ascending
+// order.
 func (s *Store) AllAgents(ctx context.Context, after agent.ID) (Page, error) {
 	return s.idPage(ctx, after, -1, func(*record) bool { return true })
 }
@@ -51,8 +52,9 @@ type NodeFilter struct {
 	Limit int64 // negative for no limit
 }
 
-// AgentsByStatus returns a page with the ids above after, ascending, of the agents with
-// the given connection status. An invalid status matches no agent.
+// AgentsByStatus returns a page with the ids of the agents that have the given
+// connection status and id > after, in ascending order. An invalid status matches no
+// agent.
 func (s *Store) AgentsByStatus(ctx context.Context, after agent.ID, status string, node *NodeFilter) (Page, error) {
 	if !agent.Status(status).Valid() {
 		return newPager().page(), ctx.Err()
@@ -67,8 +69,8 @@ func (s *Store) AgentsByStatus(ctx context.Context, after agent.ID, status strin
 	})
 }
 
-// idPage returns a page with the ids of matching agents, from the roster. match runs
-// with the roster locked.
+// idPage returns a page with the ids of the agents for which match returns true. It
+// answers from memory. match runs while s.roster is locked.
 func (s *Store) idPage(ctx context.Context, after agent.ID, limit int64, match func(*record) bool) (Page, error) {
 	if ctx.Err() != nil {
 		return Page{}, context.Cause(ctx)
@@ -120,7 +122,8 @@ func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, er
 	err = s.runExclusive(ctx, func(context.Context) error {
 		// Use the caller's context, so that a slow statement can be cancelled.
 		err := s.db.Load().WriteThen(ctx, sqlitedb.SyncFull, func(c *sqlitedb.Conn) error {
-			// The roster is reloaded afterwards, which would lose unflushed changes.
+			// Flush first: the in-memory records are reloaded from the table
+			// afterwards, which would lose their unflushed changes.
 			if err := s.flushDirectly(c); err != nil {
 				return err
 			}
@@ -154,9 +157,10 @@ func endsTransaction(statement string) bool {
 	}
 }
 
-// setsOnlyStates reports whether a statement only assigns simple values to the volatile
-// columns of agents, so that fingerprints stay valid. Programs use such updates to mark
-// agents for reporting. In doubt it returns false.
+// setsOnlyStates reports whether a statement is an UPDATE that only assigns simple
+// values to agents' status and time columns. Other programs use such updates to mark
+// agents for sending to the master. The fingerprints in the in-memory records don't
+// cover these columns, so they stay valid. In doubt it returns false.
 func setsOnlyStates(statement string) bool {
 	rest, ok := strings.CutPrefix(statement, "UPDATE agent SET ")
 	if !ok {
@@ -172,7 +176,7 @@ func setsOnlyStates(statement string) bool {
 		}
 		if inner, quoted := strings.CutPrefix(value, "'"); quoted {
 			if value, ok = strings.CutSuffix(inner, "'"); !ok {
-				return false // the separator that was found may be inside a string
+				return false // no closing quote: we may have split inside a string literal
 			}
 		}
 		if !ok || strings.Trim(value, "_0123456789abcdefghijklmnopqrstuvwxyz") != "" {
@@ -182,8 +186,8 @@ func setsOnlyStates(statement string) bool {
 	return true
 }
 
-// sqlLimit is the size at which SQL stops reading rows: that of the socket's longest
-// reply.
+// sqlLimit is the result size, in bytes, at which Store.SQL stops reading rows. It
+// equals the maximum size of a reply on the database socket.
 const sqlLimit = 65536
 
 func runStatement(c *sqlitedb.Conn, statement string, p *pager) error {
@@ -205,11 +209,11 @@ func runStatement(c *sqlitedb.Conn, statement string, p *pager) error {
 	return ignoreStop(err)
 }
 
-// Query runs a read-only statement with the given parameters and calls each for every
-// row. It sees one committed state and times out after Options.QueryTime. The column
-// sync_status may be out of date; last_keepalive is current if the statement mentions
-// it by name. The most recent statements stay prepared. SQLite's errors are returned as
-// a QueryError.
+// Query runs a read-only statement with the given parameters and calls the function
+// each for every row. It sees one consistent snapshot and times out after
+// Options.QueryTime. The column sync_status may be out of date; last_keepalive is
+// current if the statement mentions it by name. Recently used statements are cached.
+// SQLite's errors are returned as a QueryError.
 func (s *Store) Query(ctx context.Context, statement string, args []any, each func(*sqlitedb.Stmt) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.QueryTime)
 	defer cancel()

@@ -85,8 +85,8 @@ func backgroundOps(ctx context.Context, s *Store) []func() error {
 	}
 }
 
-// readKeepalive reads an agent's last keep-alive through one of four methods, chosen by
-// way.
+// readKeepalive reads an agent's last keep-alive. The argument "way" selects one of
+// four Store methods to read it with.
 func readKeepalive(ctx context.Context, s *Store, id, way int) (at int64, err error) {
 	var page Page
 	switch way % 4 {

@@ -13,9 +13,10 @@ import (
 )
 
 // refill rebuilds the database at path after another program has overwritten the open
-// file in place (see sqlitedb.Protection). Agents, states and groups come from the
-// roster, and keys from client.keys. Labels and operating systems come from the rescued
-// copy or a backup, until the agents report them again.
+// file in place (see sqlitedb.Protection). Agents, their states and their groups come
+// from memory, and keys from client.keys. Labels and operating system details come from
+// whatever could be saved of the old file, or else from a backup. They may be out of
+// date until the agents send them again.
 func (s *Store) refill(ctx context.Context, path string) error {
 	if s.checkAndUpgrade(ctx, path) != nil {
 		name, err := s.unpackNewest(ctx, path)
@@ -42,14 +43,14 @@ func (s *Store) refill(ctx context.Context, path string) error {
 		return emptyJournal(c)
 	})
 	s.groupsEpoch.Add(1)
-	s.replacedSignal.notify() // so that empty groups and the manager's row are added again
+	s.replacedSignal.notify() // the receiver adds empty groups and the manager's row again
 	return errors.Join(err, db.Close())
 }
 
 // unpackNewest replaces path with the newest usable backup and returns its name. If
 // there is none, it removes path.
 func (s *Store) unpackNewest(ctx context.Context, path string) (string, error) {
-	names, _ := s.Backups() // the directory may be gone too
+	names, _ := s.Backups() // ignore the error: the backup directory may be gone too
 	for _, name := range slices.Backward(names) {
 		if err := os.RemoveAll(path); err != nil {
 			return "", err
@@ -61,14 +62,14 @@ func (s *Store) unpackNewest(ctx context.Context, path string) (string, error) {
 	return "none", os.RemoveAll(path)
 }
 
-// writeRoster makes the agent table match the roster.
+// writeRoster makes the agent table match the in-memory records.
 func (s *Store) writeRoster(c *sqlitedb.Conn) error {
 	var stale []agent.ID
 	s.roster.mu.Lock()
 	ids := make([]agent.ID, 0, len(s.roster.records))
 	for i := range s.roster.records {
 		r := &s.roster.records[i]
-		r.clearFingerprints() // so that the next report is written in full
+		r.clearFingerprints() // so that the agent's next update writes all columns
 		ids = append(ids, r.id)
 	}
 	s.roster.mu.Unlock()

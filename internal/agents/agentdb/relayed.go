@@ -10,8 +10,9 @@ import (
 )
 
 const (
-	// usualDelay is the normal maximum age of a keep-alive when its report arrives, in
-	// seconds. A smaller clock difference can't be distinguished from that delay.
+	// usualDelay is how old, in seconds, a keep-alive may normally be when a worker's
+	// report of it reaches the master. A smaller difference between two nodes' clocks
+	// can't be distinguished from that delay.
 	usualDelay = 60
 
 	// maxClocks and maxMoves bound the maps of nodeClocks. A full map is emptied.
@@ -19,24 +20,25 @@ const (
 	maxMoves  = 1 << 16
 )
 
-// SetRelayedInfo is like SetSyncInfo for a report that another program relays, whose
-// times come from the reporting node's clock. It estimates that clock's offset from the
-// node's newest keep-alives to decide which rows are stale. Times in the future are
-// stored as now.
+// SetRelayedInfo is like SetSyncInfo for a worker's report that arrives through another
+// program, so that its times are still those of the worker's clock. To decide which
+// rows are stale, it estimates that clock's offset from the worker's newest
+// keep-alives. Times in the future are replaced by the current time.
 func (s *Store) SetRelayedInfo(ctx context.Context, array []byte) error {
 	return s.setReport(ctx, array, (*tx).admitRelayed)
 }
 
-// nodeClocks estimates the clock offsets of the nodes whose reports are relayed. Only
-// the writer uses it.
+// nodeClocks estimates how far each worker's clock differs from ours, for
+// SetRelayedInfo. Only the writer goroutine uses it.
 type nodeClocks struct {
 	byNode       map[string]*nodeClock
 	previousNode map[agent.ID]string // the former node of agents that have moved
 }
 
-// nodeClock holds how far a node's keep-alives were ahead of our clock, in seconds: the
-// maximum for each of the last two periods with reports. The maximum is the best
-// estimate, because a delay can only lower the value.
+// nodeClock records how many seconds a node's keep-alive times were ahead of our clock.
+// It keeps the maximum for the current and the previous period; a period lasts at least
+// usualDelay. The maximum is the best estimate of the clock offset, because a delay in
+// transit can only lower the value.
 type nodeClock struct {
 	current, previous int64
 	since             int32 // steady.Seconds at the start of the current period
@@ -66,13 +68,14 @@ func (c *nodeClocks) lead(node string) (seconds int64, known bool) {
 	return 0, false
 }
 
-// skew returns how far the times that a node reports are ahead of the stored times of
-// another node; 0 if the difference is small or unknown.
+// skew returns the seconds to subtract from a time sent by the node "reporting" to
+// compare it with a time in the database that came from the node "stored". It returns 0
+// if the difference is small or unknown.
 func (c *nodeClocks) skew(reporting, stored string) int64 {
 	theirs, known := c.lead(reporting)
 	ours, _ := c.lead(stored)
 	if ours >= usualDelay {
-		ours = 0 // future times were stored as now
+		ours = 0 // that node's times were clamped to our clock when stored
 	}
 	if d := theirs - ours; known && max(d, -d) >= usualDelay {
 		return d
@@ -87,8 +90,8 @@ func (c *nodeClocks) moved(id agent.ID, from string) {
 	c.previousNode[id] = from
 }
 
-// admitRelayed reports whether a relayed row should be stored. If so, it also replaces
-// future times in the row with now.
+// admitRelayed reports whether a row given to SetRelayedInfo should be stored. If so,
+// it also replaces future times in the row with the current time.
 func (t *tx) admitRelayed(ours record, r *infoRow) bool {
 	clocks, node := &t.s.clocks, r.columns[colNodeName].text
 	keepalive := r.columns[colLastKeepalive].time()
@@ -99,7 +102,7 @@ func (t *tx) admitRelayed(ours record, r *infoRow) bool {
 		skew := clocks.skew(node, ours.node)
 		keepalive -= skew
 		if skew != 0 && node != ours.node && keepalive == ours.keepalive && clocks.previousNode[ours.id] == node {
-			return false // an estimate can't order two reports of one second
+			return false // a tie, and skew is only an estimate: keep the agent's new node
 		}
 	}
 	if t.isStale(&ours, r, keepalive) {

@@ -27,13 +27,12 @@ const (
 	beforeAll agent.ID = math.MinInt32
 )
 
-// record holds the columns of an agent that the roster keeps in memory. NULL strings
-// are "".
+// record is the in-memory copy of an agent's most used columns. NULL strings are "".
 type record struct {
 	id            agent.ID
 	hasIP         bool  // the column ip is not NULL
-	syncreq       bool  // waits to be reported to the master (sync_status)
-	groupsPending bool  // its groups wait to be sent to the workers (group_sync_status)
+	syncreq       bool  // the agent must be sent to the master (sync_status)
+	groupsPending bool  // its groups must be sent to the workers (group_sync_status)
 	syncDirty     bool  // the row's sync_status is the opposite of syncreq; see flush.go
 	code          int32 // status_code, or nullCode
 	heardAt       int32 // steady.Seconds when keepalive last changed
@@ -59,14 +58,16 @@ type record struct {
 	// last time they were written together; 0 if unknown.
 	fingerprint uint64
 
-	// ackedFingerprint is the fingerprint of the row that the master last acknowledged;
-	// 0 if there is none or the row has changed since.
+	// ackedFingerprint is the hash of the agent's row as the master last acknowledged
+	// it. It is 0 if the master hasn't acknowledged the row, or the row has changed
+	// since.
 	ackedFingerprint uint64
 }
 
-// roster holds a record of every agent. Only the writer changes it, so the writer may
-// read it without the lock. 100,000 records take 17 MB without their strings, and a
-// pass over all of them a few milliseconds at most (BenchmarkLists).
+// roster is the in-memory cache that holds a record for every agent. Only the writer
+// goroutine changes it, so that goroutine may read it without the lock. 100,000 records
+// take 17 MB without their strings, and scanning them all takes a few milliseconds at
+// most (BenchmarkLists).
 type roster struct {
 	mu      sync.RWMutex
 	records []record // by ascending id
@@ -74,9 +75,9 @@ type roster struct {
 
 	dirtyCount atomic.Int64 // number of records with syncDirty set
 
-	// counts holds the number of agents, except the manager, and has no zero values.
-	// Without it, get_health would make one pass over the records for each node
-	// (BenchmarkLists/health).
+	// counts holds the number of agents for each node and status, not counting the
+	// manager. Entries that reach 0 are deleted. Without it, the cluster's get_health
+	// request would scan all records once per node (BenchmarkLists/health).
 	counts map[nodeStatus]int
 }
 
@@ -86,7 +87,7 @@ type nodeStatus struct {
 	status agent.Status
 }
 
-// countLocked adds n to the count that the agent belongs to.
+// countLocked adds n to the entry of r.counts for the agent's node and status.
 func (r *roster) countLocked(a *record, n int) {
 	if a.id == agent.Manager {
 		return
@@ -144,8 +145,9 @@ func (r *roster) afterLocked(id agent.ID) []record {
 // scanBatch is how many agents scan visits before it releases the lock.
 const scanBatch = 4096
 
-// scan is like after, but releases the lock between batches, so a slow visit doesn't
-// block the writer. It visits no agent twice, and misses none that exists throughout.
+// scan calls visit for each agent with id > after, in ascending order. It releases the
+// lock between batches, so that a slow visit doesn't block the writer. No agent is
+// visited twice, and every agent that exists for the whole scan is visited.
 func (r *roster) scan(ctx context.Context, after agent.ID, visit func(*record)) error {
 	for more := true; more; {
 		if ctx.Err() != nil {
@@ -178,7 +180,7 @@ func (r *roster) apply(changed []*record, removed []agent.ID) {
 			r.storeLocked(&r.records[i], c)
 		} else {
 			added = append(added, record{id: c.id, heardAt: steady.Seconds()})
-			r.countLocked(&added[len(added)-1], 1) // storeLocked moves it to the right count
+			r.countLocked(&added[len(added)-1], 1) // count the empty record; storeLocked corrects that
 			r.storeLocked(&added[len(added)-1], c)
 		}
 	}
@@ -207,9 +209,9 @@ func (r *roster) storeLocked(dst, src *record) {
 	}
 }
 
-// ownStrings copies the strings of r, or reuses those of old where they are equal. A
-// caller's string may be a slice of a large message, which the roster would otherwise
-// keep in memory. Values that many agents have in common share one copy.
+// ownStrings replaces r's strings with copies, because a caller's string may be a slice
+// of a large message and would keep all of it in memory. Where a string equals the one
+// in old, that one is reused. Values that many agents have in common share one copy.
 func (r *record) ownStrings(old *record) {
 	r.name = reuse(old.name, r.name, strings.Clone)
 	r.ip = reuse(old.ip, r.ip, strings.Clone)
@@ -261,7 +263,8 @@ func (r *roster) removeLocked(ids []agent.ID) {
 	r.records = slices.Delete(r.records, size-n, size)
 }
 
-// publish applies a committed transaction to the roster and signals the changes.
+// publish applies a committed transaction to the in-memory records, and notifies the
+// channels of InfoChanged and GroupsChanged.
 func (s *Store) publish(t *tx) {
 	if t.groupsChanged {
 		s.groupsEpoch.Add(1)

@@ -29,7 +29,8 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// checkRoster checks that the roster matches the agent table with the journal applied.
+// checkRoster checks that the in-memory records match the agent table, once the
+// keep-alive journal is applied to it.
 func checkRoster(t testing.TB, s *Store) {
 	t.Helper()
 	var want []record
@@ -64,7 +65,7 @@ func checkRoster(t testing.TB, s *Store) {
 		r := *p
 		r.seq, r.fingerprint, r.ackedFingerprint, r.groupsSeq, r.heardAt = 0, 0, 0, 0, 0
 		if r.syncDirty {
-			r.syncreq, r.syncDirty = !r.syncreq, false // the value that the row should still have
+			r.syncreq, r.syncDirty = !r.syncreq, false // not flushed yet, so the row should have the opposite value
 		}
 		got = append(got, r)
 	}
@@ -84,7 +85,7 @@ func checkRoster(t testing.TB, s *Store) {
 	}
 }
 
-// The roster matches the table after any sequence of operations.
+// The in-memory records match the agent table after any sequence of operations.
 func TestRoster_MatchesTable(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s := start(t)
@@ -281,8 +282,8 @@ func checkSearch(t *rapid.T, s *Store, all []record) {
 	}
 }
 
-// A scan visits no agent twice and misses none that stays, even if agents are added and
-// removed between its batches.
+// A scan visits no agent twice and misses none that exists for the whole scan, even if
+// agents are added and removed between its batches.
 func TestRoster_ScanBetweenChanges(t *testing.T) {
 	const highest = 6 * scanBatch
 	r := new(roster)
@@ -315,7 +316,8 @@ func TestRoster_ScanBetweenChanges(t *testing.T) {
 	}
 }
 
-// The roster must not keep a whole message in memory for the few strings that it needs.
+// A record must copy its strings. Otherwise they would keep the whole message that they
+// were sliced from in memory.
 func TestRoster_CopiesStrings(t *testing.T) {
 	message := strings.Repeat("active", 1000)
 	part := message[:6]

@@ -12,10 +12,10 @@ import (
 const selectRecord = "SELECT id, name, ip, node_name, version, `group`, last_keepalive, date_add, disconnection_time," +
 	" connection_status, sync_status, group_sync_status, status_code FROM agent"
 
-// loadRoster replaces the roster with the rows of the agent table. Set keepFingerprints
-// only if the columns that the fingerprints cover haven't changed.
+// loadRoster reloads all in-memory records from the agent table. Set keepFingerprints
+// only if the columns covered by record.fingerprint haven't changed.
 func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
-	s.roster.seq++ // voids all outstanding confirmations
+	s.roster.seq++ // makes the confirm functions returned earlier do nothing
 	s.groupsSeq++
 	var records []record
 	err := sqlitedb.Select(c, "SELECT count(*) FROM agent", func(st *sqlitedb.Stmt) error {

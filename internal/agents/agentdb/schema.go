@@ -8,7 +8,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// SchemaVersion is the current db_version in the table metadata
+// SchemaVersion is the current value of db_version in the "metadata" table
 // (docs/protocol/agentdb-schema.md#globaldb).
 const SchemaVersion = 6
 
@@ -86,12 +86,12 @@ func firstRows() []string {
 	}
 }
 
-// provisionalTable creates the table behind provisionalAgents. Wazuh ignores it, and
-// the foreign key keeps it consistent when Wazuh deletes agents.
+// provisionalTable creates the table that persists provisionalAgents. Wazuh ignores the
+// table; the foreign key removes an agent's row if Wazuh deletes the agent.
 const provisionalTable = "CREATE TABLE IF NOT EXISTS t_foreseen" +
 	" (id INTEGER PRIMARY KEY REFERENCES agent (id) ON DELETE CASCADE, since INTEGER NOT NULL)"
 
-// noTables is the version of an empty file.
+// noTables is the schema version that ReadVersion returns for an empty file.
 const noTables = -1
 
 // setUp creates the schema in an empty file, and checks the schema version of any

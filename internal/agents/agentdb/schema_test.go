@@ -69,8 +69,8 @@ func TestOpen_WazuhFile(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// Close leaves the file as Wazuh does: in rollback journal mode, with no log beside
-	// it.
+	// Close leaves the file as Wazuh does: in rollback journal mode, with no
+	// write-ahead log beside it.
 	data, err := os.ReadFile(path)
 	if err != nil || data[18] != 1 {
 		t.Error("journal mode", data[18], err)
@@ -137,7 +137,7 @@ func TestOpen_RefusesUnusableFiles(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			path := tt.path(t)
-			for range 2 { // a failed Open must release the lock
+			for range 2 { // try twice, to check that a failed Open releases the lock
 				s, err := Open(t.Context(), Options{Path: path})
 				if !errors.Is(err, tt.want) || !strings.Contains(err.Error(), tt.text) {
 					t.Fatal(s, err)

@@ -10,25 +10,26 @@ import (
 
 // SetSyncInfo applies a worker's report, a JSON array of agents in the format of
 // SyncInfo (docs/protocol/agentdb-socket.md#sync-agent-info-set). For invalid JSON it
-// writes nothing and returns ErrSyntax. Valid JSON that isn't an array is ignored. The
-// first agent that the database rejects ends the call with a QueryError or ErrLabelID;
-// earlier agents stay written. Unknown agents are skipped. If one of them has labels,
-// the call returns an UnknownAgentError but still writes the others.
+// writes nothing and returns ErrSyntax. Valid JSON that isn't an array is ignored. If
+// the database rejects an agent, the call ends with a QueryError or ErrLabelID; the
+// preceding agents stay written. Unknown agents are skipped. If an unknown agent has
+// labels, the call returns an UnknownAgentError but still writes the others.
 //
-// The newest report wins, so stale rows are skipped with their labels. A row can be
-// stale only if it doesn't name the same node as the stored row, which happens when the
-// agent has moved. It is then stale if
+// When an agent moves between nodes, their reports may arrive out of order, so stale
+// rows are skipped with their labels. A row that names the same node as the stored row
+// is never stale. Any other row is stale if
 //
 //   - its last keep-alive is missing or earlier than the stored one; or
 //   - both keep-alives are equal, both rows name a node, and only the stored row is
-//     active or pending: the old node has just noticed that the agent left.
+//     active or pending. The row then comes from the old node, which has just noticed
+//     that the agent left.
 //
-// The name "unknown" doesn't count as a node. An agent has it until it first sends its
-// data.
+// The node name "unknown", which an agent has until it first sends its data, doesn't
+// count as a node.
 //
 // A stored keep-alive in the future is not trusted, so the reported row wins. Rows from
 // the agent's current node always win, so that status changes apply and a clock that
-// was set back does no harm. The report's times must be converted to our clock;
+// was set back does no harm. The report's times must already be converted to our clock;
 // otherwise use SetRelayedInfo.
 func (s *Store) SetSyncInfo(ctx context.Context, array []byte) error {
 	return s.setReport(ctx, array, func(t *tx, ours record, r *infoRow) bool {
@@ -85,14 +86,14 @@ func (s *Store) borrowRows() (rows []infoRow, release func()) {
 		p = new(make([]infoRow, 0, reportBatch))
 	}
 	return *p, func() {
-		clear((*p)[:reportBatch]) // the rows would keep the report in memory
+		clear((*p)[:reportBatch]) // or their strings would keep the whole report in memory
 		s.rowPool.Put(p)
 	}
 }
 
-// setInfo applies rows in order. Rejected labels of an unknown agent don't stop it,
-// because a worker may still have agents that this node has removed. The first such
-// error is stored in *unknown.
+// setInfo applies rows in order and stops at the first error. The exception is an error
+// for an unknown agent's labels, because a worker may still have agents that this node
+// has removed. The first such error is stored in *unknown.
 func (t *tx) setInfo(rows []infoRow, admit admission, unknown *error) error {
 	for i := range rows {
 		r := &rows[i]
@@ -160,8 +161,9 @@ func (t *tx) isStale(ours *record, r *infoRow, theirs int64) bool {
 		isConnected(ours.status) && !isConnected(agent.Status(r.columns[colConnectionStatus].text))
 }
 
-// isBefore reports whether the stored keep-alive is plausible and the reported one is
-// earlier or missing.
+// isBefore reports whether the reported keep-alive (theirs) is missing or earlier than
+// the stored one (ours). It returns false if the stored one is missing or in the
+// future.
 func (t *tx) isBefore(theirs, ours int64) bool {
 	return t.isPlausible(ours) && (theirs == nullTime || theirs < ours)
 }
@@ -177,8 +179,8 @@ func isConnected(s agent.Status) bool { return s == agent.Active || s == agent.P
 const volatileQuery = "UPDATE agent SET last_keepalive = ?1, connection_status = ?2, disconnection_time = ?3," +
 	" status_code = ?4, sync_status = 'synced' WHERE id = ?5"
 
-// writeVolatile writes only the volatile columns of a row whose fingerprint hasn't
-// changed.
+// writeVolatile writes only the columns in volatileQuery. It is for a row whose other
+// columns haven't changed.
 func (t *tx) writeVolatile(id agent.ID, r *infoRow) error {
 	st, err := t.c.Prepare(volatileQuery)
 	if err != nil {
@@ -217,8 +219,8 @@ func (r *infoRow) differs(col int, ours *record) bool {
 	}
 }
 
-// fullRowQuery returns the UPDATE for a full row. If bit i of which is set, the
-// statement includes costlyColumns()[i].
+// fullRowQuery returns the UPDATE for a full row. The argument is a bit mask: if bit i
+// is set, the statement also writes the column costlyColumns()[i].
 func fullRowQuery(which int) string {
 	query := fullRowColumns
 	for i, assignment := range [...]string{", name = ?1", ", ip = ?2", ", connection_status = ?19"} {
@@ -253,9 +255,9 @@ func (t *tx) writeFullRow(ours *record, r *infoRow) error {
 	return step(st)
 }
 
-// updateRecord updates an agent's record after its row was written. If the row has
-// values of unexpected types, the record is read back from the table and loses its
-// fingerprints.
+// updateRecord updates an agent's in-memory record after its row was written. If r has
+// values of unexpected types, which SQLite may have converted, the record is read back
+// from the table instead. That resets its fingerprints.
 func (t *tx) updateRecord(id agent.ID, r *infoRow) error {
 	if !r.hasExpectedTypes() {
 		return t.reloadRecord(id)
@@ -282,8 +284,9 @@ func (v *value) time() int64 {
 	return int64(v.number)
 }
 
-// onlyKeepalive reports whether all volatile columns other than last_keepalive equal
-// the stored record.
+// onlyKeepalive reports whether r's connection status, status code and disconnection
+// time equal those of the stored record, so that only the last keep-alive needs
+// writing.
 func (r *infoRow) onlyKeepalive(ours *record) bool {
 	status, code := &r.columns[colConnectionStatus], &r.columns[colStatusCode]
 	return status.kind == text && status.text == string(ours.status) && code.kind == number && code.number == ours.code &&

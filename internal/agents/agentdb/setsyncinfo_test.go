@@ -106,7 +106,8 @@ func TestSetSyncInfo_Labels(t *testing.T) {
 	}
 }
 
-// A worker may keep agents that the master has removed. The others are stored.
+// A worker may still send an agent that the master has removed. The other agents that
+// it sends must be stored anyway.
 func TestSetSyncInfo_RemovedAgentWithLabels(t *testing.T) {
 	s := start(t)
 	insert(t, s, 300)
@@ -178,8 +179,8 @@ func TestSetSyncInfo_NewestWins(t *testing.T) {
 				t.Fatal(err)
 			}
 			ours := dump(t, s, row)
-			// Apply the second report both in the same transaction as the first and on
-			// its own.
+			// Apply the second report twice: first in the same transaction as the first
+			// report, then on its own.
 			for _, text := range []string{tt.ours[:len(tt.ours)-1] + "," + tt.theirs[1:], tt.theirs} {
 				if err := s.SetSyncInfo(t.Context(), []byte(text)); err != nil {
 					t.Fatal(err)
@@ -206,7 +207,8 @@ func TestSetSyncInfo_Manager(t *testing.T) {
 	}
 }
 
-// A report carries every reported column and all labels from the worker to the master.
+// PendingInfo and SetSyncInfo together copy all of reportColumns and all labels from
+// the worker to the master.
 func TestSetSyncInfo_CarriesEverything(t *testing.T) {
 	worker, master := start(t), start(t)
 	insert(t, worker, 700)
@@ -281,7 +283,7 @@ func FuzzScanner(f *testing.F) {
 		}
 		var want any
 		if err := json.Unmarshal([]byte(input), &want); err != nil {
-			return // a number out of range
+			return // valid JSON, but a number is too large for float64
 		}
 		switch w := want.(type) {
 		case string:

@@ -24,7 +24,7 @@ const (
 	fileMode = 0o640
 
 	// logPages is the size of the write-ahead log that triggers a checkpoint, in pages.
-	// 16 MiB hold a full report of some ten thousand agents.
+	// These 16 MiB are enough to update the full rows of roughly ten thousand agents.
 	logPages = 4096
 
 	// maxCheckedSize is the largest file whose integrity Open checks. At this size the
@@ -84,13 +84,13 @@ type Store struct {
 	journal     *journal
 	hashCache   hashCache // the last result of GroupsHash
 
-	rowPool sync.Pool          // of *[]infoRow, for SetSyncInfo
+	rowPool sync.Pool          // holds *[]infoRow buffers for SetSyncInfo
 	recent  sqlitedb.StmtCache // prepared statements of Query
 
 	infoSignal, groupsSignal, replacedSignal signal
 
 	backupMu      sync.Mutex // held while a backup is made
-	hadGroupFiles bool       // Open upgraded a schema that kept groups in files
+	hadGroupFiles bool       // true if Open upgraded a schema that kept groups in files
 
 	// Only the writer uses these fields.
 	tx          *tx
@@ -135,7 +135,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	return s, nil
 }
 
-// load opens the file and reads the roster from it.
+// load opens the file and reads the agents' records into memory.
 func (s *Store) load(ctx context.Context) error {
 	db, err := s.openFile(ctx)
 	if err != nil {
@@ -192,9 +192,9 @@ func withAdvice(err error) error {
 	return err
 }
 
-// reopen closes the file, calls replace to swap it, and opens the result. It must run
-// inside runExclusive. If the new file can't be opened, the store returns errors until
-// another reopen succeeds.
+// reopen closes the database file, calls replace to exchange it, and opens the new
+// file. It must run inside runExclusive. If the new file can't be opened, the store
+// returns errors until another reopen succeeds.
 func (s *Store) reopen(ctx context.Context, replace func() error) error {
 	err := s.db.Load().Close()
 	if err == nil {
@@ -244,7 +244,7 @@ func ignoreStop(err error) error {
 func CheckOpen(ctx context.Context, path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil // the caller checks permissions
+		return nil // the file is missing or inaccessible; the caller checks permissions
 	}
 	if err := inUse(ctx, path); err != nil {
 		return err
@@ -262,7 +262,7 @@ func CheckOpen(ctx context.Context, path string) error {
 	if sqlitedb.IsBroken(err) || errors.Is(err, ErrNewSchema) || errors.Is(err, ErrNotAgents) {
 		return withAdvice(err)
 	}
-	return nil // only a writer can recover the file after some crashes
+	return nil // ignore other errors: after some crashes only a read-write open works
 }
 
 // signal wakes one receiver after a change. Several changes may merge into one wake-up.
@@ -272,8 +272,9 @@ func newSignal() signal { return make(signal, 1) }
 
 func (h signal) notify() { wakeup.Notify(h) }
 
-// InfoChanged returns a channel that receives a value soon after an agent starts
-// waiting to be reported, or changes while it waits. It supports one receiver.
+// InfoChanged returns a channel that receives a value soon after an agent gets changes
+// that must be sent to the master, even if it had unsent changes already. It supports
+// one receiver.
 func (s *Store) InfoChanged() <-chan struct{} { return s.infoSignal }
 
 // GroupsChanged returns a channel that receives a value soon after a group change that

@@ -61,8 +61,9 @@ func insert(t testing.TB, s *Store, n int) {
 	}
 }
 
-// skipIfShort skips a single-threaded test with thousands of rows under -short. The
-// race detector makes such a test about thirty times slower and can find nothing in it.
+// skipIfShort skips the test under -short. It is for single-threaded tests with
+// thousands of rows, which the race detector makes about thirty times slower although
+// they have no races to find.
 func skipIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
@@ -70,7 +71,8 @@ func skipIfShort(t *testing.T) {
 	}
 }
 
-// fullReport returns a worker's report for the agents with ids in [from, to].
+// fullReport returns the JSON that a worker sends to the master for the agents with ids
+// in [from, to].
 func fullReport(from, to int, node string, keepalive int64, status agent.Status) []byte {
 	out := []byte{'['}
 	for i := from; i <= to; i++ {

@@ -76,13 +76,15 @@ func closeAgent(dst []byte, labels int) []byte {
 	return append(dst, '}')
 }
 
-// SyncInfo returns a page of the agents that wait to be reported
-// (docs/protocol/agentdb-socket.md#sync-agent-info-get). It marks them as reported at
-// once, for callers that can't confirm. All callers share one cursor, which from sets
-// if it isn't nil. The cursor advances after a page with More set, and returns to 0
-// after any other.
+// SyncInfo returns a page of the agents that must be sent to the master
+// (docs/protocol/agentdb-socket.md#sync-agent-info-get). Unlike PendingInfo, it marks
+// them as synced at once, without waiting for a confirmation.
 //
-// An agent that is larger than a whole page is skipped and keeps waiting.
+// The page starts after a cursor that all callers share. If the argument "from" isn't
+// nil, the cursor is set to it first. The cursor advances if the page has More set, and
+// otherwise returns to 0.
+//
+// An agent that is larger than a whole page is skipped and stays unsynced.
 func (s *Store) SyncInfo(ctx context.Context, from *agent.ID) (Page, error) {
 	var page Page
 	err := s.writeInNewTx(ctx, false, func(t *tx) (err error) {
@@ -127,16 +129,16 @@ func (t *tx) syncInfo() (Page, error) {
 	return p.page(), nil
 }
 
-// pendingAgent identifies an agent that waits to be reported, and the version of its
-// record.
+// pendingAgent identifies an agent that must be sent to the master. seq is its
+// record.seq when it was listed, which reveals later changes.
 type pendingAgent struct {
 	id          agent.ID
 	seq         uint64
-	fingerprint uint64 // of the row that is sent, if requested
+	fingerprint uint64 // hash of the row that is sent; set only on request
 }
 
-// pendingInfo returns the agents with an id above after that wait to be reported,
-// ascending. A limit of 0 means all.
+// pendingInfo returns at most limit agents with id > after that must be sent to the
+// master, by ascending id. A limit of 0 means no limit.
 func (r *roster) pendingInfo(after agent.ID, limit int) []pendingAgent {
 	var list []pendingAgent
 	for a := range r.after(after) {
@@ -150,14 +152,14 @@ func (r *roster) pendingInfo(after agent.ID, limit int) []pendingAgent {
 	return list
 }
 
-// PendingInfo returns at most limit agents that wait to be reported to the master, by
+// PendingInfo returns at most limit agents that must be sent to the master, by
 // ascending id; 0 means no limit. Each chunk is a JSON array of about 64 KiB in the
-// format of SyncInfo. more is true if further agents wait.
+// format of SyncInfo. more is true if the limit left some agents out.
 //
-// Call confirm once the master has stored the chunks. It marks the agents as reported,
+// Call confirm once the master has stored the chunks. It marks the agents as synced,
 // except those that have changed in the meantime. Calling it twice, or never, is safe.
-// The marks reach the file with the next flush, so after a crash some agents may be
-// reported again.
+// The marks are written to the file with a delay, so after a crash some agents may be
+// sent again.
 func (s *Store) PendingInfo(ctx context.Context, limit int) (chunks [][]byte, more bool, confirm func(context.Context) error, err error) {
 	pending := s.roster.pendingInfo(0, limit)
 	if more = limit > 0 && len(pending) == limit; more {
@@ -167,8 +169,8 @@ func (s *Store) PendingInfo(ctx context.Context, limit int) (chunks [][]byte, mo
 		return nil, false, nil, err
 	}
 	if len(pending) > 0 {
-		// The rows are read after the list, so they are at least as new as its seq
-		// values.
+		// Read the rows only after making the list, so that the data sent is at least
+		// as new as the seq values that confirm will compare.
 		err = s.read(ctx, func(c *sqlitedb.Conn) (err error) {
 			chunks, err = pendingChunks(c, pending, false)
 			return err
@@ -189,7 +191,8 @@ func (s *Store) flushPending(ctx context.Context, pending []pendingAgent) error 
 	return s.flushRows(ctx, ids)
 }
 
-// confirmInfo marks agents as reported.
+// confirmInfo marks agents as synced with the master, unless they have changed since
+// they were listed.
 func (s *Store) confirmInfo(ctx context.Context, pending []pendingAgent) error {
 	return s.confirmEach(ctx, pending, func(t *tx, d pendingAgent) { t.setSyncreq(d.id, false) })
 }

@@ -162,7 +162,7 @@ func TestPendingInfo_IsMarkedWhenConfirmed(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// After a restart the same agents still wait to be reported.
+	// After a restart the same agents still have to be sent to the master.
 	s = startAt(t, s.o)
 	if after, _, _ := pendingIDs(t, s, 0); fmt.Sprint(after) != "[2 4 5]" {
 		t.Error(after)
@@ -248,7 +248,8 @@ func TestReportAll(t *testing.T) {
 	}
 	checkRoster(t, s)
 
-	// After a node restarts, its agents are reported only once they reconnect.
+	// After a worker restarts, it doesn't send its agents to the master until they
+	// reconnect.
 	if err := s.ResetConnections(ctx, synced); err != nil {
 		t.Fatal(err)
 	}

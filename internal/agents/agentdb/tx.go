@@ -5,12 +5,13 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// tx is the transaction in which the writer runs operations. It holds the connection
-// and the records changed so far.
+// tx is the transaction in which the writer goroutine runs operations. It holds the
+// connection and the agents' in-memory records that have changed so far.
 //
-// An operation that adds or removes an agent, or changes a column that a record holds,
-// must call add, remove or edit after its statement has succeeded. The roster gets
-// these changes after the commit.
+// Operations must keep these records in step with the table. After a successful
+// statement they call add for a new agent, remove for a deleted one, and edit if they
+// changed a column that is cached in [record]. The changes become visible to readers
+// after the commit.
 type tx struct {
 	s    *Store
 	c    *sqlitedb.Conn
@@ -42,8 +43,8 @@ func (t *tx) reset() {
 	t.journal.reset(t.s.journal.lastNumber)
 }
 
-// maxKeptRecords is the largest number of changed agents whose buffers reset keeps for
-// reuse.
+// maxKeptRecords limits the memory that reset keeps for reuse. If a transaction changed
+// more agents than this, its buffers are dropped.
 const maxKeptRecords = 8192
 
 // exec runs a statement with the given parameters. A nil *string is bound as NULL.

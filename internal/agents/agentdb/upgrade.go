@@ -15,7 +15,7 @@ import (
 )
 
 // firstGroupsVersion is the schema version of Wazuh 4.4. From this version on, the
-// table belongs determines an agent's groups and their order.
+// "belongs" table determines an agent's groups and their order.
 const firstGroupsVersion = 4
 
 // FileVersion is like ReadVersion for a file, which it opens read-only. It returns the
@@ -72,7 +72,8 @@ func (s *Store) upgradeOwnFile(ctx context.Context) (err error) {
 	return s.upgrade(ctx, db, version)
 }
 
-// suggestRestore warns if a master starts an empty database although it had one before.
+// suggestRestore logs a warning if a master starts with an empty database although
+// backups of an earlier one exist.
 func (s *Store) suggestRestore() {
 	if names, _ := s.Backups(); s.o.Master && len(names) > 0 {
 		s.log.Warn(fmt.Sprintf("The agent database is missing or empty, so agents have lost their groups. To get them back: 'testudo db restore %s'",
@@ -108,12 +109,13 @@ func deleteOrphans() []string {
 	}
 }
 
-// convertColumn is the sqlitedb.Conversion from all older versions.
+// convertColumn returns the SQL expression that fills a column from a table of any
+// older schema version, or "" if no conversion is needed. It is a sqlitedb.Conversion.
 func convertColumn(column string, old []string) string {
 	has := func(name string) bool { return slices.Contains(old, name) }
 	keepalive := epochOf("last_keepalive")
 	status := "connection_status"
-	if !has(status) { // before version 2
+	if !has(status) { // the column was added in schema version 2
 		status = "CASE WHEN id = 0 THEN 'active' WHEN last_keepalive IS NULL THEN 'never_connected' ELSE 'disconnected' END"
 	}
 	switch {
@@ -123,26 +125,27 @@ func convertColumn(column string, old []string) string {
 		return fmt.Sprintf("iif(id = 0, %d, %s)", managerKeepalive, keepalive)
 	case column == "agent.connection_status":
 		return status
-	case column == "agent.disconnection_time" && !has("disconnection_time"): // before version 3
+	case column == "agent.disconnection_time" && !has("disconnection_time"): // added in schema version 3
 		return "iif(" + status + " = 'disconnected', coalesce(" + keepalive + ", 0), 0)"
-	case column == "agent.register_ip" && !has("register_ip") && has("ip"): // early 3.x
+	case column == "agent.register_ip" && !has("register_ip") && has("ip"): // early Wazuh 3.x
 		return "ip"
-	case column == "agent.internal_key" && has("key"): // early 3.x
+	case column == "agent.internal_key" && has("key"): // early Wazuh 3.x
 		return "key"
-	case column == "belongs.priority" && !has("priority"): // before version 4
+	case column == "belongs.priority" && !has("priority"): // added in schema version 4
 		return "rowid"
 	}
 	return ""
 }
 
-// epochOf converts a column to seconds since 1970. Before 3.10 it held local time as text.
+// epochOf returns an SQL expression that converts a time column to seconds since 1970.
+// Wazuh before 3.10 stored local time as text.
 func epochOf(column string) string {
 	return fmt.Sprintf("iif(%[1]s LIKE '%%-%%:%%', unixepoch(%[1]s, 'utc'), %[1]s)", column)
 }
 
-// AgentView returns a WITH clause that makes an older file's agent table look upgraded,
-// for the columns that lists of agents need. It returns "" if the file needs no such
-// clause.
+// AgentView lets queries read an old database without upgrading it. It returns a WITH
+// clause that presents the agent table in the current schema, limited to the columns
+// needed to list agents. It returns "" if the file needs no such clause.
 func AgentView(c *sqlitedb.Conn) (string, error) {
 	old, err := sqlitedb.Columns(c, "agent")
 	if err != nil || slices.Contains(old, "connection_status") {
@@ -191,7 +194,7 @@ func splitGroups(text string) (names []string) {
 }
 
 // rewriteGroups sets an agent's groups and creates the missing ones. It doesn't update
-// the roster, so it is only for files that are being upgraded or rebuilt.
+// the in-memory records, so it is only for files that are being upgraded or rebuilt.
 func rewriteGroups(c *sqlitedb.Conn, id agent.ID, names []string) error {
 	if err := sqlitedb.Exec(c, "DELETE FROM belongs WHERE id_agent = ?1", id); err != nil {
 		return err

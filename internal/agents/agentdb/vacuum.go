@@ -8,8 +8,9 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Fragmentation returns two percentages: of consecutive B-tree pages that aren't
-// adjacent in the file, and of pages that are free. It reads the whole file.
+// Fragmentation returns two percentages. fragmentation is the share of B-tree pages
+// that don't directly follow their predecessor in the file, and free is the share of
+// unused pages. It reads the whole file.
 func (s *Store) Fragmentation(ctx context.Context) (fragmentation, free int, err error) {
 	err = s.read(ctx, func(c *sqlitedb.Conn) error {
 		fragmentation, free, err = measureFragmentation(c)

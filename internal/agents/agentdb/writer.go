@@ -41,7 +41,7 @@ type op struct {
 // fn runs on the writer's goroutine and must be quick. It shares the transaction with
 // other operations, so its successful statements are committed even if it returns an
 // error. That error is returned unchanged. fn may run a second time after a rollback.
-// It must record its changes to agents as described at tx.
+// It must also update the in-memory records of the agents that it changes; see [tx].
 //
 // If ctx is done before fn starts, fn doesn't run and write returns the context's
 // error. Once fn has started, write waits for it.
@@ -49,8 +49,8 @@ func (s *Store) write(ctx context.Context, durable bool, fn func(*tx) error) err
 	return s.submit(ctx, &op{fn: fn, durable: durable})
 }
 
-// writeInNewTx is like write, but commits all earlier operations first, so that fn sees
-// their changes in the roster.
+// writeInNewTx is like write, but commits all earlier operations first, so that their
+// changes are in s.roster when fn runs.
 func (s *Store) writeInNewTx(ctx context.Context, durable bool, fn func(*tx) error) error {
 	return s.submit(ctx, &op{fn: fn, durable: durable, needsNewTx: true})
 }
@@ -112,8 +112,8 @@ func (s *Store) writeLoop(ctx context.Context) error {
 	}
 }
 
-// commit runs a prefix of the batch in one transaction, answers these operations, and
-// returns the rest.
+// commit runs the first operations of the batch in one transaction and gives their
+// callers the results. It returns the operations that it didn't run.
 func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 	if o := batch[0]; o.exclusive != nil {
 		if o.Start() {
@@ -178,7 +178,7 @@ func (s *Store) recordMetrics(ran []*op, waiting int, took time.Duration) {
 	s.o.Metrics.Set(writesWaiting, float64(waiting+s.ops.Len()))
 }
 
-// finishAll wakes the callers that haven't given up.
+// finishAll wakes the caller of each operation, unless that caller has stopped waiting.
 func finishAll(batch []*op) {
 	for _, o := range batch {
 		if o.Start() {
