@@ -14,11 +14,12 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Source is the census's view of the agent database.
+// Source is the part of the agent database that a Census uses.
 type Source interface {
-	// DisconnectSilent marks as disconnected the active and pending agents whose id is
-	// above after and whose last keep-alive is older than silence. It returns a page of
-	// them as a JSON array of {"id":N}; more reports whether another page follows.
+	// DisconnectSilent marks agents as disconnected if they are active or pending and
+	// have sent no keep-alive for longer than silence. It considers only agents with id
+	// > after. It returns one page of the agents that it marked, as a JSON array of
+	// {"id":N}; more reports whether another page follows.
 	DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (page []byte, more bool, err error)
 	// FillUnknownTimes sets missing registration and disconnection times to now.
 	FillUnknownTimes(ctx context.Context) error
@@ -28,16 +29,17 @@ type Source interface {
 }
 
 const (
-	// synced is the sync_status of an agent that has timed out. The change isn't sent
-	// to other nodes, whether this node is a master or a worker.
+	// synced is the sync_status given to agents that time out. It keeps the change from
+	// being sent to other nodes, whether this node is a master or a worker.
 	synced = "synced"
 
 	maxSweepInterval = time.Minute
 	countInterval    = 5 * time.Second
 
 	condition = "agents-fell-silent"
-	// manySilent is the threshold for a health warning: at least this many agents, and
-	// more than half of the connected ones, must time out in the same sweep.
+	// manySilent is the threshold for a health warning. The warning is raised if one
+	// check finds that at least this many agents, and more than half of the connected
+	// ones, have timed out.
 	manySilent = 10
 )
 
@@ -63,7 +65,7 @@ type Census struct {
 	log *slog.Logger
 
 	published       map[string]bool // nodes that have a series in the metrics
-	connectedBefore int             // connected agents before a mass timeout; 0 if there was none
+	connectedBefore int             // agents connected before the health warning was raised; else 0
 	sweepFailures   logging.Recurring
 	countFailures   logging.Recurring
 	fillFailures    logging.Recurring
@@ -83,11 +85,11 @@ func New(cfg Config) *Census {
 	return &Census{cfg: cfg, log: cfg.Log, published: map[string]bool{}}
 }
 
-// Run counts the agents every five seconds and disconnects silent agents every minute,
-// or every Silence if that is shorter. It returns nil when ctx ends.
+// Run counts the agents every five seconds. It disconnects silent agents every minute,
+// or at intervals of Config.Silence if that is shorter. It returns nil when ctx ends.
 //
-// The first sweep runs only after Silence, so that agents have time to reconnect after
-// this node was down.
+// No agent is disconnected until Config.Silence has passed since the start, so that
+// agents have time to reconnect after this node was down.
 func (c *Census) Run(ctx context.Context) error {
 	count := time.NewTicker(countInterval)
 	defer count.Stop()

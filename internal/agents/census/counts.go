@@ -16,7 +16,7 @@ const (
 	// from other nodes and become metric labels.
 	maxNodes    = 256
 	otherNodes  = "other"
-	unknownNode = "unknown" // for agents that no node has reported
+	unknownNode = "unknown" // the node name used for agents that have no node
 )
 
 // Counts holds the number of agents, excluding agent 0.
@@ -52,7 +52,8 @@ func (c *Census) count(ctx context.Context) {
 	c.latest = counts
 	c.mu.Unlock()
 	c.publish(counts)
-	// Clear the warning once half of the agents are back, not counting removed ones.
+	// Clear the health warning about mass timeouts once half as many agents as before
+	// are connected again. Lower that target if agents were removed since.
 	if c.connectedBefore > 0 && counts.connected() >= min(c.connectedBefore, counts.Total)/2 {
 		c.connectedBefore = 0
 		c.cfg.Health.Clear(condition)

@@ -1,9 +1,10 @@
-// Package census tracks the status of agents (docs/agents.md#states). It marks agents that
-// have been silent for too long as disconnected, and publishes the number of agents by
-// status and node.
+// Package census tracks the status of agents (docs/agents.md#states). It marks agents
+// that have been silent for too long as disconnected, and publishes the number of
+// agents by status and node.
 //
-// Every node that runs its own agent database runs a census on it. A worker's results
-// stay on the worker: the master decides from its own database, in which the workers
-// update their agents' keep-alives. For the same reason nothing happens when a worker's
-// session ends. Its agents may be moving to another node, and the rest time out.
+// Every node that runs its own agent database runs a census on it. A worker doesn't
+// send its results to the master. The master decides from its own database, in which
+// the workers keep their agents' keep-alives up to date. For the same reason, the
+// master doesn't disconnect a worker's agents when it loses the worker: they either
+// move to another node or time out.
 package census

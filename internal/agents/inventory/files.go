@@ -28,7 +28,7 @@ func (s *Store) Exists(id agent.ID) bool {
 	s.mu.Lock()
 	h := s.open[id]
 	s.mu.Unlock()
-	return h != nil && !h.gone || s.onDisk(id) // an open database is rebuilt if its file is deleted
+	return h != nil && !h.gone || s.onDisk(id) // an open database counts: its file is rebuilt if deleted
 }
 
 func (s *Store) onDisk(id agent.ID) bool {
@@ -105,8 +105,8 @@ func (s *Store) create(path string) error {
 	})
 }
 
-// templateName is the name prefix of the temporary directories in which the template is
-// built.
+// templateName is the name prefix of the temporary directories in which newTemplate
+// builds an empty database.
 const templateName = ".template-"
 
 // template holds the bytes of an empty database. It is built on first use.
@@ -143,8 +143,8 @@ func newTemplate(dir string) (data []byte, err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
 	path := filepath.Join(work, "template.db")
-	// No deadline: this takes milliseconds, and all other requests for a new file wait
-	// for it.
+	// Don't use the caller's context: this takes only milliseconds, and all other
+	// requests that need a new database are waiting for the result.
 	ctx := context.Background()
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, Mode: fileMode, Rollback: true})
 	if err != nil {
@@ -167,7 +167,7 @@ type Removal string
 const (
 	Removed      Removal = "ok"
 	CannotClose  Removal = "Can't close"
-	CannotDelete Removal = "Can't delete" // also if the file doesn't exist
+	CannotDelete Removal = "Can't delete" // also returned if the file doesn't exist
 )
 
 // Remove closes and deletes the agents' databases. It interrupts requests that are

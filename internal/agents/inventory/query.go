@@ -10,12 +10,13 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// MaxReply is the maximum size in bytes of a reply on the wdb socket, including its
-// status word. SQL stops collecting rows beyond it.
+// MaxReply is the maximum size in bytes of a reply on the wdb socket, including the
+// leading "ok". Store.SQL stops collecting rows beyond this size.
 const MaxReply = 65536
 
-// routineWrite matches the statements that may write without Options.Writable. Wazuh's
-// API uses them to clear scan results, and its vulnerability detector to record scans.
+// routineWrite matches the statements that may write even if Options.Writable is false.
+// Wazuh's API uses them to clear scan results, and Wazuh's vulnerability detector uses
+// them to record scans.
 var routineWrite = regexp.MustCompile(`(?i)^\s*(delete from (fim_entry|pm_event)\s*;?\s*$|update vuln_metadata set |update sys_programs set cpe\b)`)
 
 // SQL runs the first statement in the text on the agent's database and returns the rows

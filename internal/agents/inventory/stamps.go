@@ -10,8 +10,9 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// stamp records a file's inode, size and modification time after the last request. The
-// zero value records only that the file existed.
+// stamp records a database file's inode, size and modification time after the last
+// request, to detect changes by other programs. The zero value records only that the
+// file existed.
 type stamp struct {
 	inode       uint64
 	size, mtime int64
@@ -35,11 +36,12 @@ func readStamp(path string) (st stamp, exists bool) {
 	return stamp{info.Ino, info.Size, info.Mtim.Nano()}, err == nil
 }
 
-// saveStampLocked records an agent's file after its last running request.
+// saveStampLocked records the stamp of an agent's file. Call it when the last running
+// request on that file has finished.
 func (s *Store) saveStampLocked(id agent.ID) {
 	path := s.path(id)
 	if _, logged := readStamp(path + "-wal"); logged {
-		s.stamps[id] = stamp{} // closing the database will change the file
+		s.stamps[id] = stamp{} // don't compare later: closing a WAL database changes the file
 	} else {
 		s.stamps[id], _ = readStamp(path)
 	}
@@ -54,7 +56,7 @@ func (s *Store) checkStampLocked(id agent.ID, isOpen bool) {
 	}
 	delete(s.stamps, id)
 	switch now, exists := readStamp(s.path(id)); {
-	case isOpen && now.inode != was.inode: // sqlitedb rebuilds the file and logs that
+	case isOpen && now.inode != was.inode: // no warning needed: sqlitedb rebuilds the file and logs it
 	case !isOpen && !exists:
 		s.o.Log.Warn("The database of an agent was deleted; its inventory is missing until the agent sends it again.", "file", s.path(id))
 	case was != stamp{} && now != was:

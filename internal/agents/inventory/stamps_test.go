@@ -14,7 +14,7 @@ func TestStore_LogsLostInventory(t *testing.T) {
 	remove := func(t *testing.T, s *Store) { must(t, os.Remove(s.path(1))) }
 	overwrite := func(t *testing.T, s *Store) {
 		must(t, os.WriteFile(s.path(1), s.template.data, fileMode))
-		must(t, os.Chtimes(s.path(1), time.Time{}, time.Unix(1, 0))) // file times are coarse
+		must(t, os.Chtimes(s.path(1), time.Time{}, time.Unix(1, 0))) // the clock may not have ticked, so force a different mtime
 	}
 	for name, tt := range map[string]struct {
 		maxOpen  int

@@ -25,7 +25,7 @@ type Options struct {
 	Dir      string        // directory of the databases: HOME/queue/db
 	Writable bool          // whether Store.SQL may write
 	MaxOpen  int           // limit on open files and on concurrent requests; 0 means 64
-	Timeout  time.Duration // per request; 0 means 30 s
+	Timeout  time.Duration // timeout of one request; 0 means 30 s
 	Log      *slog.Logger  // nil disables logging
 	Health   *status.Board // receives reports of deleted files that can't be rebuilt; may be nil
 	Backups  string        // directory for the backups taken before an upgrade; defaults to Dir
@@ -39,7 +39,7 @@ type Store struct {
 
 	mu     sync.Mutex
 	open   map[agent.ID]*handle
-	stamps map[agent.ID]stamp // for files without a running request
+	stamps map[agent.ID]stamp // last known state of each file that no request is using
 	clock  uint64             // counts uses, to find the least recently used handle
 	closed bool
 }
@@ -49,7 +49,7 @@ type handle struct {
 	ready chan struct{} // closed when db or err is set, or the removal is done
 	db    *sqlitedb.DB
 	err   error
-	gone  bool // a placeholder from Store.block; waiters must look the agent up again
+	gone  bool // true for a placeholder from Store.block; waiters must retry
 
 	// Guarded by Store.mu.
 	users int
@@ -131,8 +131,8 @@ func (s *Store) withDB(ctx context.Context, id agent.ID, fn func(context.Context
 }
 
 // acquire opens the agent's database if necessary and returns its handle, which the
-// caller must release. The caller holds one of s.slots, so an idle handle can always be
-// evicted.
+// caller must release. The caller must hold one of s.slots. There are MaxOpen of those,
+// so if MaxOpen files are open, at least one is idle and can be closed.
 func (s *Store) acquire(ctx context.Context, id agent.ID) (*handle, error) {
 	for {
 		h, victim, mine, err := s.enter(id)
@@ -169,9 +169,9 @@ func (s *Store) acquire(ctx context.Context, id agent.ID) (*handle, error) {
 	}
 }
 
-// enter returns the agent's handle and counts the caller as a user. If mine is true the
-// handle is new: the caller must close the evicted victim, if any, and then open the
-// database.
+// enter returns the agent's handle and adds the caller to its users. If mine is true,
+// the handle is new and the caller must open its database. Before that, the caller must
+// close victim, the handle that was evicted to make room, if it isn't nil.
 func (s *Store) enter(id agent.ID) (h, victim *handle, mine bool, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

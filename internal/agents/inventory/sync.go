@@ -20,8 +20,8 @@ import (
 // DELETED. record is a JSON object. Sync returns ErrSync, ErrOpen, ErrClosed or the
 // context's error.
 //
-// Unlike Wazuh, it keeps numbers of up to 63 bits, and records with an empty key
-// replace one another.
+// Sync differs from Wazuh in two ways: it stores integers of up to 63 bits intact, and
+// a record with an empty key replaces an earlier one with an empty key.
 func (s *Store) Sync(ctx context.Context, id agent.ID, kind, operation string, record []byte) error {
 	err := s.sync(ctx, id, kind, operation, record)
 	switch {
@@ -171,7 +171,8 @@ func (r rule) values(v any) (insert, update any, err error) {
 	return n, n, err
 }
 
-// number parses a decimal number by the rule. A nil result means NULL.
+// number parses a decimal number and applies the rule's range limits. A nil result
+// means NULL.
 func (r rule) number(written string) (any, error) {
 	f, err := strconv.ParseFloat(written, 64)
 	if err != nil || math.IsNaN(f) || math.IsInf(f, 0) {

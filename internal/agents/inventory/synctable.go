@@ -14,13 +14,14 @@ type rule int
 const (
 	text     rule = iota // text; an empty string becomes NULL
 	plain                // text that may be empty; an absent value is inserted as ""
-	integer              // an absent value is inserted as 0
+	integer              // integer; an absent value is inserted as 0
 	positive             // integer; NULL unless greater than 0
 	speed                // like positive, but keeps the fraction
 	percent              // like positive, but NULL above 100
 )
 
-// fixedColumn is a column that records have no value for.
+// fixedColumn is a column that gets a constant value, because inventory records have no
+// value for it.
 type fixedColumn struct {
 	name  string
 	value any // written on insert only
@@ -63,7 +64,8 @@ func keys(columns ...column) []column {
 
 func key(name string) column { return column{name: name, rule: text, key: true} }
 
-// tableOf returns the table of a kind of record.
+// tableOf returns the table that stores inventory records of the given kind, such as
+// "packages".
 func tableOf(kind string) (syncTable, bool) {
 	t := syncTable{fixed: []fixedColumn{{"scan_id", 0}}}
 	switch kind {

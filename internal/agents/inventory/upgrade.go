@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// noTables is the version of an empty file.
+// noTables is the schema version that readVersion returns for an empty file.
 const noTables = -1
 
 // readVersion returns the schema version. It is 0 for files from Wazuh releases before
@@ -35,7 +35,8 @@ func readVersion(ctx context.Context, db *sqlitedb.DB) (version int, err error) 
 	return version, err
 }
 
-// makeCurrent upgrades an older database, and reports whether it may be written.
+// makeCurrent upgrades a database that has an older schema. It returns false if the
+// database must only be read, because it is too new or the upgrade failed.
 func (s *Store) makeCurrent(ctx context.Context, db *sqlitedb.DB, version int) bool {
 	switch {
 	case version > schemaVersion:
@@ -79,8 +80,10 @@ func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version int) error
 	return nil
 }
 
-// convertColumn is the sqlitedb.Conversion from all older versions. Vulnerabilities of
-// version 7 lack their type and are dropped; the next scan finds them again.
+// convertColumn returns the SQL expression that fills a column from a table of any
+// older schema version, or "" if no conversion is needed. It is a sqlitedb.Conversion.
+// Vulnerability rows of schema version 7 have no type and are dropped; the next scan
+// finds them again.
 func convertColumn(column string, old []string) string {
 	table, name, _ := strings.Cut(column, ".")
 	has := func(name string) bool { return slices.Contains(old, name) }
@@ -91,17 +94,17 @@ func convertColumn(column string, old []string) string {
 		return "coalesce(nullif(" + name + ", ''), " + value + ")"
 	}
 	switch {
-	case column == "fim_entry.attributes" && has(name) && !has("checksum"): // before version 4
+	case column == "fim_entry.attributes" && has(name) && !has("checksum"): // before schema version 4
 		return attributeNames()
-	case column == "fim_entry.full_path" && !has(name): // before version 6
+	case column == "fim_entry.full_path" && !has(name): // before schema version 6
 		return "file"
-	case column == "fim_entry.type" && has(name): // before version 6
+	case column == "fim_entry.type" && has(name): // before schema version 6
 		return "iif(type = 'registry', 'registry_key', type)"
-	case strings.HasPrefix(table, "sys_") && name == "checksum": // before version 7
+	case strings.HasPrefix(table, "sys_") && name == "checksum": // before schema version 7
 		return orElse("'legacy'")
-	case column == "sca_check.result" && has("status"): // before version 10
+	case column == "sca_check.result" && has("status"): // before schema version 10
 		return "iif(status = 'Not applicable', 'not applicable', result)"
-	case column == "sys_programs.format", column == "sys_programs.location": // in the key since version 11
+	case column == "sys_programs.format", column == "sys_programs.location": // in the primary key since schema version 11
 		return orElse("''")
 	}
 	return ""
@@ -123,13 +126,15 @@ func attributeNames() string {
 	return "iif(typeof(attributes) = 'integer', nullif(concat_ws(', ', " + strings.Join(terms, ", ") + "), ''), attributes)"
 }
 
-// closeIfOverwritten examines a database after a request has failed with cause. If the
-// file has become empty, older or damaged since it was opened, it closes the database,
-// moves a damaged file aside and returns true: the request is worth a retry.
+// closeIfOverwritten checks, after a request has failed with the error cause, whether
+// the file was emptied, damaged or replaced by an older one since it was opened. If so,
+// it closes the database, renames the file if it is damaged, and returns true to tell
+// the caller to retry the request.
 func (s *Store) closeIfOverwritten(ctx context.Context, id agent.ID, h *handle, cause error) bool {
 	version, err := readVersion(ctx, h.db)
 	damaged := sqlitedb.IsBroken(cause) || sqlitedb.IsBroken(err)
-	// A deleted read-only database isn't rebuilt, because our log message told the
+	// Also start afresh if a database that we opened read-only was deleted. sqlitedb
+	// doesn't rebuild such a file, because the warning in makeCurrent tells the
 	// operator to delete it.
 	stale := errors.Is(err, sqlitedb.ErrReadOnly) && !s.onDisk(id)
 	if !damaged && !stale && (err != nil || version == schemaVersion) {

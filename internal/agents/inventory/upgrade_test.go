@@ -19,7 +19,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// oldFile makes a database with the traits of a version that an upgrade has to convert.
+// oldFile creates a database of an old schema version. It contains mainly the tables
+// and values that an upgrade from that version must convert.
 func oldFile(t *testing.T, path string, version int) {
 	t.Helper()
 	steps := map[int][]string{

@@ -68,8 +68,9 @@ func validUTF8(text []byte) string {
 // separator separates the OS description from the product name.
 const separator = " - "
 
-// parseProduct parses the first line, "SYSTEM - PRODUCT / SUM". A host or kernel name
-// may contain the separator, so it splits at the one before "Wazuh v".
+// parseProduct parses the first line, "SYSTEM - PRODUCT / SUM". SYSTEM may itself
+// contain " - " in a host or kernel name, so the line is split at the " - " that
+// precedes "Wazuh v".
 func (r *Report) parseProduct(line string) {
 	at := strings.LastIndex(line, separator+"Wazuh v")
 	if at < 0 {

@@ -10,8 +10,9 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// corrections overrides, by keep-alive form, the columns that the recorded manager got
-// wrong: it parses past the closing bracket for newer Windows agents.
+// corrections holds the right values for columns that the recorded Wazuh manager got
+// wrong, keyed by the name of the sample keep-alive. For newer Windows agents, that
+// manager reads the version past the closing bracket.
 var corrections = map[string]map[string]string{
 	"windows-4.14.3": {"os_version": "10.0.22631.4037", "os_build": "22631.4037", "os_arch": "x86_64"},
 }

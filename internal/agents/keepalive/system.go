@@ -8,11 +8,11 @@ type System struct {
 	Name     *string // "Ubuntu", "Microsoft Windows 10 Pro"
 	Platform *string // "ubuntu", "windows"
 	Version  *string // "22.04.3 LTS", "10.0.19045.3803"
-	Major    *string // digits as sent: "22"
-	Minor    *string // "04"
+	Major    *string // major version, exactly as sent: "22"
+	Minor    *string // minor version, exactly as sent: "04"
 	Build    *string // Windows only: "19045.3803"
 	Codename *string // "Jammy Jellyfish"
-	Uname    *string // the text before the bracket
+	Uname    *string // the part of the OS description before " ["
 	Arch     *string // "x86_64"
 }
 
@@ -83,7 +83,8 @@ func splitVersion(version string) (major, minor, build *string) {
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// architectures lists the known architecture names; the first match wins.
+// architectures lists the known architecture names. If an OS description contains
+// several, the first in this list is used.
 var architectures = [...]string{
 	"x86_64", "i386", "i686", "sparc", "amd64", "i86pc", "ia64", "AIX", "armv6", "armv7", "aarch64", "arm64",
 }

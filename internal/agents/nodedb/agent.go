@@ -23,7 +23,7 @@ type Filter struct {
 	Limit   int    // maximum number of agents; 0 for no limit
 }
 
-// Counts holds the number of agents, excluding the node's own entry 000.
+// Counts holds the number of agents, excluding the manager (id 000).
 type Counts struct {
 	Total    int                       `json:"total"`
 	ByStatus map[string]int            `json:"by_status"`

@@ -40,8 +40,8 @@ type selection struct {
 	total, given int
 }
 
-// offer counts a if it matches the filter, and passes it to s.each if it is also within
-// the filter's After and Limit.
+// offer adds the agent to the total if it matches the filter. If it is also within the
+// filter's After and Limit, offer passes it to s.each.
 func (s *selection) offer(a Agent) error {
 	f := s.filter
 	if !f.matches(a) {

@@ -36,7 +36,8 @@ func Query[R any](ctx context.Context, c *wdb.Conn, statement string) (rows []R,
 	return rows, nil
 }
 
-// Count runs a statement that selects one number as column n. It returns 0 without a row.
+// Count runs a statement that selects one number in a column named "n". It returns 0 if
+// the statement returns no row.
 func Count(ctx context.Context, c *wdb.Conn, statement string) (int, error) {
 	rows, err := Query[countRow](ctx, c, statement)
 	if err != nil || len(rows) == 0 {
@@ -45,9 +46,9 @@ func Count(ctx context.Context, c *wdb.Conn, statement string) (int, error) {
 	return rows[0].N, nil
 }
 
-// Walk calls each for up to limit rows (0 for all) with ids above after, fetching them
-// page by page. page returns the statement for one page. each returns the id of its
-// row.
+// Walk fetches the rows with id > after, page by page, and stops after limit rows (0
+// means no limit). The function page must return the SQL statement for one page. The
+// function each is called for every row and must return the row's id.
 func Walk[R any](ctx context.Context, c *wdb.Conn, page func(after int64, limit int) string, after int64, limit int, each func(R) (id int64, err error)) error {
 	size := startPage
 	for given := 0; limit == 0 || given < limit; {
@@ -100,13 +101,14 @@ func (q sqlBackend) counts(ctx context.Context) (c Counts, err error) {
 
 func (q sqlBackend) close() error { return q.conn.Close() }
 
-// ErrNoFile is returned, together with wdb.ErrNoServer, for a home without a database.
+// ErrNoFile is returned, together with wdb.ErrNoServer, if the installation directory
+// has no database file.
 var ErrNoFile = errors.New("the node has not run")
 
 // fileBackend reads the database file directly.
 type fileBackend struct {
 	db   *sqlitedb.DB
-	view string // prefix of each statement that adapts the schema of an older release
+	view string // WITH clause that makes an older schema look current; may be ""
 }
 
 func openFile(ctx context.Context, path string) (*fileBackend, error) {
@@ -139,7 +141,7 @@ func (b *fileBackend) list(ctx context.Context, f Filter, each func(Agent) error
 		if err != nil {
 			return err
 		}
-		later, err := agentdb.LeftInJournal(c) // keep-alives that a killed node didn't apply
+		later, err := agentdb.LeftInJournal(c) // newer keep-alives, left in the journal if the node was killed
 		if err != nil {
 			return err
 		}

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/agents/wdb"
 )
 
-// FilePath is the agent database, relative to a home.
+// FilePath is the path of the agent database, relative to the installation directory.
 const FilePath = "queue/db/global.db"
 
 // Origin names the data source of a Reader.
@@ -36,16 +36,16 @@ type backend interface {
 
 // Reader reads the agents of one node. It is safe for concurrent use.
 type Reader struct {
-	conn  *wdb.Conn // nil without a socket
-	local backend   // a file or a list; nil for a socket
+	conn  *wdb.Conn // the database socket; nil if local is set
+	local backend   // the database file or an in-memory list; nil if conn is set
 
 	mu     sync.Mutex
-	origin Origin // Served until the server rejects an extension command
+	origin Origin // for a socket: Served, or Asked once an extension was rejected
 }
 
-// Open returns a Reader for the database in a home. It uses the socket if a process
-// serves it, and the database file otherwise. If neither is available, the error is
-// wdb.ErrNoServer.
+// Open returns a Reader for the database in the installation directory home. It uses
+// the socket if a process serves it, and the database file otherwise. If neither is
+// available, the error is wdb.ErrNoServer.
 func Open(ctx context.Context, home string) (*Reader, error) {
 	conn, err := wdb.ConnectHome(ctx, home)
 	if err == nil {
@@ -70,7 +70,8 @@ func OpenSocket(ctx context.Context, path string) (*Reader, error) {
 	return &Reader{conn: conn, origin: Served}, nil
 }
 
-// Origin returns the data source. For a socket, it is final only after the first query.
+// Origin returns the data source. For a socket, the first query may still change it
+// from Served to Asked.
 func (r *Reader) Origin() Origin {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -85,11 +86,11 @@ func (r *Reader) Close() error {
 	return r.conn.Close()
 }
 
-// List calls each for the agents that f selects, in order of id. It returns the number
-// of agents that match f, ignoring f.After and f.Limit. If each fails, List stops and
-// returns that error.
+// List calls the function each for every agent that f selects, in order of id. It
+// returns the number of agents that match f, ignoring f.After and f.Limit. If each
+// returns an error, List stops and returns it.
 func (r *Reader) List(ctx context.Context, f Filter, each func(Agent) error) (total int, err error) {
-	if strings.Contains(f.Status+f.Node, ",") { // the backends filter by only one status and one node
+	if strings.Contains(f.Status+f.Node, ",") { // backends accept only one status and one node, so filter here
 		s := selection{filter: f, each: each}
 		_, err := r.List(ctx, Filter{Version: f.Version, Group: f.Group, Name: f.Name}, s.offer)
 		return s.total, err
@@ -110,9 +111,9 @@ func (r *Reader) Counts(ctx context.Context) (c Counts, err error) {
 	return c, err
 }
 
-// withBackend runs query on the best available backend. If the server rejects our
-// extension commands, it switches to SQL for good and runs query again. That is safe
-// because the rejection comes before any result.
+// withBackend runs query on the best available backend. If the server rejects Testudo's
+// extension commands, the Reader switches to plain SQL permanently and runs query
+// again. That is safe because the first attempt can't have delivered any results.
 func (r *Reader) withBackend(query func(backend) error) error {
 	if r.local != nil {
 		return query(r.local)

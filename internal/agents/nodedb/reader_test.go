@@ -23,8 +23,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// newHome creates a home with a database of that many agents. Its path is short enough
-// for a socket.
+// newHome creates an installation directory whose database has the given number of
+// agents. Its path is short enough for a Unix socket.
 func newHome(t *testing.T, agents int) string {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -53,7 +53,8 @@ func newHome(t *testing.T, agents int) string {
 	return dir
 }
 
-// open opens the database of a home and creates the columns that the tests need.
+// open opens the database in the installation directory dir, and creates an agent table
+// with the columns that the tests need.
 func open(t *testing.T, dir string) *sqlitedb.DB {
 	t.Helper()
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{
@@ -69,7 +70,7 @@ func open(t *testing.T, dir string) *sqlitedb.DB {
 	return db
 }
 
-// serveSQLOnly imitates wazuh-db: it serves the home's database and rejects every
+// serveSQLOnly imitates wazuh-db: it serves the database in dir and rejects every
 // command except "global sql".
 func serveSQLOnly(t *testing.T, dir string) {
 	t.Helper()
@@ -105,7 +106,7 @@ func serveSQLOnly(t *testing.T, dir string) {
 	t.Cleanup(func() { db.Close() })
 }
 
-// serve answers requests on the home's database socket until the test ends.
+// serve answers requests on the database socket in dir until the test ends.
 func serve(t *testing.T, dir string, answer func(request string) string) {
 	t.Helper()
 	ln, err := unixsock.Listen(filepath.Join(dir, wdb.SocketPath), 0o660, -1, -1)

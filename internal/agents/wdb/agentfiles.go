@@ -12,7 +12,8 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// cannotOpen returns a handler for an actor whose database this node doesn't have.
+// cannotOpen returns a handler that fails every request. It is for a Wazuh database,
+// such as "task", that this node doesn't have.
 func cannotOpen(name string) func(context.Context, string) reply {
 	return func(context.Context, string) reply { return fail("Couldn't open DB " + name) }
 }
@@ -41,8 +42,8 @@ func (s *Server) handleAgent(ctx context.Context, rest string) reply {
 	return s.actors["agent"].answer(ctx, agentID(id), rest)
 }
 
-// strictID parses a whole word as a number. An empty word is 0, and a number that is
-// out of range is clamped.
+// strictID parses word as a number and, unlike the function number, rejects trailing
+// characters. An empty word is 0, and a number that is out of range is clamped.
 func strictID(word string) (int64, bool) {
 	word = strings.TrimLeft(word, " \t\n\v\f\r")
 	if word == "" {
@@ -55,8 +56,8 @@ func strictID(word string) (int64, bool) {
 	return n, err == nil
 }
 
-// noOp answers the verbs that control Wazuh's transactions. There is nothing to do,
-// because every write is committed before its reply is sent.
+// noOp answers the commands that control transactions in Wazuh, such as "commit". There
+// is nothing to do, because every write is committed before its reply is sent.
 func noOp(context.Context, string) reply { return ok() }
 
 func (s *Server) agentSQL(ctx context.Context, id agent.ID, args string) reply {
@@ -176,7 +177,8 @@ func (s *Server) removeFiles(ctx context.Context, args string) reply {
 	return append(r, "}}"...)
 }
 
-// fileID parses an agent id and reports whether it is valid in a database's file name.
+// fileID parses the id of an agent whose database file is to be removed. It returns
+// false unless the word is a non-negative 32-bit number.
 func fileID(word string) (agent.ID, bool) {
 	n, valid := strictID(word)
 	return agentID(n), valid && n >= 0 && int64(agentID(n)) == n

@@ -23,8 +23,9 @@ func (s *Server) byAgentID(query func(*store, context.Context, agent.ID) (agentd
 	}
 }
 
-// members reads the members of a JSON argument. A required member that is missing or
-// has the wrong type sets bad, so the caller checks only once, at the end.
+// members reads the members of a request's JSON object. If a required member is missing
+// or has the wrong type, the field bad is set, so the caller needs to check only once,
+// at the end.
 type members struct {
 	value
 	args string
@@ -39,7 +40,7 @@ func object(args string) (*members, reply) {
 	return &members{value: v, args: args}, nil
 }
 
-// id returns the required number "id".
+// id returns the required numeric member "id".
 func (m *members) id() agent.ID { return agent.ID(m.number("id")) }
 
 func (m *members) number(name string) int64 {
@@ -56,8 +57,9 @@ func (m *members) string(name string) string {
 
 func (m *members) optional(name string) *string { return m.get(name).optional() }
 
-// update answers a verb that takes a JSON object and returns no rows. do reads the
-// members and returns the action, which runs only if all members were valid.
+// update answers a command that takes a JSON object and returns no rows. The function
+// do reads the object's members and returns the action to perform. The action runs only
+// if all members were valid.
 func (s *Server) update(args string, do func(*members) func() error) reply {
 	m, bad := object(args)
 	if bad != nil {
@@ -121,7 +123,7 @@ func (s *Server) updateStatusCode(ctx context.Context, args string) reply {
 		id, code, sync := m.id(), m.number("status_code"), m.string("sync_status")
 		version := m.optional("version")
 		if version == nil && m.get("version").d != nil {
-			m.bad = true // version is the only optional member whose type is checked
+			m.bad = true // unlike other optional members, version must be a string if present
 		}
 		return func() error { return s.store.UpdateStatusCode(ctx, id, code, sync, version) }
 	})
@@ -131,7 +133,7 @@ func (s *Server) deleteAgent(ctx context.Context, args string) reply {
 	const text = "Error deleting agent from agent table in global.db."
 	id, digits := number(args)
 	if !digits {
-		return fail(text) // otherwise this would delete agent 0
+		return fail(text) // otherwise the id would be taken as 0, deleting the manager's row
 	}
 	return s.okOrFail(s.store.DeleteAgent(ctx, agentID(id)), text)
 }

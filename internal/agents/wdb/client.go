@@ -14,11 +14,10 @@ import (
 // ErrRequestTooLong is returned when a request is longer than MaxRequest.
 var ErrRequestTooLong = errors.New("request too long for the database socket")
 
-// ClientOptions configures a Client. A zero field gets the default named in its
-// comment.
+// ClientOptions configures a Client. A field that is zero gets its default.
 type ClientOptions struct {
-	Connections int           // size of the connection pool; 4
-	Timeout     time.Duration // timeout of one request; 30 s
+	Connections int           // size of the connection pool; default 4
+	Timeout     time.Duration // timeout of one request; default 30 s
 }
 
 // Client sends requests to a database socket over a small pool of connections. It
@@ -64,8 +63,8 @@ func (c *Client) Close() error {
 	return errors.Join(errs...)
 }
 
-// Call sends a request and returns the reply's first word and the rest. Errors with a
-// number are *fault.Error (docs/errors.md):
+// Call sends a request and returns the reply, split into its first word and the rest.
+// It may return a *fault.Error with one of these codes (docs/errors.md):
 //   - 2003: the reply is "err TEXT"; TEXT is the error's extra message
 //   - 2005: the database is unreachable
 //   - 2007: the connection failed or the reply is malformed
@@ -134,8 +133,8 @@ func (c *Client) exchange(ctx context.Context, request string) ([]byte, error) {
 		}
 		conn.Close()
 		conn = nil
-		// A pooled connection is dead after the server has restarted. Retry on a new
-		// one.
+		// A pooled connection may be dead because the server has restarted. If the
+		// request wasn't sent, retry on a new connection.
 		if _, unsent := errors.AsType[*unixsock.UnsentError](err); unsent && kept {
 			continue
 		}
@@ -149,8 +148,8 @@ func (c *Client) run(ctx context.Context, request string) error {
 	return err
 }
 
-// Refusal returns the TEXT of an "err TEXT" reply from an error of Client. ok is false
-// for any other error.
+// Refusal extracts TEXT from the error that a Client returns for an "err TEXT" reply.
+// ok is false for any other error.
 func Refusal(err error) (text string, ok bool) {
 	e, is := errors.AsType[*fault.Error](err)
 	if !is || e.Code != fault.DatabaseRefused {

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// SocketPath is where a node serves its database, relative to its home.
+	// SocketPath is the path of the database socket, relative to the installation
+	// directory.
 	SocketPath = "queue/db/wdb"
 
 	// MaxRequest is the size of the largest request, in bytes.
@@ -56,15 +57,15 @@ func parseReply(reply []byte) (Status, []byte) {
 
 // RefusedError is a reply "err TEXT".
 type RefusedError struct {
-	Command string // the actor and verb of the request, without its arguments
+	Command string // the first two words of the request, such as "global sql"
 	Text    string
 }
 
 func (e *RefusedError) Error() string { return e.Command + ": " + e.Text }
 
-// Conn is one connection to a database, for commands and lab tools: its calls have no
-// timeout of their own, and its errors no number. A node uses a Client, which pools
-// Conns. Calls run one at a time. A Conn is unusable after ErrLost.
+// Conn is a single connection to a database socket, meant for CLI commands and lab
+// tools. Nodes use a Client instead, which pools connections and adds timeouts and
+// numbered errors. Calls on a Conn run one at a time. It is unusable after ErrLost.
 type Conn struct {
 	client *unixsock.Client
 	path   string
@@ -80,7 +81,7 @@ func Connect(ctx context.Context, path string) (*Conn, error) {
 	return c, err
 }
 
-// ConnectHome connects to the database of the node with the given home.
+// ConnectHome connects to the database socket in the installation directory home.
 func ConnectHome(ctx context.Context, home string) (*Conn, error) {
 	return Connect(ctx, filepath.Join(home, SocketPath))
 }
@@ -123,8 +124,8 @@ func (c *Conn) Do(ctx context.Context, command string) error {
 // Close closes the connection and aborts a running call.
 func (c *Conn) Close() error { return c.client.Close() }
 
-// firstWords returns a command's actor and verb, for error messages. The arguments may
-// contain secrets.
+// firstWords returns the first two words of a command, for error messages. The
+// arguments are left out because they may contain secrets.
 func firstWords(command string) string {
 	words := strings.SplitN(command, " ", 3)
 	return strings.Join(words[:min(len(words), 2)], " ")

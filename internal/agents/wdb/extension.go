@@ -13,12 +13,12 @@ import (
 
 // Limits of one list-agents reply.
 const (
-	listBytes = replyBytes - 16 // leaves space for the status word and the closing brackets
+	listBytes = replyBytes - 16 // leaves space for the leading "ok" or "due" and the closing brackets
 	listRows  = 1024
 
-	// An agent that doesn't fit into a reply is truncated to cutText bytes per field
-	// and cutGroups bytes of group names. JSON escapes can make each byte six times as
-	// long.
+	// If a single agent doesn't fit into a reply, each of its fields is truncated to
+	// cutText bytes and its group names to cutGroups bytes in total. The limits allow
+	// for JSON escapes, which can turn one byte into six.
 	cutText   = 1024
 	cutGroups = 4096
 )
@@ -50,7 +50,7 @@ func (s *Server) listAgents(ctx context.Context, args string) reply {
 		body = agents[i].AppendJSON(body)
 		if i == 0 && len(body) > listBytes {
 			shorten(&agents[i])
-			body = agents[i].AppendJSON(body[:before]) // with an empty page, the client would page forever
+			body = agents[i].AppendJSON(body[:before]) // it must fit: an empty page would make the client loop forever
 		}
 		if len(body) > listBytes {
 			body, more = body[:before], true

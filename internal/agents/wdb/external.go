@@ -15,13 +15,13 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// ErrBadName is returned for an invalid group name, which could change the meaning of a
-// command.
+// ErrBadName is returned for an invalid group name. Such a name isn't sent, because it
+// could change the meaning of the command.
 var ErrBadName = errors.New("invalid group name")
 
-// External accesses an agent database that another program serves, through the commands
-// of its socket. Methods with the same name as in agentdb.Store behave the same, as far
-// as the commands allow.
+// External accesses an agent database that belongs to another program, by sending
+// commands to its socket. Its methods behave like those of the same name in
+// agentdb.Store, as far as the socket's commands allow.
 type External struct {
 	client *Client
 	log    *slog.Logger
@@ -65,7 +65,7 @@ func (e *External) SQL(ctx context.Context, statement string) ([]byte, error) {
 	return p.JSON, err
 }
 
-// Tasks returns the task database behind the same socket.
+// Tasks returns a client for Wazuh's task database, which is served on the same socket.
 func (e *External) Tasks() Tasks { return Tasks{e} }
 
 // Tasks is the database of Wazuh's task manager, which tracks agent upgrades.

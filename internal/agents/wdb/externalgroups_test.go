@@ -44,7 +44,7 @@ func checkSetGroups(t *testing.T, e *External) {
 	if err := e.SetGroups(t.Context(), change); err != nil {
 		t.Error(err)
 	}
-	change.Data[0].Groups = []string{"nope"} // fails the first of several requests
+	change.Data[0].Groups = []string{"nope"} // an unknown group makes the first of several requests fail
 	if err := e.SetGroups(t.Context(), change); !errors.Is(err, agentdb.ErrSetGroups) {
 		t.Errorf("unknown group: %v", err)
 	}

@@ -16,8 +16,8 @@ import (
 // truncated.
 const rowsAtOnce = 500
 
-// eachRow pages through a query and calls take for each row. next returns the SQL
-// statement for the next limit rows.
+// eachRow pages through a query and calls take for each row. The function next must
+// return the SQL statement for the next page, with at most limit rows.
 func eachRow[T any](ctx context.Context, e *External, next func(limit int) string, take func(T)) error {
 	for limit := rowsAtOnce; ; {
 		rows, err := rowsOf[T](ctx, e, "global sql "+next(limit))
@@ -113,9 +113,9 @@ func (e *External) CountAgents(ctx context.Context) (map[string]map[agent.Status
 	return counts, nil
 }
 
-// EachNode calls f with the node of each existing agent in ids, in order of id. A nil
-// ids means all agents, including agent 0. The node is "" or "unknown" for an agent
-// that has none.
+// EachNode calls f with the node name of each agent in ids, skipping unknown agents. If
+// ids is nil, it visits all agents, including the manager (id 0), in order of id. The
+// name is "" or "unknown" for an agent that has no node.
 func (e *External) EachNode(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error {
 	if ids == nil {
 		return e.nodesWhere(ctx, "1", f)

@@ -35,20 +35,20 @@ func (e *External) UpdateSeen(ctx context.Context, ids []agent.ID, sync string) 
 	return nil
 }
 
-// UpdateArrival records that an agent has connected. The command can't set the agent's
-// node; its first keep-alive does that.
+// UpdateArrival records that an agent has connected. It ignores the node, because the
+// socket's command can't set it; the node is stored with the agent's first keep-alive.
 func (e *External) UpdateArrival(ctx context.Context, id agent.ID, _, sync string) error {
 	return e.UpdateKeepalive(ctx, id, string(agent.Pending), sync)
 }
 
-// UpdateConnectionStatus records an agent's connection status and the code for its
-// reason.
+// UpdateConnectionStatus records an agent's connection status and the status code that
+// explains it.
 func (e *External) UpdateConnectionStatus(ctx context.Context, id agent.ID, status, sync string, code int64) error {
 	return e.client.run(ctx, globalCommand("update-connection-status",
 		"id", id, "connection_status", status, "sync_status", sync, "status_code", code))
 }
 
-// UpdateStatusCode records the reason for an agent's status, and the agent's version.
+// UpdateStatusCode records an agent's status code and version.
 func (e *External) UpdateStatusCode(ctx context.Context, id agent.ID, code int64, sync string, version *string) error {
 	return e.client.run(ctx, globalCommand("update-status-code", "id", id, "status_code", code, "version", version, "sync_status", sync))
 }

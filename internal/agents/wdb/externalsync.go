@@ -10,17 +10,18 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// ReportAll marks all agents of the node to be sent to the master.
+// ReportAll marks all of the node's agents for sending to the master.
 func (e *External) ReportAll(ctx context.Context, node string) error {
 	return e.client.run(ctx, "global sql UPDATE agent SET sync_status = 'syncreq' WHERE id > 0 AND node_name = "+quote(node))
 }
 
-// PendingInfo returns chunks of agent rows that must be sent to the master. It stops at
-// the chunk that reaches maxAgents agents.
+// PendingInfo returns chunks of agent rows that must be sent to the master. It adds no
+// further chunk once it has maxAgents agents.
 //
 // The database marks rows as synced as soon as it returns them. So External keeps the
-// chunks until confirm is called, and returns them again before newer ones. While 64
-// MiB are unconfirmed it reads no more, and the other rows stay marked in the database.
+// chunks until confirm is called, and returns them again before newer ones. Once it
+// holds 64 MiB of unconfirmed chunks it stops reading, and the remaining rows wait in
+// the database.
 func (e *External) PendingInfo(ctx context.Context, maxAgents int) (chunks [][]byte, more bool, confirm func(context.Context) error, err error) {
 	left, err := e.fetchPages(ctx, &e.info, "global sync-agent-info-get {}", maxAgents)
 	if err != nil {
@@ -30,8 +31,8 @@ func (e *External) PendingInfo(ctx context.Context, maxAgents int) (chunks [][]b
 	return chunks, more || left, confirm, nil
 }
 
-// fetchPages moves pages from the database into k until k is full or holds the
-// requested number of agents. left reports whether the database may have more.
+// fetchPages reads pages from the database into the buffer k until k is full or holds
+// maxAgents agents (0 means no limit). left reports whether the database may have more.
 func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request string, maxAgents int) (left bool, err error) {
 	for {
 		agents, full, first := k.size()
@@ -64,9 +65,10 @@ func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request strin
 	}
 }
 
-// countAgents returns the number of agents in a page. A page of groups is a list with
-// one object, whose member "data" lists the agents. empty is true for the pages that
-// Wazuh doesn't send on (docs/protocol/agent-sync.md#with-an-external-database).
+// countAgents returns the number of agents in a page. A page is either a list of agents
+// or, for groups, a list with one object whose member "data" lists the agents. empty is
+// true for a page with neither agents nor a hash, which Wazuh doesn't forward to other
+// nodes (docs/protocol/agent-sync.md#with-an-external-database).
 func countAgents(page []byte) (n int, empty bool, err error) {
 	v, err := decode(string(page))
 	if err != nil || !v.is(kindList) {

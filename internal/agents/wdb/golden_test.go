@@ -135,8 +135,8 @@ func TestGolden_Worker(t *testing.T) {
 	all := conversation(t, "w1")
 	w := newWorld(t, Options{SQLWrites: true})
 	prepare(w)
-	// Restore the agents' data from before the recording. The first recorded list of
-	// rows contains it.
+	// Load the data that the agents had when the recording began. The first recorded
+	// reply with rows contains it.
 	for _, m := range all {
 		if _, list, found := strings.Cut(m.text, "ok [{"); found && !m.toDB {
 			w.want("global sync-agent-info-set [{"+list, "ok")

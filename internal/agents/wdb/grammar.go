@@ -13,7 +13,8 @@ import (
 const requestBytes = 65536
 
 // cleanRequest strips one trailing NUL or line feed from a message, and cuts the rest
-// at its first NUL. line reports a line feed; the reply then ends with one too.
+// at its first NUL. line is true if the message ended with a line feed, in which case
+// the reply must end with one too.
 func cleanRequest(message []byte) (text string, line bool) {
 	switch n := len(message) - 1; message[n] {
 	case 0:
@@ -43,7 +44,8 @@ func words(args string) []string {
 	return strings.FieldsFunc(args, func(r rune) bool { return r == ' ' })
 }
 
-// verb is one command of an actor.
+// verb is one command on a database, such as "insert-agent" in "global insert-agent
+// ...".
 type verb struct {
 	name  string
 	group string // the verb's category in the getstats reply
@@ -63,13 +65,15 @@ const (
 
 const slowTimes = 20
 
-// actor holds the verbs of one database. The first word of a request selects the actor.
+// actor holds the commands (verbs) of one database. The first word of a request, such
+// as "global", selects the actor.
 type actor struct {
 	verbs   []verb
 	byName  map[string]int
 	stats   *actorStats
 	timeout time.Duration // timeout of a request
-	// dispatch, if set, replaces answer. It gets the text after the actor's name.
+	// dispatch, if set, handles the actor's requests instead of the method answer. It
+	// gets the text after the actor's name.
 	dispatch func(ctx context.Context, rest string) reply
 }
 
@@ -104,8 +108,8 @@ func (a *actor) answer(ctx context.Context, id agent.ID, text string) reply {
 	return v.do(ctx, args)
 }
 
-// answer returns the reply to a request, and the actor's name for the metrics
-// (docs/protocol/agentdb-socket.md#requests).
+// answer returns the reply to a request (docs/protocol/agentdb-socket.md#requests).
+// actorName is the label for the metrics: the request's first word, "json" or "none".
 func (s *Server) answer(ctx context.Context, text string) (r reply, actorName string) {
 	if strings.HasPrefix(text, "{") {
 		return s.jsonCommand(text), "json"

@@ -28,8 +28,8 @@ const (
 	kindObject
 )
 
-// bytesPerNode is the assumed average length of a value, used to size the first
-// allocation. A set-agent-groups request has 7.6 bytes per value.
+// bytesPerNode is the assumed average length of a JSON value in bytes, used to size the
+// first allocation. A set-agent-groups request has 7.6 bytes per value.
 const bytesPerNode = 7
 
 // document is a parsed JSON argument. All its values are in one slice, in text order
@@ -41,14 +41,15 @@ type document struct {
 
 type node struct {
 	kind   kind
-	next   int32 // index of the value after it in its list or object; 0 for none
+	next   int32 // index of the next sibling in the list or object; 0 for none
 	child  int32 // index of the first member; 0 for none
 	number float64
 	key    string
 	text   string
 }
 
-// value is a node in its document. The zero value is absent.
+// value refers to one node of a document. The zero value stands for a missing JSON
+// member.
 type value struct {
 	d *document
 	n int32
@@ -74,7 +75,7 @@ func decode(text string) (value, error) {
 	return value{p.document, 0}, nil
 }
 
-// decodePrefix is decode, but ignores any text after the first value.
+// decodePrefix is like decode, but ignores any text after the first value.
 func decodePrefix(text string) (value, error) {
 	p := newParser(text)
 	if p.value(0); !p.OK() {
@@ -204,7 +205,8 @@ func (p *parser) value(depth int) int32 {
 	return n
 }
 
-// members reads a list or an object and links its members to the node parent.
+// members reads a list or an object, and makes its members the children of the node at
+// index parent.
 func (p *parser) members(parent int32, opening, closing byte, depth int) {
 	last := parent
 	for p.Enter(opening); p.More(closing); {

@@ -133,8 +133,8 @@ func compare(t *testing.T, v value, want any) {
 	}
 }
 
-// The memory for a document depends on the values that it really has, not on its
-// punctuation.
+// The memory allocated for a document depends on how many values it has. A text full of
+// commas or brackets must not cause a large allocation.
 func TestDecode_CapacityFollowsValues(t *testing.T) {
 	const length, first = requestBytes, 17 + requestBytes/bytesPerNode
 	for name, c := range map[string]struct {

@@ -9,17 +9,18 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// limiter limits the running requests of one kind, in total and per client process. A
-// process that keeps sending slow requests thus leaves slots for other processes.
+// limiter limits how many requests of one kind run at once, in total and per client
+// process. The per-process limit keeps one process with many slow requests from taking
+// all slots.
 type limiter struct {
-	slots   *admit.Slots[int64]         // by process id
+	slots   *admit.Slots[int64]         // keyed by the client's process id
 	peer    func(context.Context) int32 // returns the id of the client process; 0 if unknown
-	unknown atomic.Int64                // counts down, to give requests of unknown processes ids of their own
+	unknown atomic.Int64                // source of unique negative ids for clients whose pid is unknown
 }
 
-// newLimiter allows total requests at once. One process can't take the last quarter of the
-// slots, or the last slot unless it is the only one. A request waits for at most maxWait;
-// 0 means until its context ends.
+// newLimiter returns a limiter that lets total requests run at once. A quarter of the
+// slots, and at least one, is always kept from any single process, unless there is only
+// one slot. A request waits for at most maxWait; 0 means until its context ends.
 func newLimiter(total int, maxWait time.Duration) *limiter {
 	cfg := admit.SlotsConfig{Total: total, PerClient: max(total-max(total/4, 1), 1), MaxWait: maxWait}
 	return &limiter{slots: admit.NewSlots[int64](cfg), peer: peerPID}

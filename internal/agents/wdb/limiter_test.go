@@ -58,8 +58,8 @@ func TestLimiter_SharePerProcess(t *testing.T) {
 	}
 }
 
-// A request that gets no slot in time returns context.DeadlineExceeded and holds
-// nothing.
+// A request that gets no slot in time returns context.DeadlineExceeded and doesn't leak
+// a slot.
 func TestLimiter_Timeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := testLimiter(2, 2*time.Second)

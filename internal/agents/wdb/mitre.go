@@ -10,7 +10,7 @@ import (
 )
 
 // handleMitre answers "mitre VERB ..." (docs/protocol/agentdb-socket.md#other-actors).
-// A missing database is reported even if the verb is invalid.
+// If the database file is missing, the reply says so even if VERB is invalid.
 func (s *Server) handleMitre(ctx context.Context, rest string) reply {
 	if _, err := os.Stat(s.o.Mitre); err != nil {
 		return fail("Couldn't open DB mitre")

@@ -55,7 +55,8 @@ func readExamples(t testing.TB) []exampleRequest {
 	return all
 }
 
-// reference starts Wazuh's wazuh-db in a new home and returns the path of its socket.
+// reference starts Wazuh's wazuh-db in a new installation directory and returns the
+// path of its socket.
 func reference(t *testing.T) string {
 	t.Helper()
 	at := os.Getenv("TESTUDO_REFERENCE_HOME")

@@ -17,21 +17,21 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// Options configures a Server. A zero field gets the default named in its comment.
+// Options configures a Server. A field that is zero gets its default.
 type Options struct {
-	Path     string      // the socket: HOME/queue/db/wdb
-	Mode     fs.FileMode // mode of the socket file; 0660
+	Path     string      // path of the socket: HOME/queue/db/wdb
+	Mode     fs.FileMode // mode of the socket file; default 0660
 	UID, GID int         // owner of the socket file; a negative id is left unchanged
 
-	Connections  int           // limit on open connections; 1024
-	MessageBytes int           // size limit of a request; at least 65536
-	MessageTime  time.Duration // timeout for reading or writing one message; 10 s
-	QueryTime    time.Duration // timeout of a request, 20 times as long for backup and vacuum; 30 s
-	Requests     int           // requests that run at once; 256
-	Queries      int           // "global sql" and "mitre sql" requests that run at once; 3
-	AgentQueries int           // "agent ID sql" requests that run at once; 8
+	Connections  int           // maximum number of open connections; default 1024
+	MessageBytes int           // maximum size of a request; raised to at least 65536
+	MessageTime  time.Duration // timeout for reading or writing one message; default 10 s
+	QueryTime    time.Duration // request timeout; default 30 s; backup and vacuum get 20 times that
+	Requests     int           // maximum number of concurrent requests; default 256
+	Queries      int           // limit on concurrent "global sql" and "mitre sql" requests; default 3
+	AgentQueries int           // limit on concurrent "agent ID sql" requests; default 8
 	SQLWrites    bool          // allow "sql" to modify the database
-	Mitre        string        // the database of "mitre sql": HOME/var/db/mitre.db; "" for none
+	Mitre        string        // path of the MITRE database, HOME/var/db/mitre.db; "" for none
 
 	// The settings that the JSON command getconfig reports.
 	Backup   config.Backup
@@ -149,7 +149,8 @@ func (s *Server) Query(ctx context.Context, request string) (answer string, err 
 	return string(r[:min(len(r), replyBytes)]), nil
 }
 
-// execute waits for a slot and answers the request.
+// execute waits until the limit on concurrent requests allows another one, and then
+// answers the request.
 func (s *Server) execute(ctx context.Context, text string) (r reply, actorName string) {
 	release, err := s.requests.acquire(ctx)
 	if err != nil {
@@ -157,7 +158,7 @@ func (s *Server) execute(ctx context.Context, text string) (r reply, actorName s
 	}
 	defer func() {
 		release()
-		// A panic is our bug. It fails only this request.
+		// Recover, so that a bug fails only this request and not the whole node.
 		if v := recover(); v != nil {
 			s.o.Log.Error("Internal error while answering a request on the database socket.", "panic", v, "stack", string(debug.Stack()))
 			r, actorName = fail("Internal error"), "none"

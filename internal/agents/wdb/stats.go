@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// actorStats counts the requests to one actor and the time spent on them.
+// actorStats counts the requests to one database (actor), and the time spent on them.
 type actorStats struct {
 	received atomic.Int64
 	verbs    []verbStats
@@ -28,8 +28,9 @@ func (a *actorStats) begin(i int) func() {
 	}
 }
 
-// appendStats appends the statistics of all actors in Wazuh's format: "PREFIX":sum,
-// then "NAME":n and "NAME_breakdown":{...} for each actor.
+// appendStats appends the statistics of all databases (actors) as a JSON object in
+// Wazuh's format. The object has the total as "PREFIX", and "PREFIX_breakdown" with
+// "NAME":n and "NAME_breakdown":{...} for each actor.
 func (s *Server) appendStats(dst []byte, prefix string, figure func(*verbStats) int64, whole func(*actorStats) int64) []byte {
 	var sum int64
 	var parts []byte

@@ -1,7 +1,8 @@
 package wdb
 
-// table returns all actors with their verbs (docs/protocol/agentdb-socket.md). The last
-// section of that page lists the Wazuh commands that aren't implemented.
+// table returns the commands of every database, keyed by a request's first word
+// (docs/protocol/agentdb-socket.md). The last section of that document lists the Wazuh
+// commands that aren't implemented.
 func (s *Server) table() map[string]*actor {
 	agents := s.newActor(s.agentVerbs())
 	agents.dispatch = s.handleAgent

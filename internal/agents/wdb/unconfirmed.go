@@ -7,7 +7,8 @@ import (
 	"sync"
 )
 
-// maxUnconfirmedBytes limits the unconfirmed chunks of one kind.
+// maxUnconfirmedBytes limits the size of each "unconfirmed" buffer. There is one for
+// agent data and one for groups.
 const maxUnconfirmedBytes = 64 << 20
 
 // errStuck is returned when one agent's record is larger than a page, so paging can
@@ -23,7 +24,7 @@ type unconfirmed struct {
 	chunks []unconfirmedChunk // oldest first
 	bytes  int
 	last   uint64 // sequence number of the newest chunk
-	warned bool   // size has already reported that the buffer is full
+	warned bool   // true once the method size has reported that the buffer is full
 }
 
 type unconfirmedChunk struct {
@@ -34,8 +35,8 @@ type unconfirmedChunk struct {
 
 func newUnconfirmed() unconfirmed { return unconfirmed{limit: maxUnconfirmedBytes} }
 
-// add appends a chunk. A chunk without agents carries only a hash, and replaces earlier
-// chunks of that sort.
+// add appends a chunk. A chunk without agents carries only the global group hash, so it
+// replaces any earlier chunk without agents.
 func (k *unconfirmed) add(text []byte, agents int) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -66,8 +67,8 @@ func (k *unconfirmed) size() (agents int, full, first bool) {
 	return agents, full, first
 }
 
-// deliver returns the oldest chunks, up to the one that reaches the requested number of
-// agents; 0 means all. Calling confirm drops those chunks.
+// deliver returns the oldest chunks, and adds no further chunk once it has maxAgents
+// agents; 0 means no limit. Calling confirm drops the returned chunks.
 func (k *unconfirmed) deliver(maxAgents int) (texts [][]byte, more bool, confirm func(context.Context) error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

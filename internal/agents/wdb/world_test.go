@@ -20,7 +20,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// world is a home with a database, its server and a client.
+// world is a test fixture: an installation directory with a database, its server and a
+// client.
 type world struct {
 	t      testing.TB
 	home   string
@@ -30,7 +31,7 @@ type world struct {
 	client *Client
 }
 
-// newWorld serves an empty database in a new home.
+// newWorld serves an empty database in a new installation directory.
 func newWorld(t testing.TB, o Options) *world {
 	t.Helper()
 	home := shortdir.New(t)
