@@ -25,7 +25,7 @@ type Options struct {
 	MailLevel  int            // email_alert_level: minimum level for marking an alert for mail
 	Custom     string         // custom_alert_output: format of alerts.log; "" for the default
 	Zone       *time.Location // time zone of the timestamps; nil means local time
-	Techniques Techniques     // nil: alerts show MITRE ids without names
+	Techniques Techniques     // MITRE name lookup; if nil, alerts show only the ids
 }
 
 // Cluster names the cluster and this node.
@@ -36,7 +36,7 @@ type Cluster struct {
 // Renderer renders events. It is safe for concurrent use.
 type Renderer struct {
 	options Options
-	rules   sync.Map // *event.Rule to *ruleText
+	rules   sync.Map // cache that maps *event.Rule to *ruleText
 	manager []byte   // `"manager":{"name":"..."},"id":"`
 	name    []byte   // the manager's name as a JSON string
 	cluster []byte   // `,"cluster":{...}`, empty without a cluster

@@ -246,8 +246,8 @@ func FuzzAppendJSON(f *testing.F) {
 	})
 }
 
-// Archives show a rule of level 0 only if it replaces a child that is within its ignore
-// time.
+// Archives normally omit a rule of level 0. They show it only if it fired in place of a
+// child rule that its "ignore" attribute suppressed.
 func TestAppendJSON_ArchivedRule(t *testing.T) {
 	r := New(Options{})
 	for _, isParent := range []bool{false, true} {

@@ -46,9 +46,11 @@ type node struct {
 }
 
 // appendNested appends fields as members of the open object at the end of dst. Dots in
-// names create nested objects. If names collide, ignoring case, the first field wins,
-// and the static fields already in dst win over all others. Empty fields are omitted
-// unless static is nil.
+// names create nested objects. If two names are equal, ignoring case, the first field
+// wins. The static fields, which the caller has already appended, count as first.
+//
+// Fields with an empty value are omitted. If static is nil, as it is for labels, they
+// are kept.
 func appendNested(dst []byte, fields []event.Named, static *event.Fields) []byte {
 	var few [48]node
 	t := append(tree(few[:0]), node{})
@@ -67,8 +69,9 @@ type objectRef struct {
 	object int32
 }
 
-// insert adds a field. The search starts at last, the object of the previous field,
-// because most fields go into the same object.
+// insert adds a field. The parameter last is the object that received the previous
+// field. The search starts there, because consecutive fields usually belong to the same
+// object.
 func (t tree) insert(field event.Named, static *event.Fields, last *objectRef) tree {
 	rest, inLast := strings.CutPrefix(field.Name, last.prefix)
 	object := int32(0)

@@ -48,10 +48,10 @@ func agentlessDevice(e *event.Event) (script, user, host string, ok bool) {
 }
 
 // stampedHost returns the word after a syslog timestamp, such as "web" in "Oct 1
-// 12:00:00 web sshd: hello". Alerts show this as predecoder.hostname, regardless of the
-// host name that header parsing found.
+// 12:00:00 web sshd: hello". Alerts show this word as predecoder.hostname, even if it
+// differs from the event's Hostname.
 func stampedHost(full string) (host string, ok bool) {
-	const form = "Aaa dn nn:nn:nn " // d is a space or a digit from 0 to 3
+	const form = "Aaa dn nn:nn:nn " // A, a: a letter; n: a digit; d: a space or 0 to 3
 	if len(full) <= len(form) {
 		return "", false
 	}

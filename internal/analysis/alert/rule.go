@@ -23,7 +23,7 @@ type Tactic struct {
 
 // ruleText holds the pre-rendered fragments that all alerts of a rule share.
 type ruleText struct {
-	description string // the unsubstituted description, as rendered in described
+	description string // the rule's description, before $(field) is expanded
 
 	open      []byte // `"rule":{"level":5,"description":"`
 	described []byte // open followed by the escaped description
@@ -31,7 +31,7 @@ type ruleText struct {
 	isMail    []byte // `,"mail":false`
 	groups    []byte // `,"groups":[...],"pci_dss":[...]`
 	counter   bool   // alerts include firedtimes
-	rootcheck bool   // the log may contain compliance data
+	rootcheck bool   // the rule is in the "rootcheck" group, whose logs may hold compliance data
 
 	mail     string // "mail " or ""
 	logHead  []byte // `: mail  - syslog,sshd,` and a newline
@@ -134,8 +134,9 @@ func appendArray(dst []byte, name string, values []string) []byte {
 	return append(dst, ']')
 }
 
-// appendMitre appends `,"mitre":{...}`, or nothing if none of the techniques is known.
-// If known is nil, it appends only the ids.
+// appendMitre appends `,"mitre":{...}`, looking up the names of techniques and tactics
+// in known. It appends nothing if no lookup succeeds. If known is nil, it appends only
+// the ids.
 func appendMitre(dst []byte, entries []event.Technique, known Techniques) []byte {
 	if len(entries) == 0 {
 		return dst

@@ -84,9 +84,9 @@ func (r *Renderer) AppendFirewall(dst []byte, e *event.Event) []byte {
 	return dst
 }
 
-// firewallAction normalises the action names of various firewalls, mostly by their
-// first letter. For other first letters it searches for "accept" but, like Wazuh, not
-// for "drop".
+// firewallAction maps the action names of various firewalls to DROP, CLOSED, ALLOW or
+// UNKNOWN. The first letter usually decides. If it doesn't, a name that contains
+// "accept" means ALLOW. As in Wazuh, there is no such search for "drop".
 func firewallAction(action string) string {
 	if action == "" {
 		return "UNKNOWN"

@@ -200,10 +200,11 @@ func (p *Parser) quoted() (string, bool) {
 	for p.plain, raw = jsontext.Unescape(p.plain[:0], raw); raw != ""; p.plain, raw = jsontext.Unescape(p.plain, raw) {
 		switch {
 		case len(raw) >= length && raw[:2] == `\u` && !isHex(raw[2:length]):
-			// cJSON reads \u and any four characters that are not hexadecimal as zero.
+			// If the four characters after \u aren't all hexadecimal digits, cJSON
+			// reads the escape as a NUL character.
 			p.plain, raw = append(p.plain, 0), raw[length:]
 		case raw[0] == '"' || raw == `\`:
-			raw = raw[1:] // those four characters ended in the middle of the next escape
+			raw = raw[1:] // an invalid \u swallowed the first half of this escape: skip the rest
 		default:
 			return "", false
 		}

@@ -20,8 +20,9 @@ var samples = map[string]string{
 		`"newProcessName":"C:\\Windows\\System32\\svchost.exe","parentProcessName":"C:\\Windows\\System32\\services.exe","processId":"0x2a4"}}}`,
 }
 
-// BenchmarkDecode measures Wazuh's stock decoders in two phases: "scan" is the search
-// for literals, which the rules share, and "decode" is the rest.
+// BenchmarkDecode measures Wazuh's stock decoders in two phases. "scan" searches the
+// log for the fixed strings that patterns require; decoders and rules share its result.
+// "decode" is the rest.
 func BenchmarkDecode(b *testing.B) {
 	set := newHarness(b, stock(b))
 	for name, text := range samples {

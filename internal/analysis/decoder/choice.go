@@ -10,8 +10,9 @@ import (
 // Eight are enough to distinguish most timestamp formats.
 const leading = 8
 
-// choices is an index of top-level decoders. It uses a log's first bytes and the
-// literals found in the log to rule out decoders whose prematch can't match.
+// choices is an index of top-level decoders. It rules out decoders whose prematch can't
+// match a log, judging by the log's first bytes and by the fixed strings (literals)
+// that were found in the log.
 type choices []*choiceGroup
 
 // choiceGroup indexes up to 64 consecutive decoders. Bit i of each mask is decoder i.

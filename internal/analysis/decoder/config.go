@@ -95,8 +95,8 @@ func patternConfig(p *match.Pattern) *jsontext.Object {
 
 var offsetNames = [...]string{afterParent: "after_parent", afterPrematch: "after_prematch", afterRegex: "after_regex"}
 
-// firstWatched returns the name of one field in an <fts> element. Wazuh's getconfig
-// shows only this one.
+// firstWatched returns the name of the first field of an <fts> element, in Wazuh's
+// fixed order. Wazuh's getconfig reply omits the other fields.
 func firstWatched(f *event.FTS) string {
 	for _, field := range []event.Field{event.DstUser, event.SrcUser, event.SrcIP, event.DstIP, event.ID} {
 		if slices.Contains(f.Static, field) {

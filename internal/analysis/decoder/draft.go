@@ -31,7 +31,7 @@ type draft struct {
 	kind       string
 	json       jsonOptions
 	ownName    bool
-	incomplete bool // a text exceeded maxText
+	incomplete bool // a pattern or name was longer than maxText and has been cleared
 	accumulate bool // the decoder has <accumulate>
 }
 

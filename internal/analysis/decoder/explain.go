@@ -14,7 +14,7 @@ const (
 	Matched    Outcome = iota
 	Failed             // the pattern didn't match, or the plugin found no field
 	TooLate            // not tried: an earlier decoder matched
-	HasProgram         // not tried: the event has a program name and the decoder has none
+	HasProgram         // not tried: the event has a program name, but the decoder lacks <program_name>
 )
 
 // Step records the result of applying one element of a decoder to an event.
@@ -33,7 +33,7 @@ type Step struct {
 // recorder collects the steps of one event.
 type recorder struct {
 	top   *node  // the top-level decoder that matched
-	below []Step // steps of its regex or plugin, or of its children
+	below []Step // steps for top's regex or plugin, or for its children
 }
 
 // Explain calls decode and returns the steps that the decoders took. The decode
@@ -44,8 +44,8 @@ func (w *Worker) Explain(e *event.Event, decode func()) []Step {
 	decode()
 	w.recorder = nil
 
-	// Decode uses an index to skip most top-level decoders. Apply their patterns here
-	// to find out which element fails.
+	// Decode skips most top-level decoders by means of an index, so it records nothing
+	// about them. Run their patterns here to find out which element of each one fails.
 	tops, others := w.decoders.unnamed, []*node(nil)
 	if e.HasProgram {
 		tops, others = w.decoders.named, w.decoders.unnamed

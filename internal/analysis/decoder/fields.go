@@ -37,8 +37,9 @@ func (d *draft) setOrder(text string) error {
 	return nil
 }
 
-// setFTS parses <fts> ("first time seen"), the fields that <if_fts> rules watch for new
-// values. A dynamic field must appear in an earlier <order>, before any static field.
+// setFTS parses <fts> ("first time seen"), which lists the fields that <if_fts> rules
+// watch for new values. A dynamic field may be listed only if an earlier <order> names
+// it ahead of all static fields.
 func (d *draft) setFTS(text string) error {
 	fts := &event.FTS{}
 	if d.fts != nil {
@@ -67,7 +68,7 @@ func (d *draft) setFTS(text string) error {
 			if !slices.Contains(fts.Dynamic, dynamic) {
 				fts.Dynamic = append(fts.Dynamic, dynamic)
 			}
-		default: // ignored, as in Wazuh
+		default: // without an earlier <order>, Wazuh ignores unknown names
 			continue
 		}
 		d.fts = fts

@@ -33,7 +33,8 @@ type decoded struct {
 	Decoder, Data map[string]any
 }
 
-// literals numbers literals the way the ruleset loader does.
+// literals assigns a number to each fixed string that a pattern requires, as the
+// ruleset loader does.
 type literals struct {
 	texts   []string
 	numbers map[string]int
@@ -187,8 +188,8 @@ func TestStockRuleset(t *testing.T) {
 	}
 }
 
-// TestLiterals checks that the scanner's literals don't change the result of decoding,
-// for recorded events and for prefixes of them.
+// TestLiterals checks that skipping patterns by means of the literal scanner doesn't
+// change the result of decoding. It uses recorded events and prefixes of them.
 func TestLiterals(t *testing.T) {
 	b := newHarness(t, stock(t))
 	all := newHarness(t, stock(t))

@@ -30,7 +30,7 @@ var jsonStatic = func() map[string]event.Field {
 // dots. It ignores text after the object. Invalid JSON yields no fields at all.
 func (d *decoding) readJSON() {
 	input := d.event.Log
-	if own := &d.decoder.reader; own.plugin != nil { // use the offset of the event's decoder
+	if own := &d.decoder.reader; own.plugin != nil { // start at the offset that the event's decoder specifies
 		if own.offset == afterRegex {
 			return
 		}

@@ -17,8 +17,9 @@ const LocalFile = "etc/decoders/local_decoder.xml"
 type Options struct {
 	MaxFields int // decoder_order_size; 0 means 256
 
-	// Literal returns the number that a match.Scanner will report for a literal. If it
-	// is nil, decoders can't use the scanner's results to skip patterns.
+	// Literal registers a fixed string that a pattern requires, and returns the number
+	// by which a match.Scanner will report it. Decoders use the scanner's results to
+	// skip patterns that can't match. If Literal is nil, no pattern is skipped.
 	Literal func(text string) int
 }
 
@@ -124,7 +125,7 @@ func (f *file) decoder(e *rulexml.Element) error {
 	}
 	f.Line = e.Line
 	n, err := d.node()
-	if err != nil || d.incomplete { // skip an incomplete decoder; Wazuh uses what is left of it
+	if err != nil || d.incomplete { // skip a decoder with an overlong element; Wazuh loads its remainder
 		return err
 	}
 	return f.insert(n, d.parent.present)

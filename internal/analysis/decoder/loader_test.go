@@ -9,7 +9,7 @@ import (
 
 const bothKinds = `<decoder name="n"><prematch>^n</prematch></decoder><decoder name="p"><program_name>p</program_name></decoder>`
 
-// TestRead_Refused covers errors that the recordings don't.
+// TestRead_Refused covers load errors that don't occur in the recordings of Wazuh.
 func TestRead_Refused(t *testing.T) {
 	const bad = "; f.xml:1: (2107): Decoder configuration error: 'x'."
 	tests := []struct{ name, text, want string }{
@@ -104,7 +104,8 @@ func TestWorker_KeepsNoGroups(t *testing.T) {
 	}
 }
 
-// TestRead_Faults covers errors that only logtest sessions reject.
+// TestRead_Faults covers errors that make a logtest session fail to start, although a
+// node would still load the file.
 func TestRead_Faults(t *testing.T) {
 	tests := []struct{ name, text, want string }{
 		{"unknown offset of a prematch", `<decoder name="x"><prematch offset="later">a</prematch></decoder>`, "f.xml:1: (7601): Invalid value for attribute 'offset' in 'prematch' option (decoder `x`). Default value will be used."},

@@ -45,8 +45,9 @@ func (p *paths) start() *member {
 	return &p.root
 }
 
-// read reads the next key of the object parent. It returns nil on a syntax error. It
-// tries *guess first and updates it if it was wrong.
+// read reads the next key of the object parent and returns its member, or nil on a
+// syntax error. *guess is the member expected next: read tries it first, and updates it
+// if the key is a different one.
 func (p *paths) read(from *cjson.Parser, parent *member, guess **member) *member {
 	if m := *guess; m != nil && from.Skip(m.key) {
 		return m
@@ -62,7 +63,7 @@ func (p *paths) read(from *cjson.Parser, parent *member, guess **member) *member
 			return m
 		}
 		m.key = `"` + name + `":`
-		p.known[memberName{parent, m.key[1 : 1+len(name)]}] = m // slice m.key, because name points into the log
+		p.known[memberName{parent, m.key[1 : 1+len(name)]}] = m // use a substring of m.key: name would keep the whole log in memory
 	}
 	*guess = m
 	return m

@@ -16,8 +16,8 @@ import (
 // Set holds the decoders of a ruleset. It is safe for concurrent use.
 type Set struct {
 	named     []*node // top-level decoders for events with a program name
-	unnamed   []*node // top-level decoders for events without one
-	choices   choices // index of unnamed
+	unnamed   []*node // top-level decoders for events without a program name
+	choices   choices // index that narrows down the decoders in unnamed
 	names     map[string]bool
 	maxFields int
 }
@@ -38,14 +38,14 @@ func (s *Set) Has(name string) bool { return s.names[name] || slices.Contains(bu
 // node is a decoder in the tree.
 type node struct {
 	info event.Decoder
-	name string // as in the file
+	name string // the name attribute in the decoder file
 	file string
 	line int
 
 	ownName bool // has use_own_name
 
-	program  *match.Pattern // nil if the file has no program_name
-	prematch *pattern       // nil if there is none
+	program  *match.Pattern // nil if the decoder has no <program_name>
+	prematch *pattern       // nil if the decoder has no <prematch>
 	offset   offset         // where the prematch starts: wholeLog or afterParent
 	reader   reader         // extracts the fields
 
@@ -54,7 +54,8 @@ type node struct {
 	chained  bool // the next sibling has the same name and continues this decoder
 }
 
-// reader extracts the fields of an event: a regex with an order, or a plugin.
+// reader extracts the fields of an event, either with a <regex> and its <order> or with
+// a plugin.
 type reader struct {
 	regex      *pattern
 	order      []target
@@ -81,10 +82,11 @@ type target struct {
 	dynamic string // "" for a static field
 }
 
-// pattern is a compiled pattern with the literals that a match requires.
+// pattern is a compiled pattern, together with fixed strings ("literals") of which
+// every matching text contains at least one.
 type pattern struct {
 	*match.Pattern
-	literals []int // literal numbers; a matching text contains at least one. nil if unknown
+	literals []int // the literals' numbers from Options.Literal; nil if unknown
 }
 
 // possible reports whether the pattern can match a text that contains the literals in

@@ -81,7 +81,7 @@ func (d *draft) checkElements() error {
 func (d *draft) checkOffsets() error {
 	hasParent := d.parent.present
 	if d.regex.from == afterPrematch && !hasParent {
-		d.regex.from = afterParent // without a parent, both offsets mean the same prematch
+		d.regex.from = afterParent // without a parent, after_parent also means the decoder's own prematch
 	} else if err := d.checkOffset(d.regex.from); err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (d *draft) checkOffsets() error {
 		return d.Refuse(d.misconfigured())
 	}
 	if d.from == afterRegex {
-		return nil // the JSON plugin then reads nothing
+		return nil // accepted, although the JSON plugin reads nothing with this offset
 	}
 	return d.checkOffset(d.from)
 }
@@ -118,7 +118,8 @@ func (d *draft) wrongPattern(text string) error {
 	return d.Refuse(fmt.Sprintf("(1452): Syntax error on regex: '%s'", text), d.misconfigured())
 }
 
-// compile compiles a pattern, or takes it from the cache, and numbers its literals.
+// compile compiles a pattern, or takes it from the cache. It registers the fixed
+// strings that the pattern requires with Options.Literal.
 func (d *draft) compile(x expression) (*pattern, error) {
 	key := regexKey{x.language, x.text}
 	if p := d.regexes[key]; p != nil {

@@ -21,7 +21,7 @@ type Worker struct {
 	HasRule func(id int) bool
 
 	decoders *Set
-	programs map[string][]*node // by program name: top-level decoders whose program_name matches
+	programs map[string][]*node // cache: program name to the top-level decoders that match it
 	chosen   []*node
 	groups   []string
 	paths    paths
@@ -35,9 +35,10 @@ func (s *Set) Worker() *Worker {
 	return &Worker{decoders: s, programs: make(map[string][]*node)}
 }
 
-// Decode sets the decoder and the fields of a parsed event. The set found holds the
-// literals in the log, numbered by Options.Literal. If found is nil, Decode tries every
-// pattern.
+// Decode sets the decoder and the fields of a parsed event. The parameter found lists
+// the fixed strings that a match.Scanner found in the log, by their numbers from
+// Options.Literal. Decode uses it to skip patterns that can't match. If found is nil,
+// Decode tries every pattern.
 func (w *Worker) Decode(e *event.Event, found *match.Set) {
 	for _, top := range w.candidates(e, found) {
 		rest := e.Log
@@ -54,7 +55,7 @@ func (w *Worker) Decode(e *event.Event, found *match.Set) {
 		if w.recorder != nil {
 			w.recorder.top = top
 		}
-		d := &w.current // a local variable would escape to the heap through the plugins
+		d := &w.current // reuse w.current: a local variable would be allocated on the heap
 		*d = decoding{Worker: w, event: e, found: found, decoder: top, afterTop: rest, afterPrematch: rest}
 		if len(top.children) == 0 {
 			d.read(top)
@@ -112,7 +113,8 @@ type decoding struct {
 	hasRegex      bool
 }
 
-// descend applies the first child that matches, and then the siblings chained to it.
+// descend applies the first child decoder that matches, and then the following siblings
+// of the same name, which continue it.
 func (d *decoding) descend(children []*node) {
 	for i := 0; i < len(children); i++ {
 		child := children[i]
@@ -195,7 +197,7 @@ func (d *decoding) match(r *reader) bool {
 			d.event.Static.Set(t.static, group)
 		}
 	}
-	clear(groups) // don't pin the buffer that a whole batch of events shares
+	clear(groups) // the groups would keep the buffer of a whole batch of events in memory
 	return true
 }
 

@@ -14,7 +14,7 @@ type Event struct {
 	Kind     byte      // first byte of the message: '1' for log lines
 	AgentID  string    // "000" for this node
 	Location string    // "(web-01) 10.0.0.5->/var/log/auth.log", or "/var/log/auth.log"
-	Received time.Time // arrival at this node
+	Received time.Time // time of arrival at this node
 
 	Full string // the text as received
 	Log  string // the text after the syslog header: input of decoders and rules
@@ -33,7 +33,7 @@ type Event struct {
 	Static  Fields
 	Dynamic []Named // all other decoded fields, in the order they were decoded
 
-	ForwardedRule int // rule of an alert that another manager forwarded; 0 for all other events
+	ForwardedRule int // rule id if the event is an alert that another manager forwarded; else 0
 }
 
 // Named is a dynamic field: a decoded field whose name the decoder chooses.

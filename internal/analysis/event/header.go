@@ -78,9 +78,10 @@ func (e *Event) readProgram(log string) {
 	}
 }
 
-// readFacility parses the AIX header "X|FACILITY:SEVERITY PROGRAM: "; rest is the part
-// of log after the bar. If the severity isn't followed by "PROGRAM: " or "PROGRAM[PID]:
-// ", it splits program name and log the same odd way as Wazuh.
+// readFacility parses the AIX header "X|FACILITY:SEVERITY PROGRAM: ". The parameter
+// rest is the part of log after the "|". If the severity isn't followed by "PROGRAM: "
+// or "PROGRAM[PID]: ", the program name and the log come out garbled, exactly as they
+// do in Wazuh.
 func (e *Event) readFacility(log, rest string) {
 	facility := alphanumericLength(rest)
 	if facility == 0 || !isLower(rest[0]) || facility == len(rest) || rest[facility] != ':' {

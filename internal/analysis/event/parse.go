@@ -77,8 +77,8 @@ func cutLocation(message string) (location, text string, ok bool) {
 	return "", "", false
 }
 
-// cutEscaped is the slow path of cutLocation, for a location whose first bar is at i. A
-// bar escapes the next character: "|:" is a colon and "||" is a bar.
+// cutEscaped is the slow path of cutLocation, for a location whose first "|" is at
+// index i. A "|" escapes the next character: "|:" stands for ":" and "||" for "|".
 func cutEscaped(message string, i int) (location, text string, ok bool) {
 	var plain strings.Builder
 	plain.WriteString(message[:i])
@@ -96,7 +96,7 @@ func cutEscaped(message string, i int) (location, text string, ok bool) {
 	return "", "", false
 }
 
-// EscapeLocation escapes the colons and bars in a location for use in a message.
+// EscapeLocation escapes each ":" and "|" in a location for use in a message.
 func EscapeLocation(location string) string {
 	if !strings.ContainsAny(location, "|:") {
 		return location

@@ -114,9 +114,10 @@ func TestParse_Header(t *testing.T) {
 	}
 }
 
-// TestParse_Recorded compares header parsing with a recording of Wazuh. The recorded
-// ruleset shows PROGRAM@HOST for events with a program name, and the whole log for the
-// others.
+// TestParse_Recorded compares header parsing with a recording of Wazuh. The ruleset
+// used for the recording exposes the parsed header: it puts PROGRAM@HOST in the
+// description if the event has a program name, and the whole log in a field if it
+// hasn't.
 func TestParse_Recorded(t *testing.T) {
 	var recorded struct {
 		Answers []struct {

@@ -2,14 +2,15 @@ package event
 
 import "strings"
 
-// stamp describes one timestamp format and the offset at which the log follows it.
+// stamp describes one timestamp format. Its field log is the offset of the text that
+// follows the timestamp.
 type stamp struct {
 	form   form
 	size   int // minimum length of the text
 	log    int
 	header bool // a host and a program name follow the timestamp
 	start  int  // the time stamp is text[start:end]
-	end    int  // 0 means log-1
+	end    int  // if 0, complete sets it to log-1
 }
 
 // stamps lists the timestamp formats that Wazuh knows, in the order it tries them. Only
@@ -21,7 +22,7 @@ var stamps = complete([]stamp{
 	{form: parseForm("????-??-??T??:??:?????:?? "), size: 33, log: 26, header: true},       // 2007-06-14T15:48:55-04:00 host
 	{form: parseForm("????-??-??T??:??:??.??????:"), size: 33, log: 30, header: true},      // 2022-12-19T15:02:53.288+00:00 host
 	{form: parseForm("????-??-??T??:??:??.?????????:"), size: 33, log: 33, header: true},   // 2009-05-22T09:36:46.214994-07:00 host
-	{form: parseForm("????-??-??T??:??:??."), size: 33, log: 32, header: true},             // any other fraction, even if that cuts into the text
+	{form: parseForm("????-??-??T??:??:??."), size: 33, log: 32, header: true},             // other fraction lengths; may swallow the start of the log
 	{form: parseForm("#??? ??? ?? ??:??:?? "), size: 21, log: 21, header: true},            // 2015 Dec 29 10:00:01 host
 	{form: parseForm("#???-??-?? ??:??:??.??????-???? "), size: 33, log: 32, header: true}, // 2021-04-21 10:16:09.404756-0700 host
 	{form: parseForm("#???-??-?? ??:??:??.??????+???? "), size: 33, log: 32, header: true}, // 2021-04-21 10:16:09.404756+0200 host
@@ -34,7 +35,8 @@ var stamps = complete([]stamp{
 // shortestStamp is the minimum length of a text with a timestamp.
 const shortestStamp = 17
 
-// These two formats need extra parsing to find the log.
+// The macOS system log (asl) and Squid formats need extra parsing to find where the log
+// starts.
 var (
 	asl   = parseForm("[T??? ????.??.?? ??:") // [Time 2006.12.28 15:53:55 UTC] [Facility auth]
 	squid = parseForm("1###??????.??# ")      // 1140804070.368  11623

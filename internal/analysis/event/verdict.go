@@ -28,8 +28,8 @@ type Rule struct {
 	Mitre       []Technique
 
 	Context   bool // a frequency rule (it has if_matched_*); alerts show Frequency
-	Frequency int  // as in the file; 2 if not given
-	Timeframe int  // seconds
+	Frequency int  // the "frequency" attribute; 2 if not given
+	Timeframe int  // the "timeframe" attribute, in seconds
 
 	Mail      bool // alert_by_email
 	NoMail    bool // no_email_alert
@@ -51,10 +51,10 @@ type Verdict struct {
 	Dropped bool // an incomplete firewall event, which is neither alerted nor archived
 
 	Rule        *Rule  // nil if no rule fired
-	Description string // with the event's fields filled in
+	Description string // the rule's description with $(field) expanded
 	Fired       int    // hits of the rule in the current hour, including this one; 0 for forwarded alerts
-	Ignored     bool   // test sessions only: the rule is within its ignore time, so there is no alert
-	IsParent    bool   // the matching rule is within its ignore time, so Rule is its parent
+	Ignored     bool   // test sessions only: the "ignore" attribute suppresses the alert
+	IsParent    bool   // "ignore" suppressed the rule that matched, so Rule is its parent
 
 	Earlier     []string // lines of previous_output: the logs that a frequency rule counted, or check_diff's previous log
 	HasPrevious bool     // check_diff found a different previous log
