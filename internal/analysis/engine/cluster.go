@@ -7,7 +7,8 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// shares reports whether the worker sends the events that c counts to a Correlator.
+// shares reports whether the frequency rule c counts across the cluster, so that the
+// worker must send its events to the Correlator.
 func (w *Worker) shares(c *rule.Counts) bool {
 	return w.engine.options.Share != nil && !w.forCluster && w.rules.frequencies[c.Rule.Index].overCluster
 }
@@ -36,9 +37,10 @@ func (e *Engine) Correlator() *Correlator {
 // Update switches the correlator to the ruleset last passed to Engine.Use.
 func (c *Correlator) Update() { c.worker.Update() }
 
-// Count counts a record that a node passed to Options.Share. The skew is how far that
-// node's clock is behind ours. The verdict has a rule only if the event makes a
-// frequency rule fire. Rules that aren't in our ruleset are skipped.
+// Count counts the event in a record that a node passed to Options.Share. The skew is
+// how far that node's clock is behind the local one. The verdict has a rule only if the
+// event makes a frequency rule fire. Rules that the record names but the local ruleset
+// lacks are skipped.
 func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, event.Verdict, error) {
 	s, err := parseSighting(record)
 	if err != nil {
@@ -48,7 +50,7 @@ func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, eve
 	e.Received = e.Received.Add(skew)
 	w.begin(e)
 	if fired := c.fire(s.Counts); fired != nil {
-		w.parent = nil // during an ignore time, don't fall back to the parent: the node has alerted
+		w.parent = nil // if the rule is suppressed, don't alert on its parent: the node already did
 		if v := w.conclude(fired, w.rules.tallies[fired.Index].hits.Add(1)); v.Rule != nil {
 			return e, v, nil
 		}
@@ -59,8 +61,8 @@ func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, eve
 	return e, event.Verdict{}, nil
 }
 
-// fire retries the frequency rules that a node tried, this time with the events of all
-// nodes. It returns the rule that fires, or nil.
+// fire evaluates again the frequency rules that a node tried for the event, this time
+// counting the events of all nodes. It returns the rule that fires, or nil.
 func (c *Correlator) fire(attempts []attempt) *rule.Rule {
 	w := c.worker
 	for _, a := range attempts {

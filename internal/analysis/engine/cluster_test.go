@@ -18,8 +18,8 @@ func TestCorrelator(t *testing.T) {
 	const ask, global = "<group>cluster_frequency,</group>", "<global_frequency/>"
 	tests := []struct {
 		name, rules string
-		nodes       string // the node of each login, one per second; each node has one agent
-		want        string // second:node:rule of each alert other than rule 10
+		nodes       string // one login per second; each letter names the node that gets it
+		want        string // each alert as "second:node:rule", except those of rule 10
 	}{
 		{"spread over four nodes", counting("", ask+global), "abcdabcd", "3:master:11 7:master:11"},
 		{"at one node there is one alert", counting("", ask+global), "aaaaaaaa", "3:a:11 7:a:11"},

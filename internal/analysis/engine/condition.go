@@ -53,8 +53,9 @@ func (w *Worker) holds(r *rule.Rule, c *rule.Condition) bool {
 	return c.InList(text)
 }
 
-// fits reports whether text matches the condition's pattern. For most patterns the
-// literals already found in the text decide, and the pattern isn't run.
+// fits reports whether text matches the condition's pattern. Most patterns needn't be
+// run: it is enough to know whether the earlier scan of the text found one of the
+// pattern's fixed strings.
 func (w *Worker) fits(c *rule.Condition, text string) bool {
 	if c.Literals == nil || w.noIndex || !w.isScanned(c.Subject) {
 		return c.Pattern.Match(text)

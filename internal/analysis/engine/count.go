@@ -14,14 +14,14 @@ const maxEarlier = 11
 
 // counter is scratch space for evaluating frequency rules on one event.
 type counter struct {
-	own, global []memory.Place // where to store the event: in the worker's memory, and in the global one
+	own, global []memory.Place // buckets for the event in the worker's memory and in the shared memory
 	values      []uint64
 	texts       []string
-	seen        int  // size of the last count, including this event; 0 if a same_* field is missing
+	seen        int  // events last counted, including this one; 0 if a same_* field is missing
 	locked      bool // the worker holds memories.globalMu
 
 	sighting  sighting
-	isSighted bool // a rule that counts over the cluster needs the event
+	isSighted bool // the event must be sent to the Correlator
 	record    []byte
 }
 
@@ -51,7 +51,7 @@ func (w *Worker) place(c *rule.Counts) (memory.Place, bool) {
 
 // differing appends the hashes of the rule's different_* fields.
 func (w *Worker) differing(values []uint64, c *rule.Counts) []uint64 {
-	if c.DifferentDynamic { // append 1 if the event has no dynamic fields, so two such events are equal
+	if c.DifferentDynamic { // append 1 if the event has no dynamic fields, so that two such events don't differ
 		values = append(values, uint64(1-min(1, len(w.event.Dynamic))))
 	}
 	for _, s := range c.Different {
@@ -87,8 +87,8 @@ func (w *Worker) count(c *rule.Counts) bool {
 	return true
 }
 
-// lookBack collects the logs of the earlier events that a rule counts in
-// w.counter.texts. It returns the newest of these events, or nil.
+// lookBack finds the earlier events that count towards a frequency rule and stores
+// their logs in w.counter.texts. It returns the newest of these events, or nil.
 func (w *Worker) lookBack(c *rule.Counts) (newest *memory.Event) {
 	k := &w.counter
 	k.values, k.texts, k.seen = k.values[:0], k.texts[:0], 0
@@ -105,8 +105,9 @@ func (w *Worker) lookBack(c *rule.Counts) (newest *memory.Event) {
 	return newest
 }
 
-// restart marks the current event and the newest counted event with the rule's level.
-// Rules of the same or a lower level don't count back past such a mark.
+// restart makes a frequency rule count from zero again after it has fired. It marks the
+// current event and the newest counted event with the rule's level. Rules of the same
+// or a lower level ignore events older than a marked one.
 func (w *Worker) restart(c *rule.Counts, newest *memory.Event) {
 	w.mark = c.Rule.Level
 	if c.Earlier > 0 && newest != nil {
@@ -159,8 +160,9 @@ func (w *Worker) lockGlobal() *memory.Memory {
 	return w.engine.memories.global
 }
 
-// endCounting releases the global memory and shares the event if a cluster rule needs
-// it. It runs after every event, even after a panic.
+// endCounting unlocks the memory shared by all workers, and sends the event to the
+// Correlator if a rule counts it across the cluster. It runs after every event, even
+// after a panic.
 func (w *Worker) endCounting() {
 	if w.counter.locked {
 		w.counter.locked = false

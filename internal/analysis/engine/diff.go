@@ -19,7 +19,7 @@ import (
 // Limits of the logs that check_diff compares.
 const (
 	maxLastLog  = 65535
-	maxLastLogs = 10000 // pairs of host and rule
+	maxLastLogs = 10000 // maximum number of stored logs, one for each host and rule
 )
 
 var (
@@ -32,9 +32,9 @@ const diffDir = "queue/diff"
 // lastLogs stores the last log of each host for each rule with <check_diff>.
 type lastLogs struct {
 	mu     sync.Mutex
-	root   confine.Dir // the home directory; nil to keep the logs in memory
+	root   confine.Dir // the installation directory; nil to keep the logs in memory
 	owner  owner
-	memory map[string]string // by directory name
+	memory map[string]string // the logs if root is nil, keyed by the directory they would be in
 	count  int
 }
 

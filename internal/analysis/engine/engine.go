@@ -19,11 +19,11 @@ type Options struct {
 	// queue/diff. Without it both stay in memory, and nothing touches the disk.
 	Home string
 
-	UID, GID int // owner of new files and directories below Home; -1 keeps the process's
+	UID, GID int // owner of new files and directories below Home; -1 leaves it unchanged
 
 	// MemoryBytes limits the memory that each worker uses to remember events for
-	// frequency rules. Rules with global_frequency share one more memory of this size.
-	// 0 means 16 MiB.
+	// frequency rules. Rules with global_frequency use a separate store with the same
+	// limit, which all workers share. 0 means 16 MiB.
 	MemoryBytes int64
 
 	// Share receives a record of each event that rules in ClusterGroup need, to be
@@ -34,8 +34,8 @@ type Options struct {
 	FTSListSize   int // analysisd.fts_list_size; 0 means 32
 	FTSMinSizeStr int // analysisd.fts_min_size_for_str; 0 means 14
 
-	// DropFirewall drops events of firewall decoders that lack one of action,
-	// srcip, dstip, srcport, dstport, protocol, as analysisd.log_fw=1 does.
+	// DropFirewall drops a firewall event if it lacks any of the fields action, srcip,
+	// dstip, srcport, dstport and protocol. Wazuh does this when analysisd.log_fw is 1.
 	DropFirewall bool
 
 	// TestSession handles a rule's ignore attribute as Wazuh's logtest does: the

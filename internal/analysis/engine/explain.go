@@ -21,7 +21,7 @@ type Step struct {
 	Node    *rule.Node
 	Parent  *Step // nil for a root
 	Matched bool
-	Held    int // number of conditions that held; if all did, only the frequency can have failed
+	Held    int // number of conditions that were met before the first one failed
 	Counted int // events that a frequency rule counted, including this one; 0 if a same_* field is missing
 
 	// Children holds the steps for a prefix of Node.Children. The remaining children
@@ -48,9 +48,10 @@ func (w *Worker) Explain(e *event.Event) (v event.Verdict, x *Explanation) {
 	return v, &r.Explanation
 }
 
-// record adds a step with the result of Worker.matches. The walk is depth first and
-// skips no child, so r is the next untried child of the nearest ancestor that still has
-// one.
+// record adds a step with the result of Worker.matches for rule r. It finds r's
+// position in the tree from the order of the calls. The tree is walked depth first
+// without skipping children, so r is the next untried child of the last matched rule
+// or, if that has none left, of its nearest ancestor that has one.
 func (w *Worker) record(r *rule.Rule, held int, matched bool) {
 	x := w.recorder
 	parent := x.last

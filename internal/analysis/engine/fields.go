@@ -7,13 +7,13 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// texts caches, for the current event, where its dynamic fields are and which literals
-// its fields contain.
+// texts caches two things about the current event: the positions of its dynamic fields,
+// and the literals (fixed strings from rule patterns) that each field contains.
 type texts struct {
 	sequence uint32 // sequence number of the current event
 	dynamic  []fieldSlot
 	literals []scanned
-	byHash   []int32 // by hash of the field name: 1 + its index in dynamic, or 0
+	byHash   []int32 // hash table of field names; holds an index in dynamic plus 1, or 0 if empty
 }
 
 // nameBits is the number of bits in the hash of a field name.

@@ -53,7 +53,8 @@ func session(t testing.TB, rules *ruleset.Ruleset) *Worker {
 	return e.Worker()
 }
 
-// newHome writes the files of a ruleset to a new home.
+// newHome writes the files of a ruleset to a temporary installation directory and
+// returns its path.
 func newHome(t testing.TB, files map[string]string) string {
 	t.Helper()
 	home := t.TempDir()
@@ -115,7 +116,7 @@ func check(t *testing.T, w *Worker, a answer) {
 		if r.NoCounter {
 			got.Rule.FiredTimes = 0
 		}
-		if r.Context && a.Output != nil { // the other recordings omit the frequency
+		if r.Context && a.Output != nil { // recordings of random rulesets omit the frequency
 			got.Rule.Frequency = r.Frequency
 		}
 	}
@@ -185,7 +186,7 @@ func TestProcess_CustomRulesets(t *testing.T) {
 			w := session(t, load(t, c.Files, testSettings(slices.Sorted(maps.Keys(c.Lists))...)))
 			for _, a := range c.Answers {
 				if a.Event == "K tm dstip=1.2.3.4" {
-					continue // Wazuh compares an IPv4 address with part of an IPv6 one
+					continue // Wazuh wrongly compares this IPv4 address with part of an IPv6 one
 				}
 				check(t, w, a)
 			}
@@ -212,7 +213,8 @@ func TestProcess_RandomRulesets(t *testing.T) {
 	}
 }
 
-// shippedFiles returns the files of Wazuh's stock ruleset by their paths in a home.
+// shippedFiles returns the files of Wazuh's stock ruleset, keyed by their paths
+// relative to the installation directory.
 func shippedFiles(t testing.TB) map[string]string {
 	t.Helper()
 	files := make(map[string]string)
@@ -241,7 +243,7 @@ var shippedSettings = ruleset.Settings{
 
 func TestProcess_ShippedRuleset(t *testing.T) {
 	rules := load(t, shippedFiles(t), shippedSettings)
-	if rules.Rules.Nodes != 6774 { // 6775 with the example rule of a new installation
+	if rules.Rules.Nodes != 6774 { // a new installation has 6775, because it adds an example rule
 		t.Errorf("the tree has %d nodes", rules.Rules.Nodes)
 	}
 	replay(t, rules, recording.Lines[answer](t, "golden/analysis/ruleset-stock.jsonl"))

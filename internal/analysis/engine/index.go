@@ -20,19 +20,20 @@ type node struct {
 	index    *index // nil: all children are tried
 }
 
-// index finds the children of a node that an event could match. It looks up the event's
-// keys, so a child that can't match costs only one bit in a bitmap.
+// index finds the children of a node that an event could match, so that the others
+// needn't be tried. Each child is filed under keys: properties, such as a field's
+// value, of which a matching event must have at least one.
 type index struct {
 	always   bitmap // children without keys, which are always tried
 	decoders map[string]positions
-	subjects []subjectIndex // in ascending order: dynamic fields come last
+	subjects []subjectIndex // sorted by subject, which puts dynamic fields last
 }
 
 // subjectIndex is the part of an index for the keys on one field of the event.
 type subjectIndex struct {
 	subject  rule.Subject
 	present  positions
-	values   map[string]positions // in lower case
+	values   map[string]positions // keyed by the field's value in lower case
 	literals map[int32]positions
 	networks map[netip.Prefix]positions
 	lengths  []int // distinct prefix lengths in networks
@@ -143,7 +144,8 @@ func (w *Worker) tryCandidates(n *node, candidates bitmap) *rule.Rule {
 	return nil
 }
 
-// find adds to candidates the children whose keys the event has.
+// find adds to candidates every child that the index files under one of the event's
+// keys.
 func (w *Worker) find(x *index, candidates bitmap) {
 	candidates.add(x.decoders[w.decoder()]...)
 	for i := range x.subjects {
@@ -173,7 +175,7 @@ func (w *Worker) findByText(s *subjectIndex, text string, candidates bitmap) {
 		}
 	}
 	if s.networks != nil {
-		address, _ := netip.ParseAddr(text) // the zero address is in no network
+		address, _ := netip.ParseAddr(text) // on error, the invalid address matches no network
 		for _, length := range s.lengths {
 			if length <= address.BitLen() {
 				candidates.add(s.networks[netip.PrefixFrom(address, length).Masked()]...)

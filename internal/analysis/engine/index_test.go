@@ -14,9 +14,9 @@ import (
 	"testudo/internal/lab/eventmix"
 )
 
-// customRuleKinds holds templates of typical custom rules, each with a log that it matches.
-// The events of package eventmix reach all of these rules, and many share words with
-// them.
+// customRuleKinds holds templates of typical custom rules, each with a log that it
+// matches. The rules are chosen to be costly: without an index, each would be tried on
+// events from package eventmix, and many contain words that also occur in those events.
 var customRuleKinds = []struct{ conditions, log string }{
 	{`<match>WORD failed|cannot open WORD</match>`, syslog + "shop: Cannot open WORD"},
 	{`<program_name>^WORD</program_name><match>started</match>`, syslog + "WORDd[7]: started"},

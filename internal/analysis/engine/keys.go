@@ -13,10 +13,10 @@ import (
 // rule.
 type key struct {
 	kind    keyKind
-	literal int32        // for hasLiteral
-	subject rule.Subject // unless the kind is hasDecoder
-	text    string       // for hasDecoder and hasValue
-	network netip.Prefix // for inNetwork
+	literal int32        // the literal's number, if kind is hasLiteral
+	subject rule.Subject // the field; unused if kind is hasDecoder
+	text    string       // decoder name for hasDecoder, field value for hasValue
+	network netip.Prefix // the network, if kind is inNetwork
 }
 
 type keyKind uint8
@@ -30,14 +30,17 @@ const (
 	isPresent
 )
 
-// fewSiblings is the number of siblings that cost about as much to try as looking up
-// one more field.
+// fewSiblings is the break-even point of the index: trying this many sibling rules
+// costs about as much as looking up one more field.
 const fewSiblings = 4
 
-// chooseKeys returns, for each sibling, a set of keys of which a matching event must
-// have at least one, or nil if there is no such set. It picks the condition that the
-// fewest siblings share: a thousand rules for one decoder are each indexed by their own
-// field value, not by the decoder.
+// chooseKeys returns the keys under which to index each sibling rule, or nil for a rule
+// that can't be indexed. An event can match a rule only if it has at least one of the
+// rule's keys.
+//
+// The keys come from the condition that the rule shares with the fewest siblings. For
+// example, a thousand rules for the same decoder are each indexed by their own field
+// value, not by the decoder.
 func chooseKeys(siblings []*rule.Node) [][]key {
 	choices := make([][][]key, len(siblings))
 	users := make(map[key]int, len(siblings))
@@ -80,7 +83,7 @@ func possibleKeys(r *rule.Rule) (choices [][]key) {
 		case rule.Fits, rule.Equals, rule.InNetworks, rule.InList:
 			choices = append(choices, keysOf(c))
 		case rule.Diff, rule.FirstSeen:
-			return choices // these tests change state, so a later condition must not cause the rule to be skipped
+			return choices // these tests have side effects, so don't index by later conditions
 		}
 	}
 	return choices
@@ -109,7 +112,7 @@ func keysOf(c *rule.Condition) (keys []key) {
 	return keys
 }
 
-// plain lists characters that are literal in all pattern languages.
+// plain lists characters that have no special meaning in any pattern language.
 const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/:, "
 
 // exactValues returns, in lower case, the only values that can meet a condition. It

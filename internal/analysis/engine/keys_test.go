@@ -9,8 +9,8 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// TestKeys_AgreeWithPlainWalk checks that the index gives the same verdicts as a plain
-// walk for edge cases of conditions and values.
+// TestKeys_AgreeWithPlainWalk checks that the index gives the same verdicts as trying
+// every rule in turn. It uses edge cases of conditions and field values.
 func TestKeys_AgreeWithPlainWalk(t *testing.T) {
 	conditions := []string{
 		`<srcip>10.0.0.0/8</srcip>`, `<srcip>10.0.0.1</srcip>`, `<srcip>10.0.0.1/255.0.0.255</srcip>`, `<srcip>any</srcip>`,

@@ -12,19 +12,20 @@ import (
 )
 
 const (
-	// workerLateness is how far a worker may lag behind the others without missing
-	// their events.
+	// workerLateness is how long events are kept beyond a rule's timeframe, so that a
+	// worker that lags behind the others still counts them.
 	workerLateness = 10 * time.Second
-	// NodeLateness is how far a node may lag behind the others without its events being
-	// missed by a Correlator. It is long because, after a master outage, the nodes send
-	// their backlogs one after another.
+	// NodeLateness is how long a Correlator keeps events beyond a rule's timeframe, so
+	// that it can still count them with events that another node delivers late. It is
+	// long because, after a master outage, the nodes send their backlogs one after
+	// another.
 	NodeLateness = 10 * time.Minute
 )
 
-// memories holds the event memories of an engine's frequency rules: one per worker, and
-// a global one for rules with global_frequency.
+// memories holds the stores in which frequency rules remember recent events: one for
+// each worker, and a shared one for rules with global_frequency.
 type memories struct {
-	seed  maphash.Seed // for all hashes in the memories
+	seed  maphash.Seed // seed of all hashes that the memories store
 	limit int64        // size of each memory in bytes
 
 	globalMu sync.Mutex
@@ -47,8 +48,8 @@ func (m *memories) add(lateness time.Duration) *memory.Memory {
 	return m.all[len(m.all)-1]
 }
 
-// MemoryUsage returns how full each memory of the frequency rules is, always in the
-// same order.
+// MemoryUsage reports how full each store of recent events for frequency rules is. The
+// stores are always listed in the same order.
 func (e *Engine) MemoryUsage() []memory.Usage {
 	e.memories.allMu.Lock()
 	defer e.memories.allMu.Unlock()
@@ -70,8 +71,8 @@ type frequency struct {
 	overCluster bool // the rule is in ClusterGroup
 }
 
-// frequencies is indexed by rule.Rule.Index. Entries for other than frequency rules are
-// nil.
+// frequencies holds the counting parameters of all rules, indexed by rule.Rule.Index.
+// The entry is nil if the rule isn't a frequency rule.
 type frequencies []*frequency
 
 func (m *memories) frequencies(t *rule.Tree) frequencies {
@@ -97,9 +98,9 @@ func (all frequencies) update(m *memory.Memory) {
 	}
 }
 
-// identify returns a hash of a rule's id, the events it counts and the fields it
-// compares. Remembered events count after a change of the ruleset only if these are
-// the same; frequency and timeframe may change.
+// identify returns a hash of a frequency rule's id, the kind of events it counts and
+// the fields it compares. After a change of ruleset, a rule keeps its remembered events
+// only if this hash is unchanged. Its frequency and timeframe may change freely.
 func (m *memories) identify(t *rule.Tree, counts *rule.Counts) uint64 {
 	hash := memory.Mix(maphash.String(m.seed, counts.Of), uint64(counts.Rule.ID))
 	for _, subjects := range [][]rule.Subject{counts.Same, counts.Different} {

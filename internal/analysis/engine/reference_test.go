@@ -31,8 +31,8 @@ type plainRule struct {
 // reference is a naive implementation of frequency rules. It shares no code with the
 // engine and never forgets an event.
 type reference struct {
-	rules  []plainRule      // highest level first
-	logins map[int][]*login // by address
+	rules  []plainRule      // sorted by level, highest first
+	logins map[int][]*login // earlier logins, keyed by source address
 }
 
 func (r *reference) xml() string {

@@ -16,9 +16,9 @@ type rules struct {
 	tree     *rule.Tree
 	roots    []*node
 	byID     map[int]*rule.Rule
-	scanner  *match.Scanner // for logs
-	fields   *match.Scanner // for all other fields
-	tallies  []*tally       // by rule.Rule.Index
+	scanner  *match.Scanner // searches the log for the fixed strings in patterns
+	fields   *match.Scanner // does the same for all other fields
+	tallies  []*tally       // indexed by rule.Rule.Index
 	removed  []removed
 
 	frequencies frequencies
@@ -27,11 +27,12 @@ type rules struct {
 
 // tally is the mutable state of one rule. It carries over to the next ruleset.
 type tally struct {
-	hits     atomic.Uint32 // since the last ResetHits
-	ignoring atomic.Int64  // when the ignore time began, 0 for never
+	hits     atomic.Uint32 // times the rule has fired since the last ResetHits
+	ignoring atomic.Int64  // Unix time at which the "ignore" period began; 0 if it never did
 }
 
-// removed is a rule that only an earlier ruleset had. Hits still reports it.
+// removed is a rule from an earlier ruleset that the current one lacks. Engine.Hits
+// still reports it.
 type removed struct {
 	rule  event.Rule
 	tally *tally
@@ -69,8 +70,8 @@ func compile(from *ruleset.Ruleset) *rules {
 	return r
 }
 
-// inherit takes over the tallies of the previous ruleset, which workers may still be
-// using.
+// inherit takes over the hit counters and ignore times of the previous ruleset. It
+// shares them instead of copying them, because workers may still be using that ruleset.
 func (r *rules) inherit(before *rules) {
 	take := func(old *event.Rule, t *tally) (found bool) {
 		rule := r.byID[old.ID]
@@ -91,9 +92,9 @@ func (r *rules) inherit(before *rules) {
 	}
 }
 
-// Hits calls yield for each rule that fired since the last ResetHits, in the
-// order of the tree, with its number of hits. Rules that only an
-// earlier ruleset had come last.
+// Hits calls yield with each rule that has fired since the last ResetHits and the
+// number of times it fired. The rules come in tree order, followed by those that a
+// change of ruleset has removed.
 func (e *Engine) Hits(yield func(r *event.Rule, hits int) bool) {
 	rules := e.rules.Load()
 	reported := make([]bool, len(rules.tallies))
@@ -124,8 +125,8 @@ func (e *Engine) Hits(yield func(r *event.Rule, hits int) bool) {
 	}
 }
 
-// ResetHits sets the hits of all rules to zero, which also restarts Verdict.Fired. The
-// statistics call it every hour.
+// ResetHits sets the hit counters of all rules to zero, so Verdict.Fired starts again
+// at 1. It is called every hour, when the hourly statistics are written.
 func (e *Engine) ResetHits() {
 	rules := e.rules.Load()
 	for _, t := range rules.tallies {

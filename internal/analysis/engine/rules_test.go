@@ -75,8 +75,8 @@ func TestUse_Remembers(t *testing.T) {
 	}
 }
 
-// Hits of removed rules are reported until they are reset, and workers that still
-// use the old ruleset add to them.
+// Hits keeps reporting a removed rule until ResetHits. Workers that still use the old
+// ruleset keep adding to that rule's count.
 func TestUse_Hits(t *testing.T) {
 	rule := func(id int, text string) string {
 		return fmt.Sprintf(`<rule id="%d" level="3"><match>%s</match><description>%[2]s</description></rule>`, id, text)
@@ -115,7 +115,7 @@ func TestUse_Hits(t *testing.T) {
 	}
 }
 
-// newRules loads test decoders and these rules, as newEngine does.
+// newRules loads testDecoders, two root rules and the given rules.
 func newRules(t *testing.T, rules string) *ruleset.Ruleset {
 	t.Helper()
 	return load(t, map[string]string{

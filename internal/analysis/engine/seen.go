@@ -19,8 +19,8 @@ import (
 
 // Limits of the first-time-seen (FTS) keys.
 const (
-	maxKey  = 256     // bytes of a key; the rest is cut off
-	maxSeen = 1 << 18 // keys in one file
+	maxKey  = 256     // maximum key length in bytes; longer keys are truncated
+	maxSeen = 1 << 18 // maximum number of keys in one file
 )
 
 // seen is the set of keys that <if_fts> rules have seen. It appends the keys to a file
@@ -100,8 +100,9 @@ func (s *seen) close() error {
 	return s.file.Close()
 }
 
-// add stores a key and reports whether it is new. If ids is set (the decoder has type
-// "ids"), the key is first passed through shorten.
+// add stores a key and reports whether it is new. The flag ids means that the event's
+// decoder has type "ids" (intrusion detection). Such a key is first passed through
+// shorten, so that similar keys count as one.
 func (s *seen) add(key string, ids bool) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -138,8 +139,8 @@ func (s *seen) has(key string) bool {
 	return s.keys[hash] || s.old[hash]
 }
 
-// shorten truncates key to minSize bytes if it shares a longer prefix with at least
-// three recent keys.
+// shorten truncates key to minSize bytes if at least three recent keys start with the
+// same minSize+1 bytes. Otherwise it returns key unchanged.
 func (s *seen) shorten(key string) string {
 	common := 0
 	for _, other := range slices.Backward(s.alike) {

@@ -8,19 +8,19 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// sighting is a node's report of an event that rules count across the cluster. It
-// carries the decoded event and the node's results, because the master lacks the state
-// to reproduce them: accumulated fields, first-time-seen keys and the counts of other
-// rules.
+// sighting is a node's report to the master of an event that frequency rules count
+// across the cluster. It carries the decoded event and the results of the node's rules.
+// The master couldn't reproduce these from the raw log, because they depend on the
+// node's state: accumulated fields, first-time-seen keys and the counts of other rules.
 type sighting struct {
 	Event   *event.Event
-	Counts  []attempt // in the order in which the node tried the rules
+	Counts  []attempt // the frequency rules that the node tried, in order
 	Rule    int       // the rule that fired, if a rule in ClusterGroup counts its matches
 	HasRule bool
 }
 
-// attempt is a frequency rule whose conditions all held, so that only its count
-// decides.
+// attempt records that a node tried a frequency rule and the event met all its
+// conditions. Whether the rule fires then depends only on the number of earlier events.
 type attempt struct {
 	Rule     int
 	Complete bool // the node had enough events on its own
@@ -106,7 +106,8 @@ func (w *recordWriter) texts(texts ...string) {
 	}
 }
 
-// recordReader returns zero values after an error.
+// recordReader decodes an encoded sighting. After an error, its methods return zero
+// values.
 type recordReader struct {
 	rest []byte
 	err  error

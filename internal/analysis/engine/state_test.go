@@ -186,7 +186,8 @@ func TestCount_GlobalFrequency(t *testing.T) {
 	for i, agent := range []int{1, 2, 1, 2, 1} {
 		got += fmt.Sprint(send(t, workers[agent-1], agent, i, "x").Rule.ID, " ")
 	}
-	// The last event doesn't raise rule 12: rule 11 has marked the newest one counted.
+	// The last event is agent 1's third, but it doesn't fire rule 12. Rule 11 has a
+	// higher level, so its alert also restarted the count of rule 12.
 	if got != "10 10 10 11 10 " {
 		t.Error(got)
 	}

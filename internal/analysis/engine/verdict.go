@@ -44,8 +44,8 @@ func (w *Worker) conclude(r *rule.Rule, hits uint32) event.Verdict {
 	return v
 }
 
-// ignored reports whether the rule is within its ignore time. If it isn't, the rule
-// fires and ignored starts a new ignore time.
+// ignored reports whether the rule's "ignore" attribute still suppresses it after it
+// last fired. If it doesn't, the rule is about to fire, so a new ignore period begins.
 func (w *Worker) ignored(r *rule.Rule) bool {
 	began := &w.rules.tallies[r.Index].ignoring
 	since := began.Load()
@@ -53,10 +53,10 @@ func (w *Worker) ignored(r *rule.Rule) bool {
 		return true
 	}
 	if since != 0 && w.engine.options.TestSession {
-		began.Store(0) // as in Wazuh, the ignore time restarts only with the next event
+		began.Store(0) // like Wazuh's logtest, begin the new period only with the next event
 		return false
 	}
-	return !began.CompareAndSwap(since, w.now) // ignored if another worker won the race
+	return !began.CompareAndSwap(since, w.now) // if another worker began the period first, suppress this event
 }
 
 // describe returns the rule's description with the event's fields substituted. If the

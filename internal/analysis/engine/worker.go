@@ -10,7 +10,7 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// Worker analyses the events of its agents.
+// Worker analyses the events of a fixed subset of the agents.
 type Worker struct {
 	engine      *Engine
 	rules       *rules
@@ -26,10 +26,10 @@ type Worker struct {
 	// State of the current event.
 	event    *event.Event
 	now      int64     // arrival time in Unix seconds
-	found    match.Set // literals in the log
+	found    match.Set // fixed strings from patterns that the scanner found in the log
 	texts    texts
 	parent   *rule.Rule // parent of the rule that fired
-	mark     int        // level of the last frequency rule that the event completed
+	mark     int        // level of the last frequency rule that reached its count with this event
 	earlier  []string   // texts for Verdict.Earlier
 	previous *string    // text for Verdict.Previous
 	counter  counter
@@ -88,7 +88,7 @@ func (w *Worker) Evaluate(e *event.Event) event.Verdict {
 func (w *Worker) begin(e *event.Event) {
 	w.event, w.now = e, e.Received.Unix()
 	w.texts.reset(e, w.rules.tree.Subjects)
-	w.candidates = w.candidates[:0] // an event that panicked may have left entries
+	w.candidates = w.candidates[:0] // a panic during an earlier event may have left entries
 	w.parent, w.mark, w.earlier, w.previous = nil, 0, w.earlier[:0], nil
 }
 
@@ -97,7 +97,7 @@ func (w *Worker) evaluate(e *event.Event) event.Verdict {
 	w.begin(e)
 	defer w.endCounting()
 
-	if e.ForwardedRule != 0 { // check first, since a real rule may have id 0
+	if e.ForwardedRule != 0 { // test before the lookup: 0 means none, but is also a valid rule id
 		if r := w.rules.byID[e.ForwardedRule]; r != nil {
 			return w.conclude(r, 0)
 		}
@@ -123,7 +123,8 @@ func (w *Worker) category() string {
 	return "syslog"
 }
 
-// decoder returns the name that decoded_as compares, "" without a decoder.
+// decoder returns the name of the event's decoder, for <decoded_as>. It returns "" if
+// no decoder matched.
 func (w *Worker) decoder() string {
 	if d := w.event.Decoder; d != nil {
 		return d.Name

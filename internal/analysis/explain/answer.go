@@ -92,8 +92,8 @@ func (t *inquiry) whyNot(r *rule.Rule) (reasons []string) {
 	return reasons
 }
 
-// obstacles returns one obstacle for each path from the siblings down to r. The steps
-// belong to the siblings that were tried.
+// obstacles returns one obstacle for each path from the sibling nodes down to r. The
+// parameter steps holds the results of those siblings that were tried.
 func (t *inquiry) obstacles(r *rule.Rule, siblings []*rule.Node, steps []*engine.Step, roots bool) (found []obstacle) {
 	next := 0
 	for _, n := range siblings {

@@ -15,7 +15,7 @@ type Condition struct {
 	Field   string  `json:"field,omitempty"`
 	Pattern string  `json:"pattern,omitempty"`
 	Negate  bool    `json:"negate,omitempty"`
-	Value   *string `json:"value,omitempty"` // at most maxValue bytes of it
+	Value   *string `json:"value,omitempty"` // the event's value, truncated to maxValue bytes
 	Missing bool    `json:"missing,omitempty"`
 
 	Counted   int   `json:"counted,omitempty"`
@@ -100,7 +100,7 @@ func fieldTest(c *rule.Condition) (test, pattern, demand string) {
 	return "list", c.Text, demand
 }
 
-// count describes how far a frequency rule has counted.
+// count describes how many events a frequency rule has counted and how many it needs.
 func (t *inquiry) count(r *rule.Rule, counted int) (*Condition, string) {
 	d := &Condition{Test: "frequency", Counted: counted, Frequency: r.Frequency, Timeframe: r.Counts.Timeframe}
 	parts := []string{fmt.Sprintf("counted %d of %d within %d s", counted, d.Frequency, d.Timeframe)}
@@ -133,7 +133,8 @@ func clip(text string) string {
 	return text[:end] + "..."
 }
 
-// unescape removes the escapes from strconv.Quote that make patterns hard to read.
+// unescape undoes two escapes of strconv.Quote, \\ and \", which make patterns hard to
+// read.
 var unescape = strings.NewReplacer(`\\`, `\`, `\"`, `"`)
 
 // quote quotes text so that leading and trailing spaces, control characters and invalid

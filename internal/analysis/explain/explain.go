@@ -20,7 +20,7 @@ type Question struct {
 
 // Report explains the verdict on one event.
 type Report struct {
-	Alert       bool   `json:"alert"` // honours no_log and log_alert, unlike Wazuh's logtest
+	Alert       bool   `json:"alert"` // a node would alert; unlike Wazuh's logtest, honours no_log and log_alert
 	AlertReason string `json:"alert_reason"`
 
 	Reason      string        `json:"reason,omitempty"` // why this rule fired, or why none did
@@ -57,7 +57,7 @@ type Explainer struct {
 
 	IsAlert      func(*event.Rule) bool
 	LogLevel     int  // log_alert_level
-	DropFirewall bool // the node's option, which test sessions don't apply
+	DropFirewall bool // engine.Options.DropFirewall of the node; test sessions ignore it
 }
 
 // inquiry is the state of explaining one event.
@@ -146,8 +146,8 @@ func (t *inquiry) reason(v *event.Verdict) string {
 	return text
 }
 
-// tookFirst explains that first matched before its sibling second was tried, and why it
-// is tried first.
+// tookFirst returns the explanation that rule second wasn't tried because its sibling
+// first matched earlier. The text also says why the siblings are tried in this order.
 func tookFirst(first, second *rule.Rule) string {
 	why := "overwrite or accuracy puts it first"
 	switch {

@@ -46,8 +46,8 @@ type RuleStep struct {
 // steps that matched.
 const maxStepBytes = 10 << 20
 
-// hasRoom reports whether a step fits in the report. It adds the step to the report's
-// size or to its count of omitted steps.
+// hasRoom reports whether a step still fits in the report. If it does, hasRoom adds the
+// step's JSON size to t.size. Otherwise it counts the step as omitted.
 func (t *inquiry) hasRoom(step any, result string) bool {
 	limit := maxStepBytes
 	if result == Failed || result == Skipped {

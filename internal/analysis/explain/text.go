@@ -65,7 +65,8 @@ func (r *treeStep) add(child *treeStep) {
 
 func (r *treeStep) matched() bool { return r.Result == Matched || r.Result == Fired }
 
-// interest ranks a child that didn't match. A rank of 0 means it isn't shown.
+// interest rates how useful it is to show a child that didn't match. Higher is more
+// useful, and 0 means that the child is hidden.
 func (r *treeStep) interest(child *treeStep) (rank int) {
 	if child.Result == Skipped {
 		rank += 5
@@ -77,8 +78,8 @@ func (r *treeStep) interest(child *treeStep) (rank int) {
 	if own := !strings.HasPrefix(child.File, "ruleset/"); own && !forOtherProgram {
 		rank += 2
 	}
-	// Favour the children of the rule that fired, and of a rule whose few children all
-	// failed.
+	// Rank a child higher if its parent is the rule that fired, or if its parent
+	// matched and has only a few children, all of which failed.
 	if r.Result == Fired || r.Result == Matched && len(r.children) <= maxShown && !r.hasMatch {
 		rank++
 	}

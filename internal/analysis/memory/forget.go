@@ -2,8 +2,9 @@ package memory
 
 import "slices"
 
-// maxAhead is how many seconds in the future an event's time may be. Events further
-// ahead predate a backward clock change and would otherwise never expire.
+// maxAhead is how many seconds in the future a stored event's time may be. An event
+// further ahead was stored before the clock was set back. It is treated as expired,
+// because it would otherwise stay in memory indefinitely.
 const maxAhead = 3600
 
 func (m *Memory) hasExpired(w *window, time, now int64) bool {
@@ -73,7 +74,10 @@ func (m *Memory) prune(w *window, c *chain, r *Rule, now int64) {
 			m.release(w, e.record)
 			continue
 		}
-		if !e.late { // an out-of-order event expires too soon to stand in for older entries
+		// An entry is dropped once enough later entries can be counted in its place.
+		// An event that arrived out of order can't be such a replacement, because
+		// it may expire before the entry that it would replace.
+		if !e.late {
 			m.pruner.add(values)
 		}
 		first--

@@ -29,9 +29,10 @@ type Event struct {
 	Time int64 // arrival time in Unix seconds
 	Text string
 
-	// Mark is the level of the last rule that completed a count at this event. Rules of
-	// this or a lower level don't count back past the event. All memories that hold the
-	// event share one mark.
+	// Mark restarts the count after an alert. It is the level of the last frequency
+	// rule that fired on this event or counted it as its newest. Rules of this or a
+	// lower level count only events newer than this one. All memories that hold the
+	// event share the same Mark.
 	Mark *atomic.Int32
 }
 
@@ -43,23 +44,24 @@ type Place struct {
 	Times  int      // how many times the event counts; used only by Add
 }
 
-// Memory holds chains of events within a limit of bytes. Only Usage is safe for
+// Memory stores chains of events, up to a size limit in bytes. Only Usage is safe for
 // concurrent use.
 type Memory struct {
 	limit    int64
-	lateness int64              // seconds
-	windows  map[uint64]*window // by Rule.Identity
+	lateness int64              // seconds for which events are kept beyond their timeframe
+	windows  map[uint64]*window // each rule's chains, keyed by Rule.Identity
 	swept    int64              // time of the last sweep
 	bytes    int64
 	pruner   pruner
 
 	published   atomic.Int64 // copy of bytes for Usage
 	evicted     atomic.Uint64
-	evictedFrom atomic.Int64 // id of the last rule that lost events
+	evictedFrom atomic.Int64 // id of the rule whose events were last evicted
 }
 
-// New returns a memory that uses at most limit bytes. It keeps events for lateness
-// beyond their timeframe, for workers or nodes that lag behind the others.
+// New returns a memory that uses at most limit bytes. The parameter lateness is how
+// long events are kept after their timeframe has passed, so that a worker or node that
+// lags behind the others can still count them.
 func New(limit int64, lateness time.Duration) *Memory {
 	return &Memory{limit: limit, lateness: int64(lateness.Seconds()), windows: make(map[uint64]*window)}
 }
@@ -71,8 +73,8 @@ func (m *Memory) Update(r *Rule) {
 	}
 }
 
-// Add stores an event in the chain of each place. It retains e.Text and copies the
-// places.
+// Add stores an event in each of the chains that places identify. It retains e.Text,
+// but not places.
 func (m *Memory) Add(e Event, places []Place) {
 	if len(places) == 0 {
 		return
@@ -91,7 +93,7 @@ func (m *Memory) Add(e Event, places []Place) {
 	m.published.Store(m.bytes)
 }
 
-// link appends a record to the chain of a place.
+// link appends a record to the chain that p identifies.
 func (m *Memory) link(r *record, p *Place) {
 	w := m.windows[p.Rule.Identity]
 	if w == nil {
@@ -119,9 +121,9 @@ func (m *Memory) link(r *record, p *Place) {
 	m.bytes += c.size()
 }
 
-// Count finds up to Rule.Needed earlier events in the chain of a place, newest first,
-// and appends their texts to texts. It also returns the newest event found. It stops at
-// an event marked with the rule's level or a higher one.
+// Count finds up to Rule.Needed earlier events in the chain that p identifies, newest
+// first, and appends their texts to texts. It also returns the newest event found. It
+// stops at an event whose Mark is at least the rule's level.
 func (m *Memory) Count(p *Place, now int64, texts []string) (found []string, newest *Event) {
 	w := m.windows[p.Rule.Identity]
 	if w == nil {
@@ -134,8 +136,8 @@ func (m *Memory) Count(p *Place, now int64, texts []string) (found []string, new
 	missing := p.Rule.Needed
 	for i := len(c.entries) - 1; i >= 0 && missing > 0; i-- {
 		e := c.entries[i]
-		// Skip rather than stop: events from several workers or nodes aren't in time
-		// order.
+		// Don't stop at an event outside the timeframe: events from several workers or
+		// nodes aren't in time order, so the next one may still count.
 		if distance(now, e.Time) > p.Rule.Timeframe || len(p.Values) > 0 && !differ(p.Values, c.valuesAt(i)) {
 			continue
 		}
@@ -155,7 +157,8 @@ func (m *Memory) Count(p *Place, now int64, texts []string) (found []string, new
 
 func distance(a, b int64) int64 { return max(a-b, b-a) }
 
-// differ reports whether two events have no field that is present in both and equal.
+// differ compares the field hashes of two events and reports whether all fields differ.
+// A missing field (hash 0) counts as different.
 func differ(a, b []uint64) bool {
 	for i := range a {
 		if a[i] == b[i] && a[i] != 0 {
@@ -169,7 +172,7 @@ func differ(a, b []uint64) bool {
 type Usage struct {
 	Bytes, Limit int64
 	Evicted      uint64 // events dropped within their timeframe because the memory was full
-	EvictedFrom  int    // id of the last rule that lost events
+	EvictedFrom  int    // id of the rule whose events were last evicted
 }
 
 // Usage returns how full the memory is.

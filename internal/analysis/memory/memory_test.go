@@ -112,7 +112,8 @@ func TestMemory_LateEventsHideNothing(t *testing.T) {
 	}
 }
 
-// A flood evicts only idle keys of the flooded rule. Other rules and busy keys lose
+// If a flood of events for one rule fills the memory, only that rule's least recently
+// used chains are evicted. Other rules, and chains that keep receiving events, lose
 // nothing.
 func TestMemory_Full(t *testing.T) {
 	m, quiet, flooded := New(1<<20, 0), newRule(1, 5, 60), newRule(2, 100, 60)

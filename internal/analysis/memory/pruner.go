@@ -1,12 +1,15 @@
 package memory
 
-// pruner summarises the newer entries of a chain, to decide whether a count could ever
-// reach an older entry. If the rule has no different_* fields, the number of newer
-// entries decides. Otherwise a count skips entries that share a value with the current
-// event, so the distribution of values matters too.
+// pruner decides whether an old entry of a chain can be dropped, because enough newer
+// entries would always be counted before it. It collects statistics on those newer
+// entries.
+//
+// If the rule has no different_* fields, their number is all that matters. Otherwise
+// counting skips entries that share a value with the current event, so the pruner also
+// tracks how often each value occurs.
 type pruner struct {
 	entries int
-	tuples  map[uint64]int // number of entries by the hash of all their values
+	tuples  map[uint64]int // number of entries for each combination of values, by its hash
 	fields  []histogram
 }
 
@@ -34,14 +37,15 @@ func (p *pruner) add(values []uint64) {
 		p.tuples[hashOf(values)]++
 	}
 	for i, value := range values {
-		if value != 0 { // a missing field equals nothing
+		if value != 0 { // 0 is a missing field, which never equals another value
 			p.fields[i].add(value)
 		}
 	}
 }
 
-// accepted returns a lower bound on the number of newer entries accepted by any count
-// that would accept an entry with these values.
+// accepted takes the field values of an older entry. It returns how many of the newer
+// entries, at the least, would be counted for any future event that would also count
+// the older entry.
 func (p *pruner) accepted(values []uint64) int {
 	accepted := p.entries
 	for i, value := range values {

@@ -2,11 +2,11 @@ package memory
 
 import "maps"
 
-// Sizes on the heap, rounded up. TestMemory_CountsItsBytes compares them with the
-// runtime's figures.
+// Heap sizes of the types in bytes, rounded up. TestMemory_CountsItsBytes compares them
+// with the runtime's figures.
 const (
-	recordBytes = 80  // including its mark
-	chainBytes  = 144 // including its map slot
+	recordBytes = 80  // including the value that Event.Mark points to
+	chainBytes  = 144 // including its slot in window.chains
 	entryBytes  = 16
 	valueBytes  = 8
 )
@@ -25,7 +25,7 @@ func (r *record) size() int64 { return int64(recordBytes + len(r.Text) + len(r.T
 type entry struct {
 	*record
 	times int32
-	late  bool // an earlier entry has a later time; set by markLate
+	late  bool // arrived out of order, after an event with a later time; see markLate
 }
 
 // chain holds the events that one rule can count together, oldest first. It is never
@@ -47,8 +47,8 @@ func (c *chain) valuesAt(i int) []uint64 {
 	return c.values[i*n : (i+1)*n]
 }
 
-// isSpent reports whether every count would stop at the newest entry, as happens after
-// an alert.
+// isSpent reports whether rule r can no longer count any of the chain's events, because
+// an alert has marked the newest one.
 func (c *chain) isSpent(r *Rule) bool {
 	return len(c.values) == 0 && int(c.entries[len(c.entries)-1].Mark.Load()) >= r.Level
 }
@@ -65,7 +65,7 @@ type window struct {
 	rule      int
 	timeframe int64
 	chains    map[uint64]*chain
-	peak      int   // most chains that the map has ever held
+	peak      int   // largest size of the map chains since it was last copied
 	ring      chain // sentinel: ring.newer is the least recently used chain
 	bytes     int64 // total size of its records, which other windows may share
 }
