@@ -7,8 +7,8 @@ const (
 	rare     = "%#@<>{}|+*&~^$!`\\\t\r\n\v\f"
 )
 
-// Approximate log2 of the distance between two occurrences of a character, for each
-// frequency class.
+// Rarity of each class of characters, in bits. A character with n bits occurs about
+// once in 2^n bytes of log text.
 const (
 	frequentBits = 4
 	usualBits    = 6
@@ -44,8 +44,10 @@ func Rarity(text string) int {
 // minLiteral is the minimum length of a text that is worth searching for.
 const minLiteral = 4
 
-// Literal returns the string to search for as a prefilter for a required lower-case
-// text: the text itself if it is long enough, else one rare character in it, else "".
+// Literal takes a lower-case text that a pattern requires and returns a string to
+// search logs for, so that the pattern can be skipped if the string is absent. The
+// result is the text itself if it is long enough. For a short text it is one of its
+// rare characters, or "" if it has none.
 func Literal(text string) string {
 	if len(text) >= minLiteral {
 		return text

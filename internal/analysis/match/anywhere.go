@@ -2,8 +2,9 @@ package match
 
 import "testudo/internal/analysis/fold"
 
-// anywhere searches for a few literals in one pass. It looks up each pair of adjacent
-// bytes in a bitmap of the literals' first two bytes.
+// anywhere searches a text for a few fixed strings (literals) in one pass. It keeps a
+// bitmap with the hash of each literal's first two bytes, and compares literals only at
+// positions where the text has such a pair.
 type anywhere struct {
 	pairs    [pairBits / 64]uint64
 	literals []string

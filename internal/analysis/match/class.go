@@ -6,7 +6,8 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// class is a character class of OS_Regex, as a bit of classBits.
+// class is a character class of OS_Regex, such as \d. Each class is one bit in the
+// entries of classBits.
 type class uint16
 
 const (

@@ -50,7 +50,7 @@ func checkAnswer(t *testing.T, line int, language Language, want answer) {
 		}
 	}
 	if want.Captures {
-		return // the result can differ without capturing
+		return // recorded with capturing; Match and End may give another result
 	}
 	if got := p.Match(want.Text); got != want.Match {
 		t.Errorf("line %d: Match(%q, %q) = %t", line, want.Pattern, want.Text, got)

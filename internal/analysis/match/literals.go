@@ -9,8 +9,9 @@ import (
 // maxNeeds is the maximum number of lists that Needs returns.
 const maxNeeds = 4
 
-// Needs implements program. List n holds the nth literal of each alternative, or the
-// alternative's last literal if it has fewer.
+// Needs implements program. A matching text must contain all the literals of some
+// alternative. So list n holds each alternative's nth literal, or its last one if it
+// has fewer than n.
 func (r *osRegex) Needs() [][]string {
 	needs, count := make([][]string, maxNeeds), 0
 	for i := range r.alternatives {
@@ -35,8 +36,9 @@ func (r *osRegex) Needs() [][]string {
 func (a *alternative) literal() string { return a.texts()[0] }
 
 // texts returns strings that every match contains, rarest first. The result is never
-// empty but may hold just "". It relies on two properties of run: an unquantified item
-// consumes exactly one character, and only classes and the final letter can be skipped.
+// empty but may hold just "". This relies on two properties of alternative.run: an item
+// without a quantifier consumes exactly one character, and a match can skip only
+// classes and the pattern's final letter.
 func (a *alternative) texts() []string {
 	var texts []string
 	var run []byte
@@ -56,8 +58,9 @@ func (a *alternative) texts() []string {
 	return texts
 }
 
-// lastNeeded returns the index of the last letter that a match must contain, or -1. A
-// final item that follows a class can be skipped, so it doesn't count.
+// lastNeeded returns the index of the last literal character that every match must
+// contain, or -1. The pattern's final item doesn't count if it follows a class, because
+// a match can skip it.
 func (a *alternative) lastNeeded() int {
 	last := len(a.items) - 1
 	if last > 0 && a.items[last-1].kind == classItem {

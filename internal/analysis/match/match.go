@@ -99,10 +99,12 @@ func (p *Pattern) Match(text string) bool { return p.program.Match(text) }
 // character.
 func (p *Pattern) End(text string) (end int, ok bool) { return p.program.End(text) }
 
-// Find matches text. It returns the index of the match's last character, and groups
-// with the captured strings appended. For an empty match, end is the index before the
-// match, so it can be -1. OS_Match has no groups, and its end is always the last index
-// of text. If there is no match, ok is false and groups is returned unchanged.
+// Find matches text and captures groups. It returns the index of the match's last
+// character, and the slice groups with the captured strings appended. If there is no
+// match, ok is false and groups is returned unchanged.
+//
+// For an empty match, end is the index before the match, so it can be -1. OS_Match
+// patterns capture nothing, and their end is always the last index of text.
 func (p *Pattern) Find(text string, groups []string) (end int, found []string, ok bool) {
 	return p.program.Find(text, groups)
 }
@@ -116,8 +118,8 @@ func (p *Pattern) Literals() []string {
 	return p.needs[0]
 }
 
-// Needs returns every known list with the property described for Literals, the most
-// selective first.
+// Needs returns lists of lower-case strings, the most selective list first. Every
+// matching text contains at least one string from each list, ignoring ASCII case.
 func (p *Pattern) Needs() [][]string { return p.needs }
 
 // Language returns the language that the pattern is written in.

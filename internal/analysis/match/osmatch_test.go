@@ -12,7 +12,7 @@ import (
 func TestOSMatch(t *testing.T) {
 	for _, tc := range []struct {
 		pattern string
-		fits    string // texts, separated by commas
+		fits    string // texts that match, separated by commas
 		fails   string
 	}{
 		{"", ",a", "-"},

@@ -5,7 +5,7 @@ package match
 type osRegex struct {
 	alternatives []alternative
 	hasGroups    bool
-	maxMarks     int // most parentheses in any one alternative
+	maxMarks     int // maximum number of parentheses in one alternative
 }
 
 func compileOSRegex(pattern string) (*osRegex, error) {

@@ -7,7 +7,7 @@ type stepKind uint8
 
 const (
 	stepEnd    stepKind = iota // past the last item
-	stepMark                   // a parenthesis; compares as '(' if it is matched against a character
+	stepMark                   // a parenthesis; if compared with a character, it accepts '('
 	stepLetter                 // a literal character
 	stepOne                    // a class without a quantifier
 	stepPlus                   // a class with +
@@ -19,21 +19,21 @@ const (
 type step struct {
 	kind   stepKind
 	letter letter // the literal character that the step accepts
-	class  class  // or the class that it accepts
+	class  class  // the class that the step accepts, if it has no literal character
 	tail   bool   // the class is the last item, or is followed by just one item that isn't a class
 
-	mark int16 // number of this parenthesis, or of the one after the quantifier; -1 if none
+	mark int16 // number of this parenthesis, or of one that follows the quantifier; or -1
 
-	// For a quantified class, the item that follows it.
-	open       bool   // there is none
-	nextClass  class  // its class, or 0
-	nextLetter letter // its character, or noLetter
+	// For a class with a quantifier, these fields describe the item that follows it.
+	open       bool   // no item follows: the repetition ends the pattern
+	nextClass  class  // the next item's class, or 0
+	nextLetter letter // the next item's literal character, or noLetter
 	to         int16  // the step to continue with once that item has matched a character
 	until      int16  // the only character that can end the repetition; -1 if there are several
 
-	// The result if the text ends at this step.
-	ends          [2]bool // whether the remaining items can match nothing; index 1 applies inside a repetition
-	endsCapturing [2]bool // the same, when capturing
+	// These fields decide the result if the text runs out at this step.
+	ends          [2]bool // the remaining items can match ""; [0] outside a repetition, [1] inside
+	endsCapturing [2]bool // like ends, for a search that captures groups
 	endMark       int16   // the parenthesis to set at the end of the text; -1 if none
 }
 
@@ -103,8 +103,8 @@ func (a *alternative) compile() {
 	}
 }
 
-// setRepeat sets up the step of a class whose quantifier is item at. The next
-// parenthesis has the number mark.
+// setRepeat sets up the step of a class that has a quantifier. The parameter at is the
+// quantifier's index in a.items, and mark is the number of the next parenthesis.
 func (s *step) setRepeat(a *alternative, at int, mark int16) {
 	s.kind = stepPlus
 	if a.items[at].kind == starItem {
@@ -175,8 +175,9 @@ func (s *step) setEnds(a *alternative, i int) {
 	}
 }
 
-// canEnd reports whether the items from i on can match the empty string. Like Wazuh, it
-// tries a fixed series of checks without backing up, so it misses some cases.
+// canEnd reports whether the items from index i on can match the empty string. Like
+// Wazuh, it runs a fixed series of checks without backtracking, so it wrongly returns
+// false for some patterns.
 func (a *alternative) canEnd(i int, repeating bool) bool {
 	skip := func(kinds ...itemKind) bool {
 		for _, k := range kinds {

@@ -31,8 +31,8 @@ const (
 // item is one element of an OS_Regex alternative.
 type item struct {
 	kind   itemKind
-	letter byte  // for a letterItem, in lower case; '(' for a markItem
-	class  class // for a classItem
+	letter byte  // the character in lower case for a letterItem; '(' for a markItem
+	class  class // the character class, if kind is classItem
 }
 
 func (i item) isQuantifier() bool { return i.kind == plusItem || i.kind == starItem }
@@ -44,7 +44,7 @@ type alternative struct {
 	marks      int  // number of markItems
 
 	steps  []step
-	prefix string      // the leading literal characters, or the only character of a leading class
+	prefix string      // fixed text that every match starts with; "" if none
 	needle fold.Needle // the prefix, or else a string that every match contains; "" if unknown
 }
 

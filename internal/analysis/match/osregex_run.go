@@ -21,8 +21,8 @@ const maxReread = 2_000_000
 // position at.
 type backtrack struct{ step, at int }
 
-// history is the backtracking state of a search. Being a large struct, it stays in
-// memory and leaves the registers to the variables of the inner loop.
+// history is the backtracking state of a search. It is one large struct so that the
+// compiler keeps it in memory, which leaves the registers free for the inner loop.
 type history struct {
 	backtracks [maxBacktracks]backtrack
 	reread     int // characters read again
@@ -52,7 +52,7 @@ func (a *alternative) run(text string, capturing bool, marks []int32) (last int,
 			if restart = a.findPrefix(text, s); restart < 0 {
 				return 0, false
 			}
-			repeating = repeating && (restart == s || a.steps[0].kind == stepLetter) // a class resets repeating on the skipped characters
+			repeating = repeating && (restart == s || a.steps[0].kind == stepLetter) // for a leading class, skipping characters clears repeating
 			p, s = len(a.prefix), restart+len(a.prefix)
 			last = s - 1
 			continue
@@ -150,8 +150,8 @@ func setMark(marks []int32, mark int16, at int) {
 	}
 }
 
-// setFirst records the position of the parenthesis after a + whose first character
-// matched at s.
+// setFirst is called when a class with + has matched its first character, at s. It
+// records the position of the parenthesis that follows the +, if there is one.
 func (st *step) setFirst(marks []int32, s, length int) {
 	if s+1 == length {
 		s++
@@ -159,9 +159,10 @@ func (st *step) setFirst(marks []int32, s, length int) {
 	setMark(marks, st.mark, s)
 }
 
-// repeat consumes characters of the class. If it reaches one that the next item
-// accepts, it returns that position and next == true. Otherwise it returns the position
-// after the last character of the class.
+// repeat consumes the characters from s on that the step's class accepts. If one of
+// them is also accepted by the next item, it stops there and returns that position with
+// next == true. Otherwise it returns the position of the first character outside the
+// class.
 func (st *step) repeat(text string, s int, marks []int32) (end int, next bool) {
 	if st.open {
 		for s < len(text) && st.class.accepts(text[s]) {
@@ -191,8 +192,8 @@ func (st *step) repeat(text string, s int, marks []int32) (end int, next bool) {
 	return s, false
 }
 
-// finish reports whether the alternative matches when the text, of the given length,
-// ends at step p.
+// finish is called when the text runs out while the search is at step p. It reports
+// whether the alternative matches nevertheless. The length is that of the text.
 func (a *alternative) finish(p, length int, repeating, capturing bool, marks []int32) bool {
 	st := &a.steps[p]
 	ends := &st.ends

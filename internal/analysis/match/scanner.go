@@ -8,14 +8,14 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// Scanner finds which of many literals occur in a text, in one pass and ignoring ASCII
-// case. It is safe for concurrent use.
+// Scanner finds which of many fixed strings (literals) occur in a text, in one pass and
+// ignoring ASCII case. It is safe for concurrent use.
 //
 // Each literal is indexed by four consecutive bytes, its key. At each position, Scan
 // hashes the last four bytes and looks the hash up in a bitmap that fits in the L1
-// cache. If the bit is set, it compares the literals with that hash. Literals shorter
-// than a key are searched for one by one; Pattern.Literals rarely returns such
-// literals.
+// cache. If the bit is set, it compares the text with the literals whose key has that
+// hash. Literals shorter than a key are searched for one by one; Pattern.Literals
+// rarely returns such literals.
 type Scanner struct {
 	count   int // number of literals
 	short   []shortLiteral
@@ -47,7 +47,7 @@ type shortLiteral struct {
 // bucket locates the entries that share a hash.
 type bucket struct {
 	key   uint32 // their common key; 0 if their keys differ
-	first uint32 // index of the first entry; the next bucket's first is the end
+	first uint32 // index of the first entry; the bucket ends where the next one starts
 }
 
 // NewScanner returns a Scanner for the literals, which may be in any case. A literal's
@@ -79,8 +79,9 @@ func NewScanner(literals []string) *Scanner {
 // keyText returns the four bytes of the key.
 func (e *entry) keyText() uint32 { return keyOf(e.text[e.key:]) }
 
-// chooseKey picks the four bytes that occur in the fewest literals, because words
-// common to many literals are also common in logs. Ties go to the rarest characters.
+// chooseKey picks the entry's key: the four consecutive bytes that occur in the fewest
+// literals. Words that are common in literals are also common in logs, so they would
+// make poor keys. Among equal candidates it picks the rarest characters.
 func (e *entry) chooseKey(users map[uint32]int) {
 	rarity := func(i int32) int { return fold.Rarity(e.text[i : i+keySize]) }
 	for i := range int32(len(e.text) - keySize + 1) {
@@ -108,9 +109,9 @@ func (s *Scanner) fill() {
 	}
 }
 
-// caseBits has the bit that distinguishes ASCII lower from upper case, once per byte.
-// Keys have these bits set. This also merges a few non-letters, which only costs an
-// extra comparison.
+// caseBits has, in each of four bytes, the bit that distinguishes lower-case from
+// upper-case ASCII letters. Setting these bits makes a key case-insensitive. It also
+// makes a few pairs of non-letters equal, which only costs an extra comparison.
 const caseBits = 0x20202020
 
 // keyOf returns the first four characters of text as a key.
@@ -136,8 +137,9 @@ func (s *Scanner) Scan(text string, found *Set) {
 	}
 }
 
-// check compares the literals that have this key with the surrounding text. The key
-// starts at index at, which is negative for the first three bytes of the text.
+// check adds to found the literals with this key that really occur in text. The key
+// starts at index at of text. That index is negative while Scan has read fewer than
+// four bytes.
 func (s *Scanner) check(text string, at int, key uint32, found *Set) {
 	h := hashOf(key)
 	below := s.filter[h/64] & (1<<(h%64) - 1)

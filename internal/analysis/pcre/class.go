@@ -155,7 +155,7 @@ func (p *parser) classChar() (byte, error) {
 }
 
 // setNode returns a node that matches one character of a set. With (*UTF), a set that
-// includes bytes above 127 matches every non-ASCII character.
+// includes any byte above 127 matches every non-ASCII character.
 func (p *parser) setNode(s set) *node {
 	if !p.utf || s[2]|s[3] == 0 {
 		return &node{kind: kindSet, set: s}

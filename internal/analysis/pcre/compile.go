@@ -15,14 +15,14 @@ const (
 	opFoldedText                  // match text, ignoring ASCII case
 	opSet                         // match one character in set
 	opRun                         // match up to max characters in set (unlimited if negative), according to greed
-	opSplit                       // try the next instruction, then to; if lazy, in reverse order
-	opJump                        // jump to instruction to
+	opSplit                       // try the next instruction, then instruction "to"; if lazy, in reverse order
+	opJump                        // jump to instruction "to"
 	opSave                        // save the position in slot
-	opLoop                        // repeat from instruction to, unless the iteration was empty (the position equals slot)
+	opLoop                        // jump back to "to", unless this iteration consumed nothing (position == slot)
 	opAssert                      // check the assertion
 	opBackreference               // match the text captured by the group at slot
-	opLook                        // run the body that follows, then continue at to from the same position
-	opAtomic                      // run the body that follows, then continue at to from the body's end
+	opLook                        // run the body that follows, then jump to "to" without consuming text
+	opAtomic                      // run the body that follows, then jump to "to" and never backtrack into it
 	opBack                        // step back max characters, for a look-behind
 )
 
@@ -50,8 +50,8 @@ var errTooBig = unsupported("the pattern needs more than %d instructions; use sm
 // compiler translates nodes to instructions.
 type compiler struct {
 	program []instruction
-	slots   int32 // two for each group, one for each loop that needs it
-	pure    bool  // the match state depends only on instruction and position, so it can be memoised
+	slots   int32 // number of slots: two per group, one per unbounded loop
+	pure    bool  // can be memoised: no look-around, back-references or atomic groups
 	full    bool  // the program has reached maxProgram
 }
 
@@ -124,8 +124,8 @@ func (c *compiler) sequence(subs []*node) error {
 }
 
 // leadingText merges the character nodes at the start of subs into one instruction, and
-// returns their number. It stops where case sensitivity changes; non-letters go with
-// either kind.
+// returns how many it merged. It doesn't mix case-sensitive and case-insensitive
+// letters. Other characters can join either kind.
 func leadingText(subs []*node) (int, instruction) {
 	op := opText
 	var text []byte
@@ -206,7 +206,7 @@ func (c *compiler) repeat(n *node) error {
 	}
 	required := n.min
 	if n.max < 0 && n.min > 0 {
-		required-- // the loop runs at least once
+		required-- // the loop below supplies the last required iteration
 	}
 	for range required {
 		before := c.here()
@@ -214,7 +214,7 @@ func (c *compiler) repeat(n *node) error {
 			return err
 		}
 		if c.here() == before {
-			break // the body is empty, so maxProgram would never end this loop
+			break // an empty body emits nothing, so further copies would only waste time
 		}
 	}
 	if n.max < 0 {

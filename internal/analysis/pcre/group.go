@@ -55,8 +55,9 @@ func (p *parser) group() (*node, error) {
 	return p.options(outer)
 }
 
-// body parses alternatives and the closing parenthesis, and then restores the flags of
-// the enclosing group. See choice for reset.
+// body parses alternatives and the closing parenthesis, and then restores outer, the
+// flags of the enclosing group. If reset is set, group numbering restarts in each
+// alternative.
 func (p *parser) body(outer flags, reset bool) (*node, error) {
 	n, err := p.choice(reset)
 	if err != nil {
@@ -148,7 +149,7 @@ func (p *parser) options(outer flags) (*node, error) {
 // lookBehind returns body with a step back inserted before each alternative. Each
 // alternative must have a fixed length.
 func lookBehind(body *node) (*node, error) {
-	alternatives := body.subs // parser.body returns exactly one
+	alternatives := body.subs // parser.body wraps its result, so there is exactly one element
 	if alternatives[0].kind == kindChoice {
 		alternatives = alternatives[0].subs
 	}

@@ -9,8 +9,8 @@ import (
 
 // Limits on the literals extracted from a pattern.
 const (
-	maxTexts   = 32 // strings in an exact list
-	maxLists   = 4  // lists that are kept
+	maxTexts   = 32 // maximum number of strings in need.exact
+	maxLists   = 4  // maximum number of lists that need.lists returns
 	maxMembers = 6  // size of the largest set that is expanded into its characters
 )
 
@@ -21,8 +21,9 @@ type need struct {
 	some  [][]string // every match contains a string from each of these lists
 }
 
-// lists returns the lists of which a match must contain one string, most selective
-// first. A list ranks by its most common string; ties go to the shorter list.
+// lists returns lists of strings, the most selective list first. Every match contains
+// at least one string from each list. A list is only as selective as its most common
+// string. If two lists are equally selective, the shorter one comes first.
 func (n need) lists() [][]string {
 	lists := append(slices.Clone(n.some), n.exact)
 	lists = slices.DeleteFunc(lists, func(texts []string) bool { return rarity(texts) == 0 })
@@ -76,8 +77,9 @@ func literalsOf(texts []string) []string {
 	return literals
 }
 
-// needed returns the literals that a match of n must contain. Sets with at most members
-// characters are expanded into those characters.
+// needed returns the literals that a match of n must contain. A character class is
+// expanded into one literal per character if it has at most the number of characters
+// given by members.
 func (n *node) needed(members int) need {
 	empty := need{exact: []string{""}}
 	switch n.kind {
@@ -118,8 +120,9 @@ func (n *node) needed(members int) need {
 	return empty
 }
 
-// neededInSequence concatenates the exact strings of adjacent nodes, as long as there
-// are at most maxTexts combinations.
+// neededInSequence returns the literals that a sequence of nodes requires. It
+// concatenates the exact strings of adjacent nodes, as long as that gives at most
+// maxTexts combinations.
 func neededInSequence(subs []*node, members int) need {
 	exact := []string{""}
 	var some [][]string
@@ -155,7 +158,8 @@ func join(a, b []string) []string {
 	return joined
 }
 
-// neededInChoice collects the texts of all alternatives.
+// neededInChoice returns the literals that an alternation requires, by merging those of
+// all its alternatives.
 func neededInChoice(subs []*node, members int) need {
 	var all need
 	var some []string

@@ -29,10 +29,10 @@ const (
 type node struct {
 	kind      kind
 	subs      []*node
-	char      byte // for kindChar; in lower case if fold is set
+	char      byte // the character of a kindChar node; in lower case if fold is set
 	fold      bool // for kindChar and kindBackreference: ignore case
 	set       set
-	min, max  int // for kindRepeat; a negative max means unlimited
+	min, max  int // bounds of a kindRepeat node; a negative max means unlimited
 	greed     greed
 	group     int
 	assertion assertion

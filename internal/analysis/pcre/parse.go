@@ -29,7 +29,7 @@ type parser struct {
 	depth   int
 	groups  int            // capturing groups opened so far
 	open    map[int]bool   // groups that aren't closed yet
-	names   map[string]int // groups by name
+	names   map[string]int // group numbers by name
 	highest int            // highest group that a back-reference names
 }
 
@@ -141,7 +141,7 @@ func (p *parser) skipIgnored() {
 		case strings.HasPrefix(p.pattern[p.at:], "(?#"):
 			end := strings.IndexByte(p.pattern[p.at:], ')')
 			if end < 0 {
-				return // parser.options reports the error
+				return // unclosed comment: parser.options will report the error
 			}
 			p.at += end + 1
 		case p.flags.extended && strings.IndexByte(" \t\n\v\f\r", p.next()) >= 0:

@@ -24,7 +24,7 @@ import (
 type Regexp struct {
 	program   []instruction
 	starts    *[256]uint8 // for each byte, the bits isFirst and isSecond; nil if unknown
-	leading   *set        // the pattern starts with an unbounded repetition of this set
+	leading   *set        // S if the pattern starts with S* or S+, else nil
 	prefix    fold.Needle // literal that every match starts with
 	hasPrefix bool
 	required  fold.Needle // literal that every match contains, used as a prefilter; "" if none
@@ -100,8 +100,8 @@ func startTable(first, second *set) *[256]uint8 {
 	return t
 }
 
-// leadingRun returns the set that the program starts with an unbounded repetition of,
-// or nil.
+// leadingRun returns the character set S if the program starts with S* or S+. Otherwise
+// it returns nil.
 func leadingRun(program []instruction) *set {
 	i := 0
 	for program[i].op == opSave {
@@ -183,8 +183,8 @@ func (r *Regexp) matcher(text string, capturing bool) *matcher {
 	return m
 }
 
-// maxKept is the largest stack (in frames) and visited set (in words) that a pooled
-// matcher keeps.
+// maxKept limits the buffers that a matcher keeps when it returns to the pool: the
+// stack, in frames, and the visited set, in words.
 const maxKept = 1 << 12
 
 func (r *Regexp) release(m *matcher) {
@@ -206,8 +206,9 @@ func (m *matcher) search(start int) (end int, ok bool) {
 			return end, ok
 		}
 		if r.leading != nil {
-			// Skip the run: starting later within it would only retry the same end
-			// positions.
+			// The pattern starts with S* or S+ and has just failed here. Starting later
+			// in the same stretch of S characters would fail in the same way, so skip
+			// it.
 			for start < len(m.text) && r.leading.has(m.text[start]) {
 				start++
 			}

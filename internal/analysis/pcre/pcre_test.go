@@ -172,8 +172,8 @@ func TestSearch_IsBounded(t *testing.T) {
 	}
 }
 
-// Long runs must count towards maxSteps, or a search that can't memoise wouldn't be
-// bounded.
+// The characters that a repetition such as .* consumes must count towards maxSteps.
+// Otherwise a search that can't memoise would have no time limit.
 func TestSearch_CountsRuns(t *testing.T) {
 	const length = 1000
 	for _, pattern := range []string{`(?<!x)a.*?b.*?c`, `(?<!x)a.*b.*c`} {
@@ -208,8 +208,8 @@ func TestSearch_Remembering(t *testing.T) {
 	})
 }
 
-// Repeating an empty body emits no instructions, so maxProgram doesn't limit the
-// compile time.
+// Repeating an empty group emits no instructions, so the maxProgram limit never
+// applies. Compiling must finish quickly all the same.
 func TestCompile_EmptyRepetitions(t *testing.T) {
 	r, err := Compile(`a(?:(?:(?:(?:){65535}){65535}){65535}){2,}b`)
 	if err != nil {

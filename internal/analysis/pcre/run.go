@@ -11,7 +11,7 @@ type matcher struct {
 	regexp    *Regexp
 	text      string
 	slots     []int32 // positions of groups and loops, -1 if unset
-	saveFrom  int32   // slots below this aren't needed and aren't saved
+	saveFrom  int32   // first slot to save; lower slots are groups that the caller doesn't want
 	stack     []frame
 	steps     int
 	memoising bool
@@ -26,7 +26,7 @@ type matcher struct {
 // undo.
 type frame struct {
 	kind frameKind
-	at   int32 // instruction, or slot
+	at   int32 // index of an instruction, or of a slot for frameSlot
 	pos  int32
 	end  int32 // last position to try
 }
@@ -35,10 +35,10 @@ type frame struct {
 type frameKind uint8
 
 const (
-	frameSplit frameKind = iota // resume at instruction at and position pos
-	frameSlot                   // restore slot at to pos
-	frameFewer                  // an opRun that consumed up to pos can give characters back, down to end
-	frameMore                   // an opRun that consumed up to pos can consume more, up to end
+	frameSplit frameKind = iota // resume at instruction frame.at and text position frame.pos
+	frameSlot                   // restore slot frame.at to the value frame.pos
+	frameFewer                  // retry a greedy opRun with fewer characters, from pos down to end
+	frameMore                   // retry a lazy opRun with more characters, from pos up to end
 )
 
 // Limits on the steps of a search.
@@ -187,8 +187,8 @@ func (m *matcher) take(in *instruction, pc int32, pos int) (int, bool) {
 	return m.takeFewer(in, pc, end, pos)
 }
 
-// takeOne executes an unbounded opRun one character at a time, so that visit sees every
-// position.
+// takeOne executes an unbounded opRun one character at a time. It is used while
+// memoising, so that the visit method records every position.
 func (m *matcher) takeOne(in *instruction, pc int32, pos int) (int32, int) {
 	switch {
 	case pos == len(m.text) || !in.set.has(m.text[pos]):
@@ -274,8 +274,8 @@ func (m *matcher) undo(size int) {
 	m.stack = m.stack[:size]
 }
 
-// forget removes the alternatives above size from the stack, but keeps the frames that
-// restore slots.
+// forget discards the backtrack points above index size of the stack. It keeps the
+// frames that restore slots.
 func (m *matcher) forget(size int) {
 	kept := size
 	for _, f := range m.stack[size:] {
