@@ -18,8 +18,8 @@ func (h Hours) Has(t time.Time) bool {
 }
 
 // parseHours parses "21:00-22:00", "9pm - 10 pm" or "!9-17". A range that crosses
-// midnight is stored as the inverse of the range between its ends. As in Wazuh, a !
-// before such a range has no effect.
+// midnight, such as 22-6, is stored as "outside 6-22". As in Wazuh, a ! before such a
+// range has no effect.
 func parseHours(text string) (Hours, bool) {
 	text = strings.TrimLeft(text, " ")
 	text, outside := strings.CutPrefix(text, "!")

@@ -29,8 +29,8 @@ func (f *file) complete(d *draft) error {
 
 func noDescription(id int) string { return fmt.Sprintf("No such description at rule '%d'.", id) }
 
-// inferParents handles a frequency rule without explicit parents: the rules that it
-// counts become its parents.
+// inferParents gives parents to a frequency rule that has neither <if_sid> nor
+// <if_group>: the rules whose events it counts become its parents.
 func (d *draft) inferParents() {
 	if d.matchedGroup != nil && d.ifSID == nil && d.ifGroup == nil {
 		d.ifGroup = d.matchedGroup
@@ -56,7 +56,7 @@ func (f *file) patternConditions(d *draft) error {
 			if c.Pattern, err = f.compile(t.language, *t.text); err != nil {
 				tag := element.name
 				if tag == "protocol" {
-					tag = *t.text // Wazuh quotes the pattern instead of the tag here
+					tag = *t.text // for <protocol>, Wazuh's message names the pattern instead of the tag
 				}
 				return f.Refuse(syntaxError(tag, d.id))
 			}
@@ -95,8 +95,9 @@ func compileError(pattern string) string {
 	return fmt.Sprintf("(1450): Syntax error on regex: '%s': %d.", pattern, code)
 }
 
-// finished returns the conditions in the order in which they are tested: those without
-// side effects by ascending cost, then check_diff and if_fts, then list lookups.
+// finished returns the rule's conditions in the order in which they are tested.
+// Conditions without side effects come first, cheapest first. They are followed by
+// check_diff, if_fts and the list lookups.
 func (d *draft) finished() []Condition {
 	all := slices.Clone(d.conditions)
 	for _, a := range []struct {

@@ -32,13 +32,14 @@ type Condition struct {
 	Lookup  Lookup
 	Subject Subject
 
-	// Literals holds literal numbers; every text that matches Pattern contains at least
-	// one of them. It is nil if they are unknown. If Decisive is set, containing one of
-	// them is also sufficient for a match.
+	// Literals lists fixed strings, by their scanner numbers. Every text that matches
+	// Pattern contains at least one of them. Literals is nil if no such strings are
+	// known. If Decisive is set, the converse holds too: a text that contains one of
+	// them matches.
 	Literals []int
 	Decisive bool
 
-	Text     string         // as written: a decoder name, value, list, function, addresses or times
+	Text     string         // the element's text: a decoder, value, list, function, addresses or times
 	Pattern  *match.Pattern // for InList: the check_value pattern; if nil, no value matches
 	Networks *match.Networks
 	Check    func(e *event.Event) bool

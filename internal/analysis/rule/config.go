@@ -106,7 +106,7 @@ func (o *object) addPatterns(d *draft) {
 func (o *object) addFields(d *draft) {
 	var fields []any
 	for _, c := range d.conditions {
-		if c.Test == Fits && len(fields) < len(d.fieldNames) { // <field> conditions come before the other patterns
+		if c.Test == Fits && len(fields) < len(d.fieldNames) { // <field> conditions are stored first, in the order of d.fieldNames
 			field := new(jsontext.Object)
 			field.Add("name", d.fieldNames[len(fields)])
 			field.Add("pattern", c.Pattern.String())

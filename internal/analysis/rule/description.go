@@ -6,8 +6,9 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// MaxDescription limits field substitution: a description that would reach this length
-// is shown unsubstituted.
+// MaxDescription limits the length of a description in bytes after $(field) is
+// expanded. If the result would be this long or longer, the description is shown
+// unexpanded.
 const MaxDescription = 1024
 
 // Part is a piece of a description: either literal text or a $(field) reference.
@@ -37,8 +38,8 @@ func (s *subjects) parts(description string) []Part {
 	}
 }
 
-// described returns the subject for $(name) in a description. The names "location" and
-// "user" have no special meaning there.
+// described returns the field that $(name) refers to in a description. Unlike in
+// conditions, "location" and "user" are ordinary dynamic fields there.
 func (s *subjects) described(name string) Subject {
 	switch name {
 	case "program_name":

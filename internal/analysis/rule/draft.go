@@ -17,7 +17,7 @@ type draft struct {
 
 	rank int // sort key among siblings, highest first
 
-	shown       event.Rule // options and MITRE entries
+	shown       event.Rule // only the flags from <options> and the MITRE entries are set
 	groups      string
 	description *string
 	info, cve   *string
@@ -25,7 +25,7 @@ type draft struct {
 	category    string
 
 	texts      [len(textElements)]patternText
-	conditions []Condition // from elements other than textElements
+	conditions []Condition // conditions from all elements that aren't in textElements
 	fieldNames []string    // names of the <field> elements, as written
 	srcIP      addresses
 	dstIP      addresses
@@ -37,7 +37,7 @@ type draft struct {
 
 	counting        // the elements that make it a frequency rule
 	search   search // which events it counts
-	counted  *draft // for searchSID
+	counted  *draft // the rule named in if_matched_sid, if search is searchSID
 
 	countedBySID   bool // some rule refers to this one in if_matched_sid
 	countedInGroup []groupCount
@@ -72,7 +72,7 @@ type counting struct {
 
 	same, different             []Subject
 	sameFields, differentFields []string // dynamic names in same_field and different_field
-	otherComparison             bool     // has a comparison of a static field other than same_srcip
+	otherComparison             bool     // compares a static field with same_* or different_*, except same_srcip
 }
 
 // search selects the earlier events that a rule counts. Overwriting a rule doesn't
@@ -86,8 +86,8 @@ const (
 	searchAll          // all events, for if_matched_regex
 )
 
-// groupCount is a rule that counts a group, with the number of times it counts each
-// event.
+// groupCount is a frequency rule with <if_matched_group>, and the number of times that
+// it counts each event of one rule in that group.
 type groupCount struct {
 	by    *draft
 	times int

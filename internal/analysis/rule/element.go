@@ -10,9 +10,9 @@ import (
 	"testudo/internal/analysis/rulexml"
 )
 
-// maxText is the maximum length in bytes of an element's text. For a repeated element
-// the limit is one byte higher, and applies both to the new text and to the text
-// concatenated so far.
+// maxText is the maximum length in bytes of an element's text. If an element is
+// repeated, Wazuh allows one byte more. It then checks the new text and the text
+// concatenated so far separately, not their sum.
 const maxText = 2047
 
 // textElements lists the elements that hold a pattern, in the order in which Wazuh
@@ -42,9 +42,9 @@ var textElements = [...]struct {
 	{"system_name", Subject(event.SystemName), match.OSMatch},
 }
 
-// PatternLanguage returns the default pattern language of an element, given its
-// lower-case name. It returns false unless the element holds a pattern for a fixed
-// subject.
+// PatternLanguage returns the default pattern language of a rule element, given its
+// lower-case name. It returns false unless the element holds a pattern for a predefined
+// field, as <match> and <url> do.
 func PatternLanguage(element string) (match.Language, bool) {
 	for _, e := range textElements {
 		if e.name == element {
@@ -115,9 +115,9 @@ func (f *file) text(d *draft, i int, e *rulexml.Element) {
 	t.plain = t.plain && e.Is("action")
 }
 
-// require is like join, for text that restricts when the rule fires. If the text is
-// dropped, it marks the rule incomplete; Wazuh would load the rule without that
-// restriction.
+// require is like join, but for the text of a condition. If the text is too long and
+// gets dropped, require marks the rule as incomplete, so that it is skipped. Wazuh
+// would load the rule without the condition.
 func (f *file) require(d *draft, to **string, text string) {
 	if f.join(to, text); *to == nil {
 		d.incomplete = true
@@ -125,7 +125,8 @@ func (f *file) require(d *draft, to **string, text string) {
 }
 
 // join appends the text of an element to that of earlier elements with the same name.
-// If a text is too long, it drops all of them and continues, as Wazuh does.
+// If a text is too long, it records the problem and sets *to to nil. Loading continues,
+// as it does in Wazuh.
 func (f *file) join(to **string, text string) {
 	before, limit := "", maxText
 	if *to != nil {
@@ -164,7 +165,8 @@ func (f *file) language(d *draft, e *rulexml.Element, normal match.Language) (la
 // infoTypes lists the valid values of the type attribute of <info>.
 var infoTypes = []string{"text", "link", "cve", "osvdb"}
 
-// description parses the remaining elements, most of which only affect how alerts look.
+// description parses the elements that are neither conditions nor references to other
+// rules. Most of them only affect how alerts look.
 func (f *file) description(d *draft, name string, e *rulexml.Element) error {
 	switch name {
 	case "description":

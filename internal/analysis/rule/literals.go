@@ -7,10 +7,11 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// chooseLiterals sets the Literals of all conditions. For each pattern it picks the
-// required literals that the fewest other patterns share. The longest literal would be
-// a poor choice: rules copied from one template share it, and so do the logs that they
-// examine.
+// chooseLiterals sets the Literals of all conditions: the fixed strings that a text
+// must contain before the pattern is worth running. For each pattern it picks the
+// strings that the fewest other patterns share. The longest string would be a poor
+// choice, because rules copied from one template all share it, and the logs that they
+// examine all contain it.
 func (l *Loader) chooseLiterals(rules []*Rule) {
 	users := make(literalUsers, len(l.patterns))
 	for _, c := range l.patterns {

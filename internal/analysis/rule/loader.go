@@ -12,14 +12,14 @@ import (
 // Options configures a Loader with the decoders, lists and settings that rule files
 // depend on.
 type Options struct {
-	HasDecoder func(name string) bool // for decoded_as
-	Lists      map[string]*list.List  // by the path that rules use
+	HasDecoder func(name string) bool // reports whether <decoded_as> may name this decoder
+	Lists      map[string]*list.List  // CDB lists, keyed by the path that rules give in <list>
 	Timeframe  int                    // default_timeframe in seconds; 0 means 360
 	MaxFields  int                    // decoder_order_size; 0 means 256
 
-	// Literal returns the number that a match.Scanner will report for a literal in the
-	// log. FieldLiteral does the same for other fields. If they are nil, conditions
-	// have no Literals.
+	// Literal registers a fixed string that a pattern requires in the log, and returns
+	// the number by which a match.Scanner will report it. FieldLiteral does the same
+	// for patterns on other fields. If they are nil, conditions have no Literals.
 	Literal, FieldLiteral func(text string) int
 }
 
@@ -35,7 +35,7 @@ type Loader struct {
 	places   int
 	drafts   []*draft // every rule in the tree, in the order of loading
 	byID     map[int]*draft
-	inGroups map[string]*groupRules // by the text of if_group
+	inGroups map[string]*groupRules // cache for inGroup, keyed by the text of <if_group>
 }
 
 type patternKey struct {

@@ -102,7 +102,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// TestRead_Messages covers errors that the recordings don't.
+// TestRead_Messages covers load errors that don't occur in the recordings of Wazuh.
 func TestRead_Messages(t *testing.T) {
 	long := strings.Repeat("x", maxText)
 	tests := []struct {
@@ -142,7 +142,8 @@ func TestRead_Messages(t *testing.T) {
 	}
 }
 
-// With accuracy="0", a rule of level 0 keeps level 99, which Wazuh uses for sorting.
+// Wazuh gives rules of level 0 the level 99 while it sorts them. With accuracy="0", the
+// rule keeps that level.
 func TestTree_NoAccuracy(t *testing.T) {
 	l, _ := read(t, `<group name="g,"><rule id="100" level="0" accuracy="0"><description>d</description></rule><rule id="101" level="4" accuracy="0"><description>d</description></rule></group>`)
 	rules := l.Tree().Rules[2:]

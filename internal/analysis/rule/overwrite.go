@@ -32,13 +32,13 @@ func (f *file) overwrite(old, d *draft) {
 
 func equal(a, b *string) bool { return a != nil && b != nil && *a == *b }
 
-// watch records which rules' events a new rule counts. Rules that load later are not
-// included.
+// watch links a new frequency rule to the rules whose events it counts. Only rules that
+// are already loaded are linked.
 func (f *file) watch(d *draft) {
 	switch {
 	case d.matchedSID != 0:
-		// A rule that has parents through if_sid but counts an unknown rule loads and
-		// never fires.
+		// If if_matched_sid names an unknown rule, d.counted is nil. The rule is still
+		// loaded, under the parents from its if_sid, but it never fires.
 		d.search, d.counted = searchSID, f.byID[d.matchedSID]
 		if d.counted != nil {
 			d.counted.countedBySID = true

@@ -153,7 +153,7 @@ func (f *file) listSubject(name string) Subject {
 		return Hostname
 	case "program_name":
 		return Program
-	case "srcuser", "dstuser": // <list> looks these up as dynamic fields, which no decoder produces
+	case "srcuser", "dstuser": // as in Wazuh, look these up as dynamic fields, so they are never found
 	default:
 		if field, ok := event.FieldByName(lower); ok {
 			return Subject(field)

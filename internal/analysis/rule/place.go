@@ -15,8 +15,9 @@ type place struct {
 	children []*place // by descending rank, unless an overwrite changed a rank
 }
 
-// maxPlaces bounds the tree. Each rule that is a child of all rules in its own group
-// doubles the tree's size.
+// maxPlaces is the maximum number of nodes in the tree. Without a limit the tree could
+// grow exponentially: each rule whose <if_group> names its own group doubles the nodes
+// of that group.
 const maxPlaces = 1_000_000
 
 // insert adds a new rule under its parents. If it has none, insert records a warning
@@ -136,7 +137,7 @@ func (l *Loader) addUnderAll(d *draft, parents []*draft) bool {
 func (l *Loader) addUnderRule(d *draft, id int) bool {
 	parent := l.byID[id]
 	if id == d.id {
-		parent = d // a rule can be its own parent if it is already under another one
+		parent = d // a rule can list itself in if_sid, after another parent
 	}
 	if parent == nil || len(parent.places) == 0 {
 		return false
@@ -148,8 +149,9 @@ func (l *Loader) addUnderRule(d *draft, id int) bool {
 	return true
 }
 
-// searched returns the places of a rule that Wazuh finds when it searches for a parent.
-// In each list of siblings, its search stops at the first occurrence of the rule.
+// searched returns those of a rule's places at which Wazuh would attach a child. In
+// each list of siblings, Wazuh's search stops at the first occurrence of the rule, so
+// it misses any occurrence at or below a later sibling.
 func searched(places []*place) []*place {
 	if len(places) == 1 {
 		return places

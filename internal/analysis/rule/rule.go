@@ -29,7 +29,7 @@ type Rule struct {
 	// CountedBy lists the frequency rules that count the events of this rule.
 	CountedBy []Counter
 
-	draft *draft // for Config
+	draft *draft // the rule as parsed, kept for Tree.Config
 }
 
 // Node is one occurrence of a rule in the tree.
@@ -49,11 +49,11 @@ type Tree struct {
 // Counts is the condition of a frequency rule: which earlier events it counts, and how
 // many it needs.
 type Counts struct {
-	Rule      *Rule  // the rule that counts
-	Of        string // identifies the counted events; equal for rules that count the same ones
+	Rule      *Rule  // the frequency rule that this condition belongs to
+	Of        string // key for the kind of events counted; equal if two rules count the same
 	Earlier   int    // the frequency attribute minus 2; the rule needs Earlier+1 earlier events
 	Timeframe int64  // seconds
-	Global    bool   // count the events of all agents, not just the current event's
+	Global    bool   // count the events of all agents, not only those of the event's agent
 	Regex     bool   // if_matched_regex: the events' decoders must have the same type
 
 	SID   int            // if_matched_sid, 0 without it
@@ -66,7 +66,8 @@ type Counts struct {
 	Same      []Subject // fields that must be present and equal in both events
 	Different []Subject // fields that must differ, or be missing in one event
 
-	// DifferentDynamic requires that at least one of the two events has dynamic fields.
+	// DifferentDynamic is set if the rule has <different_field>. An earlier event then
+	// counts only if it or the current event has a dynamic field.
 	DifferentDynamic bool
 }
 

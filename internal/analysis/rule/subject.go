@@ -16,9 +16,9 @@ const (
 	Program
 	Hostname
 	Location
-	User    // dstuser, else srcuser
-	SrcUser // srcuser, else dstuser
-	Absent  // GeoIP fields, which only Wazuh builds with GeoIP have; always missing
+	User    // dstuser, or srcuser if dstuser is missing
+	SrcUser // srcuser, or dstuser if srcuser is missing
+	Absent  // a field that is always missing; stands for the unsupported GeoIP fields
 	FirstDynamic
 )
 

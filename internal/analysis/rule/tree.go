@@ -34,8 +34,9 @@ func (l *Loader) finish(d *draft) *Rule {
 	}
 	r.ID, r.Level, r.Groups = d.id, d.level, d.groups
 	if d.rank == 99 {
-		// Wazuh sorts rules of level 0 as level 99, and with accuracy="0" it never
-		// restores the 0. The logging and mail options still behave as for level 0.
+		// Wazuh temporarily changes level 0 to 99 in order to sort such rules first. If
+		// the rule has accuracy="0", it never changes the level back, so the rule
+		// reports level 99. Logging and mail still behave as for level 0.
 		r.Level = d.rank
 		r.NoLog, r.NoMail = !r.AlwaysLog, !r.Mail
 	}
@@ -47,8 +48,8 @@ func (l *Loader) finish(d *draft) *Rule {
 
 // counters indexes the frequency rules by the events that they count.
 type counters struct {
-	rules  map[*draft][]Counter // by the rule in if_matched_sid
-	groups map[*draft]*Counts   // by the rule with if_matched_group
+	rules  map[*draft][]Counter // rules with if_matched_sid, keyed by the rule that they count
+	groups map[*draft]*Counts   // rules with if_matched_group, keyed by their own draft
 	all    []Counter            // rules with if_matched_regex
 }
 

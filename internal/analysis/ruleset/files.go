@@ -114,7 +114,7 @@ func (d Dir) files(home string) ([]string, error) {
 	return files, nil
 }
 
-// InHome resolves a path from the settings against the home directory.
+// InHome resolves a path from the settings against the installation directory home.
 func InHome(home, name string) string {
 	if filepath.IsAbs(name) {
 		return name

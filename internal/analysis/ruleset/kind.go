@@ -19,8 +19,8 @@ const (
 	List
 )
 
-// HomePath converts a path from the settings to a clean path relative to the home
-// directory.
+// HomePath converts a path from the settings to a clean path relative to the
+// installation directory home.
 func HomePath(home, name string) string {
 	if relative, err := filepath.Rel(home, InHome(home, name)); err == nil {
 		return relative
@@ -28,14 +28,15 @@ func HomePath(home, name string) string {
 	return name
 }
 
-// Kinds returns a function that maps a file's HomePath to its kind. Neither Kinds nor
-// that function accesses the disk.
+// Kinds returns a function that tells what role a file has in the ruleset. The function
+// takes a path in the form that HomePath returns. Neither Kinds nor that function
+// accesses the disk.
 func (s Settings) Kinds(home string) func(file string) Kind {
 	named := map[string]Kind{}
 	for _, name := range s.lists() {
 		named[HomePath(home, name)] = List
 	}
-	selectors := map[string][]func(base string) bool{} // by directory
+	selectors := map[string][]func(base string) bool{} // file name filters, keyed by directory
 	for _, kind := range []selection{s.decoders(), s.rules()} {
 		for _, name := range kind.includes {
 			named[HomePath(home, name)] = XML

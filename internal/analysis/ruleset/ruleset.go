@@ -14,7 +14,7 @@ import (
 )
 
 // Settings selects the files of a ruleset. It holds the <ruleset> block of ossec.conf
-// and two internal options. Relative paths start at the home directory.
+// and two internal options. Relative paths start at the installation directory.
 type Settings struct {
 	DecoderDirs     []Dir // default: ruleset/decoders
 	DecoderIncludes []string
@@ -24,7 +24,7 @@ type Settings struct {
 	RuleIncludes []string
 	RuleExcludes []string
 
-	Lists []string // CDB lists, as rules name them
+	Lists []string // paths of the CDB lists, as written in the rules' <list> elements
 
 	DefaultTimeframe int // seconds; 0 means 360
 	DecoderOrderSize int // maximum number of fields per decoder; 0 means 256
@@ -33,7 +33,7 @@ type Settings struct {
 // Dir is a directory of decoder or rule files. Subdirectories are not searched.
 type Dir struct {
 	Path    string
-	Pattern string // OS_Regex on DIR/NAME; "" means .xml$
+	Pattern string // OS_Regex pattern that a file's DIR/NAME must match; "" means .xml$
 }
 
 // Problem is a warning or an error in a file of the ruleset.
@@ -49,12 +49,13 @@ type Ruleset struct {
 	Decoders *decoder.Set
 	Rules    *rule.Tree
 
-	Scanner      *match.Scanner // finds the literals of decoders and rules in a log
-	FieldScanner *match.Scanner // finds the literals of rules in the other fields
+	Scanner      *match.Scanner // searches a log for the fixed strings in decoder and rule patterns
+	FieldScanner *match.Scanner // does the same for rule patterns on other fields
 }
 
-// Load reads and compiles the ruleset of a home directory. It can return warnings even
-// on success. With ErrRefused, the last problems are the cause.
+// Load reads and compiles the ruleset of the installation in directory home. It can
+// return warnings even on success. If the error is ErrRefused, the last of the returned
+// problems give the cause.
 func Load(home string, s Settings) (*Ruleset, []*Problem, error) {
 	source, err := Read(home, s)
 	if err != nil {
@@ -63,7 +64,7 @@ func Load(home string, s Settings) (*Ruleset, []*Problem, error) {
 	return source.Compile()
 }
 
-// Compile builds a ruleset from the files. Its results are those of Load.
+// Compile builds a ruleset from the files. It returns the same results as Load.
 func (s *Source) Compile() (*Ruleset, []*Problem, error) {
 	l := loading{source: s}
 	r, err := l.load()
@@ -78,7 +79,7 @@ type loading struct {
 	literals, fieldLiterals literals
 }
 
-// literals numbers the literals that the scanner looks for.
+// literals assigns a number to each fixed string that the scanner searches for.
 type literals struct {
 	texts   []string
 	numbers map[string]int

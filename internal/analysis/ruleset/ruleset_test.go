@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// newHome writes files to a new home.
+// newHome writes files to a temporary installation directory and returns its path.
 func newHome(t *testing.T, files map[string]string) string {
 	t.Helper()
 	home := t.TempDir()

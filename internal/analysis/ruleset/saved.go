@@ -13,8 +13,9 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// SavedFile holds the last good ruleset of a home. It is a zip archive, so that people
-// can take a file out of it. Members are named KIND/NAME, in the order of loading.
+// SavedFile is the file, relative to the installation directory, that holds the last
+// ruleset that loaded successfully. It is a zip archive, so that an operator can
+// extract single files. Members are named KIND/NAME and stored in load order.
 const SavedFile = "queue/db/testudo-ruleset.zip"
 
 // savedComment is the format of the archive's comment, which holds the format version
@@ -25,7 +26,8 @@ func (s *Source) kinds() map[string]*[]File {
 	return map[string]*[]File{"decoders": &s.Decoders, "lists": &s.Lists, "rules": &s.Rules}
 }
 
-// Save replaces the home's SavedFile. A uid or gid of -1 keeps the process's.
+// Save writes s to SavedFile below directory home, replacing the old one. The uid and
+// gid are the new file's owner; -1 leaves it unchanged.
 func (s *Source) Save(home string, uid, gid int) error {
 	var archive bytes.Buffer
 	if err := s.pack(&archive); err != nil {
@@ -62,8 +64,8 @@ func (s *Source) pack(to io.Writer) error {
 	return archive.Close()
 }
 
-// ReadSaved reads the home's SavedFile. If there is none, the error matches
-// fs.ErrNotExist.
+// ReadSaved reads SavedFile below directory home. If the file doesn't exist, the error
+// matches fs.ErrNotExist.
 func ReadSaved(home string) (*Source, error) {
 	archive, err := zip.OpenReader(filepath.Join(home, SavedFile))
 	if err != nil {

@@ -15,7 +15,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// shipped returns the files and the ruleset of a new home.
+// shipped creates a new installation and returns Testudo's own ruleset from it, both as
+// files and compiled.
 func shipped(t *testing.T) (*workspace.Workspace, *ruleset.Ruleset) {
 	t.Helper()
 	dir := t.TempDir()
@@ -85,9 +86,10 @@ func TestShipped_EveryRuleHasAPassingCase(t *testing.T) {
 	}
 }
 
-// TestShipped_IDsMeanTheSameAsInTheOriginal runs our rule tests against Wazuh 4.7.5's
-// ruleset. A case that expects a rule id which exists there must fire the same id,
-// unless testdata/differences-*.txt lists the case.
+// TestShipped_IDsMeanTheSameAsInTheOriginal runs the test cases for Testudo's rules
+// against Wazuh 4.7.5's ruleset. If a case expects a rule id that Wazuh also has,
+// Wazuh's ruleset must fire that id too. Known exceptions are listed in
+// testdata/differences-*.txt.
 func TestShipped_IDsMeanTheSameAsInTheOriginal(t *testing.T) {
 	theirs := original(t)
 	w, _ := shipped(t)
@@ -113,10 +115,11 @@ func TestShipped_IDsMeanTheSameAsInTheOriginal(t *testing.T) {
 	}
 }
 
-// differences returns the listed cases as "FILE [CASE]".
+// differences returns the test cases listed in testdata/differences-*.txt, each as
+// "FILE [CASE]".
 func differences(t *testing.T) map[string]bool {
 	t.Helper()
-	files, _ := filepath.Glob("testdata/differences-*.txt") // the pattern is valid
+	files, _ := filepath.Glob("testdata/differences-*.txt") // can't fail: the pattern is valid
 	listed := make(map[string]bool)
 	for _, file := range files {
 		for _, line := range dataLines(t, file) {

@@ -24,7 +24,7 @@ type FileStamp struct {
 
 // NewStamp stats the files that Load would read, without opening them.
 func NewStamp(home string, s Settings) Stamp {
-	decoders, _ := s.decoders().files(home) // Load reports what can't be read
+	decoders, _ := s.decoders().files(home) // ignore errors here: Load reports them
 	rules, _ := s.rules().files(home)
 	stamp := Stamp{settings: s}
 	for _, name := range slices.Concat(decoders, rules, s.lists()) {

@@ -16,7 +16,7 @@ import "strings"
 // Element is one element of a file. Variables in its Text and attribute values are
 // already substituted.
 type Element struct {
-	Name     string // as written; compare with Is
+	Name     string // the name as written, in any case; compare it with Element.Is
 	Text     string
 	Attrs    []Attr // in the order written
 	Line     int    // line of the opening '<', starting at 1

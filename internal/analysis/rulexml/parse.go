@@ -9,10 +9,10 @@ import (
 // Limits of one file.
 const (
 	maxText  = 20480 // a name, text or attribute value must be shorter than this, in bytes
-	maxDepth = 1024  // nesting of elements
+	maxDepth = 1024  // maximum nesting depth of elements
 )
 
-// syntaxError is a syntax error, worded as Wazuh words it.
+// syntaxError is a syntax error whose text is the same as Wazuh's.
 type syntaxError string
 
 func (e syntaxError) Error() string { return string(e) }

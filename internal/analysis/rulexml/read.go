@@ -70,7 +70,7 @@ func Parse(file string, data []byte) ([]*Element, error) {
 // ParseStrict parses XML as Wazuh's daemons and agents do: it doesn't convert encodings
 // or accept an XML declaration. It doesn't substitute variables.
 func ParseStrict(data []byte) ([]*Element, *Problem) {
-	text, form, _ := textfile.Decode(data) // leave NUL bytes for the parser to accept or reject
+	text, form, _ := textfile.Decode(data) // ignore the error about NUL bytes: the parser decides on those
 	if form.Wide != "" {
 		return nil, &Problem{Line: 1, Text: "the file is in " + form.Wide + "; save it as UTF-8."}
 	}
@@ -111,7 +111,8 @@ func (p *parser) prolog() bool {
 	return true
 }
 
-// Hints that are appended to Wazuh's messages where these don't reveal the cause.
+// Hints that are appended to Wazuh's error messages when the message alone doesn't
+// reveal the cause.
 const (
 	cdataAdvice  = ` CDATA isn't supported and counts as the start of a comment; write the text itself, with \< for <.`
 	caseAdvice   = " The closing tag must have the same letter case as the opening tag."

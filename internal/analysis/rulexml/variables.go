@@ -4,9 +4,9 @@ import "strings"
 
 // Limits of variables.
 const (
-	maxVariable = 255     // bytes of a name
-	maxExpanded = 1 << 16 // bytes of one text after substitution
-	maxReplaced = 1 << 26 // bytes of all substituted texts in a file
+	maxVariable = 255     // maximum length of a variable's name, in bytes
+	maxExpanded = 1 << 16 // maximum length of one text after substitution, in bytes
+	maxReplaced = 1 << 26 // maximum total length of a file's substituted texts, in bytes
 )
 
 // variables substitutes the variables of one file.
@@ -63,8 +63,8 @@ func (v *variables) replaceIn(e *Element) (err error) {
 	return err
 }
 
-// replace substitutes the variables in text. It leaves texts of up to two characters
-// unchanged, and also "$(field)" and a '$' without a name.
+// replace substitutes the variables in text. It returns a text of one or two characters
+// unchanged. It also leaves "$(field)" as it is, and a '$' that no name follows.
 func (v *variables) replace(text string) (string, error) {
 	if len(v.defined) == 0 || len(text) <= 2 || strings.IndexByte(text, '$') < 0 {
 		return text, nil
