@@ -30,8 +30,9 @@ type record struct {
 }
 
 // End completes a record, which consists of the bytes appended to Text since the last
-// End, including the newline. The record is written to each of files. The alert's
-// position is inserted in decimal at index gap of Text, unless gap is -1.
+// End, including the newline. The record is written to each of files. Unless gap is -1,
+// the alert's position (the file offset that ends its id) is inserted in decimal at
+// index gap of Text.
 //
 // An alert is a record for AlertsLog followed by one for AlertsJSON; both get the same
 // position. Archive records get the position of the preceding alert.

@@ -23,10 +23,10 @@ type folder struct {
 	waiting  int       // bytes buffered for the folder's files
 	progress time.Time // time of the last successful write, or when the buffer became non-empty
 	failing  *file     // the file that can't be written, or nil
-	err      error     // the error from writing it
+	err      error     // the error from writing the failing file
 	dropping bool      // records have been dropped since the failure began
 
-	written, dropped uint64 // records
+	written, dropped uint64 // numbers of records written and dropped
 }
 
 func (f *folder) full(limit int) bool { return f.waiting >= limit }
@@ -35,10 +35,10 @@ func (f *folder) full(limit int) bool { return f.waiting >= limit }
 type file struct {
 	kind          Files
 	folder        *folder
-	tag, ext      string // "alerts" and "json" of ossec-alerts-18.json
+	tag, ext      string // name parts: "alerts" and "json" in ossec-alerts-18.json
 	link          string // name of the hard link to the current file, such as "alerts.json"
 	counts        bool   // this file's records count towards the folder's statistics
-	givesPosition bool   // this file's size supplies the position of each alert
+	givesPosition bool   // alert ids end with the alert's offset in this file
 
 	// Guarded by Journal.io.
 	open    *os.File
@@ -47,20 +47,20 @@ type file struct {
 	opened  time.Time // arrival time of the last event before the file was opened
 	number  int       // number of the current file within its day, starting at 0
 	openErr error     // why the next file couldn't be opened
-	writing []byte    // data that the writer has taken from waiting
-	written int       // bytes of writing that are in the file
-	pending records   // the records in writing
+	writing []byte    // the buffer being written, taken over from the field waiting
+	written int       // how many bytes of that buffer have reached the file
+	pending records   // summary of the records in that buffer
 
 	// Guarded by Journal.mu.
-	size    int64 // including buffered data
+	size    int64 // file size in bytes, including data that is still buffered
 	waiting []byte
-	queued  records // the records in waiting
+	queued  records // summary of the records in the buffer waiting
 }
 
 // records summarises the records in one buffer.
 type records struct {
 	count  int
-	oldest time.Time // arrival time of the oldest event; only set if givesPosition
+	oldest time.Time // arrival time of the oldest event; set only if file.givesPosition
 }
 
 // noteArrival updates r.oldest with an event's arrival time. It ignores the zero time.
@@ -85,8 +85,8 @@ func (f *file) added(n int) {
 	f.size += int64(n)
 }
 
-// layout returns all folders, and the files to open: the .log files and the files in
-// use.
+// layout returns all folders, and the files to open. These are the files selected by
+// use, plus all .log files, which exist even if they are unused.
 func layout(use Files) ([]*folder, []*file) {
 	alerts, archives, firewall := &folder{name: "alerts"}, &folder{name: "archives"}, &folder{name: "firewall"}
 	files := []*file{
@@ -123,8 +123,8 @@ func (f *file) name(day time.Time, number int) string {
 		fmt.Sprintf("ossec-%s-%02d%s.%s", f.tag, day.Day(), suffix, f.ext))
 }
 
-// openDay opens the file for the day of now: the existing one with the highest number,
-// or the next number if that file is too large.
+// openDay opens f's file for the day on which now falls. It continues the day's
+// highest-numbered file, or starts the next one if that file exceeds Options.MaxSize.
 func (j *Journal) openDay(f *file, now time.Time) error {
 	number := 0
 	for {
@@ -174,7 +174,7 @@ func (j *Journal) openFile(f *file, now time.Time, number int) error {
 		}
 	}
 	f.open, f.id, f.path, f.opened, f.number, f.size = open, id, path, now, number, size
-	if missing != "" { // buffer it like a record, since the disk may still be full
+	if missing != "" { // buffer the newlines instead of writing them: the disk may still be full
 		f.append(missing)
 		wakeup.Notify(j.wake)
 	}

@@ -26,7 +26,7 @@ import (
 
 // Options configure a Journal.
 type Options struct {
-	Dir string // the home's logs directory
+	Dir string // the installation's logs directory
 
 	// Use selects the files that receive records. The files alerts.log, archives.log
 	// and firewall.log are created regardless.
@@ -34,9 +34,9 @@ type Options struct {
 
 	RotateInterval    time.Duration // rotate_interval; 0 for none
 	MaxSize           int64         // max_output_size; 0 for none
-	MinRotateInterval time.Duration // analysisd.min_rotate_interval, for MaxSize
+	MinRotateInterval time.Duration // minimum file age for rotation by size (analysisd.min_rotate_interval)
 
-	UID, GID int            // owner of new files and directories; -1 keeps the process's
+	UID, GID int            // owner of new files and directories; -1 leaves it unchanged
 	Zone     *time.Location // time zone in which days begin; nil means local time
 
 	Buffer    int           // bytes buffered per folder before Append blocks; 0 means 4 MiB
@@ -57,7 +57,7 @@ const (
 	defaultDropAfter = 30 * time.Second
 
 	flushInterval = 10 * time.Millisecond // pause between writes to a file
-	flushSize     = 256 << 10             // a folder with this much buffered is written without a pause
+	flushSize     = 256 << 10             // buffered bytes at which a folder is written without that pause
 	retryInterval = time.Second           // pause after a failed write
 )
 
@@ -65,16 +65,16 @@ const (
 type Journal struct {
 	o       Options
 	folders []*folder
-	files   []*file // in the order of Files
+	files   []*file // in the order of the Files constants
 
 	io sync.Mutex // guards the open files; lock it before mu
 
 	mu       sync.Mutex       // guards the buffers and position
-	position int64            // position of the last alert
+	position int64            // file offset of the last alert
 	room     wakeup.Broadcast // notified when a full buffer has space again
 
-	wake    chan struct{} // there is data to write
-	hurry   chan struct{} // a folder has reached flushSize
+	wake    chan struct{} // tells the writer that there is data to write
+	hurry   chan struct{} // tells the writer that a folder's buffer has reached flushSize
 	stop    chan struct{}
 	done    sync.WaitGroup
 	closing sync.Once
@@ -82,13 +82,13 @@ type Journal struct {
 
 // Stats counts records since the journal was opened.
 type Stats struct {
-	Alerts, Archives, Firewall                      uint64 // written
-	DroppedAlerts, DroppedArchives, DroppedFirewall uint64 // dropped because the buffer stayed full
+	Alerts, Archives, Firewall                      uint64 // records written
+	DroppedAlerts, DroppedArchives, DroppedFirewall uint64 // records dropped because the buffer stayed full
 }
 
-// Open opens the files for the day of now and appends to any that exist. A line that a
-// crash left unfinished is removed from alerts.json and archives.json, and terminated
-// in the other files.
+// Open opens the files for the day on which now falls, and appends to any that exist.
+// If a crash left the last line of a file unfinished, Open removes the line from
+// alerts.json and archives.json. In the other files it adds the missing newline.
 func Open(o Options, now time.Time) (*Journal, error) {
 	if o.Zone == nil {
 		o.Zone = time.Local
@@ -177,8 +177,8 @@ func (j *Journal) reportLoss(f *folder) {
 // errStuck is reported when a write hangs instead of failing.
 var errStuck = errors.New("writes to the disk are hanging")
 
-// take appends a record to the buffers of its files. For files in full, it counts the
-// record as dropped.
+// take appends a record to the buffers of its files. The parameter full names the files
+// whose buffers have no room; for those, take counts the record as dropped instead.
 func (j *Journal) take(text []byte, start int, r record, full Files) {
 	for _, f := range j.files {
 		if r.files&f.kind == 0 {
@@ -206,8 +206,9 @@ func (j *Journal) take(text []byte, start int, r record, full Files) {
 	}
 }
 
-// waitForRoom blocks until the folders of files have buffer space or have made no
-// progress for Options.DropAfter. It returns the files whose buffers are still full.
+// waitForRoom blocks until the given files have buffer space. It stops waiting for a
+// folder in which no write has succeeded for Options.DropAfter. It returns the files
+// whose buffers are still full.
 func (j *Journal) waitForRoom(files Files) (full Files) {
 	for {
 		full = 0
@@ -253,8 +254,8 @@ func (j *Journal) Stats() Stats {
 	}
 }
 
-// Position returns the position of the last alert. The ids of archived events and of
-// logtest output end with it.
+// Position returns the file offset of the last alert. The ids of archived events and of
+// logtest output end with this number.
 func (j *Journal) Position() int64 {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -97,7 +97,7 @@ func TestJournal_Positions(t *testing.T) {
 	}
 }
 
-// Without alerts.log, positions are offsets in alerts.json.
+// If alerts.log is disabled, alert ids use the offset in alerts.json instead.
 func TestJournal_PositionsWithoutLog(t *testing.T) {
 	dir := t.TempDir()
 	j := open(t, Options{Dir: dir, Use: AlertsJSON}, evening)
@@ -151,7 +151,7 @@ func write(t *testing.T, path, text string) {
 
 func TestRotate(t *testing.T) {
 	type step struct {
-		after  time.Duration // since evening
+		after  time.Duration // time since evening, the start of the test
 		alerts int
 		latest string // the file that alerts.log links to after the step
 	}
@@ -338,7 +338,7 @@ func TestAppend_DiskFull(t *testing.T) {
 			j.Append(&b)
 			return time.Since(begin)
 		}
-		for range 5 { // 19 to 21 bytes each
+		for range 5 { // 5 alerts of 19 to 21 bytes fill the 100-byte buffer
 			if wait := waits(); wait != 0 {
 				t.Errorf("a record waited %v though there was room", wait)
 			}

@@ -61,8 +61,8 @@ func missingEnd(f *file, open io.ReaderAt, size int64) (string, error) {
 	return end, nil
 }
 
-// lastIndex returns the offset just after the last byte before end for which fits is
-// true, or 0 if there is none.
+// lastIndex searches backwards from offset end for a byte that satisfies fits. It
+// returns the offset just after that byte, or 0 if there is none.
 func lastIndex(r io.ReaderAt, end int64, fits func(c byte) bool) (int64, error) {
 	chunk := make([]byte, 64<<10)
 	for end > 0 {

@@ -10,8 +10,8 @@ import (
 
 // Rotate switches to new files when the day changes, or when rotate_interval or
 // max_output_size requires it. Call it once a second with the arrival time of the
-// latest event. As in Wazuh, events from the first second of a day can therefore end up
-// in the previous day's files.
+// latest event. Because it runs only once a second, events from the first second of a
+// day can end up in the previous day's files, as they do in Wazuh.
 //
 // If a new file can't be opened, the old one stays in use and the next call tries
 // again.
@@ -60,7 +60,7 @@ func (j *Journal) deleted() []bool {
 }
 
 // reopen recreates a deleted file or link. It does nothing while a write is incomplete,
-// to avoid splitting a record. The caller holds both locks.
+// to avoid splitting a record between two files. The caller holds j.io and j.mu.
 func (j *Journal) reopen(f *file) error {
 	if f.written < len(f.writing) {
 		return nil
@@ -72,7 +72,7 @@ func (j *Journal) reopen(f *file) error {
 	return nil
 }
 
-// isDue reports whether f must be rotated. The caller holds both locks.
+// isDue reports whether f must be rotated. The caller holds j.io and j.mu.
 func (j *Journal) isDue(f *file, now time.Time) (due, newDay bool) {
 	y, m, d := now.In(j.o.Zone).Date()
 	if year, month, day := f.opened.In(j.o.Zone).Date(); y != year || m != month || d != day {

@@ -43,7 +43,7 @@ func (j *Journal) flush() (waiting, ok bool) {
 	j.mu.Lock()
 	for i, f := range j.files {
 		if deleted[i] {
-			_ = j.reopen(f) // Rotate tries again and reports the error
+			_ = j.reopen(f) // ignore the error: Rotate tries again and reports it
 		}
 		f.takeWaiting()
 	}
@@ -68,8 +68,8 @@ func (j *Journal) flush() (waiting, ok bool) {
 	return waiting, ok
 }
 
-// takeWaiting swaps f's two buffers, unless the previous write is incomplete. The
-// caller holds both locks.
+// takeWaiting swaps f's two buffers, so that the waiting data is written next. It does
+// nothing if the previous write is incomplete. The caller holds j.io and j.mu.
 func (f *file) takeWaiting() {
 	if f.written == len(f.writing) {
 		f.writing, f.waiting, f.written = f.waiting, emptied(f.writing), 0
@@ -84,8 +84,9 @@ func (f *file) write() (n int, err error) {
 	return n, err
 }
 
-// account records the result of a write. The caller holds j.mu and must call report
-// after unlocking; it logs and reports any change in the folder's state.
+// account records the result of a write. The caller holds j.mu and must call the
+// returned function after unlocking. If writes to the folder have just started failing
+// or have recovered, that function logs the change and calls Options.Report.
 func (j *Journal) account(f *file, n int, err error) (report func()) {
 	folder := f.folder
 	if n > 0 {

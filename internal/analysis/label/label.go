@@ -23,7 +23,7 @@ type Options struct {
 }
 
 const (
-	// maxAgents bounds the cache. It is cleared when it would grow beyond this.
+	// maxAgents is the maximum number of agents in the cache. One more clears it.
 	maxAgents = 1 << 17
 	// maxID is the maximum length of an agent id.
 	maxID = 10
@@ -45,7 +45,7 @@ type Cache struct {
 	agents sync.Map // agent id to *entry
 	count  atomic.Int64
 
-	retryAt atomic.Int64 // event time in Unix ns at which to retry a failed database; 0 while it works
+	retryAt atomic.Int64 // when to query again after an error (event time, Unix ns); 0 if no error
 }
 
 type entry struct {
@@ -80,7 +80,8 @@ func (c *Cache) Labels(agent string, now time.Time) *alert.Labels {
 	} else {
 		old = &entry{}
 	}
-	// A wait much longer than our longest pause means that the clock was set back.
+	// After a database error, don't query until retryAt. If retryAt is further away
+	// than any pause could make it, the clock was set back, so query anyway.
 	if left := time.Duration(c.retryAt.Load() - now.UnixNano()); left > 0 && left <= 2*timeoutRetryTime {
 		return old.labels
 	}

@@ -40,7 +40,7 @@ func Dial(ctx context.Context, path string) (*Client, error) {
 	}}, nil
 }
 
-// Answer is the result of one log line.
+// Answer is the server's reply for one log line.
 type Answer struct {
 	JSON string `json:"-"` // the whole answer, as valid UTF-8
 
@@ -100,6 +100,6 @@ func (c *Client) Reset(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	request := fmt.Appendf(nil, `{"command":"remove_session","parameters":{"token":%s}}`, jsontext.AppendRaw(nil, c.token))
-	_, _ = c.call(ctx, request) // if this fails, the session times out
+	_, _ = c.call(ctx, request) // ignore errors: an unused session times out anyway
 	c.token = ""
 }

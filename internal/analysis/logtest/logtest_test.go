@@ -27,7 +27,7 @@ const testRules = `<group name="syslog,">
 
 const testDecoders = `<decoder name="app"><program_name>^app</program_name></decoder><decoder name="plain"><prematch>^plain </prematch></decoder>`
 
-// newServer returns a server for a home with these files.
+// newServer returns a server for a temporary installation that contains these files.
 func newServer(t testing.TB, files map[string]string) *Server {
 	t.Helper()
 	home := t.TempDir()
@@ -123,7 +123,7 @@ func TestSessions(t *testing.T) {
 		t.Errorf("second request of the session: %s", text)
 	}
 	_, second := try(t, s, "hit", "")
-	_, third := try(t, s, "hit", "") // one too many: the first session ends
+	_, third := try(t, s, "hit", "") // exceeds MaxSessions, so the first session ends
 	for token, alive := range map[string]bool{first.Data.Token: false, second.Data.Token: true, third.Data.Token: true} {
 		if found := s.sessions.find(token) != nil; found != alive {
 			t.Errorf("session is there: %v, want %v", found, alive)
@@ -192,7 +192,7 @@ func TestAnswer_RecordedRulesets(t *testing.T) {
 				}
 				token = r.Data.Token
 				if a.Event == "K tm dstip=1.2.3.4" {
-					continue // Wazuh compares an IPv4 address with part of an IPv6 one
+					continue // Wazuh wrongly compares this IPv4 address with part of an IPv6 one
 				}
 				var output bytes.Buffer
 				if err := json.Compact(&output, a.Output); err != nil {

@@ -30,8 +30,8 @@ const (
 	maxExplainRequest = 8 * MaxLine
 )
 
-// MaxLine is the maximum length of a log line in bytes. A node accepts no longer
-// message either.
+// MaxLine is the maximum length of a log line in bytes. A node has the same limit for
+// real messages.
 const MaxLine = 64 << 10
 
 // refusal is an error that rejects a request, with the code for the reply.

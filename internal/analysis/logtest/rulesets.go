@@ -15,7 +15,8 @@ type rulesets struct {
 	problems []*ruleset.Problem
 }
 
-// load returns the ruleset of a home, as ruleset.Load does.
+// load returns the ruleset of the installation in directory home, as ruleset.Load does.
+// It returns the cached ruleset if the files haven't changed.
 func (r *rulesets) load(home string, s ruleset.Settings) (*ruleset.Ruleset, []*ruleset.Problem, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

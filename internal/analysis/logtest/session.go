@@ -92,8 +92,8 @@ func (s *sessions) endAll() { s.endIdle(time.Now().Add(time.Hour)) }
 
 func (s *sessions) end(ended *session) { delete(s.byToken, ended.token) }
 
-// open starts a session with the current ruleset files. The problems are warnings on
-// success, and explain the error otherwise.
+// open starts a session with the current ruleset files. On success, the returned
+// problems are warnings. On failure, they say why the ruleset was rejected.
 func (s *Server) open() (*session, []*ruleset.Problem, error) {
 	settings, err := s.c.Settings()
 	if err != nil {

@@ -28,7 +28,8 @@ func (t Techniques) Technique(id string) (name string, tactics []alert.Tactic, k
 	return found.name, found.tactics, known
 }
 
-// The queries are read in pages, because a database reply holds at most 64 KiB.
+// SQL queries for the MITRE data. Their results are read pageRows rows at a time,
+// because a database reply holds at most 64 KiB.
 const (
 	tacticsQuery    = `SELECT tactic.id AS id, tactic.name AS name, reference.external_id AS external_id FROM tactic JOIN reference ON tactic.id = reference.id WHERE reference.source = 'mitre-attack' ORDER BY tactic.rowid`
 	techniquesQuery = `SELECT technique.id AS id, technique.name AS name, reference.external_id AS external_id FROM technique JOIN reference ON technique.id = reference.id WHERE technique.revoked_by IS NULL AND NOT technique.deprecated AND reference.source = 'mitre-attack' ORDER BY technique.rowid`

@@ -16,8 +16,8 @@ import (
 	"testudo/internal/analysis/journal"
 )
 
-// crashHome is the environment variable that gives TestCrash's child process its home
-// directory.
+// crashHome is the environment variable that tells TestCrash's child process which
+// directory to write to.
 const crashHome = "TESTUDO_TEST_CRASH_HOME"
 
 func TestMain(m *testing.M) {

@@ -169,7 +169,8 @@ func compact(t *testing.T, objects []json.RawMessage) string {
 	return b.String()
 }
 
-// alertID matches an alert id. Its position part depends on alerts that the test skips.
+// alertID matches an alert id. Ids can't be compared with the recording: they contain a
+// file offset, which depends on alerts that the test skips.
 var alertID = regexp.MustCompile(`(?:"id":"|Alert )\d{10}\.\d+`)
 
 func withoutPositions(text string) string { return alertID.ReplaceAllString(text, "ID") }

@@ -21,7 +21,7 @@ import (
 // ossec.conf and internal_options.conf.
 type Options struct {
 	Alert      alert.Options
-	Journal    journal.Options // Use is set from the settings below
+	Journal    journal.Options // Open sets Journal.Use from the settings below
 	Statistics statistics.Options
 
 	AlertsLog, AlertsJSON     bool // alerts_log, jsonout_output
@@ -131,8 +131,9 @@ func (o *Output) Journal() *journal.Journal { return o.journal }
 // Renderer returns the renderer used for events.
 func (o *Output) Renderer() *alert.Renderer { return o.renderer }
 
-// CountConsumed counts an event that a decoder consumed, so that it reaches neither the rules
-// nor a Worker. kind is the first byte of its message.
+// CountConsumed counts an event that a built-in decoder handled completely, so that it
+// reaches neither the rules nor a Worker. The kind is the first byte of the event's
+// message.
 func (o *Output) CountConsumed(kind byte) { o.statistics.CountConsumed(kind) }
 
 // Close writes the buffered records and closes the files. Flush all workers first. If a

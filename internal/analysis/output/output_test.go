@@ -53,8 +53,8 @@ func options(home string) Options {
 	}
 }
 
-// archivedID matches an id in archives.json. Wazuh uses the position of the latest
-// alert at the time of writing, so these ids aren't reproducible.
+// archivedID matches an id in archives.json. These ids aren't reproducible: Wazuh
+// builds them from the file offset of whichever alert happened to be written last.
 var archivedID = regexp.MustCompile(`"id":"\d+\.\d+"`)
 
 // TestDayChange_Recorded replays events recorded around midnight and compares all
@@ -123,7 +123,7 @@ func TestDayChange_Recorded(t *testing.T) {
 	compareFiles(t, home, want.Files)
 }
 
-// compareFiles compares the files of a home with recorded ones.
+// compareFiles compares the files below directory home with recorded ones.
 func compareFiles(t *testing.T, home string, want map[string]string) {
 	t.Helper()
 	for name, text := range want {

@@ -75,8 +75,9 @@ func (w *Worker) Write(e *event.Event, v *event.Verdict) {
 	}
 }
 
-// WriteAlert writes and flushes an additional alert for an event that some node has
-// already counted and archived.
+// WriteAlert writes and flushes an alert without counting or archiving its event. It is
+// for additional alerts about an event that a node of the cluster has already
+// processed.
 func (w *Worker) WriteAlert(e *event.Event, v *event.Verdict) {
 	if !w.out.renderer.IsAlert(v.Rule) {
 		return
@@ -90,8 +91,9 @@ func (w *Worker) WriteAlert(e *event.Event, v *event.Verdict) {
 	w.Flush()
 }
 
-// alert writes an alert. Its JSON is also written to the archive files in also, unless
-// the archived form would differ. It returns the archive files that were written.
+// alert writes an alert. To avoid rendering the event twice, it writes the same JSON to
+// the archive files given in the parameter also, unless the archived form would differ.
+// It returns the archive files that it wrote to.
 func (w *Worker) alert(e *event.Event, v *event.Verdict, labels *alert.Labels, also journal.Files) journal.Files {
 	o := w.out
 	if w.batch.OldestAlert.IsZero() {
@@ -139,8 +141,8 @@ func isKeepalive(location string) bool {
 	return location == keepalive || strings.Contains(location, "->"+keepalive)
 }
 
-// alertExcess writes the alert about an hour with too many events. The alert is based
-// on the event that crossed the threshold, with its text replaced.
+// alertExcess writes the alert that says that this hour has far more events than usual.
+// The alert is a copy of the event that crossed the threshold, with text as its log.
 func (w *Worker) alertExcess(e *event.Event, text string, labels *alert.Labels) {
 	rule := w.out.excessive
 	if !w.out.renderer.IsAlert(rule) {

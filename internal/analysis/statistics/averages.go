@@ -14,7 +14,7 @@ import (
 // averages holds the usual number of events for each hour. It is 0 for an hour that has
 // never had events.
 type averages struct {
-	days   int64 // number of days learned
+	days   int64 // number of days that the averages are based on
 	hourly [24]int64
 	weekly [7][24]int64
 }
@@ -23,15 +23,17 @@ const (
 	hourlyDir = "hourly-average"
 	weeklyDir = "weekly-average"
 
-	// daysFile holds the number of days learned, next to the files for hours 0 to 23.
-	// Wazuh never updates it for the weekly averages, so there it stays 0.
+	// daysFile is the name of the file that holds averages.days. It is stored next to
+	// the files "0" to "23" for the hours. In the weekly directories it always holds 0,
+	// because Wazuh never updates it there.
 	daysFile = "24"
 
 	maxWeight = 7 // maximum weight of the old average against a new day
 )
 
-// learn adds a day to the averages. They rise faster if the day reached the limit of
-// alerts about excessive events.
+// learn adds a day's hourly event counts to the averages. The flag excessive means that
+// the day had the maximum number of alerts about too many events (maxDaily). The day
+// then has more weight, so that the averages catch up faster.
 func (a *averages) learn(day time.Weekday, hours [24]int64, excessive bool) {
 	a.days++
 	for hour, n := range hours {

@@ -20,14 +20,14 @@ import (
 
 // Options configure the statistics.
 type Options struct {
-	Dir string // the home's stats directory
+	Dir string // the installation's stats directory
 
 	Averages    bool // learn the hourly averages; set unless <stats> is 0
 	MaxDiff     int  // analysisd.stats_maxdiff
 	MinDiff     int  // analysisd.stats_mindiff
 	PercentDiff int  // analysisd.stats_percent_diff
 
-	UID, GID int            // owner of new files and directories; -1 keeps the process's
+	UID, GID int            // owner of new files and directories; -1 leaves it unchanged
 	Zone     *time.Location // time zone for hours and days; nil means local time
 	Log      *slog.Logger   // nil disables logging
 }
@@ -60,7 +60,7 @@ type Statistics struct {
 	failing  bool
 }
 
-// Open reads the averages and starts counting for the hour of now.
+// Open reads the averages and starts counting events for the hour in which now falls.
 func Open(o Options, now time.Time) (*Statistics, error) {
 	if o.Zone == nil {
 		o.Zone = time.Local
@@ -81,8 +81,8 @@ func Open(o Options, now time.Time) (*Statistics, error) {
 	return s, nil
 }
 
-// CountConsumed counts an event that a decoder consumed, so that it doesn't reach the rules.
-// kind is the first byte of its message.
+// CountConsumed counts an event that a built-in decoder handled completely, so that it
+// doesn't reach the rules. The kind is the first byte of the event's message.
 func (s *Statistics) CountConsumed(kind byte) {
 	s.consumed.Add(1)
 	if kind == kindSyscheck {
@@ -137,9 +137,9 @@ func (s *Statistics) setLimit() {
 	s.limit.Store(limit)
 }
 
-// Advance closes the current hour if now, the latest event's arrival time, is in a
-// different one. It writes the totals, resets the rules' hits and, at the end of a day,
-// updates the averages. Call it once a second.
+// Advance takes the arrival time of the latest event. If a new hour has begun, it
+// writes the totals of the old hour and resets the rules' hit counts. If a new day has
+// begun, it also updates the averages. Call it once a second.
 func (s *Statistics) Advance(now time.Time, rules Rules) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
