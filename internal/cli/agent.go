@@ -25,7 +25,7 @@ type agentCmd struct {
 	keyVerbs
 }
 
-// keyVerbs are the subcommands that manage agent keys, like Wazuh's manage_agents.
+// keyVerbs holds the subcommands that manage agent keys, like Wazuh's manage_agents.
 type keyVerbs struct {
 	Add    agentAddCmd    `cmd:"" help:"Add an agent on the master and generate its key."`
 	Remove agentRemoveCmd `cmd:"" help:"Remove agents and their keys on the master."`
@@ -79,8 +79,9 @@ func (c *agentAddCmd) Validate() error {
 	return nil
 }
 
-// fullID pads an agent ID to at least three digits. A node would treat 7 and 007 as two
-// agents that share one database row.
+// fullID pads an agent ID with zeros to at least three digits. Without padding, a node
+// would treat "7" and "007" as different agents, although they map to the same database
+// row.
 func fullID(text string) string {
 	if id, err := agent.ParseID(text); err == nil && len(text) < len(id.String()) {
 		return id.String()
@@ -125,8 +126,8 @@ func (c *agentAddCmd) Run(e *env) error {
 }
 
 // readSecret reads a password or key from the first line of a file, or of standard
-// input if name is "-". Secrets aren't passed as arguments because other users can read
-// those.
+// input if name is "-". Secrets aren't passed on the command line, where other users
+// could see them.
 func readSecret(name, what string) (agent.Secret, error) {
 	var text []byte
 	var err error
@@ -157,7 +158,7 @@ type agentRemoveCmd struct {
 	JSON   bool     `name:"json" help:"Write JSON."`
 }
 
-// Validate checks that the arguments are valid IDs if --by is id.
+// Validate checks that the arguments are valid agent IDs if --by=id is given.
 func (c *agentRemoveCmd) Validate() error { return c.check(c.Agents...) }
 
 // Run removes the agents. It continues with the rest if one can't be removed.

@@ -24,7 +24,7 @@ type agentGroupsCmd struct {
 	byFlag
 }
 
-// Help returns the details for the help and the man page.
+// Help returns the extra paragraph shown by --help and in the man page.
 func (*agentGroupsCmd) Help() string {
 	return "The settings of a later group override those of an earlier one. You can make changes on any running node that is connected to the master."
 }
@@ -122,7 +122,7 @@ func (c *agentGroupsCmd) wanted(old []string) (groups []string) {
 	return groups
 }
 
-// storedGroups reads the groups of an agent from the database of a home.
+// storedGroups reads an agent's groups from the agent database of the node in dir.
 func storedGroups(ctx context.Context, dir string, id agent.ID) (groups []string, err error) {
 	reader, err := openAgents(ctx, dir)
 	if err != nil {

@@ -18,7 +18,7 @@ type agentKeyCmd struct {
 	Agent string `arg:"" help:"ID or name of the agent."`
 }
 
-// Validate checks that the argument is a valid ID if --by is id.
+// Validate checks that the argument is a valid agent ID if --by=id is given.
 func (c *agentKeyCmd) Validate() error { return c.check(c.Agent) }
 
 // Run prints the agent's key in the format that agents import.

@@ -56,8 +56,9 @@ func warnIfIncomplete(e *env, dir string, reader *nodedb.Reader) {
 	}
 }
 
-// keyedAgents returns the agents of client.keys, or the removed ones, in the order of
-// their ids. Id, name and address come from the file, the rest from the database.
+// keyedAgents returns the agents listed in client.keys, sorted by ID. If removed is
+// set, it returns only those marked as removed. The ID, name and address come from the
+// file, and all other fields from the agent database.
 func keyedAgents(e *env, dir string, removed bool) ([]nodedb.Agent, error) {
 	var keys []agent.Key
 	bad, err := nodekeys.Each(dir, func(k agent.Key) {
@@ -90,7 +91,8 @@ func keyedAgents(e *env, dir string, removed bool) ([]nodedb.Agent, error) {
 	return agents, e.ctx.Err()
 }
 
-// storedAgents returns the agents in the database of a home, by id.
+// storedAgents reads all agents from the database of the node in dir and returns them
+// keyed by ID.
 func storedAgents(ctx context.Context, dir string) (map[string]nodedb.Agent, error) {
 	reader, err := nodedb.Open(ctx, dir)
 	if err != nil {

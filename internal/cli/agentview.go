@@ -25,8 +25,9 @@ type agentView struct {
 	counts   bool // print only counts
 }
 
-// agentJSON is an agent plus the alias fields from commonNames. Long lists are streamed
-// and so bypass encodeJSON, which normally adds the aliases.
+// agentJSON is the JSON form of an agent, including the alias fields defined in
+// [commonNames]. [encodeJSON] normally adds those aliases, but long lists are streamed
+// and don't go through it.
 type agentJSON struct {
 	nodedb.Agent
 	Address string `json:"address,omitempty"`

@@ -30,7 +30,7 @@ type agentSnapshot struct {
 // watch refreshes the counts and the agent list until a signal arrives, then returns
 // nil. It keeps running while the node restarts.
 func (c *agentsListCmd) watch(e *env, dir string, v *agentView) error {
-	v.filter.Limit = min(cmp.Or(v.filter.Limit, watchRows), watchRows) // --limit 0 means as many as fit
+	v.filter.Limit = min(cmp.Or(v.filter.Limit, watchRows), watchRows) // --limit 0 ("all") is capped at watchRows too
 	quiet := *e
 	quiet.err = io.Discard // warnings would repeat and garble the display
 	reader := &reopeningReader{open: func() (*nodedb.Reader, error) { return c.open(&quiet, dir) }}
@@ -104,8 +104,9 @@ type reopeningReader struct {
 }
 
 func (a *reopeningReader) with(ask func(*nodedb.Reader) error) error {
-	// Reopen a file each time, because a node may have started serving it. Reopen an
-	// in-memory list too, because it never changes.
+	// Reopen the reader on every call if it reads the database file directly, because a
+	// node may have started since. Also reopen it if it reads an in-memory list, which
+	// would never be updated.
 	if a.reader != nil && (a.reader.Origin() == nodedb.File || a.reader.Origin() == nodedb.Memory) {
 		a.close()
 	}

@@ -1,6 +1,7 @@
-// Package cli implements the command line, with about one command (verb) per file.
-// Called under the name of a Wazuh program, such as wazuh-clusterd or cluster_control,
-// it behaves like that program.
+// Package cli implements the command line, with about one command per file. The code
+// calls a command or subcommand a "verb". If the binary is invoked under the name of a
+// Wazuh program, such as wazuh-clusterd or cluster_control, it behaves like that
+// program.
 //
 // The exit code is 0 on success, 1 on failure (with the reason in one line on standard
 // error) and 2 for a usage error. wazuh-clusterd keeps Wazuh's exit codes
@@ -40,10 +41,11 @@ type env struct {
 	args []string // the whole command line, including the program name
 
 	hints  *hints        // nil unless the command has a --home flag
-	daemon *daemonReport // set while this process starts as a daemon
+	daemon *daemonReport // non-nil if this process is the child started by becomeDaemon
 }
 
-// root is the kong grammar of testudo. The help lists the commands in this order.
+// root defines testudo's commands for the kong command-line parser. The help lists them
+// in this order.
 type root struct {
 	Init   initCmd   `cmd:"" group:"Node" help:"Create the home directory of a new node."`
 	Node   nodeCmd   `cmd:"" group:"Node" help:"Run a node of a cluster."`
@@ -101,7 +103,7 @@ func (e *env) testudo() error {
 	if len(e.args) < 2 {
 		e.args = append(e.args, "--help")
 	}
-	if e.args[1] == "--version" || e.args[1] == "-V" { // can't be a global flag: "agents" has its own --version
+	if e.args[1] == "--version" || e.args[1] == "-V" { // not a global flag, since "agents" has its own --version flag
 		e.args = slices.Concat(e.args[:1], []string{"version"}, e.args[2:])
 	}
 	run, err := e.parse(&grammar, kong.Name("testudo"), kong.Description(about))

@@ -18,14 +18,15 @@ import (
 // that daemon's flags and exit codes (docs/daemons.md#running-as-wazuh-clusterd).
 const clusterdName = home.Daemon
 
-// daemonNames lists the Wazuh daemon names under which the program starts the node.
-// Wazuh's control script starts its daemons one by one, so the first daemon that
-// Testudo replaces has to start the whole node.
+// daemonNames lists the names of the Wazuh daemons that this program can replace.
+// Invoked under any of them, it starts the whole node: Wazuh's control script starts
+// its daemons one by one, and the first one that Testudo replaces has to do the work of
+// the others too.
 var daemonNames = []string{
 	clusterdName, home.DatabaseDaemon, home.EnrolmentDaemon, home.ListenerDaemon, home.AnalysisDaemon,
 }
 
-// clusterdCmd is the kong grammar of wazuh-clusterd.
+// clusterdCmd defines the flags of wazuh-clusterd for the kong parser.
 type clusterdCmd struct {
 	Foreground bool   `short:"f" help:"Run in the foreground and log to standard error, too."`
 	Debug      int    `short:"d" type:"counter" help:"Log more; twice, even more."`

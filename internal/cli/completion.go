@@ -17,13 +17,13 @@ import (
 //go:embed completion
 var completionScripts embed.FS
 
-// completionCmd prints the completion script of a shell. The scripts get their words
-// from completeCmd, so they stay valid after an upgrade.
+// completionCmd prints the completion script for a shell. The script calls
+// [completeCmd] to get its candidates, so it stays valid after an upgrade.
 type completionCmd struct {
 	Shell string `arg:"" enum:"bash,zsh,fish" help:"bash, zsh or fish."`
 }
 
-// Help returns the details for the help and the man page.
+// Help returns the extra paragraph shown by --help and in the man page.
 func (*completionCmd) Help() string {
 	return `Add the line for your shell to its start-up file:
 
@@ -66,8 +66,9 @@ func (c *completeCmd) Run(e *env, run *kong.Context) error {
 	return e.print(b.String())
 }
 
-// separateValues turns --flag=value, which bash passes as three words, into two words.
-// The result isn't empty.
+// separateValues normalises "--flag=value" to the two words "--flag" and "value". It
+// also handles bash, which passes "=" as a word of its own. The result always has at
+// least one element.
 func separateValues(words []string) (separate []string) {
 	for _, word := range words {
 		if flag, value, joined := strings.Cut(word, "="); joined && strings.HasPrefix(flag, "--") {
@@ -119,7 +120,7 @@ func candidates(ctx context.Context, root *kong.Node, before []string, current s
 	return flagCandidates(verb)
 }
 
-// flagCandidates returns the visible long flags of a verb, with descriptions.
+// flagCandidates returns the visible long flags of a command, with descriptions.
 func flagCandidates(verb *kong.Node) (lines []string) {
 	if verb.Parent == nil && !verb.Leaf() {
 		lines = append(lines, described("--version", "Print the version"))
@@ -135,10 +136,11 @@ func flagCandidates(verb *kong.Node) (lines []string) {
 
 func described(word, help string) string { return word + "\t" + firstSentence(help) }
 
-// valuesOf returns the possible values of a flag or an argument. They come from its
-// enum or values tag, or else are chosen by its help placeholder, such as GROUP.
+// valuesOf returns the possible values of a flag or an argument. It takes them from the
+// "enum" or "values" struct tag if there is one. Otherwise the placeholder in the help
+// text decides: GROUP yields the group names, for example.
 func valuesOf(ctx context.Context, v *kong.Value, placeholder string, where homeFlag) []string {
-	if below, ok := strings.CutPrefix(where.Home, "~/"); ok { // shells pass the words unexpanded
+	if below, ok := strings.CutPrefix(where.Home, "~/"); ok { // the shell doesn't expand "~" during completion
 		where.Home = filepath.Join(os.Getenv("HOME"), below)
 	}
 	dir, _ := home.Locate(where.Home)

@@ -56,8 +56,8 @@ type controlArgs struct {
 	more   bool
 	debug  bool
 	home   string
-	nodes  []string // nil: all
-	states []string // nil: all
+	nodes  []string // node filter; nil means all nodes
+	states []string // agent state filter; nil means all states
 }
 
 // controlFlags maps the short and long options of cluster_control to canonical names.

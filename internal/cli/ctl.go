@@ -55,7 +55,8 @@ func (f *nodeFlags) client() (*ctl.Client, string, error) {
 	return ctl.New(dir), dir, nil
 }
 
-// withRemedy adds advice for the user to a known error from the node in dir.
+// withRemedy appends advice on how to fix err, if err is a known error. dir is the
+// directory of the node that returned it.
 func withRemedy(err error, dir string) error {
 	var f *fault.Error
 	switch {
@@ -162,7 +163,8 @@ func (c *ctlHealthCmd) Run(e *env) error {
 	return e.print(ctl.HealthTable(h, time.Now(), screen.New(e.out).Width()))
 }
 
-// missingNodeError returns an error for the first name that isn't a node in h, or nil.
+// missingNodeError returns an error for the first of names that is missing from the
+// health report h, or nil if none is missing.
 func missingNodeError(h nodeinfo.Health, names []string) error {
 	for _, name := range names {
 		found := false

@@ -12,7 +12,7 @@ type ctlForgetCmd struct {
 	Node string `arg:"" name:"node" help:"Name of the node."`
 }
 
-// Run makes the master forget the node.
+// Run removes a disconnected worker from the master's list of known nodes.
 func (c *ctlForgetCmd) Run(e *env) error {
 	client, dir, err := c.client()
 	if err != nil {
@@ -30,7 +30,7 @@ func (c *ctlForgetCmd) Run(e *env) error {
 	return e.print(fmt.Sprintf("Forgot %s. It can join again as long as it has the cluster's key.\n", printable(c.Node)))
 }
 
-// notForgotten explains why the master kept a node.
+// notForgotten returns an error that explains why the master refused to forget a node.
 func notForgotten(r why.ForgetResult) error {
 	name := printable(r.Node)
 	switch r.Outcome {

@@ -35,7 +35,7 @@ func TestWithRemedy(t *testing.T) {
 	}
 }
 
-// If the local node is stopped or doesn't answer, "ctl why" writes a report that says
+// If the local node is stopped or doesn't answer, "ctl why" prints a report that says
 // so.
 func TestWhy_NoAnswer(t *testing.T) {
 	for _, reports := range [][2]string{

@@ -38,9 +38,11 @@ type clusterSnapshot struct {
 }
 
 // Run refreshes the cluster's state until a signal arrives, then returns nil. It keeps
-// running while the node restarts. Without a terminal each snapshot is appended to the
-// output, as one line with --json. If --times ends the loop and the last snapshot has
-// lost nodes, the exit code is 3.
+// running while the node restarts. If the output isn't a terminal, snapshots are
+// printed one after another, one per line with --json.
+//
+// If --times ends the loop and a known node is disconnected in the last snapshot, the
+// exit code is 3.
 func (c *ctlWatchCmd) Run(e *env) error {
 	client, dir, err := c.client()
 	if err != nil {
@@ -92,7 +94,7 @@ func (c *ctlWatchCmd) show(e *env, out *screen.Screen, p clusterSnapshot) error 
 		text += p.Error + "\n"
 	}
 	if out.Terminal() {
-		out.Live(e.hints.complete(text)) // complete the hints first: Live measures the line lengths
+		out.Live(e.hints.complete(text)) // Live measures line lengths, so expand the hints first
 		return nil
 	}
 	return e.print(text + "\n")

@@ -77,14 +77,14 @@ func (c *ctlWhyCmd) Run(e *env) error {
 // nodes. It writes to standard error, so that scripts don't mistake them for connected
 // nodes.
 func warnLostNodes(e *env, client *ctl.Client) {
-	reports, _ := client.Why(e.ctx, "") // the list is right without the warning
+	reports, _ := client.Why(e.ctx, "") // ignore the error: the warning is optional
 	for _, f := range why.Lost(reports) {
 		fmt.Fprintf(e.err, "testudo: %s\n", printable(f.Text))
 	}
 }
 
-// stoppedReport returns the report on node name when the local node in dir isn't
-// running.
+// stoppedReport returns a report on the named node for the case that the local node in
+// dir isn't running.
 func stoppedReport(dir, name string) []why.Report {
 	return []why.Report{localReport(name, fmt.Sprintf("No node is running in %s, so the state of %s is unknown.", dir, name), why.Finding{
 		Severity: why.Critical, Text: "The local node isn't running.", Code: fault.NotRunning,
@@ -109,8 +109,8 @@ func startErrors(problems []config.Problem) (findings []why.Finding) {
 	return findings
 }
 
-// silentReport returns the report on node name when the local node in dir accepts the
-// request but doesn't answer.
+// silentReport returns a report on the named node for the case that the local node in
+// dir accepts the request but doesn't answer.
 func silentReport(dir, name string) []why.Report {
 	return []why.Report{localReport(name, fmt.Sprintf("The node in %s doesn't answer, so the state of %s is unknown.", dir, name), why.Finding{
 		Severity: why.Critical, Text: "The local node accepts requests but doesn't answer them.", Code: fault.RequestTimeout,
@@ -118,14 +118,13 @@ func silentReport(dir, name string) []why.Report {
 	})}
 }
 
-// localReport returns a report that this command makes up itself because no node
-// answered.
+// localReport builds a report with a single finding, for use when no node has answered.
 func localReport(name, summary string, f why.Finding) why.Report {
 	return why.Report{Node: name, ToldBy: "this program", State: why.Unknown, Summary: summary, Findings: []why.Finding{f}}
 }
 
-// addStoredFindings adds to r the information about r.Node in the local file state
-// database, which survives restarts.
+// addStoredFindings adds to r what the local file state database records about r.Node.
+// That database is on disk, so it is available even if the node isn't running.
 func addStoredFindings(ctx context.Context, dir string, r *why.Report) error {
 	nodes, err := filestate.Nodes(ctx, filepath.Join(dir, stateFile))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -63,7 +63,8 @@ func (e *env) becomeDaemon() error {
 	return nil
 }
 
-// daemonReport is the daemon's end of the pipe.
+// daemonReport is the write end of the pipe on which the daemon reports its start-up to
+// the parent process.
 type daemonReport struct{ pipe *os.File }
 
 // adoptDaemon redirects e.err to the parent's pipe if becomeDaemon started this

@@ -25,7 +25,8 @@ type dbCmd struct {
 	Check   dbCheckCmd   `cmd:"" help:"Check the agent database for damage. The exit code is 1 if there is any."`
 }
 
-// backupDir is the directory of database backups, relative to the home.
+// backupDir is the directory of database backups, relative to the node's home
+// directory.
 const backupDir = "backup/db"
 
 // dbBackupCmd implements "testudo db backup".
@@ -192,12 +193,12 @@ type dbListCmd struct {
 type backup struct {
 	Name  string `json:"name"`
 	Time  string `json:"time"` // local time
-	Made  string `json:"made"` // the same in UTC, RFC 3339
+	Made  string `json:"made"` // Time converted to UTC, in RFC 3339 format
 	Kind  string `json:"kind"` // "backup", "before a restore" or "before an upgrade"
 	Bytes int64  `json:"bytes"`
 }
 
-// listBackups returns the backups of a home, newest first.
+// listBackups returns the database backups of the node in dir, newest first.
 func listBackups(dir string) ([]backup, error) {
 	entries, err := agentdb.ListBackups(filepath.Join(dir, backupDir))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -181,7 +181,7 @@ func (r *dbReport) checkContent(c *sqlitedb.Conn) error {
 		r.Agents, r.Groups = s.ColumnInt(0), s.ColumnInt(1)
 		return nil
 	})
-	if err != nil || r.Older { // the upgrade removes orphans
+	if err != nil || r.Older { // in an older schema, the upgrade removes orphaned rows
 		return err
 	}
 	return r.checkOrphans(c)

@@ -26,7 +26,7 @@ func withFile(ctx context.Context, dir string, work func(*agentdb.Store) error) 
 	if err := sqlitedb.MakeDir(filepath.Dir(path)); err != nil {
 		return err
 	}
-	keep := math.MaxInt // without a valid configuration no backup is deleted
+	keep := math.MaxInt // keep all backups if the configuration is invalid
 	if cfg, problems := config.Load(config.LoadOptions{Home: dir}); !config.HasErrors(problems) {
 		keep = cfg.Backup.MaxFiles
 	}
@@ -61,7 +61,7 @@ func backupFile(ctx context.Context, dir string) (path string, err error) {
 		return "", fmt.Errorf("%s does not exist; the node has never run", nodedb.FilePath)
 	}
 	if errors.Is(err, agentdb.ErrNewSchema) || err == nil && version >= 0 && version < agentdb.SchemaVersion {
-		path, err = agentdb.BackupFile(ctx, file) // don't upgrade it: the release that wrote it may still need it
+		path, err = agentdb.BackupFile(ctx, file) // back up without upgrading the schema: its release may still need the file
 		return path, errors.Join(err, handOverIfRoot(dir))
 	}
 	err = withFile(ctx, dir, func(s *agentdb.Store) error {
@@ -71,8 +71,9 @@ func backupFile(ctx context.Context, dir string) (path string, err error) {
 	return path, err
 }
 
-// restoreFile replaces the database file of a stopped node with a backup. An unusable
-// database is renamed first, and aside is its new path.
+// restoreFile replaces the database file of a stopped node with a backup. If the
+// current database is unusable, restoreFile renames it first and returns its new path
+// as aside.
 func restoreFile(ctx context.Context, dir, name string, save bool) (aside string, err error) {
 	path := filepath.Join(dir, nodedb.FilePath)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
@@ -100,7 +101,8 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 }
 
 // isUnusable reports whether the database at path is damaged or has the wrong schema.
-// It distinguishes a bad database from a bad backup after a failed restore.
+// After a failed restore, it tells the caller whether the database or the backup is to
+// blame.
 func isUnusable(ctx context.Context, path string) bool {
 	report := dbReport{File: path}
 	err := report.read(ctx)

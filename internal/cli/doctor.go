@@ -23,7 +23,7 @@ const (
 	exitErrors   = 2
 )
 
-// Run examines the home and prints the findings.
+// Run checks the node's installation and prints the findings.
 func (c *doctorCmd) Run(e *env) error {
 	dir, _ := home.Locate(c.Home)
 	report := doctor.Examine(e.ctx, dir)

@@ -25,7 +25,8 @@ type filesCmd struct {
 }
 
 const (
-	// stateFile is the path of the file state database, relative to the home.
+	// stateFile is the path of the file state database, relative to the node's home
+	// directory.
 	stateFile = "queue/db/cluster.db"
 	// acceptedFor is how long --accept-shrink stays in effect.
 	acceptedFor = 10 * time.Minute
@@ -73,7 +74,8 @@ func (c *filesCmd) Run(e *env) error {
 	return view.writeText(e.ctx, e.out)
 }
 
-// accept allows the master to propagate a loss of files that it is holding back.
+// accept implements --accept-shrink. The master doesn't propagate a suspicious loss of
+// files to its workers until the operator approves it this way.
 func (c *filesCmd) accept(e *env, path string, v *fileView) error {
 	if role := v.ownRole(); role == "worker" {
 		return errors.New("this is a worker; only the master holds files back")
@@ -93,7 +95,8 @@ func (c *filesCmd) accept(e *env, path string, v *fileView) error {
 	return err
 }
 
-// view reads the node summaries and any held-back change. The file rows are read later.
+// view reads the per-node summaries, and any loss of files that awaits the operator's
+// approval. The rows for individual files are read later.
 func (c *filesCmd) view(ctx context.Context, path string) (*fileView, error) {
 	v := &fileView{path: path, summary: c.Summary}
 	v.filter = filestate.Filter{Node: c.Node, State: filestate.State(c.State), FilePrefix: c.Prefix, Limit: c.Limit}

@@ -85,8 +85,8 @@ func (v *fileView) markDisconnected() {
 	}
 }
 
-// ownRole returns the role of the node that wrote the database, or "" if it is empty. A
-// worker's database lists only that worker.
+// ownRole returns the role of the node that wrote the database, or "" if the database
+// is empty. It relies on the fact that a worker's database lists only that worker.
 func (v *fileView) ownRole() string {
 	role := ""
 	for _, n := range v.Nodes {
@@ -98,8 +98,8 @@ func (v *fileView) ownRole() string {
 	return role
 }
 
-// writeJSON streams one JSON object with the fields held_back, nodes, files and more.
-// The last is true if the limit cut off the list.
+// writeJSON streams one JSON object with the fields "held_back", "nodes", "files" and
+// "more". The field "more" is true if the limit truncated the list.
 func (v *fileView) writeJSON(ctx context.Context, w io.Writer) error {
 	out := bufio.NewWriter(w)
 	held, err := json.Marshal(v.Held)
@@ -137,8 +137,8 @@ func (v *fileView) writeJSON(ctx context.Context, w io.Writer) error {
 	return nil
 }
 
-// walk calls each for the matching files up to the limit, and reports whether more
-// remain.
+// walk calls the function each for every file that matches the filter, up to the limit,
+// and reports whether more files remain.
 func (v *fileView) walk(ctx context.Context, each func(filestate.Row) error) (more bool, err error) {
 	if v.summary {
 		return false, nil

@@ -19,14 +19,15 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// groupsCmd groups the subcommands of "testudo groups", which manage agent groups.
+// groupsCmd holds the subcommands of "testudo groups", which manage agent groups.
 type groupsCmd struct {
 	List   groupsListCmd   `cmd:"" default:"withargs" help:"List the groups with their agent and file counts."`
 	Create groupsCreateCmd `cmd:"" help:"Create a group on the master."`
 	Remove groupsRemoveCmd `cmd:"" help:"Remove a group and its files on the master. Its agents leave it."`
 }
 
-// sharedDir holds one directory per group. The path is relative to the home.
+// sharedDir contains one subdirectory per agent group. The path is relative to the
+// node's home directory.
 const sharedDir = "etc/shared"
 
 // mergedFile is the file that the node generates from a group's other files.
@@ -84,7 +85,7 @@ func (c *groupsListCmd) Run(e *env) error {
 	return err
 }
 
-// listGroups finds the groups of a home and counts their files.
+// listGroups lists the agent groups of the node in dir and counts their files.
 func listGroups(dir string) ([]groupReport, error) {
 	root, err := confine.Open(dir)
 	if err != nil {

@@ -15,19 +15,19 @@ turns their events into alerts. Compatible with Wazuh 4.7.5.`
 // helpWidth is the maximum line length of the help.
 const helpWidth = 80
 
-// helpCmd shows the help of a verb.
+// helpCmd implements "testudo help COMMAND".
 type helpCmd struct {
 	Command []string `arg:"" optional:"" help:"The command, such as: agents add."`
 }
 
-// Run shows the same text as --help after the verb.
+// Run prints the same text as "testudo COMMAND --help".
 func (c *helpCmd) Run(e *env) error {
 	e.args = slices.Concat(e.args[:1], c.Command, []string{"--help"})
 	return e.testudo()
 }
 
-// printHelp lists the verbs below the one that was named. The parser's own printer
-// describes arguments and flags.
+// printHelp prints the help of the selected command. It lists subcommands itself, and
+// leaves arguments and flags to kong's default help printer.
 func printHelp(options kong.HelpOptions, run *kong.Context) error {
 	verb, _ := findVerb(run.Model.Node, run.Args)
 	if verb.Leaf() {
@@ -61,7 +61,7 @@ func firstSentence(help string) string {
 	return strings.TrimSpace(sentence)
 }
 
-// groupTitle returns the heading under which the help lists a verb.
+// groupTitle returns the heading under which the help lists a command.
 func groupTitle(verb *kong.Node) string {
 	if verb.Group == nil || verb.Depth() > 0 {
 		return "Commands"

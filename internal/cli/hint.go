@@ -27,12 +27,12 @@ var hintPattern = regexp.MustCompile(`'testudo ([a-z][^'\n]*)'((?: says)? (?:the
 type hints struct {
 	root     *kong.Node
 	program  string // quoted for a shell
-	home     string // quoted for a shell; "" if commands find the home by themselves
+	home     string // quoted for a shell; "" if --home isn't needed
 	isWorker func() bool
 }
 
-// completeHints wraps e.out and e.err to complete hints, if the selected command has a
-// --home flag.
+// completeHints wraps e.out and e.err so that commands suggested in messages get the
+// program path and --home. It does nothing if the selected command has no --home flag.
 func (e *env) completeHints(run *kong.Context) {
 	value := func(flag string) any {
 		if f := findFlag(run.Selected(), flag); f != nil {
@@ -46,8 +46,8 @@ func (e *env) completeHints(run *kong.Context) {
 	}
 	dir, _ := home.Locate(given)
 	e.hints = &hints{root: run.Model.Node, program: programName(e.args[0]), isWorker: sync.OnceValue(func() bool { return isWorker(dir) })}
-	// Add --home even if $TESTUDO_HOME names this home: the variable may be set for
-	// this command only.
+	// Add --home even if $TESTUDO_HOME points to this directory: the variable may have
+	// been set for this one invocation only.
 	if usual, _ := home.Locate(""); dir != home.Installed || dir != usual {
 		e.hints.home = escapeArg(dir)
 	}
@@ -68,10 +68,12 @@ func programName(called string) string {
 
 var shellSpecial = regexp.MustCompile(`[^\w/.+:@%,\x{80}-\x{10FFFF}-]`)
 
-// escapeArg quotes a word for a shell with backslashes, because quotes delimit the hint.
+// escapeArg escapes a word for a shell. It uses backslashes instead of quotes, because
+// the suggested command is itself enclosed in quotes.
 func escapeArg(word string) string { return shellSpecial.ReplaceAllString(word, `\$0`) }
 
-// complete returns a text with its hints completed.
+// complete adds the program path and --home to every testudo command that text
+// suggests.
 func (h *hints) complete(text string) string {
 	if h == nil || !strings.Contains(text, "testudo ") {
 		return text
@@ -91,8 +93,8 @@ func (h *hints) complete(text string) string {
 	})
 }
 
-// completer returns a function that completes hints, escaping them for JSON if inJSON
-// is set.
+// completer returns [hints.complete] as a function. If inJSON is set, the inserted
+// paths are escaped for use inside a JSON string.
 func (h *hints) completer(inJSON bool) func(string) string {
 	if h == nil || !inJSON {
 		return h.complete
@@ -104,7 +106,7 @@ func (h *hints) completer(inJSON bool) func(string) string {
 	return (&hints{h.root, escape(h.program), escape(h.home), h.isWorker}).complete
 }
 
-// hintWriter completes the hints in each write.
+// hintWriter is an io.Writer that passes the text of each write through complete.
 type hintWriter struct {
 	w        io.Writer
 	complete func(string) string

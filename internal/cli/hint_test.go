@@ -55,8 +55,8 @@ func TestHints_SurviveJSONAndShell(t *testing.T) {
 	}
 }
 
-// Every testudo command mentioned in a message must parse, and must be quoted so that
-// hint.go can complete it.
+// Every testudo command that a message suggests must be valid. It must also be in
+// single quotes, so that hint.go can add the program path and --home.
 func TestMessagesNameRealCommands(t *testing.T) {
 	mention := regexp.MustCompile(`('|[^ ] |  |[("])testudo ([a-z](?: ?[^ '"\n])*)`)
 	formatVerb := regexp.MustCompile(`%(\[\d\])?[sdv]`)

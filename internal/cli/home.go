@@ -43,8 +43,8 @@ func (h homeFlag) locate(confFile string) (string, error) {
 	return dir, nil
 }
 
-// locateRunning is locate, but also accepts a home without ossec.conf while a node
-// runs in it.
+// locateRunning is like locate, but also accepts a directory without ossec.conf if a
+// node is running in it.
 func (h homeFlag) locateRunning(ctx context.Context) (string, error) {
 	dir, _ := home.Locate(h.Home)
 	if _, running, _ := ctl.FindProcess(ctx, dir); running {
@@ -53,7 +53,7 @@ func (h homeFlag) locateRunning(ctx context.Context) (string, error) {
 	return h.locate("")
 }
 
-// isWorker reports whether a home is configured as a worker's.
+// isWorker reports whether the node in dir is configured as a worker.
 func isWorker(dir string) bool {
 	cfg, _ := config.Load(config.LoadOptions{Home: dir})
 	return !cfg.Cluster.Disabled && cfg.Cluster.Role == config.Worker

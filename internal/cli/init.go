@@ -42,7 +42,7 @@ type initReport struct {
 	Kept    []string `json:"kept"`
 	Key     string   `json:"key,omitempty"` // the cluster key, only if newly generated
 
-	Fingerprint string `json:"fingerprint,omitempty"` // of the enrolment certificate, only if newly generated
+	Fingerprint string `json:"fingerprint,omitempty"` // fingerprint of the enrolment certificate, if newly generated
 }
 
 // Validate rejects missing, conflicting and out-of-range flags.
@@ -65,8 +65,8 @@ func (c *initCmd) Validate() error {
 	return nil
 }
 
-// portOrNone converts a port flag, where 0 means disabled, to the convention of
-// home.Spec, where -1 means disabled and 0 the default.
+// portOrNone converts the value of a port flag for [home.Spec]. In a flag, 0 disables
+// the port. In home.Spec, -1 disables it and 0 selects the default.
 func portOrNone(port int) int {
 	if port == 0 {
 		return -1
@@ -92,7 +92,7 @@ func (c *initCmd) agentPort(ctx context.Context) (int, error) {
 	return ports[0], nil
 }
 
-// Run creates the home and prints a summary.
+// Run creates the node's home directory and prints a summary.
 func (c *initCmd) Run(e *env) error {
 	dir, _ := home.Locate(c.Home)
 	if c.Unattended {
@@ -109,12 +109,12 @@ func (c *initCmd) Run(e *env) error {
 			Home: dir, Created: orEmpty(report.Created), Kept: orEmpty(report.Kept), Key: report.Key, Fingerprint: report.Fingerprint,
 		})
 	}
-	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // "node -t" shows the problems
+	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // ignore problems here: "testudo node -t" reports them
 	_, err = io.WriteString(e.out, initSummary(dir, report, cfg))
 	return err
 }
 
-// create creates the home that the flags describe.
+// create creates the home directory as the flags specify.
 func (c *initCmd) create(ctx context.Context, dir string, force bool) (home.Report, error) {
 	key, err := c.key()
 	if err != nil {
@@ -134,7 +134,7 @@ func (c *initCmd) create(ctx context.Context, dir string, force bool) (home.Repo
 	return report, err
 }
 
-// keyVariable names the environment variable that may hold the key.
+// keyVariable names the environment variable that may hold the cluster key.
 const keyVariable = "TESTUDO_KEY"
 
 // key returns the cluster key from --key, --key-file or the environment, or "" if none

@@ -12,9 +12,9 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// runUnattended prepares the home before a service manager starts the node
+// runUnattended prepares the home directory before a service manager starts the node
 // (docs/install.md). The output ends up in the system journal, so it never includes the
-// key.
+// cluster key.
 func (c *initCmd) runUnattended(e *env, dir string) error {
 	_, err := os.Lstat(filepath.Join(dir, config.ConfPath))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -27,16 +27,17 @@ func (c *initCmd) runUnattended(e *env, dir string) error {
 	if !ok || os.Geteuid() != 0 {
 		return nil
 	}
-	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // the node reports the problems
+	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // ignore problems here: the node reports them at start-up
 	if cfg.Cluster.Disabled {
-		return nil // no node starts here; it may be the home of an agent
+		return nil // no node will run here; the directory may belong to an agent
 	}
 	home.MakeWorkDirectories(dir)
 	return handOverHome(cfg, identity{uid, gid})
 }
 
-// createUnattended creates the home. It refuses a previously used home whose ossec.conf
-// is missing, because a worker would otherwise restart as the master of a new cluster.
+// createUnattended creates the home directory. It fails if a node has used the
+// directory before and only ossec.conf is missing. Otherwise a worker that lost the
+// file would restart as the master of a new cluster.
 func (c *initCmd) createUnattended(e *env, dir string) (err error) {
 	if err := home.CheckUnused(dir); err != nil {
 		return fmt.Errorf("%s has no %s, but the %w; restore ossec.conf, or write a new one with 'testudo init --force' and the flags of this node",

@@ -53,7 +53,8 @@ func encodeJSON(w io.Writer, v any, indent string) error {
 	return nil
 }
 
-// withCommonNames decodes the next value and appends the common names to its objects.
+// withCommonNames decodes the next JSON value and adds the alias fields from
+// [commonNames] to every object in it.
 func withCommonNames(dec *json.Decoder) (any, error) {
 	token, err := dec.Token()
 	if _, nested := token.(json.Delim); !nested {

@@ -54,7 +54,8 @@ func (c *logtestCmd) Run(e *env) error {
 	return s.tryAll(in)
 }
 
-// tryAll analyses each non-blank line. It continues after a refused line.
+// tryAll analyses each non-blank line of in. If the server rejects a line, it continues
+// with the next.
 func (s *logtestSession) tryAll(in io.Reader) (result error) {
 	input := s.interruptible(in)
 	defer input.Close()
@@ -76,8 +77,8 @@ func (s *logtestSession) tryAll(in io.Reader) (result error) {
 	return result
 }
 
-// interruptible returns a reader of in that fails when a signal ends the program.
-// A read from standard input itself can't be interrupted.
+// interruptible wraps in so that a pending read fails when the program gets SIGINT or
+// SIGTERM. A direct read from standard input can't be interrupted.
 func (e *env) interruptible(in io.Reader) io.ReadCloser {
 	r, w := io.Pipe()
 	go func() {

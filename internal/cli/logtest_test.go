@@ -16,7 +16,8 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// logtestHome returns a new home in which the log "ping" fires rule 100900.
+// logtestHome creates a node directory with a rule, 100900, that matches the log line
+// "ping", and returns its path.
 func logtestHome(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(shortdir.New(t), "m")
@@ -109,8 +110,8 @@ func TestLogtest_Input(t *testing.T) {
 	}
 }
 
-// Wazuh's logtest socket ignores the explain option, so logtest falls back to the
-// files.
+// Wazuh's logtest server ignores the explain option, so with --explain the command
+// loads the ruleset files itself.
 func TestLogtest_WazuhSocket(t *testing.T) {
 	dir := logtestHome(t)
 	listener, err := unixsock.Listen(filepath.Join(dir, testSocket), 0o660, -1, -1)

@@ -49,7 +49,7 @@ func (s *logtestSession) prompt(in *os.File) error {
 	s.out, s.err = editor, editor // the editor adds the carriage returns that a raw terminal needs
 	return s.promptLoop(func() (string, error) {
 		if width, height, err := term.GetSize(fd); err == nil && width > 0 {
-			_ = editor.SetSize(width, height) // ReadLine notices a broken terminal
+			_ = editor.SetSize(width, height) // ignore the error: ReadLine reports a broken terminal
 		}
 		return editor.ReadLine()
 	})
@@ -99,12 +99,12 @@ func (s *logtestSession) promptLoop(readLine func() (string, error)) error {
 
 // stamp returns a value that changes when the ruleset's files change.
 func (s *logtestSession) stamp() ruleset.Stamp {
-	settings, _ := s.settings() // a new session reports the error
+	settings, _ := s.settings() // ignore the error: the next session reports it
 	return ruleset.NewStamp(s.dir, settings.Ruleset)
 }
 
-// command runs a command of the prompt. It returns false for a log line, which can
-// begin with a colon too: "::1 - - ...".
+// command runs line if it is a prompt command such as ":help". It returns false if line
+// is a log line, even one that begins with a colon, such as "::1 - - ...".
 func (s *logtestSession) command(line string) bool {
 	name, argument, _ := strings.Cut(strings.TrimSpace(line), " ")
 	if len(name) < 2 || name[0] != ':' || name[1] < 'a' || name[1] > 'z' {

@@ -17,13 +17,14 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// testSocket is the path of the node's logtest socket, relative to the home.
+// testSocket is the path of the node's logtest socket, relative to its home directory.
 const testSocket = "queue/sockets/logtest"
 
 // errLineRefused reports that one line was rejected. The session remains usable.
 var errLineRefused = errors.New("the line wasn't analysed")
 
-// logtestSession is one run of logtest. The prompt changes its flags and streams.
+// logtestSession holds the state of one run of "testudo logtest". It has its own copy
+// of the flags and output streams, because the interactive prompt modifies them.
 type logtestSession struct {
 	env
 	logtestCmd
@@ -129,7 +130,8 @@ func (s *logtestSession) ask(line string) (*logtest.Answer, error) {
 	return s.client.Try(s.ctx, s.Location, line, q)
 }
 
-// answerError returns why an answer has no result, nil if it has one.
+// answerError returns an error that explains why the answer has no result, or nil if it
+// has one.
 func answerError(a *logtest.Answer) error {
 	d := &a.Data
 	switch {

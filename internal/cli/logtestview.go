@@ -12,7 +12,8 @@ import (
 	"testudo/internal/analysis/logtest"
 )
 
-// maxWarnings is the number of warnings shown. A ruleset without its lists has dozens.
+// maxWarnings is the maximum number of warnings to print. A ruleset whose CDB lists are
+// missing produces dozens.
 const maxWarnings = 3
 
 func (s *logtestSession) noteWarnings(a *logtest.Answer) {
@@ -28,8 +29,9 @@ func (s *logtestSession) noteWarnings(a *logtest.Answer) {
 	}
 }
 
-// text formats an answer: the steps, the decoder with its fields, the rule, and the
-// result of --rule. A line from a file gets a heading with its number.
+// text formats the result for one log line: the matching steps, the decoder with its
+// fields, the rule that fired, and the explanation that --rule asks for. If the line
+// came from a file, a heading shows its line number.
 func (s *logtestSession) text(a *logtest.Answer, line string, number int) string {
 	report := &explain.Report{Alert: a.Data.Alert}
 	if x := a.Data.Explanation; x != nil && x.Report != nil {
@@ -83,7 +85,7 @@ func resultLines(out *logtest.Output, report *explain.Report) []string {
 	if report.Alert {
 		alert = "alert    yes"
 	}
-	if report.Reason != "" { // --explain or --rule
+	if report.Reason != "" { // Reason is set only with --explain or --rule
 		alert += ": " + report.AlertReason
 	}
 	return append(lines, alert)

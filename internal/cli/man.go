@@ -9,7 +9,7 @@ import (
 	"testudo/internal/platform/buildinfo"
 )
 
-// manCmd prints the man page, for packages.
+// manCmd prints the man page, which distribution packages install.
 type manCmd struct{}
 
 const manHead = `.TH TESTUDO 1 "" "testudo %s" "User Commands"
@@ -54,7 +54,7 @@ The alerts.
 0 on success, 1 on failure, 2 for a usage error, unless the command's description says otherwise.
 `
 
-// Run prints the page in roff.
+// Run prints the man page in roff format.
 func (*manCmd) Run(e *env, run *kong.Context) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, manHead, roff(buildinfo.Read().Version), roff(about))

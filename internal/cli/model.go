@@ -7,8 +7,9 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// The parser's model of the command line is a tree of verbs. The help, the man page,
-// completion, suggestions and hints all read it through the functions of this file.
+// The kong parser represents the command line as a tree of commands ("verbs"). The
+// help, the man page, shell completion and suggestions all read that tree through the
+// functions in this file.
 
 // visibleVerbs returns the direct subcommands of verb that aren't hidden.
 func visibleVerbs(verb *kong.Node) []*kong.Node {
@@ -26,7 +27,7 @@ func findVerb(verb *kong.Node, words []string) (*kong.Node, []string) {
 	return verb, words
 }
 
-// flagsOf returns the flags that may follow a verb, including hidden ones.
+// flagsOf returns the flags that a command accepts, including hidden ones.
 func flagsOf(verb *kong.Node) []*kong.Flag {
 	if verb.DefaultCmd != nil {
 		verb = verb.DefaultCmd
@@ -45,5 +46,6 @@ func findFlag(verb *kong.Node, word string) *kong.Flag {
 	return nil
 }
 
-// takesValue reports whether the word after a flag is its value. f may be nil.
+// takesValue reports whether f takes the next argument as its value. It returns false
+// if f is nil.
 func takesValue(f *kong.Flag) bool { return f != nil && !f.IsBool() && !f.IsCounter() }

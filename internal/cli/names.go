@@ -22,7 +22,7 @@ type byFlag struct {
 	By nodekeys.By `enum:"any,id,name" default:"${by=any}" placeholder:"id|name" help:"Treat the argument only as an ID or only as a name, in case one agent's name is another's ID."`
 }
 
-// check returns an error if --by is id and a word isn't a valid ID.
+// check returns an error if --by=id is given and one of words isn't a valid agent ID.
 func (f byFlag) check(words ...string) error {
 	if f.By == nodekeys.ByID {
 		return checkIDs(words...)
@@ -30,7 +30,8 @@ func (f byFlag) check(words ...string) error {
 	return nil
 }
 
-// find returns the key of the one agent that a word names.
+// find returns the key of the agent whose ID or name is word. It fails if no agent
+// matches, or more than one.
 func (f byFlag) find(dir, word string) (agent.Key, error) {
 	key, err := nodekeys.Lookup(dir, word, f.By)
 	switch {
@@ -64,7 +65,8 @@ func groupNames(dir string) []string {
 	return names
 }
 
-// nodeNames returns the connected nodes and those that the home has a record of.
+// nodeNames returns the names of the connected nodes and of all nodes recorded in the
+// file state database in dir.
 func nodeNames(ctx context.Context, dir string) []string {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
@@ -81,7 +83,8 @@ func nodeNames(ctx context.Context, dir string) []string {
 	return slices.Compact(names)
 }
 
-// suggestAmong returns a suggestion for the first of the words that isn't known, or "".
+// suggestAmong returns a spelling suggestion for the first of words that isn't in
+// known, or "" if there is none.
 func suggestAmong(known []string, words ...string) string {
 	for _, word := range words {
 		if !slices.Contains(known, word) {

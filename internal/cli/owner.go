@@ -17,9 +17,8 @@ import (
 // unchanged.
 type identity struct{ uid, gid int }
 
-// becomeOwner drops root privileges and switches to the account that owns the home,
-// unless stayRoot is set. It does nothing if the process isn't root or the account
-// doesn't exist.
+// becomeOwner drops root privileges and switches to the wazuh account, unless stayRoot
+// is set. It does nothing if the process isn't root or the account doesn't exist.
 func (r *runner) becomeOwner() error {
 	r.owner = identity{-1, -1}
 	uid, gid, ok := home.Identity()
@@ -46,8 +45,8 @@ func (r *runner) becomeOwner() error {
 	return nil
 }
 
-// handOverHome makes the account the owner of the files that a node must write. It
-// needs root.
+// handOverHome changes the owner of the files that the node must write to the given
+// account. It needs root privileges.
 func handOverHome(cfg *config.Config, to identity) error {
 	var keys []string
 	if cfg.EnrolmentEmbedded() {
@@ -62,8 +61,8 @@ func handOverHome(cfg *config.Config, to identity) error {
 	return nil
 }
 
-// timestampsPath is the file in which a master records enrolment times. Only root can
-// create it, because the node's account doesn't own the directory.
+// timestampsPath is the file in which a master records enrolment times. It must be
+// created as root, because the wazuh account doesn't own its directory.
 const timestampsPath = "queue/agents-timestamp"
 
 // keyFiles returns the patterns of the files that enrolment writes. Wazuh's wazuh-authd
@@ -87,8 +86,8 @@ func makeTimestamps(cfg *config.Config) error {
 	return file.Close()
 }
 
-// ownFiles returns the patterns of files that a run as root may have created. The
-// node's account couldn't read or write them afterwards.
+// ownFiles returns glob patterns for the files that an earlier run as root may have
+// created. Unless their owner is changed, the wazuh account can't read or write them.
 func ownFiles() []string {
 	return []string{
 		logFile, "queue/db/cluster.db*", "queue/db/testudo-*", home.LockPath,
@@ -97,8 +96,8 @@ func ownFiles() []string {
 }
 
 // handOver changes the owner of the root-owned regular files that match ownFiles or the
-// extra patterns. It skips files with several hard links, which may point outside the
-// home.
+// extra patterns. It skips files with more than one hard link, because another link may
+// be outside dir.
 func handOver(dir string, to identity, extra ...string) error {
 	root, err := confine.Open(dir)
 	if err != nil {

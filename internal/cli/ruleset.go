@@ -17,15 +17,15 @@ type rulesetCmd struct {
 	Install  rulesetInstallCmd  `cmd:"" help:"Install or update Testudo's bundled rules and decoders."`
 }
 
-// rulesetFlags are common to the verbs of ruleset.
+// rulesetFlags are the flags that the "ruleset" subcommands share.
 type rulesetFlags struct {
 	homeFlag
 	Paths []string `arg:"" optional:"" name:"path" help:"Report only on these files and directories. Files that aren't installed are loaded on top of the home's ruleset."`
 	JSON  bool     `name:"json" help:"Print the report as JSON."`
 }
 
-// open returns the home's ruleset and configuration. Files in Paths that aren't
-// installed are loaded on top of the ruleset.
+// open returns the node's ruleset and configuration. Files in Paths that aren't part of
+// the installed ruleset are loaded in addition to it.
 func (f *rulesetFlags) open() (*workspace.Workspace, *config.Config, error) {
 	dir, err := f.locate("")
 	if err != nil {

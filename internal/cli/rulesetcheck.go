@@ -16,14 +16,15 @@ type rulesetCheckCmd struct {
 	Ignore []rulecheck.Name `placeholder:"NAME" help:"Ignore the findings with these names."`
 }
 
-// findingsReport has the findings about the selected files.
+// findingsReport is the output of "testudo ruleset check": the findings about the
+// selected files.
 type findingsReport struct {
 	OK       bool                 `json:"ok"`
-	Loads    bool                 `json:"loads"` // a node accepts the ruleset
+	Loads    bool                 `json:"loads"` // a node would load the ruleset: no finding is fatal
 	Files    int                  `json:"files"`
 	Errors   int                  `json:"errors"`
 	Warnings int                  `json:"warnings"`
-	Hidden   int                  `json:"hidden"` // findings about files that aren't selected
+	Hidden   int                  `json:"hidden"` // number of findings in files that aren't selected
 	Findings []*rulecheck.Finding `json:"findings"`
 }
 

@@ -36,7 +36,8 @@ type untestedRule struct {
 	Description string `json:"description"`
 }
 
-// Run runs all test files, since any of them can test a selected rule.
+// Run reports the selected rules that have no test. It runs all test files, because any
+// of them may cover a selected rule.
 func (c *rulesetCoverageCmd) Run(e *env) error {
 	if c.Min < 0 || c.Min > 100 {
 		return usageError{text: "--min must be from 0 to 100"}

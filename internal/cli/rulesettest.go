@@ -19,7 +19,7 @@ type rulesetTestCmd struct {
 	Verbose bool `short:"v" help:"Also list the cases that pass."`
 }
 
-// testReport is the outcome of test files.
+// testReport is the result of running the ruleset's test files.
 type testReport struct {
 	OK      bool               `json:"ok"`
 	Passed  int                `json:"passed"`

@@ -19,7 +19,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Paths of the log and its archive directory, relative to the home.
+// Paths of the log and its archive directory, relative to the node's home directory.
 const (
 	logFile    = "logs/cluster.log"
 	logArchive = "logs/cluster"
@@ -33,7 +33,7 @@ type runner struct {
 	debug    int  // number of -d flags
 	stderr   bool // copy the log to standard error
 	stayRoot bool
-	original bool // run as wazuh-clusterd: Wazuh's exit codes, no extra attributes on problems
+	original bool // invoked as wazuh-clusterd: use Wazuh's exit codes and log format
 
 	owner   identity
 	log     *logging.Log
@@ -112,7 +112,8 @@ func (r *runner) run() (err error) {
 func (r *runner) failed(err error) error {
 	r.log.Logger().Error(err.Error())
 	if !r.stderr {
-		// Once a daemon is up its pipe is closed, and this write has no effect.
+		// After a daemon has started, r.err is a closed pipe, so this write has no
+		// effect.
 		fmt.Fprintf(r.err, "%s: %s\n", filepath.Base(r.args[0]), oneLine(err.Error()))
 	}
 	if r.original {
@@ -131,8 +132,9 @@ func (r *runner) inUse(e *home.InUseError) error {
 	return fmt.Errorf("another node runs in %s (process %d); each node needs its own home", e.Home, e.PID)
 }
 
-// serve runs the node. If the node yields a service to another process that has taken
-// its socket, serve rebuilds the node without that service.
+// serve runs the node. If another process, such as a Wazuh daemon, takes over the
+// socket of one of the node's services, serve rebuilds the node without that service
+// and runs it again.
 func (r *runner) serve(lock *home.Hold) error {
 	hangup := make(chan os.Signal, 1) // registered early, because an unhandled SIGHUP ends the process
 	signal.Notify(hangup, syscall.SIGHUP)
@@ -168,12 +170,13 @@ func (r *runner) runNode(o node.Options, hangup <-chan os.Signal) error {
 	return tasks.Run(r.ctx)
 }
 
-// detach completes a daemon's start and releases the waiting parent process.
+// detach finishes starting as a daemon and tells the waiting parent process that it can
+// exit.
 func (r *runner) detach() error {
 	if r.daemon == nil {
 		return nil
 	}
-	if err := os.Chdir("/"); err != nil { // don't keep a file system from being unmounted
+	if err := os.Chdir("/"); err != nil { // so that the old working directory can be unmounted
 		return fmt.Errorf("become a daemon: %w", err)
 	}
 	r.daemon.up()

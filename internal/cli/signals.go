@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// signalError is the cause of a context that was ended by a signal.
+// signalError is the [context.Cause] of a context that a signal has cancelled.
 type signalError struct{ signal syscall.Signal }
 
 func (s *signalError) Error() string { return s.signal.String() }

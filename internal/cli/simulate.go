@@ -115,8 +115,8 @@ func (c *simulateAgentsCmd) Run(e *env) error {
 	return nil
 }
 
-// simulate prepares and runs the simulation, then waits for the nodes to converge.
-// Ctrl-C stops the writes, but the databases are still compared.
+// simulate prepares and runs the simulation, then waits until the nodes' databases
+// agree. Ctrl-C stops the writes, but the databases are still compared.
 func (c *simulateAgentsCmd) simulate(ctx context.Context, o simulate.Options) (simulate.Report, error) {
 	s, err := simulate.New(ctx, o)
 	if err != nil {

@@ -105,8 +105,8 @@ func (c *simulateFleetCmd) Run(e *env) error {
 	return nil
 }
 
-// keys returns the agents' keys: those of an earlier run with --keys, or else newly
-// enrolled ones.
+// keys returns the keys for the simulated agents. With --keys it reuses those of an
+// earlier run; otherwise it enrols new agents.
 func (c *simulateFleetCmd) keys(e *env, display *simulationScreen) ([]agent.Key, error) {
 	if c.Keys != "" {
 		return simulate.EnrolledKeys(c.Keys, c.Count)

@@ -19,13 +19,13 @@ type statusCmd struct {
 	Wait time.Duration `placeholder:"TIME" help:"Wait at most this long, such as 30s, until the node is ready."`
 }
 
-// Help returns the details for the help and the man page.
+// Help returns the extra paragraph shown by --help and in the man page.
 func (*statusCmd) Help() string {
 	return "Exit codes follow the convention for init scripts: 0 running, 1 not running but a pid file remains, 3 not running, 4 unknown. " +
 		"With --wait, 150 means running but not ready."
 }
 
-// Exit codes of status, as in the Linux Standard Base.
+// Exit codes of "testudo status", as defined by the Linux Standard Base (LSB).
 const (
 	exitDead     = 1
 	exitStopped  = 3
@@ -33,7 +33,7 @@ const (
 	exitNotReady = 150 // the first code that the LSB reserves for applications
 )
 
-// statusTimeout bounds the wait for one answer of the node.
+// statusTimeout is the timeout for one request to the node.
 const statusTimeout = 3 * time.Second
 
 // statusReport is the JSON output of "testudo status".
@@ -81,13 +81,13 @@ func (c *statusCmd) Run(e *env) error {
 func warnIfUnhealthy(e *env, r statusReport) {
 	ctx, cancel := context.WithTimeout(e.ctx, statusTimeout)
 	defer cancel()
-	reports, _ := ctl.New(r.Home).Why(ctx, r.Node) // the status is right without the warning
+	reports, _ := ctl.New(r.Home).Why(ctx, r.Node) // ignore the error: the warning is optional
 	if i := slices.IndexFunc(reports, func(report why.Report) bool { return report.State != why.Well }); i >= 0 {
 		fmt.Fprintf(e.err, "testudo: %s See 'testudo ctl why'.\n", printable(reports[i].Summary))
 	}
 }
 
-// await reads the status until the node is ready or --wait has passed.
+// await polls the status until the node is ready or the --wait time has elapsed.
 func (c *statusCmd) await(ctx context.Context) (statusReport, error) {
 	dir, err := c.locateRunning(ctx)
 	if err != nil {

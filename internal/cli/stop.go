@@ -11,14 +11,14 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
-// stopCmd stops the node of a home.
+// stopCmd implements "testudo stop", which stops a running node.
 type stopCmd struct {
 	nodeFlags
 	Timeout time.Duration `default:"1m" help:"How long to wait for the node to exit."`
 	Kill    bool          `help:"Kill the node if it hasn't exited within --timeout. Events that it hasn't analysed are lost."`
 }
 
-// Help returns the details for the help and the man page.
+// Help returns the extra paragraph shown by --help and in the man page.
 func (*stopCmd) Help() string {
 	return "The exit code is 0 if the node has exited or wasn't running. If systemd manages the node, use systemctl instead."
 }

@@ -9,14 +9,15 @@ import (
 	"testudo/internal/platform/spelling"
 )
 
-// synonyms maps words that other programs use to our verbs and flags.
+// synonyms maps command and flag names that are common in other programs to ours.
 var synonyms = map[string]string{
 	"start": "node", "run": "node", "serve": "node", "cluster": "ctl", "ls": "list", "show": "list",
 	"rm": "remove", "delete": "remove", "add": "create", "create": "add", "ip": "address", "config": "conf",
 }
 
-// withSuggestion replaces the suggestion in the parser's error about an unknown verb or
-// flag. The parser offers unrelated short flags, and only verbs of one level.
+// withSuggestion returns the text of a parse error about an unknown command or flag,
+// with our own "did you mean" suggestion in place of kong's. Kong suggests unrelated
+// short flags, and doesn't search nested subcommands.
 func withSuggestion(parseErr *kong.ParseError) string {
 	text, _, _ := strings.Cut(parseErr.Error(), ", did you mean")
 	if parseErr.Context == nil {
@@ -33,15 +34,16 @@ func withSuggestion(parseErr *kong.ParseError) string {
 	if slices.ContainsFunc(verb.Leaves(true), func(leaf *kong.Node) bool { return findFlag(leaf, word) != nil }) {
 		return text + "; put it after the command that it belongs to"
 	}
-	// The parser reports -json as -j.
+	// The parser reports a single-dash "-json" as the unknown flag "-j". Recover the
+	// word as it was typed.
 	if i := slices.IndexFunc(rest, func(typed string) bool { return strings.HasPrefix(typed, word) }); i >= 0 && len(word) == 2 {
 		word = rest[i]
 	}
 	return text + spelling.Question(similarFlags(verb, strings.TrimLeft(word, "-")))
 }
 
-// similarVerbs returns the subcommands of verb, at any depth, that word may be a
-// misspelling or synonym of.
+// similarVerbs returns the subcommands of verb, at any depth, whose names resemble word
+// or are a synonym for it.
 func similarVerbs(verb *kong.Node, word string) (similar []string) {
 	var names []string
 	paths := map[string][]string{}

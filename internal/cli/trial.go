@@ -9,16 +9,16 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// endTrial restores the previous ossec.conf if the last node died while it was
-// validating a new one (docs/protocol/node-functions.md#updating-and-validating). Call
-// it before loading the configuration. It does nothing while a node runs in the home.
+// endTrial restores the previous ossec.conf if the node crashed while it was validating
+// a new one (docs/protocol/node-functions.md#updating-and-validating). Call it before
+// loading the configuration. It does nothing if a node is running in dir.
 func endTrial(dir string) (warnings []config.Problem, err error) {
 	if !managerapi.Trial(dir) {
 		return nil, nil
 	}
 	lock, err := home.Reserve(dir)
 	if _, inUse := errors.AsType[*home.InUseError](err); inUse {
-		return nil, nil // the caller reports this when it tries to lock the home
+		return nil, nil // the caller reports this when it fails to lock dir itself
 	} else if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// columns are the fields of a node in the answer to get_nodes, in their default order.
+// columns lists the fields that the get_nodes response has for each node, in their
+// default order.
 var columns = []string{"name", "type", "version", "ip"}
 
 const (
@@ -33,7 +34,7 @@ type NodeFilter struct {
 	Select   []string // the columns to return; nil selects all
 	Distinct bool     // drops duplicates
 
-	Sort       []string // columns; if nil, the master comes first, then workers in connection order
+	Sort       []string // columns to sort by; nil: master first, then in connection order
 	Descending bool
 
 	Offset int

@@ -3,8 +3,8 @@ package nodeinfo
 import "sync/atomic"
 
 const (
-	// cachedFilters is the number of parsed get_nodes arguments in the cache. Clients
-	// tend to repeat the same few arguments.
+	// cachedFilters is the capacity of the cache of parsed get_nodes arguments. It can
+	// be small, because clients tend to repeat the same few arguments.
 	cachedFilters = 8
 	// maxCachedArgument is the size in bytes of the largest argument that is cached.
 	maxCachedArgument = 4 << 10

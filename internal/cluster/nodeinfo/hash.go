@@ -8,10 +8,11 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// rulesetDirs holds the directories that get_hash covers, as keys of manifest items.
+// rulesetDirs is the set of directories whose files get_hash reports. They are written
+// like the keys in [manifest.Items].
 var rulesetDirs = map[string]bool{"etc/rules/": true, "etc/decoders/": true, "etc/lists/": true}
 
-// hashes answers get_hash.
+// hashes implements the get_hash command.
 type hashes struct {
 	tree  Tree
 	items manifest.Items

@@ -155,7 +155,8 @@ func appendDate(dst []byte, t time.Time) []byte {
 	return append(dst, `Z"`...)
 }
 
-// appendDigits appends the last digits of n, padded with zeros. n must not be negative.
+// appendDigits appends n as a zero-padded decimal of exactly the given number of
+// digits. It drops any higher digits. n must not be negative.
 func appendDigits(dst []byte, n, digits int) []byte {
 	var text [6]byte
 	for i := digits - 1; i >= 0; i-- {

@@ -20,8 +20,8 @@ func NewMaster(cfg MasterConfig) *Master {
 	return &Master{cfg: cfg, hashes: hashes{cfg.Tree, cfg.Items}}
 }
 
-// Offer implements member.Exchange. It serves the commands that workers forward for
-// their local clients.
+// Offer implements [member.Exchange]. It registers handlers for get_nodes and
+// get_health, which workers forward on behalf of their local clients.
 func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
 	answer := func(f func(context.Context, []byte) ([]byte, error)) session.Handler {
 		return func(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
@@ -34,8 +34,8 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 	return nil
 }
 
-// Nodes returns the nodes that f selects, and their total before offset and limit
-// apply. The error is a *fault.Error.
+// Nodes returns the nodes that f selects. total is their number before f.Offset and
+// f.Limit are applied. The error is a *fault.Error.
 func (m *Master) Nodes(f NodeFilter) (nodes []Node, total int, err error) {
 	members := m.cfg.Members()
 	all := make([]Node, 0, len(members)+1)

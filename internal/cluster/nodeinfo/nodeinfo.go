@@ -49,8 +49,8 @@ type NodeHealth struct {
 	Status       *Status // nil for the master
 }
 
-// Status is the state of the exchanges with one worker. A zero time means that the
-// event hasn't happened yet.
+// Status describes the synchronisation of files and agent data with one worker. A zero
+// time means that the event hasn't happened yet.
 type Status struct {
 	IntegrityFree bool // no integrity check is running
 	Check         Span // the last completed comparison of files
@@ -58,8 +58,8 @@ type Status struct {
 	Files         Files
 	AgentInfoFree bool // the master isn't storing agent data from this worker
 	AgentInfo     Transfer
-	Groups        Transfer // changed agent groups, docs/protocol/agent-sync.md#agent-groups
-	FullGroups    Transfer // all agent groups
+	Groups        Transfer // last transfer of group changes (docs/protocol/agent-sync.md#agent-groups)
+	FullGroups    Transfer // last transfer of the groups of all agents
 	LastKeepAlive time.Time
 }
 
@@ -72,7 +72,8 @@ type Transfer struct {
 	Chunks int // the number of chunks stored
 }
 
-// Files counts the files of a worker's last synchronisation.
+// Files counts the files in a worker's last synchronisation, by kind of difference from
+// the master.
 type Files struct {
 	Any                    bool // at least one synchronisation has started
 	Missing, Extra, Shared int
@@ -117,7 +118,7 @@ type MasterConfig struct {
 	Agents  Agents
 
 	Tree  Tree
-	Items manifest.Items // in the order of cluster.json
+	Items manifest.Items // synchronised directories, in the order of cluster.json
 }
 
 // WorkerConfig configures a Worker.

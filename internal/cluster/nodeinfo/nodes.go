@@ -10,8 +10,8 @@ import (
 	"testudo/internal/platform/dotted"
 )
 
-// apply returns the nodes that f selects, and their total before offset and limit
-// apply. Columns that aren't selected are empty.
+// apply returns the nodes that f selects. total is their number before f.Offset and
+// f.Limit are applied. Fields that f.Select omits are left empty.
 func (f *NodeFilter) apply(all []Node) (nodes []Node, total int, err error) {
 	if err := f.check(); err != nil {
 		return nil, 0, err
@@ -68,7 +68,8 @@ func (f *NodeFilter) matchNameAndType(all []Node) ([]Node, error) {
 	return nodes, nil
 }
 
-// contains returns a membership test for list. It uses a map if the list is long.
+// contains returns a function that reports whether a string is in list. It uses a map
+// if the list is long.
 func contains(list []string) func(string) bool {
 	if len(list) <= 8 {
 		return func(s string) bool { return slices.Contains(list, s) }

@@ -98,7 +98,7 @@ func (s groupSpan) transfer() Transfer {
 	return Transfer{Span{time.Time(s.Started), time.Time(s.Ended)}, s.Chunks}
 }
 
-// date decodes a time of get_health. "n/a" becomes the zero time.
+// date decodes a timestamp in a get_health response. "n/a" becomes the zero time.
 type date time.Time
 
 func (d *date) UnmarshalJSON(data []byte) error {

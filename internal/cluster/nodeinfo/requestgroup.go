@@ -9,9 +9,9 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// requestGroup combines identical requests to the master. While a request is in flight, later
-// callers wait and then share the next one, so no caller gets an answer that is older
-// than its call.
+// requestGroup combines identical requests to the master. Callers that arrive while a
+// request is in flight wait for it to finish, and then share one new request. They
+// don't share the one in flight, because its answer may predate their call.
 type requestGroup struct {
 	mu sync.Mutex
 	// inFlight has an entry for each request in flight. The value holds the callers that
@@ -25,8 +25,8 @@ type requestKey struct {
 	argument string
 }
 
-// waiters is the result that a group of callers shares. answer and err are valid once
-// done is closed.
+// waiters holds the result that is shared by all callers waiting for the same request.
+// answer and err are valid once done is closed.
 type waiters struct {
 	done   chan struct{}
 	answer []byte

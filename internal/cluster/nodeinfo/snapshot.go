@@ -9,19 +9,20 @@ import (
 	"testudo/internal/cluster/member"
 )
 
-// Snapshot is the state of one connected worker and its exchanges. get_health, /status and
-// `ctl why` are all rendered from it.
+// Snapshot is the state of one connected worker, including the synchronisation of its
+// files, agent info and groups. The output of get_health, /status and "testudo ctl why"
+// is all built from it.
 type Snapshot struct {
 	member.Member
 	Files  integrity.Status
 	Info   agentinfo.Status
 	Groups agentgroups.WorkerStatus
 
-	HasInfo bool // the agent-info exchange knows the worker
+	HasInfo bool // agent-info synchronisation has a status for this worker
 }
 
-// Snapshot returns the state of a connected worker. An exchange that doesn't know the
-// worker yet is reported as idle.
+// Snapshot returns the state of a connected worker. A synchronisation that has no
+// status for the worker yet is reported as idle.
 func (m *Master) Snapshot(w member.Member) Snapshot {
 	s := Snapshot{Member: w}
 	var hasFiles bool
@@ -39,8 +40,8 @@ func (m *Master) Snapshot(w member.Member) Snapshot {
 	return s
 }
 
-// LastHeard returns the time of the worker's last keep-alive. As in Wazuh, the hello counts
-// as the first one.
+// LastHeard returns the time of the worker's last keep-alive. Before the first one it
+// returns the time at which the worker connected, as Wazuh does.
 func (s *Snapshot) LastHeard() time.Time {
 	if s.LastKeepAlive.IsZero() {
 		return s.Connected

@@ -10,11 +10,12 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// tallyEvery is the interval between two counts of a Tally.
+// tallyEvery is how often a Tally recounts the agents.
 const tallyEvery = 10 * time.Second
 
-// Tally implements Agents for a node whose agent database belongs to another program.
-// It counts in the background, so that requests never wait for that program.
+// Tally implements [Agents] for a node whose agent database is served by another
+// program, such as wazuh-db. It counts the agents in the background, so that requests
+// never wait for that program.
 type Tally struct {
 	count  func(context.Context) (map[string]map[agent.Status]int, error)
 	log    *slog.Logger
@@ -23,7 +24,7 @@ type Tally struct {
 }
 
 // NewTally returns a Tally. count must return the number of agents by node and state,
-// without agent 0.
+// excluding the manager itself (id 0).
 func NewTally(count func(context.Context) (map[string]map[agent.Status]int, error), log *slog.Logger) *Tally {
 	return &Tally{count: count, log: log}
 }

@@ -38,7 +38,7 @@ func (w *Worker) ask(ctx context.Context, command string, argument []byte) ([]by
 		return nil, fault.New(fault.NotConnected, nil)
 	}
 	q := requestKey{s, command, string(argument)}
-	if len(argument) > maxCachedArgument { // too long to be repeated by another caller
+	if len(argument) > maxCachedArgument { // a long argument is unlikely to be repeated, so don't share
 		return q.request(ctx)
 	}
 	return w.requests.ask(ctx, q)

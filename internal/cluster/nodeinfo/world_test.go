@@ -67,7 +67,7 @@ func groupStatus(t Transfer) agentgroups.Status {
 	return agentgroups.Status{Started: t.Started, Ended: t.Ended, Chunks: t.Chunks}
 }
 
-// worldOf returns a world whose master reports h.
+// worldOf returns a fake cluster state for which a Master reports the health h.
 func worldOf(h Health) *world {
 	w := &world{status: map[string]*Status{}, active: map[string]int{}}
 	for _, n := range h.Nodes {
