@@ -38,10 +38,10 @@ func TestMain(m *testing.M) {
 }
 
 // TestCommandLine runs the scripts in testdata. They can use the commands from
-// scriptCommands and the condition [account], which holds if the test runs as root and
-// the wazuh account exists.
+// scriptCommands and the condition [account], which is true if the test runs as root
+// and the wazuh account exists.
 func TestCommandLine(t *testing.T) {
-	t.Setenv("TMPDIR", shortdir.Parent()) // keeps the socket paths in the homes short
+	t.Setenv("TMPDIR", shortdir.Parent()) // socket paths have a length limit, so use a short directory
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata",
 		RequireExplicitExec: true,
@@ -65,8 +65,8 @@ func TestCommandLine(t *testing.T) {
 			e.Setenv("TMPDIR", e.WorkDir)
 			e.Setenv("TZ", "UTC")
 			e.Setenv("KEY", strings.Repeat("k", 32))
-			// Run as root, "node -t" checks a home as the wazuh account, which needs
-			// access to it.
+			// When run as root, "node -t" checks permissions for the wazuh account, so
+			// that account needs access to the test directories.
 			return errors.Join(os.Chmod(public, 0o755), os.Chmod(filepath.Dir(e.WorkDir), 0o755))
 		},
 	})
@@ -90,11 +90,12 @@ func scriptCommands() map[string]func(ts *testscript.TestScript, neg bool, args 
 	}
 }
 
-// waitTimeout must exceed the 30 s for which a worker keeps a key that the master
-// issued and then removed at once.
+// waitTimeout bounds every wait in a script. It must exceed 30 s: if the master issues
+// a key and removes it right away, a worker keeps the key for that long.
 const waitTimeout = 2 * time.Minute
 
-// waitUntil polls until holds returns true, and fails the script after waitTimeout.
+// waitUntil polls until the function holds returns true. It fails the script after
+// waitTimeout.
 func waitUntil(ts *testscript.TestScript, what string, holds func() bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
@@ -151,7 +152,7 @@ func ready(ts *testscript.TestScript, _ bool, args []string) {
 	})
 }
 
-// lockHolder returns the process ID in a home's lock file.
+// lockHolder returns the process ID in the lock file of the node in dir.
 func lockHolder(ts *testscript.TestScript, dir string) int {
 	number, _, _ := strings.Cut(strings.TrimSpace(ts.ReadFile(filepath.Join(dir, home.LockPath))), " ")
 	pid, err := strconv.Atoi(number)
@@ -169,7 +170,8 @@ func sendSignal(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(syscall.Kill(lockHolder(ts, args[1]), number))
 }
 
-// gone implements "gone HOME", which waits until no process holds the home's lock.
+// gone implements "gone HOME", which waits until no process holds the lock file in
+// HOME.
 func gone(ts *testscript.TestScript, _ bool, args []string) {
 	dir := ts.MkAbs(args[0])
 	waitUntil(ts, args[0]+" is unlocked", func() bool {
@@ -217,7 +219,7 @@ func takeSocket(ts *testscript.TestScript, _ bool, args []string) {
 // output contains TEXT.
 func prints(ts *testscript.TestScript, _ bool, args []string) {
 	waitUntil(ts, args[0]+" is printed", func() bool {
-		_ = ts.Exec(args[1], args[2:]...) // only the output counts
+		_ = ts.Exec(args[1], args[2:]...) // ignore the exit code: only the output matters
 		return strings.Contains(ts.ReadFile("stdout"), args[0])
 	})
 }
@@ -235,9 +237,9 @@ func owned(ts *testscript.TestScript, _ bool, args []string) {
 }
 
 // createFileStates implements "filestates HOME ROLE [held] [killed]", which creates the
-// file state database of a node with that role. With "held" the node is holding back a
-// loss of files. With "killed" the database looks as if the node hadn't shut down
-// cleanly.
+// file state database of a node with that role. With "held", the database records a
+// loss of files that awaits the operator's approval. With "killed", it looks as if the
+// node hadn't shut down cleanly.
 func createFileStates(ts *testscript.TestScript, _ bool, args []string) {
 	ctx := context.Background()
 	path := filepath.Join(ts.MkAbs(args[0]), "queue/db/cluster.db")

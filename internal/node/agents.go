@@ -23,7 +23,8 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// Paths of the agent database, its socket and its backups, relative to the home.
+// Paths of the agent database, its socket and its backups, relative to the node's home
+// directory.
 const (
 	databaseDir     = "queue/db"
 	databaseFile    = databaseDir + "/global.db"
@@ -31,29 +32,29 @@ const (
 	databaseBackups = "backup/db"
 )
 
-// pushInterval is the minimum interval between two messages that push changes to a Testudo
-// peer ahead of the regular synchronisation.
+// pushInterval is the minimum interval between two early pushes. Between Testudo nodes,
+// changes are pushed early instead of waiting for the next periodic synchronisation.
 const pushInterval = time.Second
 
 // agents holds the node's embedded agent database and its tasks, or the client of an
 // external wazuh-db.
 type agents struct {
-	store      *agentdb.Store   // nil when external
-	inventory  *inventory.Store // nil when external
+	store      *agentdb.Store   // nil if the database is external
+	inventory  *inventory.Store // nil if the database is external
 	watcher    *filetree.Tree   // watches client.keys and etc/shared; nil when external
-	client     *wdb.Client      // nil when embedded
+	client     *wdb.Client      // nil if the database is embedded
 	external   *wdb.External    // wraps client; nil when embedded
-	queries    service.Database // runs queries in the protocol of the database socket
+	queries    service.Database // runs queries written in the wazuh-db socket protocol
 	listener   *unixsock.Listener
-	reconciler *reconcile.Reconciler // nil when external
+	reconciler *reconcile.Reconciler // nil if the database is external
 
 	reports   *agentinfo.Master          // master only
 	groupsOut *agentgroups.Master        // master only
-	members   func(hash string) []string // returns the groups of a multigroup; nil unless this node writes merged.mg files
+	members   func(hash string) []string // maps a multigroup hash to its groups; nil unless we write merged.mg
 }
 
-// database is the agent database, embedded or external, as the cluster's exchanges use
-// it.
+// database is the interface to the agent database, embedded or external, that the
+// synchronisation of agent info and groups needs.
 type database interface {
 	agentinfo.Source
 	agentinfo.Sink
@@ -61,7 +62,8 @@ type database interface {
 	agentgroups.Sink
 }
 
-// info adapts db for agent-info. The embedded database also signals changes.
+// info returns db as the source for agent-info synchronisation. If the database is
+// embedded, the source also signals changes.
 func (a *agents) info(db database) agentinfo.Source {
 	if a.store != nil {
 		return infoSource{a.store}
@@ -69,7 +71,8 @@ func (a *agents) info(db database) agentinfo.Source {
 	return db
 }
 
-// groups adapts db for agent-groups. The embedded database also signals changes.
+// groups returns db as the source for agent-groups synchronisation. If the database is
+// embedded, the source also signals changes.
 func (a *agents) groups(db database) agentgroups.Source {
 	if a.store != nil {
 		return groupSource{a.store}
@@ -77,7 +80,8 @@ func (a *agents) groups(db database) agentgroups.Source {
 	return db
 }
 
-// sink adapts db for storing the reports of workers.
+// sink returns db as the place where a master stores the agent info that its workers
+// send.
 func (a *agents) sink(db database) agentinfo.Sink {
 	if a.store != nil {
 		return infoSink{a.store, a.ready}
@@ -85,8 +89,9 @@ func (a *agents) sink(db database) agentinfo.Sink {
 	return db
 }
 
-// addAgents opens the agent database, or a client of it, and adds its tasks. They are
-// added before the cluster's tasks, so that they stop after them.
+// addAgents opens the embedded agent database and adds its background tasks, or creates
+// a client for an external one. Tasks stop in reverse order, so these are added before
+// the cluster's tasks in order to outlive them.
 func (n *Node) addAgents(ctx context.Context, o Options) (database, error) {
 	if !n.cfg.AgentDBEmbedded() {
 		n.agents.client = wdb.Dial(filepath.Join(n.cfg.Home, databaseSocket), wdb.ClientOptions{})
@@ -127,7 +132,7 @@ func (n *Node) openDatabase(ctx context.Context) (err error) {
 		Log:     n.log, Metrics: n.metrics, Health: n.board,
 	})
 	if errors.Is(err, agentdb.ErrInUse) {
-		return err // the error already includes the remedy
+		return err // the error already tells the operator what to do
 	} else if err != nil {
 		return fmt.Errorf("open agent database: %w", err)
 	}
@@ -149,8 +154,8 @@ func (n *Node) openDatabase(ctx context.Context) (err error) {
 	return nil
 }
 
-// followedFiles returns the synchronised directories from which the database takes its
-// agents and groups.
+// followedFiles returns the directories to watch so that the database's agents and
+// groups stay in line with client.keys and etc/shared.
 func followedFiles() manifest.Items {
 	items := manifest.DefaultItems()
 	items.List = nil
@@ -199,7 +204,8 @@ func (n *Node) groupBuilder(o Options) *groups.Builder {
 	})
 }
 
-// masterAgentExchanges builds the master's side of the exchanges agent-info and agent-groups.
+// masterAgentExchanges builds the master's side of the "agent-info" and "agent-groups"
+// synchronisations.
 func (n *Node) masterAgentExchanges(db database) []member.Exchange {
 	own := n.cfg.Intervals.Master
 	n.agents.groupsOut = agentgroups.NewMaster(agentgroups.MasterConfig{
@@ -210,7 +216,8 @@ func (n *Node) masterAgentExchanges(db database) []member.Exchange {
 	return []member.Exchange{n.agents.reports, n.agents.groupsOut}
 }
 
-// workerAgentExchanges builds the worker's side of the exchanges agent-info and agent-groups.
+// workerAgentExchanges builds the worker's side of the "agent-info" and "agent-groups"
+// synchronisations.
 func (n *Node) workerAgentExchanges(db database) []member.Exchange {
 	own := n.cfg.Intervals.Worker
 	return []member.Exchange{

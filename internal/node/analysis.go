@@ -20,7 +20,7 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// eventQueue is the socket on which the analysis receives events.
+// eventQueue is the socket on which the analysis service receives events.
 const eventQueue = "queue/sockets/queue"
 
 // mitreFile is the database of MITRE techniques.
@@ -32,16 +32,17 @@ type analysis struct {
 	socket  *eventsocket.Socket // nil when embedded
 	rules   *filetree.Tree      // watches the files of the ruleset; nil when external
 
-	sightings *sightings.Worker // nil unless this is a worker with cluster-wide correlation
+	sightings *sightings.Worker // sends events to the master for cluster-wide correlation; may be nil
 }
 
-// events accepts messages of the form "Q:LOCATION:TEXT" for the analysis.
+// events is the input of the analysis service. It accepts messages of the form
+// "QUEUE:LOCATION:TEXT".
 type events interface {
 	Submit(ctx context.Context, message []byte) error
 }
 
-// addAnalysis adds the analysis of events. Its task is added before the tasks that send
-// it events, so that it stops after them.
+// addAnalysis sets up the analysis service. Tasks stop in reverse order, so its task is
+// added before those that send it events, in order to outlive them.
 func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 	if !n.cfg.AnalysisEmbedded() {
 		n.analysis.socket = eventsocket.New(filepath.Join(n.cfg.Home, eventQueue), n.log)
@@ -76,7 +77,7 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 	return nil
 }
 
-// reloadAnalysis reads the settings of the analysis again.
+// reloadAnalysis rereads the configuration files and returns the analysis settings.
 func (n *Node) reloadAnalysis() (*config.Analysis, error) {
 	cfg, problems := config.Load(loadOptions(n.cfg))
 	return &cfg.Analysis, config.Error(problems)
@@ -86,7 +87,7 @@ func (n *Node) reloadAnalysis() (*config.Analysis, error) {
 var ruleDirs = []string{"etc/decoders/", "etc/lists/", "etc/rules/", "ruleset/decoders/", "ruleset/rules/"}
 
 // ruleFiles returns the files to watch for ruleset changes: ossec.conf and ruleDirs.
-// The analysis finds changes in other places by polling.
+// Ruleset files in other directories aren't watched; the analysis service polls them.
 func ruleFiles() manifest.Items {
 	items := manifest.Items{List: []manifest.Item{{Key: "etc/", Files: []string{filepath.Base(config.ConfPath)}}}}
 	for _, dir := range ruleDirs {
@@ -105,7 +106,7 @@ func (n *Node) labels() *label.Cache {
 	return label.New(n.agents.queries, o)
 }
 
-// techniquesTime bounds the wait for MITRE data at the start.
+// techniquesTime is the timeout for loading the MITRE data at start-up.
 const techniquesTime = 10 * time.Second
 
 // techniques loads the MITRE data for alerts. It returns nil if the data isn't

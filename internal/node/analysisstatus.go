@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// AnalysisStatus is the snapshot of the embedded analysis.
+// AnalysisStatus is the status of the embedded analysis service, as /status shows it.
 type AnalysisStatus struct {
 	Service string       `json:"service"` // always "embedded"
 	Running bool         `json:"running"` // false while the ruleset is broken
@@ -19,16 +19,16 @@ type AnalysisStatus struct {
 
 	stats     service.Statistics
 	ruleset   service.RulesetState
-	sightings map[string]uint64 // by result; nil unless this node sends any
+	sightings map[string]uint64 // events sent to the master or dropped; nil unless we correlate via it
 }
 
-// EventStatus holds the counters of the embedded analysis since its start.
+// EventStatus holds the counters of the embedded analysis service since it started.
 type EventStatus struct {
 	Rules    int        `json:"rules"`
 	Loaded   *time.Time `json:"rules_loaded,omitempty"`
 	Received uint64     `json:"received"`
 	Analysed uint64     `json:"analysed"`
-	Alerts   uint64     `json:"alerts"`  // written to the log files
+	Alerts   uint64     `json:"alerts"`  // alerts written to the log files
 	Lost     uint64     `json:"lost"`    // records dropped because a log file couldn't be written
 	Waiting  int        `json:"waiting"` // events currently queued
 }

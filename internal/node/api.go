@@ -22,11 +22,12 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// localSocket is the path of the socket for local programs, relative to the home.
+// localSocket is the path of the socket for local programs, relative to the node's home
+// directory.
 const localSocket = home.QueueDir + "/" + home.Socket
 
-// sendSyncMargin is the margin that a worker adds to the master's timeout when it waits for
-// the answer of a daemon on the master.
+// sendSyncMargin is added to the master's own timeout to get the time that a worker
+// waits for a reply from a daemon on the master.
 const sendSyncMargin = time.Minute
 
 // api holds the components that answer local programs and requests from other nodes.
@@ -43,14 +44,16 @@ type api struct {
 	execSocket *unixsock.Listener // nil unless the node stands in for wazuh-execd
 }
 
-// requests is this node's side of the distributed API.
+// requests is the part of the distributed API that [dapi.Master] and [dapi.Worker] have
+// in common.
 type requests interface {
 	Status() dapi.Status
 	Close()
 }
 
-// masterAPI builds the master's handlers for local programs and returns their
-// exchanges. members is called only while the node runs.
+// masterAPI builds the master's handlers for requests from local programs. It returns
+// the components that also answer such requests when a worker forwards them. members is
+// called only while the node runs.
 func (n *Node) masterAPI(files *integrity.Master, members func() []member.Member) ([]member.Exchange, error) {
 	cfg, set := n.cfg, n.cfg.Testudo
 	info := nodeinfo.NewMaster(nodeinfo.MasterConfig{
@@ -87,8 +90,8 @@ func (n *Node) masterAPI(files *integrity.Master, members func() []member.Member
 	return []member.Exchange{info, requests, daemons}, nil
 }
 
-// workerAPI builds a worker's handlers for local programs and returns their
-// exchanges.
+// workerAPI builds a worker's handlers for requests from local programs. It returns the
+// components that need the connection to the master.
 func (n *Node) workerAPI(connected func() bool) ([]member.Exchange, error) {
 	cfg, set := n.cfg, n.cfg.Testudo
 	info := nodeinfo.NewWorker(nodeinfo.WorkerConfig{Tree: integrity.NewReader(n.tree), Items: cfg.Items})
@@ -136,7 +139,7 @@ func nodeNames(master string, workers []member.Member) []string {
 // tasks, so that it stops before them.
 func (n *Node) addAPI(o Options) error {
 	set := n.cfg.Testudo.Local
-	section, err := n.clusterSection().JSON() // constant while the node runs
+	section, err := n.clusterSection().JSON() // encoded once: it doesn't change while the node runs
 	if err != nil {
 		return fmt.Errorf("serve local programs: %w", err)
 	}
@@ -158,7 +161,7 @@ func (n *Node) addAPI(o Options) error {
 	return nil
 }
 
-// close ends the running requests and closes the sockets that addAPI opened.
+// close cancels the running requests and closes the sockets that addAPI opened.
 func (a *api) close() error {
 	if a.requests != nil {
 		a.requests.Close()
@@ -172,8 +175,8 @@ func (a *api) close() error {
 	return a.listener.Close()
 }
 
-// activeAgents returns an in-memory count of active agents. For an external database it
-// adds a task that counts periodically.
+// activeAgents returns a source of active-agent counts that answers from memory. For an
+// external database it adds a task that refreshes the counts periodically.
 func (n *Node) activeAgents() nodeinfo.Agents {
 	if n.agents.store != nil {
 		return n.agents.store
@@ -183,7 +186,7 @@ func (n *Node) activeAgents() nodeinfo.Agents {
 	return tally
 }
 
-// eachNode returns a function that looks up the node to which each agent reports.
+// eachNode returns a function that looks up which node each agent is connected to.
 func (n *Node) eachNode() eachNode {
 	if n.agents.store != nil {
 		return n.agents.store.EachNode

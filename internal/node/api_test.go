@@ -21,8 +21,8 @@ func localClient(t *testing.T, c *config.Config) func(command, payload string) (
 	}
 }
 
-// Local programs can query a master and its worker. Until the worker is connected, it
-// answers with the error NotConnected.
+// Local programs can query a master and its worker. Until the worker is connected to
+// the master, it answers with the error NotConnected.
 func TestLocalPrograms(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()
@@ -101,7 +101,8 @@ func TestStatus_LocalSocket(t *testing.T) {
 	}
 }
 
-// A worker without a master reports in both /status and t_why that agents can't enrol.
+// A worker without a master reports that agents can't enrol, both in /status and in its
+// answer to the t_why command.
 func TestStatus_NoKeysWithoutAMaster(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()

@@ -22,7 +22,8 @@ func apiRequest(function, kind, args string) string {
 		` "f_kwargs": %s, "request_type": %q}`, function, args, kind)
 }
 
-// eventually polls holds until it returns true, and fails the test after a minute.
+// eventually polls until the function holds returns true. It fails the test after a
+// minute.
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	tick := time.NewTicker(20 * time.Millisecond)
@@ -55,7 +56,8 @@ func TestChanges_AskedOnAWorker(t *testing.T) {
 	version, name := "Wazuh v4.7.5", "w1"
 	status, sync, conf := string(agent.Active), "syncreq", "synced"
 	eventually(t, "the master knows that the agent reports to the worker", func() bool {
-		// The update does nothing until the agent's key has created its row.
+		// Retry the update: it does nothing until the agent's row has been created from
+		// client.keys.
 		err := worker.agents.store.UpdateData(t.Context(), agentdb.Data{
 			ID: 1, Version: &version, NodeName: &name, ConnectionStatus: &status, SyncStatus: &sync, GroupConfigStatus: &conf,
 		})

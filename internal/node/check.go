@@ -11,11 +11,12 @@ import (
 )
 
 // Check returns the problems that would keep a node with a valid configuration from
-// starting or working. It changes nothing. `node -t`, doctor and the API's validation
-// all use it.
+// starting or working. It changes nothing. "testudo node -t", "testudo doctor" and the
+// API's configuration validation all use it.
 //
-// If the caller is root, Check uses the rights of the node's account unless stayRoot is
-// set. Ports and sockets that a running node of this home holds aren't reported.
+// If the caller is root, Check tests access with the permissions of the wazuh account,
+// unless stayRoot is set. If a node is already running in cfg.Home, the ports and
+// sockets that it has open aren't reported as being in use.
 func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Problem {
 	own := *cfg // a copy, because the check may switch services to external
 	c := newStartCheck(&own)
@@ -48,9 +49,9 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.add(config.SeverityError, "", "", "can't become user "+home.Account+": "+err.Error())
 	}
 	if c.running {
-		c.ports(ctx) // as root: the account may be unable to inspect the running node
+		c.ports(ctx) // as root, because the wazuh account may not inspect the process
 	}
-	c.database(ctx) // as root: the file may belong to root until the node's start changes its owner
+	c.database(ctx) // as root, because root may own the file until a node starts
 	return c.problems
 }
 
@@ -62,7 +63,8 @@ func EnableHint(cfg *config.Config) string {
 	return "set <disabled>no</disabled> in its section <cluster>"
 }
 
-// checkConf returns the problems that the next start would have with this ossec.conf.
+// checkConf returns the problems that the node would have at its next start if text
+// were its ossec.conf.
 func (n *Node) checkConf(ctx context.Context, text []byte) []config.Problem {
 	options := loadOptions(n.cfg)
 	options.ConfFile, options.ConfText = "", text
@@ -78,9 +80,9 @@ func (n *Node) checkConf(ctx context.Context, text []byte) []config.Problem {
 // startCheck holds the state of one call to Check.
 type startCheck struct {
 	cfg       *config.Config
-	running   bool // a node runs in the home
+	running   bool // a node is running in cfg.Home
 	pid       int  // the pid of that node; 0 if unknown
-	dropsRoot bool // the node would start as root and switch to its account
+	dropsRoot bool // the node would start as root and switch to the wazuh account
 
 	unwritable []string // paths already reported as unwritable
 	problems   []config.Problem
@@ -92,8 +94,9 @@ func newStartCheck(cfg *config.Config) *startCheck {
 	return c
 }
 
-// add reports a problem at the line that sets the setting. If no line does, it reports
-// the problem against file, or against ossec.conf if file is empty.
+// add records a problem. Its location is the configuration line that defines the
+// setting. If there is no such line, the location is file, or ossec.conf if file is
+// empty.
 func (c *startCheck) add(severity config.Severity, setting, file, text string) {
 	p := config.Problem{Severity: severity, Path: setting, Text: text}
 	if p.File, p.Line = c.cfg.Source(setting); p.Line == 0 {

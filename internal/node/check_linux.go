@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// holdsPort reports whether a process listens on a port. It returns true if this user
-// may not inspect the process.
+// holdsPort reports whether process pid listens on a port. It also returns true if we
+// lack the permission to inspect that process.
 func holdsPort(pid int, protocol string, port int) bool {
 	dir := fmt.Sprintf("/proc/%d/", pid)
 	files, err := os.ReadDir(dir + "fd")
@@ -21,7 +21,7 @@ func holdsPort(pid int, protocol string, port int) bool {
 	listening := map[string]bool{}
 	suffix := fmt.Sprintf(":%04X", port)
 	for _, name := range []string{protocol, protocol + "6"} {
-		table, _ := os.ReadFile(dir + "net/" + name) // missing without IPv6
+		table, _ := os.ReadFile(dir + "net/" + name) // ignore the error: tcp6 and udp6 don't exist if IPv6 is disabled
 		for line := range strings.Lines(string(table)) {
 			row := strings.Fields(line)
 			if len(row) > inodeColumn && strings.HasSuffix(row[localColumn], suffix) && strings.HasSuffix(row[remoteColumn], ":0000") {
@@ -37,14 +37,15 @@ func holdsPort(pid int, protocol string, port int) bool {
 	return false
 }
 
-// runAs runs f on a thread with the given user and group, so that the kernel checks
-// access to files and ports as it will for the node. The caller must be root; its own
-// rights don't change.
+// runAs runs f on a separate thread that has the given user and group, so that the
+// kernel checks access to files and ports as it would for the node. The caller must be
+// root, and keeps its own privileges.
 func runAs(uid, gid int, f func()) error {
 	done := make(chan error)
 	go func() {
 		runtime.LockOSThread() // never unlocked: the thread ends with this goroutine
-		// These are raw system calls, because Go's wrappers would change all threads.
+		// Use raw system calls, because Go's wrappers would change the credentials of
+		// all threads.
 		const keep = ^uintptr(0)
 		for _, call := range [][4]uintptr{
 			{unix.SYS_SETGROUPS}, {unix.SYS_SETRESGID, keep, uintptr(gid), keep}, {unix.SYS_SETRESUID, keep, uintptr(uid), keep},

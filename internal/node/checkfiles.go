@@ -46,7 +46,8 @@ func writtenPaths(cfg *config.Config) []string {
 	return paths
 }
 
-// analysisPaths returns the paths that the embedded analysis must be able to write.
+// analysisPaths returns the paths that the embedded analysis service must be able to
+// write.
 func analysisPaths(a *config.Analysis) []string {
 	paths := []string{"stats/", "queue/fts/", "queue/fts/fts-queue"}
 	for _, kind := range []string{"alerts", "archives", "firewall"} {
@@ -63,8 +64,8 @@ func analysisPaths(a *config.Analysis) []string {
 }
 
 // isHandedOver reports whether a node that starts as root will change this file's owner
-// to its account. It does that for regular files owned by root, except the analysis's
-// files.
+// to the wazuh account. It does so for regular files owned by root, except those in
+// [analysisPaths].
 func (c *startCheck) isHandedOver(name string) bool {
 	var stat unix.Stat_t
 	return c.dropsRoot && unix.Lstat(filepath.Join(c.cfg.Home, name), &stat) == nil &&
@@ -72,8 +73,8 @@ func (c *startCheck) isHandedOver(name string) bool {
 		!strings.HasSuffix(name, "/") && !slices.Contains(analysisPaths(&c.cfg.Analysis), name)
 }
 
-// files reports an error for each required path that the node can't write, and a
-// warning for the other directories of the home.
+// files reports an error for each required path that the node can't write. For the
+// installation's other directories it reports only a warning.
 func (c *startCheck) files() {
 	needed := writtenPaths(c.cfg)
 	paths := slices.Clone(needed)
@@ -118,7 +119,8 @@ func (c *startCheck) synchronisedDirectories() {
 
 const ownerAdvice = "give it to the account that runs the node (chown, chmod)"
 
-// isUnwritable reports whether a path or one of its parents has already been reported.
+// isUnwritable reports whether name or one of its parent directories has already been
+// reported as unwritable.
 func (c *startCheck) isUnwritable(name string) bool {
 	return slices.ContainsFunc(c.unwritable, func(reported string) bool { return strings.HasPrefix(name, reported) })
 }
@@ -183,15 +185,15 @@ func (c *startCheck) sockets() {
 			if !c.running {
 				c.add(config.SeverityError, "sockets", s.name, err.Error()+externalHint(s.service))
 			}
-		case errors.Is(err, unixsock.ErrNotSocket) && s.name == localSocket: // a starting node empties this directory
+		case errors.Is(err, unixsock.ErrNotSocket) && s.name == localSocket: // harmless: a starting node empties this socket's directory
 		default:
 			c.add(config.SeverityError, "sockets", s.name, err.Error())
 		}
 	}
 }
 
-// database checks the agent database, unless a node has it open. The database of file
-// states needs no check, because a starting node replaces it if it is unusable.
+// database checks the agent database, unless a running node has it open. The file state
+// database needs no check, because a starting node replaces it if it is unusable.
 func (c *startCheck) database(ctx context.Context) {
 	if c.running || !c.cfg.AgentDBEmbedded() || c.isUnwritable(databaseFile) {
 		return

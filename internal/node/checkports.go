@@ -14,13 +14,13 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// wantedPort is a port that a node opens at its start.
+// wantedPort is a port that a node opens at start-up.
 type wantedPort struct {
 	setting  string
 	protocol string // "tcp" or "udp"
 	family   string // "4" for IPv4 only, "" for IPv4 and IPv6
 	address  string
-	service  string // the setting that leaves the port to another program, if any
+	service  string // setting that hands this port to another program; may be empty
 }
 
 const metricsSetting = "metrics.address"
@@ -62,11 +62,12 @@ func wantedPorts(cfg *config.Config) (ports []wantedPort) {
 	return ports
 }
 
-// addressSettings maps the setting of a port to the setting of its address, if the two
-// are separate.
+// addressSettings maps the name of a port setting to the name of the matching
+// listen-address setting. Settings that hold both aren't listed.
 var addressSettings = map[string]string{"cluster.port": "cluster.bind_addr", "auth.port": "enrolment.address"}
 
-// ports tries to open each port. A port that the running node holds isn't reported.
+// ports tries to open each port that the node needs. It doesn't report a port that is
+// in use by the node itself.
 func (c *startCheck) ports(ctx context.Context) {
 	ports := wantedPorts(c.cfg)
 	for i, p := range ports {
@@ -85,7 +86,7 @@ func (c *startCheck) ports(ctx context.Context) {
 				c.add(severity, p.setting, "", name+" is in use by another program; end that program or choose another port"+externalHint(p.service))
 			}
 		case errors.Is(err, syscall.EACCES):
-			if !c.running || c.pid == os.Getpid() { // a service manager may have given the running node a capability that this process lacks
+			if !c.running || c.pid == os.Getpid() { // the running node may have a capability that this process lacks
 				c.add(severity, p.setting, "", name+" needs root or CAP_NET_BIND_SERVICE; start the node with -r or through its systemd unit, or choose a port above 1023")
 			}
 		default:
@@ -94,7 +95,8 @@ func (c *startCheck) ports(ctx context.Context) {
 	}
 }
 
-// externalHint returns a suffix for a message that suggests setting a service to external.
+// externalHint returns advice to append to a message: set the given service to
+// "external". It returns "" if service is empty.
 func externalHint(service string) string {
 	if service == "" {
 		return ""
@@ -108,7 +110,8 @@ func (p wantedPort) split() (host string, port int) {
 	return host, port
 }
 
-// overlaps reports whether the two ports can't be open at the same time.
+// overlaps reports whether p and other conflict, so that only one of them can be
+// opened.
 func (p wantedPort) overlaps(other wantedPort) bool {
 	covers := func(a, b wantedPort) bool {
 		hostA, _ := a.split()

@@ -72,7 +72,7 @@ func (c *startCheck) password() {
 	if warning := enrolport.PasswordWarning(password); warning != "" {
 		c.add(config.SeverityWarning, "auth.use_password", "", warning)
 	}
-	if errors.Is(err, fs.ErrNotExist) { // a starting node creates the file
+	if errors.Is(err, fs.ErrNotExist) { // a starting node creates the file, so check that it can
 		err = c.mayWrite(filepath.Join(c.cfg.Home, enrolport.PasswordPath), false)
 	}
 	if err == nil {
@@ -85,9 +85,9 @@ func (c *startCheck) password() {
 	c.problems = append(c.problems, p)
 }
 
-// isClusterOnly reports whether the home has neither a <remote> section nor decoders,
-// like the homes of Testudo versions without an analysis. Such a node becomes ready
-// without a ruleset.
+// isClusterOnly reports whether the installation has neither a <remote> section nor
+// decoders, as is the case if it was set up by a Testudo version without event
+// analysis. Such a node becomes ready without a ruleset.
 func (c *startCheck) isClusterOnly() bool {
 	decoders, _ := os.ReadDir(filepath.Join(c.cfg.Home, "ruleset/decoders"))
 	return len(decoders) == 0 && c.cfg.Remote.Secure == nil && len(c.cfg.Remote.Syslog) == 0

@@ -12,19 +12,20 @@ func (n *Node) countsOverCluster() bool {
 	return n.cfg.Testudo.Correlation.Cluster && n.cfg.AnalysisEmbedded()
 }
 
-// masterSightings returns the exchange in which the master receives its workers'
-// events for cluster-wide correlation, if that is enabled.
+// masterSightings returns the handler that receives the workers' events for
+// cluster-wide correlation, or nil if that is disabled.
 func (n *Node) masterSightings() []member.Exchange {
 	if !n.countsOverCluster() {
 		return nil
 	}
 	return []member.Exchange{sightings.NewMaster(func(records [][]byte, skew time.Duration) error {
-		return n.analysis.service.CountSightings(records, skew) // the service is built later
+		return n.analysis.service.CountSightings(records, skew) // the service doesn't exist yet, so look it up on each call
 	})}
 }
 
-// workerSightings returns the worker's side of that exchange. It must be called
-// before addAnalysis.
+// workerSightings returns the component that sends this worker's events to the master
+// for cluster-wide correlation, or nil if that is disabled. It must be called before
+// addAnalysis.
 func (n *Node) workerSightings() []member.Exchange {
 	if !n.countsOverCluster() {
 		return nil

@@ -30,26 +30,27 @@ func Daemons(cfg *config.Config) []string {
 	return daemons
 }
 
-// daemonsWithPIDFile returns the daemons for which the node writes pid files, which
-// keeps Wazuh's control script from starting them. An installed wazuh-monitord is left
-// out, because it also compresses old logs and the node doesn't.
+// daemonsWithPIDFile returns the daemons for which the node writes pid files. A pid
+// file keeps Wazuh's control script from starting the original daemon. If
+// wazuh-monitord is installed, it gets no pid file: it should still run, because it
+// compresses old logs and the node doesn't.
 func (n *Node) daemonsWithPIDFile() []string {
 	installed := managerapi.Daemons{Dir: n.cfg.Home}.Installed
 	daemons := slices.DeleteFunc(Daemons(n.cfg), func(d string) bool { return d == home.MonitorDaemon && installed(d) })
 	return append(daemons, n.standIns...)
 }
 
-// missingDaemons returns the daemons that Wazuh's API requires and that aren't
-// installed in the home. The node writes pid files for them, so that the API works. An
-// installed daemon gets no pid file, because the control script would then not start
-// it.
+// missingDaemons returns the daemons that Wazuh's API expects to be running but that
+// aren't installed. The node writes pid files for them, so that the API works.
+// Installed daemons are excluded, because a pid file would keep the control script from
+// starting them.
 func (n *Node) missingDaemons() []string {
 	if !n.cfg.AgentDBEmbedded() {
 		return nil
 	}
 	demanded := []string{home.ExecDaemon, home.ModulesDaemon}
 	if !n.cfg.ListenerEmbedded() && n.cfg.Testudo.Services.Listener != config.External {
-		demanded = append(demanded, home.ListenerDaemon) // ossec.conf has no <remote>
+		demanded = append(demanded, home.ListenerDaemon) // no listener runs, because ossec.conf has no <remote> section
 	}
 	return slices.DeleteFunc(demanded, managerapi.Daemons{Dir: n.cfg.Home}.Installed)
 }

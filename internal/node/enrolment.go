@@ -25,8 +25,8 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// enroller holds the components of embedded enrolment. A master issues keys itself; a
-// worker forwards requests to its master (docs/enrolment.md).
+// enroller holds the components of the embedded enrolment service. A master issues keys
+// itself; a worker forwards requests to its master (docs/enrolment.md).
 type enroller struct {
 	keys   *keystore.Store   // master only
 	master *registrar.Master // master only
@@ -67,8 +67,9 @@ func (n *Node) addKeys(o Options) (err error) {
 	return nil
 }
 
-// embedded returns the enrolment handler for workers' requests and the session feature
-// that announces it. Both are nil unless this is a master with embedded enrolment.
+// embedded returns the handler for enrolment requests that workers forward, and the
+// feature flag that tells workers about it when they connect. Both are nil unless this
+// is a master with embedded enrolment.
 func (e *enroller) embedded() (daemons map[string]sendsync.Embedded, features []string) {
 	if e.master == nil {
 		return nil, nil
@@ -76,8 +77,9 @@ func (e *enroller) embedded() (daemons map[string]sendsync.Embedded, features []
 	return map[string]sendsync.Embedded{authd: e.master.AnswerWorker}, []string{session.FeatureEnrol}
 }
 
-// addForwarding builds a worker's registrar, which forwards requests to the master. Its
-// task is added after the cluster's, so that the connection outlives it.
+// addForwarding builds a worker's registrar, which forwards enrolment requests to the
+// master. Its task is added after the cluster's tasks, so that it stops before the
+// connection to the master closes.
 func (n *Node) addForwarding() {
 	if !n.cfg.EnrolmentEmbedded() {
 		return
@@ -94,8 +96,8 @@ func (n *Node) addForwarding() {
 	n.group.Add("enrolment", n.enrol.worker.Run)
 }
 
-// expected returns the agents that enrolled at this worker and may still be missing
-// from the master's client.keys.
+// expected returns the agents that have just enrolled at this worker, whose keys may
+// still be missing from the client.keys that the master sends.
 func (e *enroller) expected() map[agent.ID]bool {
 	if e.local == nil {
 		return nil
@@ -103,12 +105,13 @@ func (e *enroller) expected() map[agent.ID]bool {
 	return e.local.Expected()
 }
 
-// ahead reports whether this worker's client.keys is the master's file plus newly
-// enrolled keys.
+// ahead reports whether this worker's client.keys differs from the master's only by
+// keys that were just enrolled here.
 func (e *enroller) ahead() bool { return e.local != nil && e.local.Ahead() }
 
-// keepNewKeys restores newly enrolled keys when an older client.keys arrives from the
-// master. It uses the file watch if the node has one, and otherwise polls every second.
+// keepNewKeys puts newly enrolled keys back into client.keys whenever synchronisation
+// overwrites it with an older version from the master. It uses the file watcher if the
+// node has one, and otherwise polls every second.
 func (n *Node) keepNewKeys(ctx context.Context, local *keystore.Local) error {
 	changed := make(chan struct{}, 1)
 	if n.agents.watcher == nil {
@@ -162,8 +165,8 @@ func (e *enroller) answer(ctx context.Context, message []byte) []byte {
 	return e.master.Answer(ctx, message)
 }
 
-// enrolHint returns a suffix with advice for an error that keeps enrolment from
-// starting, or "".
+// enrolHint returns advice to append to an error that keeps enrolment from starting, or
+// "" if there is none.
 func (n *Node) enrolHint(err error) string {
 	switch _, missing := os.Stat(certificate.Path(n.cfg.Home, n.cfg.Auth.Certificate)); {
 	case errors.Is(err, syscall.EADDRINUSE), errors.Is(err, unixsock.ErrInUse):
@@ -226,7 +229,8 @@ func (e *enroller) Register(ctx context.Context, r enrolment.Request, from strin
 	return registration, nil
 }
 
-// localRegistration is a registration whose key this worker has already added to its client.keys.
+// localRegistration is a new agent's registration on a worker, which has already added
+// the key to its own client.keys.
 type localRegistration struct {
 	*registrar.Registration
 	local *keystore.Local
@@ -238,7 +242,7 @@ func (l localRegistration) Lost(ctx context.Context) {
 	l.Registration.Lost(ctx)
 }
 
-// authSettings converts the section <auth> to enrolment.Settings.
+// authSettings converts the <auth> section of ossec.conf to enrolment.Settings.
 func (n *Node) authSettings() enrolment.Settings {
 	a := n.cfg.Auth
 	s := enrolment.Settings{
@@ -256,9 +260,9 @@ func (n *Node) authSettings() enrolment.Settings {
 	return s
 }
 
-// EnrolmentStatus is the snapshot of embedded enrolment.
+// EnrolmentStatus is the status of the embedded enrolment service, as /status shows it.
 type EnrolmentStatus struct {
-	Keys int              `json:"keys,omitempty"` // master only
+	Keys int              `json:"keys,omitempty"` // number of agent keys; master only
 	Port *enrolport.Stats `json:"port,omitempty"`
 	// NoKeys explains why agents can't enrol at this worker. It is empty while they
 	// can.
@@ -286,8 +290,8 @@ func (n *Node) enrolmentStatus() *EnrolmentStatus {
 	return s
 }
 
-// close releases the port, the socket and the key store. Port and socket are still open
-// if New failed and their tasks never ran.
+// close releases the port, the socket and the key store. The port and socket are
+// normally closed by their tasks, but those never run if New fails.
 func (e *enroller) close() error {
 	if e.port != nil {
 		e.port.Close()

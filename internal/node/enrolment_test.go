@@ -22,7 +22,8 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// enrolmentHome returns the configuration of a new home with enrolment on a free port.
+// enrolmentHome creates a node directory and returns its configuration, with enrolment
+// on a free port.
 func enrolmentHome(t *testing.T, name string, role config.Role, port int) *config.Config {
 	t.Helper()
 	c := homeOf(t, name, role, port)
@@ -226,8 +227,8 @@ func TestEnrolment_CannotStart(t *testing.T) {
 }
 
 // If <auth> is missing or disabled, or enrolment is external, a node opens neither the
-// port nor the socket. The master passes its workers' requests on to the external
-// socket.
+// enrolment port nor the socket. The master forwards its workers' requests to the
+// program that serves that socket instead.
 func TestEnrolment_NotEmbedded(t *testing.T) {
 	tests := map[string]func(c *config.Config){
 		"no section": func(c *config.Config) { c.Auth.Present = false },
@@ -257,7 +258,8 @@ func TestEnrolment_NotEmbedded(t *testing.T) {
 	}
 }
 
-// daemon serves a socket with a fixed answer until the test ends.
+// daemon serves a Unix socket that gives the same answer to every request, until the
+// test ends.
 func daemon(t *testing.T, path, answer string) {
 	t.Helper()
 	ln, err := unixsock.Listen(path, 0o660, -1, -1)

@@ -20,7 +20,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// ridsDir holds the message counter of each agent.
+// ridsDir is the directory with each agent's message counter, which protects against
+// replays.
 const ridsDir = "queue/rids"
 
 // agentTable is the part of the agent database, embedded or external, that enrolment
@@ -43,7 +44,8 @@ type registrarAgents struct {
 	removeInventory func(ctx context.Context, id agent.ID) error
 }
 
-// registrarAgents returns the agent database as the registrar uses it.
+// registrarAgents returns an adapter through which the registrar accesses the agent
+// database.
 func (n *Node) registrarAgents() registrar.Agents {
 	e := registrarAgents{home: n.home, log: n.log}
 	if external := n.agents.external; external != nil {
@@ -144,8 +146,9 @@ func isDatabaseReply(err error) bool {
 	return errors.As(err, new(*agentdb.QueryError))
 }
 
-// setGroups assigns an agent to its groups. If that fails, it inserts groups whose
-// directory is too new to have a row, skipping invalid names, and tries once more.
+// setGroups assigns an agent to its groups. That fails if a group's directory is so new
+// that the group has no database row yet. In that case setGroups inserts the missing
+// groups, skipping invalid names, and tries once more.
 func (e registrarAgents) setGroups(ctx context.Context, a registrar.NewAgent) error {
 	change := agentdb.GroupChange{
 		Mode: agentdb.GroupsOverride, Sync: a.GroupSync, Data: []agentdb.AgentGroups{{ID: a.ID, Groups: a.Groups}},
@@ -183,7 +186,7 @@ func (e registrarAgents) addGroups(ctx context.Context, names []string) error {
 // leftover files are harmless and only logged.
 func (e registrarAgents) Delete(ctx context.Context, id agent.ID, name string) error {
 	if id == agent.Manager {
-		return nil // client.keys had a line with id 000, but that row belongs to the node itself
+		return nil // id 000 in client.keys: keep the row, which is the manager's own
 	}
 	if err := e.table.DeleteAgent(ctx, id); err != nil {
 		return fmt.Errorf("delete agent %v: %w", id, err)

@@ -20,8 +20,8 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// serveDatabase serves the agent database of a home on its socket, in place of an
-// external wazuh-db.
+// serveDatabase stands in for an external wazuh-db: it serves the node's agent database
+// on the usual socket.
 func serveDatabase(t *testing.T, c *config.Config) *agentdb.Store {
 	t.Helper()
 	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: filepath.Join(c.Home, databaseFile), Master: true})
@@ -69,7 +69,7 @@ func TestEnrolRows(t *testing.T) {
 				c.Testudo.Services.AgentDB = config.External
 			}
 			n := run(t, c)
-			awaitReady(t, n) // by now, agents without a key have been removed
+			awaitReady(t, n) // once ready, the node has removed agents that have no key
 			if !external {
 				store = n.agents.store
 			}

@@ -131,7 +131,8 @@ func wrongMetrics(n *Node) (wrong []string) {
 			wrong = append(wrong, fmt.Sprintf("%s is %q, want %q", name, got[name], value))
 		}
 	}
-	// The agent and the node also send start-up events, the node after a few seconds.
+	// Allow for start-up events: the agent sends one, and the node sends one after a
+	// few seconds.
 	received, analysed := got["events_received_total"], got["events_analysed_total"]
 	if received != "5" && received != "6" && received != "7" || analysed != received {
 		wrong = append(wrong, fmt.Sprintf("%s events received, %s analysed", received, analysed))
@@ -176,8 +177,9 @@ func TestMetrics_Events(t *testing.T) {
 	}
 }
 
-// With a broken ruleset the node isn't ready and wazuh-analysisd counts as starting.
-// Agents can still connect, and their events are analysed once the ruleset is repaired.
+// With a broken ruleset the node isn't ready, and wazuh-analysisd is reported as
+// starting. Agents can still connect, and their events are analysed once the ruleset is
+// repaired.
 func TestReady_BrokenRuleset(t *testing.T) {
 	c := eventHome(t, "<group><rule>")
 	n := run(t, c)
@@ -201,8 +203,8 @@ func TestReady_BrokenRuleset(t *testing.T) {
 	}
 }
 
-// `ctl why` has a finding for the listener and for the analysis, and warns if an
-// external one doesn't answer.
+// "ctl why" has one finding for the listener and one for the analysis service. It warns
+// if an external service doesn't answer.
 func TestServices(t *testing.T) {
 	embedded := run(t, eventHome(t, goodRules))
 	awaitReady(t, embedded)

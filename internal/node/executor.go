@@ -5,8 +5,9 @@ import (
 	"testudo/internal/api/executor"
 )
 
-// executor returns the pool of external programs that runs API functions this node
-// lacks, or nil if no program is configured (docs/protocol/executor.md).
+// executor returns the pool of external processes that run the API functions that this
+// node doesn't implement. It returns nil if no program is configured
+// (docs/protocol/executor.md).
 func (n *Node) executor() dapi.Fallback {
 	set := n.cfg.Testudo.Executor
 	if set.Program == "" {

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// A function that the node lacks runs in the external program if one is configured, and
-// is refused otherwise.
+// An API function that the node doesn't implement runs in the external executor if one
+// is configured, and is refused otherwise.
 func TestExecutor(t *testing.T) {
 	const answer = `{"__wazuh_result__": {"__class__": "WazuhResult", "__object__": {"str_priority": null, "result": {"by": "the program"}}}}`
 	const request = `{"f": {"__callable__": {"__name__": "clear", "__module__": "wazuh.syscheck", "__qualname__": "clear", "__type__": "function"}}, "request_type": "local_any"}`

@@ -11,10 +11,11 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// externalTime bounds the wait for the program of an external service.
+// externalTime is the timeout for connecting to the socket of an external service.
 const externalTime = time.Second
 
-// externalStatus is the snapshot of a service that another program provides.
+// externalStatus is the status of a service that another program provides, as /status
+// shows it.
 type externalStatus struct {
 	Service string `json:"service"` // always "external"
 	Running bool   `json:"running"` // the program answers at its socket
@@ -22,8 +23,9 @@ type externalStatus struct {
 	text, setting, socket string
 }
 
-// publishExternal publishes the state of the service services.NAME, which another program
-// provides at a socket of the home. text describes that to an operator.
+// publishExternal publishes the status of a service that another program provides at
+// socket. name is the service's key in the "services" section of testudo.yaml. text is
+// the description shown to the operator.
 func (n *Node) publishExternal(name, text, network, socket string) {
 	status.Publish(n.metrics, name, func() externalStatus {
 		ctx, cancel := context.WithTimeout(context.Background(), externalTime)

@@ -32,8 +32,8 @@ func (n *Node) functionRegistry(info functions.Nodes) (*dapi.Registry, error) {
 	return registry, nil
 }
 
-// agentFunctions returns the reading and the changing API functions for agents and
-// groups.
+// agentFunctions returns the API functions for agents and groups: first those that
+// read, then those that make changes.
 func (n *Node) agentFunctions() (*agentapi.API, *agentapi.Changes) {
 	read := agentapi.Config{Home: n.home}
 	change := agentapi.ChangeConfig{
@@ -52,8 +52,8 @@ func (n *Node) agentFunctions() (*agentapi.API, *agentapi.Changes) {
 	return change.Reader, agentapi.NewChanges(change)
 }
 
-// clusterSection returns the section <cluster> for local programs. The key is masked
-// unless local.show_key allows it.
+// clusterSection returns the <cluster> section of ossec.conf as local programs may see
+// it. The key is masked unless the setting local.show_key is on.
 func (n *Node) clusterSection() *config.Cluster {
 	section := n.cfg.Cluster
 	if !n.cfg.Testudo.Local.ShowKey {

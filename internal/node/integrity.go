@@ -28,15 +28,15 @@ func integrityMaster(n *Node) *integrity.Master {
 	return n.files
 }
 
-// mergesAlone reports whether this master writes the merged.mg files and no Wazuh
-// daemon does too.
+// mergesAlone reports whether this master is the only writer of the merged.mg files,
+// with no Wazuh daemon writing them too.
 func (n *Node) mergesAlone() bool {
 	return n.cfg.AgentDBEmbedded() && n.cfg.Shared.Merge && n.cfg.Testudo.Services.Listener != config.External
 }
 
-// agentConfCheck returns the agent.conf check for groups.Config. It returns nil if a
-// Wazuh daemon also writes merged.mg, because the two would keep overwriting each
-// other's files.
+// agentConfCheck returns the function that keeps a broken agent.conf out of merged.mg,
+// or nil if that check is disabled. It also returns nil if a Wazuh daemon writes
+// merged.mg too, because the two would keep overwriting each other's files.
 func (n *Node) agentConfCheck() func([]byte) error {
 	if !n.cfg.Testudo.Integrity.HoldBroken || !n.mergesAlone() {
 		return nil

@@ -82,8 +82,8 @@ func (s site) start(c *config.Config) (n *Node, stop func()) {
 	return n, stop
 }
 
-// connect runs an agent against the node at, and waits until the master shows it as
-// active there.
+// connect connects an agent to the node given as at, and waits until the master shows
+// the agent as active on that node.
 func (s site) connect(key agent.Key, at, master *Node) (stop func()) {
 	a, err := agentline.New(agentline.Config{
 		Key: key, Servers: []agentline.Server{{Address: at.listen.listener.Addr().String()}}, NotifyTime: 200 * time.Millisecond,
@@ -130,8 +130,8 @@ func (s site) probe(addresses ...string) {
 	}
 }
 
-// edit changes a file and creates the temporary files of vim and sed, and the lock link
-// of Emacs.
+// edit appends a newline to a file the way editors do: it also creates the temporary
+// files of vim and sed, and the lock symlink of Emacs.
 func (s site) edit(path string) {
 	dir, name := filepath.Split(path)
 	text, err := os.ReadFile(path)
@@ -194,6 +194,6 @@ func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 	s.must(err)
 	stopMaster()
 	m, _ = s.start(m.cfg)
-	w1, _ = s.start(w1.cfg) // w1 now reports an agent that has been removed
+	w1, _ = s.start(w1.cfg) // w1 will send info about an agent that has been removed
 	s.awaitSameGroups(m, w1, w2)
 }

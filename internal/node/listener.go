@@ -19,13 +19,13 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// remoted is the daemon name to which workers address requests for the groups of
-// agents.
+// remoted is the daemon name that a worker uses when it asks the master for an agent's
+// groups.
 const remoted = "remoted"
 
 // listenerParts holds the components that serve connected agents and syslog devices.
 type listenerParts struct {
-	listener *listener.Listener // nil without a port for agents
+	listener *listener.Listener // nil if no agent port is configured
 	handler  *control.Handler
 	files    *push.Pusher
 	server   *remote.Server
@@ -35,8 +35,8 @@ type listenerParts struct {
 }
 
 // addListener opens the agents' port and the sockets through which local programs reach
-// agents. Its tasks are added late, so that agents are disconnected before the
-// components that serve them stop.
+// agents. Tasks stop in reverse order, so its tasks are added late: agents are then
+// disconnected before the components that serve them stop.
 func (n *Node) addListener(o Options) (err error) {
 	if !n.cfg.ListenerEmbedded() || n.cfg.Remote.Secure == nil {
 		return nil
@@ -155,8 +155,8 @@ func (n *Node) groupsOfNewAgents(files *push.Pusher) control.Groups {
 	return groups
 }
 
-// listenerHint returns a suffix with advice for an error that keeps the listener from
-// starting, or "".
+// listenerHint returns advice to append to an error that keeps the listener from
+// starting, or "" if there is none.
 func listenerHint(err error) string {
 	if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, unixsock.ErrInUse) {
 		return "; if that is the wazuh-remoted of the installation, set services.listener to external in " + config.SettingsPath

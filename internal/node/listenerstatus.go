@@ -10,21 +10,21 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// ListenerStatus is the snapshot of the embedded listener, which receives events from
+// ListenerStatus is the status of the embedded listener, which receives events from
 // agents and syslog devices.
 type ListenerStatus struct {
 	Service string         `json:"service"` // always "embedded"
 	Running bool           `json:"running"`
-	Port    *PortStatus    `json:"port,omitempty"`   // nil without a port for agents
+	Port    *PortStatus    `json:"port,omitempty"`   // nil if no agent port is configured
 	Syslog  []SyslogStatus `json:"syslog,omitempty"` // one entry per syslog port
 }
 
-// PortStatus describes the port that agents connect to. Its counters start with the
-// node.
+// PortStatus describes the port that agents connect to. Its counters are totals since
+// the node started.
 type PortStatus struct {
 	Address     string `json:"address"`
 	Connections int    `json:"connections"` // open TCP connections
-	Agents      int    `json:"agents"`      // currently connected
+	Agents      int    `json:"agents"`      // number of agents that are currently connected
 	Events      uint64 `json:"events"`
 	Refused     uint64 `json:"refused"` // rejected messages
 	Lost        uint64 `json:"lost"`    // dropped events
@@ -97,7 +97,8 @@ func (s ListenerStatus) Measure(m status.Samples) {
 	}
 }
 
-// droppedBySystem is the reason for datagrams that the kernel dropped.
+// droppedBySystem is the value of the "reason" metric label for datagrams that the
+// kernel dropped.
 const droppedBySystem = "dropped by the system"
 
 func (p *PortStatus) measure(m status.Samples) {

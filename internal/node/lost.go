@@ -19,8 +19,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// trackLostNodes passes the workers known from before this start to the master, which
-// reports them as absent until they connect.
+// trackLostNodes tells master which workers were known before this node started. The
+// master reports them as absent until they connect.
 func (n *Node) trackLostNodes(ctx context.Context, master *member.Master) {
 	stored, err := n.storedNodes(ctx)
 	if err != nil {
@@ -31,17 +31,18 @@ func (n *Node) trackLostNodes(ctx context.Context, master *member.Master) {
 		if s.Role == string(config.Worker) && s.Node != n.cfg.Cluster.NodeName {
 			lastSeen := slices.MaxFunc([]time.Time{s.ConnectedSince, s.LastCheck, s.LastSync}, time.Time.Compare)
 			workers = append(workers, member.Departure{Name: s.Node, Version: s.Version, Address: s.Address, Connected: s.ConnectedSince, Ended: lastSeen})
-			s.InStepSince = time.Time{} // still set if the master was killed
+			s.InStepSince = time.Time{} // clear it: it is still set if the master was killed
 			n.states.SetNode(s)
 		}
 	}
 	master.Expect(workers)
 }
 
-// forgetOtherNodes deletes the file states that a worker has kept from its time as
-// master or under another name. Nothing would ever update them.
+// forgetOtherNodes deletes a worker's stored file states of all other nodes. They are
+// left over from a time when this node was the master or had another name, and nothing
+// would ever update them.
 func (n *Node) forgetOtherNodes(ctx context.Context) {
-	stored, _ := n.storedNodes(ctx) // the next start tries again
+	stored, _ := n.storedNodes(ctx) // ignore the error: the next start tries again
 	for _, s := range stored {
 		if s.Node != n.cfg.Cluster.NodeName {
 			n.states.Forget(s.Node)
@@ -49,7 +50,7 @@ func (n *Node) forgetOtherNodes(ctx context.Context) {
 	}
 }
 
-// storedNodes returns the nodes that have file states.
+// storedNodes returns the nodes recorded in the file state database.
 func (n *Node) storedNodes(ctx context.Context) ([]filestate.NodeState, error) {
 	nodes, err := filestate.Nodes(ctx, filepath.Join(n.cfg.Home, stateFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -58,8 +59,8 @@ func (n *Node) storedNodes(ctx context.Context) ([]filestate.NodeState, error) {
 	return nodes, err
 }
 
-// forgetNode removes a node that isn't connected from the master's memory, from the
-// file states and from queue/cluster.
+// forgetNode removes all records of a disconnected node: from the master's memory, from
+// the file state database and from the directory queue/cluster.
 func (n *Node) forgetNode(ctx context.Context, master *member.Master, files *integrity.Master, name string) (why.Outcome, error) {
 	stored, err := n.storedNodes(ctx)
 	if err != nil {
@@ -72,7 +73,7 @@ func (n *Node) forgetNode(ctx context.Context, master *member.Master, files *int
 		if !known {
 			return errUnknownNode
 		}
-		if member.CheckName(name) == nil { // the name of a refused node may be any text, so it isn't safe as a path
+		if member.CheckName(name) == nil { // a rejected node's name may be any text, and so unsafe as a path
 			if err := n.home.RemoveAll(path.Join(home.QueueDir, name)); err != nil {
 				return err
 			}

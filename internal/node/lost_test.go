@@ -11,8 +11,8 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// After a master was killed, its next start lists the former workers as absent and not
-// in step.
+// When a killed master restarts, it lists its former workers as absent and not
+// synchronised.
 func TestTrackLostNodes(t *testing.T) {
 	n := &Node{cfg: &config.Config{Home: t.TempDir()}}
 	n.cfg.Cluster.NodeName = "promoted"

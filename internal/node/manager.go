@@ -27,8 +27,8 @@ func (n *Node) managerFunctions() *managerapi.API {
 	return n.api.manager
 }
 
-// addExecSocket serves the socket of wazuh-execd for Wazuh's API if that daemon isn't
-// installed.
+// addExecSocket serves the socket of wazuh-execd if that daemon isn't installed,
+// because Wazuh's API needs it.
 func (n *Node) addExecSocket(o Options) {
 	listener, err := n.api.manager.ListenAsExecutor(o.UID, o.GID)
 	if err != nil && !errors.Is(err, unixsock.ErrInUse) {

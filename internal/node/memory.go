@@ -10,16 +10,20 @@ import (
 const (
 	// garbagePercent is the lowest GOGC value that a node uses.
 	//
-	// Most live memory holds agents, while reports and group lists are large and
-	// short-lived. With Go's default of 100, a node would keep almost twice the memory
-	// it needs. At 50 it collects twice as often, which is cheap because the agents
-	// hold few pointers. A percentage, unlike a memory limit, also suits a million
-	// agents: the collector can't thrash because they don't fit.
+	// Most of the live heap is agent data, while most garbage comes from large,
+	// short-lived synchronisation messages. With Go's default of 100, a node would use
+	// almost twice the memory that it needs. At 50 it collects twice as often, which is
+	// cheap because the agent data has few pointers.
+	//
+	// We set a percentage rather than a memory limit, because the collector would
+	// thrash if the agent data outgrew a fixed limit, as it might with a million
+	// agents.
 	garbagePercent = 50
 
-	// minGarbage is the number of bytes that may be allocated between two
-	// collections, however small the heap. Otherwise a small node would collect every
-	// few hundred API requests, at a fifth of their cost.
+	// minGarbage is the minimum number of bytes allocated between two garbage
+	// collections, however small the heap is. Without it a small node would collect
+	// every few hundred API requests, and collection would account for a fifth of their
+	// cost.
 	minGarbage = 16 << 20
 )
 
@@ -29,14 +33,14 @@ func LimitGarbage() {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	debug.SetGCPercent(percentFor(minGarbage)) // the heap at the start is too small to be worth collecting
+	debug.SetGCPercent(percentFor(minGarbage)) // the initial heap is too small to be worth collecting
 	adjustAfterCollections()
 }
 
 // adjustAfterCollections updates the GC percentage after each collection. It uses a
 // finaliser that re-arms itself on a new object each time it runs.
 func adjustAfterCollections() {
-	type collected struct{ percent *int } // the pointer keeps it out of the tiny allocator, whose objects may never be finalised
+	type collected struct{ percent *int } // has a pointer to avoid the tiny allocator, which may skip finalisers
 	var found func(*collected)
 	found = func(c *collected) {
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}

@@ -29,12 +29,14 @@ var (
 	filesByState = nodeMetrics.Gauge("files", "Synchronised files at this node, by state.", status.By("state"))
 	bundleCache  = nodeMetrics.Gauge("bundle_cache_bytes", "Bytes of compressed files kept for reuse.")
 
-	// LogLines is counted by the caller of New, which owns the log.
+	// LogLines counts the lines written to the log. The caller of New increments it,
+	// because the caller owns the log.
 	LogLines = nodeMetrics.Counter("log_lines_total", "Lines written to the log, by level.", status.By("level"))
 )
 
-// NewRegistry returns the registry for one Node. It declares the metrics of all components, so
-// that they exist from the start and on both roles.
+// NewRegistry returns the metrics registry for one Node. It declares the metrics of all
+// components up front, so that they are exported from the start, on masters and workers
+// alike.
 func NewRegistry(name, role string) *status.Registry {
 	r := status.NewRegistry("testudo")
 	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, dapi.Metrics, localsock.Metrics, journal.Metrics,
@@ -43,8 +45,8 @@ func NewRegistry(name, role string) *status.Registry {
 	return r
 }
 
-// updateGauges updates the gauges of the bundle cache and of the files by state every ten
-// seconds.
+// updateGauges refreshes two gauges every ten seconds: the size of the cache of
+// compressed files, and the number of files in each state.
 func (n *Node) updateGauges(ctx context.Context) error {
 	tick := time.NewTicker(10 * time.Second)
 	defer tick.Stop()

@@ -8,8 +8,8 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// addMonitor adds the task that sends the analysis events about silent and removed
-// agents.
+// addMonitor adds the task that generates an event whenever an agent times out or is
+// removed, and submits it for analysis.
 func (n *Node) addMonitor() {
 	if n.agents.store == nil || n.analysis.service == nil {
 		return

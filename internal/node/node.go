@@ -1,5 +1,5 @@
-// Package node builds one cluster node from its configuration and runs it. It connects
-// the other packages and leaves the logic to them.
+// Package node builds one cluster node from its configuration and runs it. It only
+// wires the other packages together; the logic lives in them.
 package node
 
 import (
@@ -34,7 +34,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Files that Wazuh doesn't have, relative to the home.
+// Paths of Testudo's own files, which Wazuh doesn't have, relative to the node's home
+// directory.
 const (
 	stateFile  = "queue/db/cluster.db"
 	digestFile = "queue/db/testudo-digests"
@@ -45,10 +46,10 @@ const (
 type Options struct {
 	Config  *config.Config
 	Log     *slog.Logger
-	Metrics *status.Registry // from NewRegistry, for this node alone; may be nil
+	Metrics *status.Registry // from NewRegistry, not shared with other nodes; may be nil
 	UID     int              // the owner of new files; -1 keeps the process's user
 	GID     int
-	Lock    *home.Hold // the caller's lock on the home, which the node renews; may be nil
+	Lock    *home.Hold // the caller's lock file, which the node restores if deleted; may be nil
 	// SteppedAside lists the services whose sockets other processes have taken since
 	// this process started. The node treats them as external.
 	SteppedAside []*upkeep.TakenError
@@ -75,7 +76,7 @@ type Node struct {
 	monitor  *monitor.Monitor // nil if the agent database or the analysis is external
 	listen   listenerParts
 
-	standIns []string // missing daemons that get a pid file anyway; see missingDaemons
+	standIns []string // daemons that aren't installed but get a pid file; see missingDaemons
 	pidFiles []string // daemons whose pid files this node has written
 
 	cluster net.Listener // master only: the cluster port
@@ -83,8 +84,8 @@ type Node struct {
 	ready   func() bool
 }
 
-// New builds a node. The caller must have locked and prepared the home (see package
-// home), and must call Close on the node.
+// New builds a node. The caller must have locked and prepared the node's home directory
+// (see package home), and must call Close on the node.
 func New(ctx context.Context, o Options) (n *Node, err error) {
 	cfg := o.Config
 	n = &Node{cfg: cfg, board: status.NewBoard(), metrics: o.Metrics}
@@ -118,7 +119,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	if _, err = n.tree.CleanTemporary(ctx); err != nil {
 		return n, fmt.Errorf("clean file tree: %w", err)
 	}
-	if err := groups.CleanRemoved(n.home); err != nil { // the leftovers only waste space
+	if err := groups.CleanRemoved(n.home); err != nil { // not fatal: leftover files only waste space
 		n.log.Warn("Can't delete the files of removed groups; remove etc/.testudo-removed-* by hand.", slog.Any("error", err))
 	}
 	n.states, err = filestate.Open(ctx, filepath.Join(cfg.Home, stateFile), n.log, filestate.WithHealth(n.board))
@@ -169,7 +170,7 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	err := n.group.Run(ctx)
 	if _, goesOn := errors.AsType[*upkeep.TakenError](err); !goesOn {
-		_ = sdnotify.Stopping() // systemd may be gone; the node stops anyway
+		_ = sdnotify.Stopping() // ignore the error: the node is stopping anyway
 	}
 	return err
 }
@@ -209,8 +210,8 @@ func (n *Node) Close() {
 	if n.home != nil {
 		_ = n.home.Close()
 	}
-	// The pid files go last, because a script that waits for their removal may then
-	// start a new node.
+	// Remove the pid files last, because a script may be waiting for them to disappear
+	// before it starts a new node.
 	if err := home.RemovePIDs(n.cfg.Home, os.Getpid(), n.pidFiles...); err != nil {
 		n.log.Error("Removing the pid files failed", "error", err)
 	}
@@ -246,7 +247,7 @@ func (n *Node) addMaster(ctx context.Context, key *wire.Key, db database) (err e
 		return fmt.Errorf("Could not start master: %w", err) //nolint:staticcheck // a line that people search (docs/logs.md)
 	}
 	n.master, n.cluster = master, listener
-	n.ready = func() bool { return files.Ready() && n.partsReady() } // files first: they bring the groups that partsReady waits for
+	n.ready = func() bool { return files.Ready() && n.partsReady() } // in this order: partsReady needs the groups from the files
 	n.group.Add("integrity", files.Run)
 	n.group.Add("cluster", func(ctx context.Context) error { return master.Serve(ctx, listener) })
 	return nil
@@ -272,7 +273,7 @@ func (n *Node) addWorker(key *wire.Key, db database) error {
 		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry,
 		Log: n.log, Metrics: n.metrics,
 	}, slices.Concat(exchanges, apiExchanges, n.workerSightings())...)
-	n.ready = func() bool { return files.Ready() && n.partsReady() } // files first: they bring the groups that partsReady waits for
+	n.ready = func() bool { return files.Ready() && n.partsReady() } // in this order: partsReady needs the groups from the files
 	n.worker = worker
 	n.group.Add("integrity", files.Run)
 	n.group.Add("cluster", worker.Run)
@@ -280,9 +281,9 @@ func (n *Node) addWorker(key *wire.Key, db database) error {
 	return nil
 }
 
-// partsReady reports whether the agent database matches the files, agents can connect,
-// and their events are analysed. A node whose analysis waits for a working ruleset
-// isn't ready, so that other nodes serve the agents.
+// partsReady reports whether the agent database matches client.keys and etc/shared,
+// agents can connect, and their events are analysed. A node without a working ruleset
+// isn't ready, so that a load balancer sends the agents to other nodes.
 func (n *Node) partsReady() bool {
 	return n.agents.ready() && n.listen.ready() && (n.analysis.ready() || !n.agentsConnect())
 }
@@ -314,8 +315,8 @@ func (n *Node) sessionConfig(key *wire.Key, uploadBytes int64) session.Config {
 	}
 }
 
-// bytesPerFile is an upper estimate of one file's entry in a worker's metadata, for a
-// path of usual length.
+// bytesPerFile is a generous estimate of the size of one entry in the file list that a
+// worker sends, assuming a path of typical length.
 const bytesPerFile = 1 << 10
 
 func (n *Node) metadataLimit() config.ByteSize {

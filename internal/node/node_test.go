@@ -23,8 +23,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// homeOf creates a home and returns its configuration. The path is short enough for
-// Unix sockets.
+// homeOf creates a node's home directory and returns its configuration. The path is
+// short enough for Unix sockets.
 func homeOf(t *testing.T, name string, role config.Role, port int) *config.Config {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -124,7 +124,8 @@ func TestStatus_Agents(t *testing.T) {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		// The update does nothing until the agent's key has created its row.
+		// Retry the update: it does nothing until the agent's row has been created from
+		// client.keys.
 		if err := worker.agents.store.UpdateKeepalive(t.Context(), 1, "active", "syncreq"); err != nil {
 			t.Fatal(err)
 		}

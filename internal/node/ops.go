@@ -9,7 +9,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// publish adds the snapshots of the components, in the order in which /status shows them.
+// publish registers the status of each component, in the order in which /status shows
+// them.
 func (n *Node) publish() {
 	r, c := n.metrics, n.cfg.Cluster
 	status.Publish(r, "", func() identity { return identity{c.NodeName, string(c.Role), n.cfg.Testudo.Version, n.ready()} })
@@ -48,7 +49,7 @@ type WorkerStatus struct {
 	Connected     time.Time  `json:"connected_since"`
 	LastKeepAlive *time.Time `json:"last_keep_alive,omitempty"`
 
-	// The exchanges of agent data; see docs/protocol/agent-sync.md#status.
+	// The synchronisation of agent data; see docs/protocol/agent-sync.md#status.
 	AgentInfoFree  *bool      `json:"sync_agent_info_free,omitempty"`
 	LastAgentInfo  *AgentSync `json:"last_sync_agentinfo,omitempty"`
 	LastAgentGroup *AgentSync `json:"last_sync_agentgroup,omitempty"`
@@ -99,8 +100,9 @@ func optionalTime(t time.Time) *time.Time {
 	return &t
 }
 
-// addOps publishes the components' snapshots and adds the HTTP server for metrics and
-// health. If its port can't be opened, the node raises a warning and runs without it.
+// addOps registers the components' status and adds the HTTP server for metrics and
+// health checks. If its port can't be opened, the node raises a warning and runs
+// without it.
 func (n *Node) addOps(ctx context.Context) {
 	n.group.Add("gauges", n.updateGauges)
 	n.publish()
@@ -108,7 +110,8 @@ func (n *Node) addOps(ctx context.Context) {
 	if address == "" {
 		return
 	}
-	// Package config has warned about an address that isn't a loopback address.
+	// A non-loopback address needs no warning here: package config has already issued
+	// one.
 	server := &status.Server{Registry: n.metrics, Board: n.board, Ready: n.ready, Log: n.log}
 	listener, err := server.Listen(ctx, address)
 	if err != nil {

@@ -9,16 +9,18 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// leftService is a service that a running Wazuh daemon already provides.
+// leftService is a service that this node doesn't run, because a running Wazuh daemon
+// already provides it.
 type leftService struct {
 	setting string
 	value   *string // points to the setting's value
 	text    string  // the warning for the operator
 }
 
-// leftToOthers returns the listener and analysis services that running Wazuh daemons
-// already provide, unless a configuration file sets them explicitly. No node may be
-// running in the home.
+// leftToOthers checks whether running Wazuh daemons already provide the listener or the
+// analysis service, and returns the services that they do provide. It skips a service
+// whose setting is given explicitly in a configuration file. The caller must make sure
+// that no Testudo node is running in cfg.Home.
 func leftToOthers(ctx context.Context, cfg *config.Config) (left []leftService) {
 	services := &cfg.Testudo.Services
 	for _, service := range []struct {
@@ -44,9 +46,9 @@ func leftToOthers(ctx context.Context, cfg *config.Config) (left []leftService) 
 	return left
 }
 
-// leaveToOthers makes the listener and the analysis external if Wazuh daemons already
-// provide them. A node that only did cluster work before an upgrade therefore keeps
-// that role.
+// leaveToOthers sets the listener and the analysis service to "external" if Wazuh
+// daemons already provide them. So a node that ran alongside those daemons before an
+// upgrade doesn't try to take over their work.
 func (n *Node) leaveToOthers(ctx context.Context) {
 	for _, service := range leftToOthers(ctx, n.cfg) {
 		*service.value = config.External
@@ -54,9 +56,10 @@ func (n *Node) leaveToOthers(ctx context.Context) {
 	}
 }
 
-// ReadAgain reloads a configuration that has errors if running Wazuh daemons provide
-// some of the services, because errors in their sections don't concern this node.
-// Otherwise it returns its arguments unchanged.
+// ReadAgain gives a configuration with errors a second chance. If running Wazuh daemons
+// provide some of the services, it marks those services as external and reloads the
+// configuration. The reload skips their sections, whose errors don't concern this node.
+// In all other cases ReadAgain returns its arguments unchanged.
 func ReadAgain(ctx context.Context, cfg *config.Config, problems []config.Problem) (*config.Config, []config.Problem) {
 	if !config.HasErrors(problems) {
 		return cfg, problems
@@ -94,6 +97,6 @@ func serves(ctx context.Context, network, path string) bool {
 	if err != nil {
 		return false
 	}
-	_ = conn.Close() // nothing was sent
+	_ = conn.Close() // ignore the error: nothing was written
 	return true
 }

@@ -10,8 +10,8 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// Without an explicit setting, a node leaves a service to the Wazuh daemon that already
-// provides it.
+// Unless a service is configured explicitly, the node doesn't run it if a Wazuh daemon
+// already does.
 func TestNew_BesideOtherDaemons(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()
@@ -31,7 +31,8 @@ func TestNew_BesideOtherDaemons(t *testing.T) {
 	}
 }
 
-// otherAnalysis listens on a home's event socket, as wazuh-analysisd does.
+// otherAnalysis listens on the event socket in the directory home, as wazuh-analysisd
+// does.
 func otherAnalysis(t *testing.T, home string) {
 	t.Helper()
 	queue := filepath.Join(home, eventQueue)
@@ -45,8 +46,8 @@ func otherAnalysis(t *testing.T, home string) {
 	t.Cleanup(func() { analysis.Close() })
 }
 
-// An error in a section that a running Wazuh daemon uses keeps the node neither from
-// starting nor from reloading its own sections.
+// If a running Wazuh daemon provides a service, the node ignores errors in that
+// service's configuration section, both when it starts and when it reloads.
 func TestReadAgain(t *testing.T) {
 	const badAnalysis, badListener = "<global><logall>1</logall></global>", "<remote><port>x</port></remote>"
 	for name, test := range map[string]struct {

@@ -18,12 +18,13 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// releasedHomes is an archive of a master's and a worker's home, written by commit
-// d6aec43. They have six agents (one with a group, one with a reported state), a local
-// rule and backups.
+// releasedHomes is an archive of the home directories of a master and a worker, written
+// by commit d6aec43. They contain six agents (one in a group, one with a stored version
+// and address), a local rule and database backups.
 const releasedHomes = "testdata/homes-d6aec43.tar.gz"
 
-// unpackReleased unpacks the homes and changes their cluster port.
+// unpackReleased unpacks releasedHomes and sets the cluster port in both
+// configurations.
 func unpackReleased(t *testing.T, port int) (dir string) {
 	t.Helper()
 	dir = shortdir.New(t)
@@ -64,7 +65,8 @@ func unpackReleased(t *testing.T, port int) (dir string) {
 	}
 }
 
-// Homes written by a released version still open, and keep their data.
+// A node can start from the directories that an earlier release wrote, and loses none
+// of their data.
 func TestReleasedHomes(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()

@@ -37,7 +37,8 @@ func statusOf(t *testing.T, n *Node) (page statusPage) {
 	return page
 }
 
-// A component whose metrics NewRegistry doesn't declare would lack them until their first use.
+// NewRegistry must declare the metrics of every component. An undeclared metric would
+// be missing from /metrics until its first use.
 func TestNewRegistry_MetricsExistFromTheStart(t *testing.T) {
 	got := metricValues(&Node{metrics: NewRegistry("m", "master")})
 	if got[`node_info{node="m",role="master"}`] != "1" {

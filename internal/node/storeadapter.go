@@ -15,27 +15,28 @@ import (
 // census.
 type storeAdapter struct{ *agentdb.Store }
 
-// infoSource adds the change signal of agent-info to the embedded database.
+// infoSource wraps the embedded database so that it signals changes of agent info.
 type infoSource struct{ *agentdb.Store }
 
 // Changed implements agentinfo.Changer.
 func (r infoSource) Changed() <-chan struct{} { return r.InfoChanged() }
 
-// groupSource adds the change signal of agent-groups to the embedded database.
+// groupSource wraps the embedded database so that it signals changes of agent groups.
 type groupSource struct{ *agentdb.Store }
 
 // Changed implements agentgroups.Changer.
 func (g groupSource) Changed() <-chan struct{} { return g.GroupsChanged() }
 
-// infoSink is the embedded database as the sink for workers' reports on a master.
+// infoSink stores the agent info that workers send in the master's embedded database.
 type infoSink struct {
 	*agentdb.Store
-	complete func() bool // reports whether every key has had a row in the database
+	complete func() bool // reports whether the database has caught up with client.keys once
 }
 
-// SetSyncInfo implements agentinfo.Sink. It ignores unknown agents, because a worker
-// reports a removed agent until it has the new client.keys. While rows are still
-// missing it returns the error, which makes the worker repeat its report.
+// SetSyncInfo implements agentinfo.Sink. It normally ignores unknown agents, because a
+// worker keeps sending info on a removed agent until it gets the new client.keys. But
+// while the database is still being filled from client.keys, an unknown agent is an
+// error, so that the worker sends the info again.
 func (r infoSink) SetSyncInfo(ctx context.Context, list []byte) error {
 	complete := r.complete()
 	err := r.Store.SetSyncInfo(ctx, list)

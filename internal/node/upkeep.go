@@ -50,8 +50,8 @@ func (n *Node) sockets() (all []upkeep.Socket) {
 	return all
 }
 
-// stepAside switches the services whose sockets other processes have taken to external,
-// and raises a warning for each.
+// stepAside sets a service to "external" if another process has taken over its socket,
+// and raises a warning for each such service.
 func (n *Node) stepAside(taken []*upkeep.TakenError) {
 	set := &n.cfg.Testudo.Services
 	settings := map[string]*string{

@@ -23,7 +23,7 @@ func NoKeys(link Link, e Enrolment) (text string, since time.Time, remedy string
 			"Restore the connection to the master. Meanwhile agents can enrol at the master or at a connected worker."
 	}
 	t := e.Problem()
-	if !t.Exists() || t.Last.Before(connected) { // failures in an earlier session no longer matter
+	if !t.Exists() || t.Last.Before(connected) { // ignore failures from before the current connection
 		return "", time.Time{}, ""
 	}
 	return fmt.Sprintf("Agents can't enrol at this node: the master's enrolment did not answer %s, last at %s: %s.",

@@ -7,8 +7,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// ForgetCommand makes a master forget a node. The argument is the node's name, the
-// answer a ForgetResult.
+// ForgetCommand makes a master delete its records of a disconnected node. The argument
+// is the node's name, and the answer is a [ForgetResult].
 const ForgetCommand = "t_forget"
 
 // Outcome says whether a node was forgotten, or why not.
@@ -20,14 +20,14 @@ const (
 	StillConnected Outcome = "connected"
 	IsMaster       Outcome = "master"
 	NoSuchNode     Outcome = "unknown"
-	Unsupported    Outcome = "unsupported" // the node or its master lacks the command
+	Unsupported    Outcome = "unsupported" // the node or its master doesn't know the command
 )
 
 // ForgetResult is the answer to ForgetCommand.
 type ForgetResult struct {
 	Node    string   `json:"node"`
 	Outcome Outcome  `json:"outcome"`
-	Absent  []string `json:"absent,omitempty"` // with NoSuchNode: the absent workers
+	Absent  []string `json:"absent,omitempty"` // the disconnected workers; set only for NoSuchNode
 }
 
 // Forget answers ForgetCommand.

@@ -14,8 +14,8 @@ import (
 // report warns about it.
 const lateKeepAlive = 90 * time.Second
 
-// FromHealth builds reports from an answer to get_health, which a Wazuh master can give
-// too. It reports on the named node, or on all nodes if name is empty.
+// FromHealth builds reports from a get_health response, so it also works with a Wazuh
+// master. It reports on the named node, or on all nodes if name is empty.
 func FromHealth(name string, h nodeinfo.Health, now time.Time) []Report {
 	master := ""
 	for i := range h.Nodes {

@@ -12,18 +12,19 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Kind marks a finding as being about a lost node: a node that should be connected
-// to the master, or tries to be, and isn't.
+// Kind says why a node is lost. A lost node is one that isn't connected to the master,
+// although it was earlier or is trying to connect.
 type Kind string
 
 // Kinds of lost nodes.
 const (
 	AbsentWorker      Kind = "absent"        // was connected earlier
-	UndecryptablePeer Kind = "undecryptable" // has a different cluster key or clock, so its name is unknown
-	RefusedPeer       Kind = "refused"       // has a wrong name, cluster or version
+	UndecryptablePeer Kind = "undecryptable" // has a different cluster key or clock, so we can't read its name
+	RefusedPeer       Kind = "refused"       // rejected for its node name, cluster name or version
 )
 
-// maxLost bounds how many lost nodes of each kind get a finding of their own.
+// maxLost is the maximum number of lost nodes of one kind that are reported
+// individually.
 const maxLost = 10
 
 // Lost returns the findings about lost nodes in reports.
@@ -38,11 +39,11 @@ func Lost(reports []Report) (lost []Finding) {
 	return lost
 }
 
-// LostSnapshot describes the lost nodes of a master.
+// LostSnapshot describes the nodes that should be connected to a master but aren't.
 type LostSnapshot struct {
 	Findings []Finding `json:"lost,omitempty"`
 
-	summary string // a clause that counts them, such as "1 worker is absent"
+	summary string // counts the lost nodes in words, such as "1 worker is absent"
 	counts  map[Kind]int
 }
 
@@ -54,7 +55,7 @@ func (s LostSnapshot) Measure(m status.Samples) {
 	}
 }
 
-// LostNodes returns the lost nodes of a master.
+// LostNodes returns the absent workers and the rejected peers that r knows of.
 func LostNodes(r Registry) LostSnapshot {
 	var findings []Finding
 	var clauses []string
@@ -100,8 +101,9 @@ func forgetHint(name string) string {
 	return fmt.Sprintf("If it is gone for good, run 'testudo ctl forget %s'.", name)
 }
 
-// undecryptablePeer returns the finding for a peer whose hello can't be decrypted. It
-// names absent workers that had the same address.
+// undecryptablePeer returns the finding for a peer whose first message (the hello)
+// can't be decrypted. If absent workers had the same address, the finding suggests that
+// the peer is one of them.
 func undecryptablePeer(s member.Stranger, absent []member.Departure) Finding {
 	f := Finding{
 		Address: s.Address, Since: optionalTime(s.Since), Code: fault.Decrypt,

@@ -35,7 +35,7 @@ type MasterConfig struct {
 	Board      *status.Board
 	Silence    time.Duration // how long a worker may be silent before it is disconnected
 	Started    time.Time
-	Components *status.Registry // its Explainers add findings; may be nil
+	Components *status.Registry // snapshots that implement Explainer add findings; may be nil
 	// Forget deletes everything that the master has stored about another node.
 	Forget func(ctx context.Context, name string) (Outcome, error)
 }
@@ -46,8 +46,8 @@ type Master struct{ cfg MasterConfig }
 // NewMaster returns a Master that reports from the sources in cfg.
 func NewMaster(cfg MasterConfig) *Master { return &Master{cfg} }
 
-// Offer implements member.Exchange. It serves the commands that workers forward for
-// their local clients.
+// Offer implements [member.Exchange]. It registers handlers for Command and
+// ForgetCommand, which workers forward on behalf of their local clients.
 func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Handle(Command, func(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 		text, err := m.Ask(ctx, payload)
@@ -121,7 +121,8 @@ func (m *Master) Report(name string) Report {
 	return m.reportUnknown(r, name)
 }
 
-// reportSelf reports on the master itself. Findings about lost nodes come first.
+// reportSelf reports on the master itself. Findings about absent or rejected nodes come
+// first.
 func (m *Master) reportSelf(registry Registry) Report {
 	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(m.cfg.Started)}
 	r.addConditions(m.cfg.Board, "On this node")
@@ -187,7 +188,7 @@ func refusalFinding(refusal member.Refusal) Finding {
 	}
 }
 
-// reportRefused reports on a node that the master has only ever refused.
+// reportRefused reports on a node whose connection attempts have all been rejected.
 func (m *Master) reportRefused(refusal member.Refusal) Report {
 	r := Report{Node: refusal.Name, ToldBy: m.cfg.Name, State: Refused, Since: optionalTime(refusal.Since)}
 	r.Summary = fmt.Sprintf("%s wants to connect and is refused.", logging.Quote(refusal.Name))
@@ -195,11 +196,12 @@ func (m *Master) reportRefused(refusal member.Refusal) Report {
 	return r.sorted()
 }
 
-// maxStrangers bounds the unidentified peers in one report.
+// maxStrangers is the maximum number of unidentified peers listed in one report.
 const maxStrangers = 5
 
-// addStrangers adds findings about peers that connected without a valid hello. If address
-// isn't empty, only peers with that address count.
+// addStrangers adds findings about peers that connected but didn't identify themselves
+// with a valid hello message. If address isn't empty, it includes only peers with that
+// address.
 func (m *Master) addStrangers(r *Report, registry Registry, address string) {
 	n := 0
 	for _, s := range slices.Concat(registry.Undecryptable(), registry.Strangers()) {
@@ -266,8 +268,8 @@ func (m *Master) reportConnected(registry Registry, w member.Member) Report {
 	return r.sorted()
 }
 
-// addSilence adds a warning if the worker has been silent for three quarters of the time
-// that it is allowed.
+// addSilence adds a warning if the worker has been silent for more than three quarters
+// of the time after which the master disconnects it.
 func (m *Master) addSilence(r *Report, w *nodeinfo.Snapshot) {
 	last := w.LastHeard()
 	if quiet := time.Since(last); quiet > m.cfg.Silence*3/4 {
@@ -320,7 +322,8 @@ func (m *Master) addFiles(r *Report, worker string, t *integrity.Status) {
 	}
 }
 
-// formatLeftOut formats the first three files with their reasons.
+// formatLeftOut lists the first three of the files that can't be synchronised, each
+// with the reason.
 func formatLeftOut(files []integrity.LeftOut) string {
 	var b strings.Builder
 	for i, f := range files {

@@ -1,10 +1,10 @@
-// Package why explains the state of a node in plain words. If the node is behind or
-// gone, a report gives the cause, since when it has applied, what happens next and what
-// an operator can do (docs/ctl.md#ctl-why).
+// Package why explains the state of a node in plain words. If the node is out of sync
+// or disconnected, a report gives the cause, when the problem began, what happens next
+// and what an operator can do (docs/ctl.md#ctl-why).
 //
-// A master reports from memory: its connected, departed and refused workers, the
-// snapshot of each worker's exchanges, and its own conditions. A worker reports on
-// itself and asks its master about all other nodes.
+// A master builds its reports from what it has in memory: its connected, disconnected
+// and rejected workers, the synchronisation status of each worker, and its own health
+// warnings. A worker reports on itself and asks its master about all other nodes.
 package why
 
 import (
@@ -31,7 +31,7 @@ type State string
 
 // States, from good to bad.
 const (
-	Well    State = "well"    // connected and in step
+	Well    State = "well"    // connected and synchronised
 	Behind  State = "behind"  // connected, but with a warning or a critical finding
 	Gone    State = "gone"    // was connected earlier, but isn't now
 	Refused State = "refused" // tries to connect and is rejected
@@ -57,22 +57,22 @@ type Finding struct {
 	Waits    string     `json:"waits_for,omitempty"` // the event that the node is waiting for
 	Remedy   string     `json:"remedy,omitempty"`    // what an operator can do
 
-	// These fields are set only in a master's findings about lost nodes.
+	// These fields are set only in a master's findings about absent or rejected nodes.
 	Kind    Kind   `json:"kind,omitempty"`
 	Node    string `json:"node,omitempty"`
 	Address string `json:"address,omitempty"`
 }
 
-// Report describes one node from the view of the node named in ToldBy.
+// Report describes the state of Node as seen by the node named in ToldBy.
 type Report struct {
 	Node     string     `json:"node"`
 	ToldBy   string     `json:"told_by"`
-	At       time.Time  `json:"at,omitzero"` // by the reporting node's clock
+	At       time.Time  `json:"at,omitzero"` // time of the report, on the reporting node's clock
 	State    State      `json:"state"`
 	Since    *time.Time `json:"since,omitempty"` // when the node entered this state
 	Summary  string     `json:"summary"`         // one sentence
 	Findings []Finding  `json:"findings"`
-	Known    []string   `json:"known,omitempty"` // if the name is unknown, the names of the known nodes
+	Known    []string   `json:"known,omitempty"` // names of all known nodes; set only if Node is unknown
 }
 
 // answer is the JSON reply to Command.
@@ -111,8 +111,8 @@ func parseName(payload []byte) (name string, err error) {
 	return string(payload), nil
 }
 
-// add appends a finding. Any finding other than a note turns the state Well into
-// Behind.
+// add appends a finding. If the state is Well and the finding is a warning or critical,
+// the state becomes Behind.
 func (r *Report) add(f Finding) {
 	if r.State == Well && f.Severity != Note {
 		r.State, r.Since = Behind, f.Since
@@ -120,7 +120,8 @@ func (r *Report) add(f Finding) {
 	r.Findings = append(r.Findings, f)
 }
 
-// addConditions adds a finding for each condition on the board, with the prefix of.
+// addConditions adds a finding for each health problem raised on board. The parameter
+// of is prepended to each finding's text.
 func (r *Report) addConditions(board *status.Board, of string) {
 	for _, c := range board.All() {
 		severity := Warning
@@ -131,7 +132,8 @@ func (r *Report) addConditions(board *status.Board, of string) {
 	}
 }
 
-// Explainer is a published snapshot that adds a finding to the report on its node.
+// Explainer is implemented by a component's status snapshot (see [status.Publish]) that
+// wants to add a finding to the report on its node.
 type Explainer interface {
 	Explain() Finding
 }

@@ -245,7 +245,7 @@ func TestOffer_RefusesLongNames(t *testing.T) {
 	})
 }
 
-// shrinking is a Registry whose first worker disconnects after each call to Members.
+// shrinking is a fake Registry that loses its first worker after each call to Members.
 type shrinking struct{ *world }
 
 func (s shrinking) Members() []member.Member {

@@ -32,7 +32,7 @@ type WorkerConfig struct {
 	Started time.Time
 	// Enrolment is nil if agents can't enrol at this node.
 	Enrolment  Enrolment
-	Components *status.Registry // its Explainers add findings; may be nil
+	Components *status.Registry // snapshots that implement Explainer add findings; may be nil
 }
 
 // Worker answers Command and ForgetCommand on a worker node.
@@ -87,7 +87,7 @@ func (w *Worker) fromMaster(ctx context.Context, name string) []Report {
 		if reports, err = Parse(text); err == nil {
 			return reports
 		}
-	} else if IsUnknown(err) { // an older Testudo
+	} else if IsUnknown(err) { // the master runs an older Testudo without this command
 		return w.fromHealth(ctx, name)
 	}
 	return []Report{w.reportWithoutMaster(name, err)}
@@ -109,7 +109,8 @@ func (w *Worker) fromHealth(ctx context.Context, name string) []Report {
 	return FromHealth(name, h, time.Now())
 }
 
-// reportWithoutMaster returns the report for a node about which the master couldn't be asked.
+// reportWithoutMaster returns a report on the named node for the case that the master
+// can't be reached or gave no answer.
 func (w *Worker) reportWithoutMaster(name string, err error) Report {
 	r := Report{Node: logging.Quote(name), ToldBy: w.cfg.Name, State: Unknown}
 	r.Summary = fmt.Sprintf("%s can't report on other nodes: it has no answer from its master.", w.cfg.Name)

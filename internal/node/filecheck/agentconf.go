@@ -15,9 +15,9 @@ import (
 
 const agentConf = "agent.conf"
 
-// AgentConf returns an error if every agent would reject an agent.conf or would never
-// receive it. It doesn't validate options, which depend on an agent's version and
-// system.
+// AgentConf returns an error if the content of an agent.conf is so broken that no agent
+// could receive or accept it. It doesn't validate options, which depend on an agent's
+// version and operating system.
 func AgentConf(content []byte) error {
 	roots, problem := rulexml.ParseStrict(content)
 	if problem != nil {
@@ -34,12 +34,12 @@ func AgentConf(content []byte) error {
 	return nil
 }
 
-// BrokenAgentConfs yields the path and the error of each agent.conf in a home that agents
-// would refuse. It skips files that can't be opened.
+// BrokenAgentConfs yields the path and the error of each agent.conf below the directory
+// home that agents would reject. It skips files that can't be opened.
 func BrokenAgentConfs(home string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		files := os.DirFS(home)
-		names, _ := fs.Glob(files, "etc/shared/[^.]*/"+agentConf) // the pattern is valid
+		names, _ := fs.Glob(files, "etc/shared/[^.]*/"+agentConf) // ignore the error: the pattern is constant and valid
 		for _, name := range names {
 			if info, err := fs.Stat(files, name); err != nil || !info.Mode().IsRegular() {
 				continue

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Checker implements integrity.Checker for one home.
+// Checker implements [integrity.Checker] for one node.
 type Checker struct {
 	cfg           *config.Config
 	foreignMerger bool
@@ -31,13 +31,14 @@ type Checker struct {
 // merged.mg files, which may then contain a broken agent.conf.
 func New(cfg *config.Config, foreignMerger bool) *Checker {
 	c := &Checker{cfg: cfg, foreignMerger: foreignMerger, settings: service.RulesetSettings(&cfg.Analysis)}
-	if cfg.AnalysisEmbedded() { // otherwise cfg lacks <ruleset>, and Select reads it
+	if cfg.AnalysisEmbedded() { // otherwise cfg has no <ruleset>: leave conf zero, so Select loads it
 		c.conf = ruleset.NewFileStamp(cfg.ConfFile)
 	}
 	return c
 }
 
-// Select implements integrity.Checker. It follows changes of <ruleset> in ossec.conf.
+// Select implements integrity.Checker. It rereads the <ruleset> section whenever
+// ossec.conf has changed.
 func (c *Checker) Select() func(path string) bool {
 	if conf := ruleset.NewFileStamp(c.cfg.ConfFile); !conf.Equal(c.conf) {
 		c.conf = conf
@@ -74,7 +75,7 @@ func (c *Checker) Check(ctx context.Context, changes []*integrity.Change) {
 			change.Err = checkMerged(change.Content)
 		case c.kindOf(change.Path) == ruleset.List:
 			change.Err = checkList(change.Content)
-			if change.Err != nil { // the content of a good list can't break a rule
+			if change.Err != nil { // only a broken list can affect whether the rules compile
 				ofRuleset = append(ofRuleset, change)
 			}
 		default:

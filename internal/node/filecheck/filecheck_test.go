@@ -35,7 +35,7 @@ func put(t testing.TB, home, name, text string) {
 	}
 }
 
-// newChecker returns the Checker of a home with an external analysis.
+// newChecker returns a Checker for a temporary node whose analysis service is external.
 func newChecker(t testing.TB) *Checker {
 	t.Helper()
 	cfg := config.Default(t.TempDir())

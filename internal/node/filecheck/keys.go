@@ -9,17 +9,19 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// checkKeys validates client.keys and normalises a good file, so that Wazuh 4.7.5
-// workers read it correctly. It accepts a few bad lines, because all readers skip them.
-// It also accepts damage that the workers already have; otherwise every enrolment would
-// need the operator's confirmation again.
+// checkKeys validates client.keys. If the file is valid, it also normalises the
+// content, so that Wazuh 4.7.5 workers read it correctly.
+//
+// It accepts a few bad lines, because all readers skip them. It also accepts damage
+// that was already in the version last sent to the workers. Otherwise the operator
+// would have to approve the same damage again after every enrolment.
 func checkKeys(change *integrity.Change) error {
 	text := string(change.Content)
 	if err := agent.CheckKeysEncoding(text); err != nil {
 		return err
 	}
 	if text = agent.CleanKeys(text); strings.TrimSpace(text) == "" {
-		text = "" // so that the check for lost files sees an empty file
+		text = "" // so that the master's check for emptied files sees it as empty
 	}
 	previous, _ := change.Previous()
 	appended := len(previous) > 0 && len(text) >= len(previous) && text[:len(previous)] == string(previous)
@@ -58,9 +60,10 @@ func countKeys(text string) (keys int, bad []agent.LineError, err error) {
 	return keys, bad, err
 }
 
-// cutAt detects a truncated key. If text equals previous up to a point inside a key's
-// line and that line ends there, it returns the index of that point, and otherwise 0.
-// Lines appended after the cut don't hide it.
+// cutAt detects a truncated key: a line of text that is only a prefix of the same line
+// in previous. It returns the index in text at which that line ends, or 0 if there is
+// no such line. It looks at the first difference only, and finds the cut even if more
+// lines follow.
 func cutAt(text, previous string) int {
 	at := 0
 	for at < min(len(text), len(previous)) && text[at] == previous[at] {

@@ -16,8 +16,8 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// toleratedBadLines is the number of bad lines that are always tolerated in a list that has
-// entries.
+// toleratedBadLines is the number of bad lines that a CDB list may always have,
+// provided that it has at least one valid entry.
 const toleratedBadLines = 3
 
 // checkList returns an error if a CDB list is unusable. Wazuh skips bad lines, so a
@@ -44,8 +44,8 @@ func checkList(content []byte) error {
 	return nil
 }
 
-// checkSyntax checks the XML of a decoder or rule file. With an external analysis it
-// applies Wazuh's syntax, which is stricter than ours.
+// checkSyntax checks the XML of a decoder or rule file. If the analysis service is
+// external, it applies Wazuh's syntax, which is stricter than ours.
 func (c *Checker) checkSyntax(change *integrity.Change) error {
 	_, problem := rulexml.ParseStrict(change.Content)
 	if problem == nil {
@@ -57,15 +57,15 @@ func (c *Checker) checkSyntax(change *integrity.Change) error {
 		if !refused {
 			return nil
 		}
-		if ours.Line != problem.Line { // on the same line, the strict parser's shorter message says the same
+		if ours.Line != problem.Line { // if the lines agree, keep the strict parser's shorter message
 			problem = ours
 		}
 	}
 	return lineError(problem.Line, problem.Text)
 }
 
-// compilation is the last result of checkRuleset. It saves compiling the ruleset at each
-// scan while a file is held back.
+// compilation caches the last result of checkRuleset. The master rechecks a broken file
+// at every scan, and would otherwise recompile the ruleset each time.
 type compilation struct {
 	stamp   ruleset.Stamp
 	changes map[string]manifest.Digest
@@ -91,7 +91,7 @@ func (c *Checker) checkRuleset(ctx context.Context, changes []*integrity.Change)
 	}
 	source, err := ruleset.Read(c.cfg.Home, c.settings)
 	if err != nil {
-		return // the scan reports unreadable directories
+		return // the master's file scan reports unreadable directories
 	}
 	for c.blameNext(*source, byPath) {
 		if ctx.Err() != nil {
@@ -104,9 +104,9 @@ func (c *Checker) checkRuleset(ctx context.Context, changes []*integrity.Change)
 	c.compiled = now
 }
 
-// blameNext compiles the ruleset as the workers would get it. If that fails in a changed
-// file, it marks the file as broken and returns true. A failure in any other file says
-// nothing about the changes.
+// blameNext compiles the ruleset as the workers would receive it. If there is an error
+// in one of the changed files, it marks that file as broken and returns true. It
+// ignores errors in unchanged files, which say nothing about the changes.
 func (c *Checker) blameNext(source ruleset.Source, changes map[string]*integrity.Change) bool {
 	for _, files := range []*[]ruleset.File{&source.Decoders, &source.Lists, &source.Rules} {
 		*files = c.asSent(*files, changes)
@@ -132,7 +132,8 @@ func (c *Checker) blameNext(source ruleset.Source, changes map[string]*integrity
 	return false
 }
 
-// asSent returns the files with the content that the workers would have.
+// asSent returns files with the content that the workers would have: the new content
+// for a valid change, and the previous content for a broken one.
 func (c *Checker) asSent(files []ruleset.File, changes map[string]*integrity.Change) (sent []ruleset.File) {
 	for _, f := range files {
 		exists := true

@@ -14,8 +14,9 @@ import (
 // arguments are the named arguments of a function of the distributed API.
 type arguments map[string]any
 
-// callMaster runs a function of the module wazuh.agent on the master and returns the
-// affected items. If an item failed, it returns that item's error.
+// callMaster runs an API function of the module wazuh.agent on the master and returns
+// the "affected items" of its result. If the result lists failed items, it returns the
+// error of the first one.
 func (c *Client) callMaster(ctx context.Context, function string, args arguments) ([]json.RawMessage, error) {
 	request, err := json.Marshal(map[string]any{
 		"f":        result.Callable{Name: function, Module: "wazuh.agent", Qualname: function, Type: "function"},
@@ -43,7 +44,8 @@ func (c *Client) callMaster(ctx context.Context, function string, args arguments
 	return affected.Items, nil
 }
 
-// agentsPerRequest keeps each answer far below the time and size limits of a request.
+// agentsPerRequest is the page size for listing agents. It keeps each answer far below
+// the time and size limits of a request.
 const agentsPerRequest = 5000
 
 // MasterAgents returns all agents in the master's database, sorted by id, without the
@@ -103,7 +105,8 @@ func (c *Client) CheckGroup(ctx context.Context, group string) error {
 // not be empty. The API adds one group per call, so an error can leave the change half
 // done.
 func (c *Client) ChangeGroups(ctx context.Context, id string, old, wanted []string) error {
-	// The agent stays in the groups that it already has in the wanted order.
+	// Keep the current groups that form a prefix of wanted. The agent leaves the
+	// others, and then joins the rest of wanted in order.
 	kept := 0
 	var leave []string
 	for _, group := range old {

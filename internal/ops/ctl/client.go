@@ -22,10 +22,10 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// socket is the path of a node's local socket, relative to its home.
+// socket is the path of a node's local socket, relative to its home directory.
 const socket = "queue/cluster/c-internal.sock"
 
-// Client sends requests to the node in one home. Each request opens a new connection.
+// Client sends requests to one local node. Each request opens a new connection.
 type Client struct {
 	path    string
 	options localsock.ClientOptions
@@ -37,15 +37,16 @@ type Client struct {
 func New(home string) *Client { return &Client{path: filepath.Join(home, socket)} }
 
 var (
-	// ErrSilent means that the local node accepted the request and didn't answer in
-	// time. Error 3020 alone doesn't show this, because the node may have passed on
-	// another node's timeout.
+	// ErrSilent means that the local node accepted the request but didn't answer in
+	// time. The timeout error code 3020 is ambiguous, because the local node also
+	// returns it when another node times out.
 	ErrSilent = errors.New("the node accepts requests but does not answer")
 	// ErrClosed means that the node closed the connection without an answer.
 	ErrClosed = errors.New("the node closes the connection without an answer")
 )
 
-// clientFault pairs a numbered error that arose in the client with ErrSilent or ErrClosed.
+// clientFault is an error detected by the client itself. It wraps both a *fault.Error,
+// for the error code, and ErrSilent or ErrClosed.
 type clientFault struct {
 	fault    *fault.Error
 	sentinel error
@@ -53,7 +54,7 @@ type clientFault struct {
 
 func (f clientFault) Error() string { return f.fault.Error() }
 
-// Unwrap returns the sentinel error and the numbered error.
+// Unwrap returns the sentinel error and the *fault.Error.
 func (f clientFault) Unwrap() []error { return []error{f.sentinel, f.fault} }
 
 // ask sends a command and returns the answer. The error wraps a *fault.Error: 3012 if
@@ -80,8 +81,8 @@ func (c *Client) ask(ctx context.Context, command string, argument []byte) ([]by
 	return answer, errorInAnswer(answer)
 }
 
-// errorInAnswer returns the error that answer encodes, or nil. An error that occurs after the
-// node has confirmed a request arrives in place of the result.
+// errorInAnswer returns the error that answer encodes, or nil. If a request fails after
+// the node has acknowledged it, the node sends the error in place of the result.
 func errorInAnswer(answer []byte) error {
 	const head = `{"__wazuh_exception__"`
 	if !strings.HasPrefix(string(answer[:min(len(answer), len(head))]), head) {
@@ -106,7 +107,7 @@ func (c *Client) Running(ctx context.Context) error {
 	return nil
 }
 
-// Config is a part of the cluster configuration that a running node uses.
+// Config holds the main cluster settings of a running node.
 type Config struct {
 	Cluster  string `json:"name"`
 	Node     string `json:"node_name"`
@@ -171,7 +172,7 @@ func (c *Client) Why(ctx context.Context, name string) ([]why.Report, error) {
 	return why.FromHealth(name, h, time.Now()), nil
 }
 
-// Agent is one entry of the agents overview. Unknown values are empty.
+// Agent is one agent as [Client.Agents] returns it. Unknown values are empty.
 type Agent struct {
 	ID      string `json:"id"`
 	Name    string `json:"name,omitempty"`
@@ -181,8 +182,8 @@ type Agent struct {
 	Node    string `json:"node_name,omitempty"`
 }
 
-// Agents returns the agents that report to one of the nodes and are in one of the
-// states. A nil list matches everything.
+// Agents returns the agents that are connected to one of the given nodes and are in one
+// of the given states. A nil list matches everything.
 func (c *Client) Agents(ctx context.Context, nodes, states []string) ([]Agent, error) {
 	request, err := overviewRequest(nodes, states)
 	if err != nil {
@@ -195,8 +196,8 @@ func (c *Client) Agents(ctx context.Context, nodes, states []string) ([]Agent, e
 	return parseOverview(answer)
 }
 
-// These types encode the request for the agents overview as Wazuh's cluster_control
-// does.
+// These types encode the get_agents_overview request in the same way as Wazuh's
+// cluster_control.
 type (
 	overview struct {
 		Function result.Callable `json:"f"`
@@ -235,7 +236,7 @@ func overviewRequest(nodes, states []string) ([]byte, error) {
 	return request, nil
 }
 
-// parseOverview returns the agents in an answer to the overview request.
+// parseOverview returns the agents in the answer to a get_agents_overview request.
 func parseOverview(answer []byte) ([]Agent, error) {
 	outcome, err := result.Decode(answer, result.Limits{})
 	if err != nil {

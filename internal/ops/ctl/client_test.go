@@ -26,7 +26,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// serveHome serves the commands on the local socket of a new home until the test ends.
+// serveHome creates a node directory and serves the commands c on its local socket
+// until the test ends.
 func serveHome(t *testing.T, c localsock.Commands) (home string) {
 	t.Helper()
 	home = shortdir.New(t)
@@ -82,7 +83,7 @@ func master() localsock.Commands {
 	}
 }
 
-// relayed returns c changed to answer as a worker does.
+// relayed returns a copy of c that answers the way a worker does.
 func relayed(c localsock.Commands) localsock.Commands {
 	c.Relayed = true
 	return c
@@ -185,7 +186,7 @@ func TestClient_NodeWithoutAnswer(t *testing.T) {
 	one := make(chan struct{})
 	go func() {
 		defer close(one)
-		if conn, err := ln.Accept(); err == nil { // the connection of the request above
+		if conn, err := ln.Accept(); err == nil { // first drop the connection that the request above left queued
 			conn.Close()
 		}
 		if conn, err := ln.Accept(); err == nil {

@@ -8,8 +8,8 @@ import (
 	"testudo/internal/cluster/why"
 )
 
-// Forget asks the master to forget a node. If the master refuses, the result holds the
-// reason and the error is nil.
+// Forget asks the master to delete its records of a disconnected node. If the master
+// refuses, the result holds the reason and the error is nil.
 func (c *Client) Forget(ctx context.Context, name string) (result why.ForgetResult, err error) {
 	answer, err := c.ask(ctx, why.ForgetCommand, []byte(name))
 	if why.IsUnknown(err) {

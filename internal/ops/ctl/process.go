@@ -18,9 +18,10 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// FindProcess returns the pid of the node that holds the lock of a home, or else of the
-// process that serves its local socket. It asks the kernel, because a pid file may be
-// stale or copied with the home. pid is 0 for a process outside our pid namespace.
+// FindProcess returns the pid of the node that runs in dir. That is the process that
+// holds the lock file, or else the one that serves the local socket. FindProcess asks
+// the kernel, because a pid file may be stale or may have been copied along with the
+// directory. pid is 0 for a process outside our pid namespace.
 func FindProcess(ctx context.Context, dir string) (pid int, running bool, err error) {
 	if pid, err = lockHolder(filepath.Join(dir, home.LockPath)); err != nil || pid > 0 && !home.WasReserved(dir) {
 		return pid, pid > 0, err
@@ -57,7 +58,8 @@ func lockHolder(path string) (int, error) {
 		if err != nil || inode != file.Ino {
 			continue
 		}
-		// On btrfs and overlayfs, stat and /proc/locks report different devices.
+		// On btrfs and overlayfs, stat and /proc/locks report different device numbers,
+		// so also accept a process that has the file open.
 		if unix.Mkdev(major, minor) == uint64(file.Dev) || hasOpen(pid, &file) { //nolint:unconvert // not the same type everywhere
 			return pid, nil
 		}
@@ -68,7 +70,7 @@ func lockHolder(path string) (int, error) {
 // hasOpen reports whether a process has a file open. It returns false if this user may
 // not inspect the process.
 func hasOpen(pid int, file *unix.Stat_t) bool {
-	descriptors, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
+	descriptors, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // ignore the error: the pattern is always valid
 	for _, name := range descriptors {
 		var open unix.Stat_t
 		if unix.Stat(name, &open) == nil && open.Dev == file.Dev && open.Ino == file.Ino {
@@ -78,8 +80,8 @@ func hasOpen(pid int, file *unix.Stat_t) bool {
 	return false
 }
 
-// Stop sends a signal to the node of a home and waits until the process or ctx has
-// ended. It returns the pid, or 0 if no node runs.
+// Stop sends a signal to the node in dir and waits until its process exits or ctx ends.
+// It returns the pid, or 0 if no node is running.
 func Stop(ctx context.Context, dir string, signal syscall.Signal) (int, error) {
 	pid, running, err := FindProcess(ctx, dir)
 	if err != nil || !running {
@@ -88,7 +90,7 @@ func Stop(ctx context.Context, dir string, signal syscall.Signal) (int, error) {
 	if pid == 0 {
 		return 0, errors.New("its process isn't visible here; stop it in the container or on the host that runs it")
 	}
-	process, err := os.FindProcess(pid) // a pidfd, which is safe from pid reuse
+	process, err := os.FindProcess(pid) // uses a pidfd, so pid reuse can't affect us
 	if err != nil {
 		return pid, err
 	}

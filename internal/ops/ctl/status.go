@@ -37,7 +37,8 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	return s, nil
 }
 
-// ConditionsText formats the conditions of a node in the layout of WhyText.
+// ConditionsText formats a node's current health problems in the same layout as
+// WhyText.
 func ConditionsText(conditions []status.Condition, now time.Time) string {
 	var b strings.Builder
 	for _, c := range conditions {

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/cluster/why"
 )
 
-// clusterCheck is the name of the check for lost nodes.
+// clusterCheck is the name of the check that reports absent and rejected nodes.
 const clusterCheck = "cluster"
 
 // cluster reports a running master's absent workers and the peers that it rejects.
@@ -17,15 +17,16 @@ func (x *exam) cluster(ctx context.Context) {
 	}
 	reports, err := x.client.Why(ctx, "")
 	if err != nil {
-		return // the check "node" reports it
+		return // the "node" check reports this error
 	}
 	for _, f := range why.Lost(reports) {
 		x.warn(f.Remedy, "%s", f.Text)
 	}
 }
 
-// clusterFirst moves the findings about lost nodes to the top. The check can't run
-// first: "process" has to find out whether the node answers.
+// clusterFirst moves the findings of the "cluster" check to the top. That check can't
+// simply run first, because it needs to know from the "process" check whether the node
+// answers.
 func clusterFirst(findings []Finding) []Finding {
 	var lost, rest []Finding
 	for _, f := range findings {

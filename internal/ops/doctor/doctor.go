@@ -1,5 +1,6 @@
-// Package doctor checks a home and the node that may be running in it. Each check
-// reports its result and, for a problem, a remedy (docs/ctl.md#testudo-doctor). It changes nothing.
+// Package doctor checks a node's home directory, and the node itself if it is running.
+// Each check reports its result and, for a problem, a remedy
+// (docs/ctl.md#testudo-doctor). It changes nothing.
 package doctor
 
 import (
@@ -101,8 +102,8 @@ func Checks() (names []string) {
 // requestTimeout is the timeout for one request to the node.
 const requestTimeout = 10 * time.Second
 
-// Examine runs all checks on the home in dir. A check that can't complete reports that
-// as a finding. If ctx ends, the remaining checks are skipped.
+// Examine runs all checks on the node whose home directory is dir. A check that can't
+// complete reports that as a finding. If ctx ends, the remaining checks are skipped.
 func Examine(ctx context.Context, dir string) Report { return examine(ctx, dir, requestTimeout) }
 
 func examine(ctx context.Context, dir string, patience time.Duration) Report {
@@ -208,8 +209,9 @@ func (x *exam) configuration(context.Context) {
 	}
 }
 
-// minDistinct is the minimum number of distinct characters in a key that looks random.
-// Fewer than one in a million random keys of 32 hexadecimal digits falls below it.
+// minDistinct is the minimum number of distinct characters in a cluster key that looks
+// random. A random key of 32 hexadecimal digits has fewer with a probability below one
+// in a million.
 const minDistinct = 7
 
 // key checks the format and strength of the cluster key. It never prints the key.
@@ -280,7 +282,7 @@ func (x *exam) process(ctx context.Context) {
 	case !x.Running, x.stuck:
 	case err != nil:
 		x.fail("See logs/cluster.log.", "The node answers with an error: %s.", err)
-	case config.HasErrors(x.problems): // an invalid configuration can't be compared
+	case config.HasErrors(x.problems): // don't compare the node with an invalid configuration
 	case cfg.Node != x.Node || cfg.Type != x.Role || cfg.Cluster != x.cfg.Cluster.Name:
 		x.warn("Start the node again, so that it uses what etc/ossec.conf says now.",
 			"The node runs as %s %s of cluster %s, but etc/ossec.conf says %s %s of cluster %s.", cfg.Type, cfg.Node, cfg.Cluster, x.Role, x.Node, x.cfg.Cluster.Name)
@@ -301,7 +303,7 @@ func (x *exam) node(ctx context.Context) {
 	for _, r := range reports {
 		for _, f := range r.Findings {
 			if f.Kind != "" {
-				continue // the check "cluster" reports lost nodes
+				continue // the "cluster" check reports absent and rejected nodes
 			}
 			remedy := f.Remedy
 			if remedy == "" {

@@ -27,14 +27,14 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const key = "0123456789abcdef0123456789ABCDEF"
 
-// testHome is a temporary home for a test to examine.
+// testHome is a temporary node directory for the doctor to examine.
 type testHome struct {
 	t   *testing.T
 	dir string
 }
 
-// newHome creates a valid home of a master that isn't running. change may alter its
-// spec.
+// newHome creates a valid home directory for a master that isn't running. If change
+// isn't nil, it can modify the settings first.
 func newHome(t *testing.T, change func(*home.Spec)) *testHome {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -89,7 +89,7 @@ func (b *testHome) chmod(name string, mode os.FileMode) {
 	}
 }
 
-// serve serves the commands on the home's local socket until the test ends.
+// serve serves the commands c on the node's local socket until the test ends.
 func (b *testHome) serve(c localsock.Commands) {
 	b.t.Helper()
 	server := localsock.NewServer(localsock.Options{
@@ -176,7 +176,7 @@ func TestExamine_NoHome(t *testing.T) {
 	}
 }
 
-// broken lists ways to break a home, each with the expected finding.
+// broken lists ways to break an installation, each with the expected finding.
 var broken = []struct {
 	name   string
 	spec   func(*home.Spec)
@@ -273,7 +273,7 @@ func TestExamine_BrokenConfigurationSkipsChecks(t *testing.T) {
 		func(b *testHome) { b.edit("etc/ossec.conf", "<node_type>master", "<node_type>boss") },
 	} {
 		b := newHome(t, nil)
-		b.listen("tcp", portOf(b)) // the check "ports" would report this
+		b.listen("tcp", portOf(b)) // the "ports" check would report this if it ran
 		harm(b)
 		r := Examine(t.Context(), b.dir)
 		wantFinding(t, r, "configuration", Warning, "Skipped because the configuration has errors: sockets, ports, enrolment, agents, analysis, limits, versions.", "again")
@@ -353,13 +353,13 @@ func TestExamine_SocketOfRoot(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if r := Examine(t.Context(), b.dir); r.Worst != Warning { // the warning is that no node runs
+	if r := Examine(t.Context(), b.dir); r.Worst != Warning { // the only warning is that no node is running
 		t.Errorf("%s", formatFindings(r))
 	}
 }
 
-// A user without access to the home gets one finding about that, not an error from
-// every check.
+// A user without access to the node's directory gets one finding that says so, instead
+// of an error from every check.
 func TestExamine_UserWithoutAccess(t *testing.T) {
 	if os.Geteuid() == 0 {
 		t.Skip("root looks everywhere")

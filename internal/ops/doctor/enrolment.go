@@ -22,7 +22,8 @@ const (
 	// content.
 	passwordPath = "etc/authd.pass" //nolint:gosec // where it is, not what it is
 
-	// expiresSoon is how long before a certificate expires the check starts to warn.
+	// expiresSoon is how long before a certificate's expiry the doctor starts to warn
+	// about it.
 	expiresSoon = 30 * 24 * time.Hour
 )
 
@@ -102,7 +103,7 @@ func (x *exam) certificate(now time.Time) {
 				"The CA certificate for agents cannot be used, and the node does not start without it: %s.", err)
 		}
 	}
-	if path := certificate.Path(x.Home, auth.CertificateKey); auth.CertificateKey != config.AuthKeyPath { // the check "files" covers the default path
+	if path := certificate.Path(x.Home, auth.CertificateKey); auth.CertificateKey != config.AuthKeyPath { // the "files" check covers the default path
 		if stat, err := os.Stat(path); err == nil && stat.Mode().Perm()&0o004 != 0 {
 			x.warn("chmod o-r "+path+".", "Everybody may read the private key %s.", auth.CertificateKey)
 		}
@@ -113,7 +114,7 @@ func (x *exam) certificate(now time.Time) {
 func (x *exam) password() {
 	root, err := confine.Open(x.Home)
 	if err != nil {
-		return // the check "files" reports it
+		return // the "files" check reports this error
 	}
 	defer root.Close()
 	switch _, err := enrolport.ReadPassword(root); {
@@ -121,7 +122,7 @@ func (x *exam) password() {
 		x.fine("There is no %s: the node makes a password when it starts.", passwordPath)
 		return
 	case err != nil && !errors.Is(err, enrolport.ErrPassword):
-		return // exam.start reports it
+		return // exam.start reports this error
 	case err != nil:
 		x.fail("Write the password into its first line, or remove the file: the node makes one when it starts.",
 			"The first line of %s is not a valid password, and the node does not start with it.", passwordPath)

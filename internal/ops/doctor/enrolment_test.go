@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/freeport"
 )
 
-// newEnrolmentHome returns a home with an enrolment port.
+// newEnrolmentHome returns a test node with the enrolment port enabled.
 func newEnrolmentHome(t *testing.T) *testHome {
 	return newHome(t, func(s *home.Spec) { s.EnrolPort, s.EnrolBind = freeport.New(t), "127.0.0.1" })
 }

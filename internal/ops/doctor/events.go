@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// Sockets of the listener and of the analysis.
+// Sockets of the listener and of the analysis service.
 const (
 	listenerSocket = "queue/sockets/remote"
 	analysisSocket = "queue/sockets/analysis"
@@ -32,7 +32,7 @@ func (x *exam) agents(ctx context.Context) {
 	}
 }
 
-// analysis checks the ruleset and the socket of the analysis.
+// analysis checks the ruleset and the analysis service's socket.
 func (x *exam) analysis(ctx context.Context) {
 	switch {
 	case x.cfg.Cluster.Disabled:
@@ -68,8 +68,9 @@ func (x *exam) analysis(ctx context.Context) {
 	}
 }
 
-// isImplicitlyExternal reports whether the node leaves a service to another program. It does so if no
-// configuration file has the setting and another process already serves the socket.
+// isImplicitlyExternal reports whether the node leaves a service to another program
+// without being configured to. That happens if no configuration file has the setting
+// and another process already serves the socket.
 func (x *exam) isImplicitlyExternal(ctx context.Context, setting, socket string) bool {
 	if !x.cfg.IsBuiltIn(setting) {
 		return false

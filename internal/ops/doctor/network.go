@@ -55,14 +55,14 @@ func (x *exam) ownSocket(ctx context.Context, name string) {
 	path := filepath.Join(x.Home, name)
 	info, err := os.Lstat(path)
 	if err != nil {
-		return // no such file, or the check "files" reports the error
+		return // no such file, or the "files" check reports the error
 	}
 	err = x.dial(ctx, "unix", path)
 	switch {
-	case info.Mode().Type() != fs.ModeSocket && filepath.Dir(name) == home.QueueDir: // a starting node empties that directory
+	case info.Mode().Type() != fs.ModeSocket && filepath.Dir(name) == home.QueueDir: // harmless: a starting node empties that directory
 	case info.Mode().Type() != fs.ModeSocket:
 		x.fail("Move it away.", "%s is not a socket, and the node does not start while it is there.", name)
-	case err == nil && x.pid() == 0: // if a node serves it, the check "process" reports that
+	case err == nil && x.pid() == 0: // if a node serves it, the "process" check reports that
 		x.fail("End that program, or leave the service to it: see services in "+config.SettingsPath+".",
 			"Another program answers at %s, and the node does not start while it does.", name)
 	case errors.Is(err, fs.ErrPermission), err != nil && !x.accountMayWrite(info):
@@ -113,8 +113,8 @@ func (x *exam) dial(ctx context.Context, network, address string) error {
 	return conn.Close()
 }
 
-// ports checks the cluster and metrics ports. On a worker it checks the way to the
-// master's cluster port.
+// ports checks the cluster and metrics ports. On a worker, which has no cluster port,
+// it checks that the master's port is reachable.
 func (x *exam) ports(ctx context.Context) {
 	cluster := &x.cfg.Cluster
 	port := strconv.Itoa(cluster.Port)
@@ -185,9 +185,9 @@ func dialAddress(address string) string {
 }
 
 const (
-	// Limits for the difference between two nodes' clocks. From skewWarning on, their
-	// timestamps can't be compared. From skewError on, agents are wrongly taken for
-	// silent or active.
+	// Thresholds for the difference between two nodes' clocks. At skewWarning or more,
+	// the nodes' timestamps can't be compared reliably. At skewError or more, agents
+	// wrongly appear disconnected or active.
 	skewWarning = 5 * time.Second
 	skewError   = 5 * time.Minute
 )
@@ -216,9 +216,9 @@ func (x *exam) clock(ctx context.Context) {
 	}
 }
 
-// skew returns how far another clock is ahead of ours. That clock showed other at some
-// moment between our readings asked and answered, so a difference within the round trip
-// doesn't count.
+// skew returns how far another node's clock is ahead of ours. other is the time in that
+// node's reply; asked and answered are our times before and after the request. If other
+// lies between the two, the skew is 0.
 func skew(other, asked, answered time.Time) time.Duration {
 	switch {
 	case other.After(answered):
@@ -241,8 +241,9 @@ func (x *exam) skew(master string, d time.Duration) {
 	}
 }
 
-// agentDatabase is the path of the agent database, relative to the home.
+// agentDatabase is the path of the agent database, relative to the node's home
+// directory.
 const agentDatabase = "queue/db/global.db"
 
-// clockFiles lists the files whose modification times the check "clock" reads.
+// clockFiles lists the files whose modification times the "clock" check reads.
 var clockFiles = []string{config.ConfPath, home.KeysPath, agentDatabase, "queue/db/cluster.db", "logs/cluster.log"}

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/node"
 )
 
-// checkOfSetting maps the first component of a config.Problem's path to the check that
-// covers the same subject.
+// checkOfSetting maps the first component of a [config.Problem]'s Path, such as "auth",
+// to the name of the doctor's check on the same subject.
 var checkOfSetting = map[string]string{
 	"cluster": "ports", "metrics": "ports", "auth": "enrolment", "enrolment": "enrolment", "remote": "agents",
 	"ruleset": "analysis", "files": "files", "sockets": "sockets", "databases": "databases", "content": "content",
@@ -26,7 +26,7 @@ func (x *exam) start(ctx context.Context) {
 		return
 	}
 	if _, isOurs := home.LockHolder(x.Home); x.Running && !isOurs {
-		return // the running node is Wazuh's daemon
+		return // the running node is Wazuh's wazuh-clusterd, not Testudo
 	}
 	own := slices.Clone(x.Findings)
 	for _, p := range node.Check(ctx, x.cfg, x.Running) {
@@ -36,7 +36,7 @@ func (x *exam) start(ctx context.Context) {
 			severity = Error
 		}
 		isKnown := slices.ContainsFunc(own, func(f Finding) bool { return f.Check == check && f.Severity.rank() >= severity.rank() })
-		if isKnown || word == "services" { // see isImplicitlyExternal
+		if isKnown || word == "services" { // other checks cover services; see isImplicitlyExternal
 			continue
 		}
 		x.Findings = slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Check == check && f.Severity == Fine })

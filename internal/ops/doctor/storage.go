@@ -15,8 +15,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// newest returns the most recently modified of the watched files and its modification
-// time.
+// newest returns the latest modification time among clockFiles, and the file that has
+// it.
 func (x *exam) newest() (at time.Time, path string) {
 	for _, name := range clockFiles {
 		if info, err := os.Stat(filepath.Join(x.Home, name)); err == nil && info.ModTime().After(at) {
@@ -37,7 +37,7 @@ var secrets = map[string]string{
 var neededFiles = []string{config.ConfPath, config.SettingsPath, home.KeysPath, config.OptionsPath, config.LocalOptionsPath, agentDatabase, "queue/db/cluster.db",
 	config.AuthCertificatePath, config.AuthKeyPath, passwordPath}
 
-// files checks the owners and permissions of the home's directories and files.
+// files checks the owners and permissions of the node's directories and files.
 func (x *exam) files(context.Context) {
 	n := len(x.Findings)
 	for _, d := range home.Directories() {
@@ -120,8 +120,9 @@ type space struct {
 	freeInodes, totalInodes int64 // totalInodes is 0 if the file system doesn't count them
 }
 
-// rateSpace rates the free space or inodes of a file system, by their share of the total
-// and by the absolute thresholds warning and failure.
+// rateSpace returns the severity for the free space, or the free inodes, of a file
+// system. It considers both the share of the total that is free and the absolute
+// amount, which it compares with the thresholds warning and failure.
 func rateSpace(free, total int64, warning, failure int64) Severity {
 	if total <= 0 {
 		return Fine
@@ -139,7 +140,7 @@ func rateSpace(free, total int64, warning, failure int64) Severity {
 // Thresholds for free inodes; see rateSpace.
 const inodesWarning, inodesError = 10_000, 500
 
-// disk checks the free space of each file system that the home uses.
+// disk checks the free space of each file system that the node uses.
 func (x *exam) disk(context.Context) {
 	seen := map[uint64]bool{}
 	for _, dir := range []string{".", "queue/db", home.QueueDir, "etc", "logs", "backup/db"} {
@@ -188,7 +189,7 @@ func (x *exam) database(ctx context.Context, name, remedy string) {
 	path := filepath.Join(x.Home, name)
 	info, err := os.Stat(path)
 	if err != nil {
-		return // the node hasn't run yet, or the check "files" reports the error
+		return // the node hasn't run yet, or the "files" check reports the error
 	}
 	ctx, cancel := context.WithTimeout(ctx, databaseTimeout)
 	defer cancel()

@@ -16,8 +16,8 @@ import (
 	"testudo/internal/platform/buildinfo"
 )
 
-// pid returns the pid of a running process that has a cluster daemon's pid file in the
-// home, or 0.
+// pid returns the pid of the running node according to the wazuh-clusterd pid files, or
+// 0 if none of them names a live process.
 func (x *exam) pid() int {
 	files, err := filepath.Glob(filepath.Join(x.Home, home.RunDir, home.Daemon+"-*.pid"))
 	if err != nil {
@@ -62,8 +62,9 @@ func (x *exam) limits(context.Context) {
 	}
 }
 
-// openFiles returns the running node's limit of open files, or else the limit that a
-// node started from this process would have. of names the limit's owner for a finding.
+// openFiles returns the running node's limit on open files, or else the limit that a
+// node started from this process would have. The result of says which of the two it is,
+// worded as the subject of a sentence.
 func (x *exam) openFiles() (limit uint64, of string) {
 	if pid := x.pid(); pid > 0 {
 		if text, err := os.ReadFile(fmt.Sprintf("/proc/%d/limits", pid)); err == nil {
@@ -95,8 +96,8 @@ func parseLimits(text []byte) uint64 {
 // installedVersion matches the version line in the script wazuh-control.
 var installedVersion = regexp.MustCompile(`(?m)^VERSION="?v?([0-9]+(?:\.[0-9]+){1,3})"?\s*$`)
 
-// versions compares the version that this node presents with those of the Wazuh
-// installation and the other nodes.
+// versions compares the version that this node announces to its peers with the versions
+// of the Wazuh installation and of the other nodes.
 func (x *exam) versions(ctx context.Context) {
 	presented := x.cfg.Testudo.Version
 	n := len(x.Findings)

@@ -42,8 +42,8 @@ func stateOf(pid int) byte {
 	if err != nil {
 		return 0
 	}
-	// The state follows the program's name, which is in parentheses and may itself
-	// contain some.
+	// The state follows the program's name, which is in parentheses. Search for the
+	// last ")", because the name itself may contain one.
 	after := bytes.TrimSpace(stat[bytes.LastIndexByte(stat, ')')+1:])
 	if len(after) == 0 {
 		return 0
@@ -51,8 +51,8 @@ func stateOf(pid int) byte {
 	return after[0]
 }
 
-// ownOpenFiles returns the hard limit of open files, which a child process can use in
-// full.
+// ownOpenFiles returns this process's hard limit on open files. A child process can
+// raise its soft limit that far.
 func ownOpenFiles() uint64 {
 	var l unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &l) != nil {

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// Conns is a table of open connections that knows which has been idle longest. A server
-// at its limit evicts that connection for a new one, so that clients that connect and
-// send nothing can't shut out others. The server decides what counts as idle, and closes
-// the connections itself.
+// Conns is a table of open connections that tracks which one has been idle longest. A
+// server at its connection limit evicts that one to make room for a new one, so clients
+// that connect and send nothing can't lock others out. The server decides what counts
+// as idle, and closes the connections itself.
 //
 // The zero value is an empty table that is safe for concurrent use.
 type Conns[C comparable] struct {
@@ -85,9 +85,10 @@ func (t *Conns[C]) MarkBusy(c C) bool {
 	return true
 }
 
-// Evict returns the connection that has been idle longest among those that eligible
-// accepts; a nil eligible accepts all. ok is false if there is none. The caller must close
-// the connection. It is never returned again, but counts against the limit until Remove.
+// Evict returns the longest-idle connection for which eligible returns true; a nil
+// eligible accepts all. ok is false if there is none. The caller must close the
+// connection. Evict never returns it again, but it counts against the limit until
+// Remove is called.
 //
 // eligible runs under the table's lock and must not use the table.
 func (t *Conns[C]) Evict(eligible func(c C, idleSince time.Time) bool) (c C, ok bool) {

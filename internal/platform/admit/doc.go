@@ -1,9 +1,9 @@
-// Package admit bounds the work that clients can give a server, so that no client
-// can shut out the others.
+// Package admit bounds the work that clients can give a server, so that no client can
+// lock the others out.
 //
-//   - [Slots] limits how many requests run at once. Further requests wait, and
-//     clients are served round-robin.
-//   - [Quota] counts the requests and bytes that each client holds. It never waits:
-//     a request either fits or is refused.
-//   - [Conns] limits open connections and picks the idlest one for eviction.
+//   - [Slots] limits how many requests run at once. Further requests wait, and clients
+//     are served round-robin.
+//   - [Quota] counts each client's outstanding requests and their bytes. It never
+//     waits: a request either fits or is refused.
+//   - [Conns] limits open connections and picks the longest-idle one for eviction.
 package admit

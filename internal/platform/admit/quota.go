@@ -12,12 +12,12 @@ func (u Usage) plus(requests int, bytes int64) Usage {
 	return Usage{u.Requests + requests, u.Bytes + bytes}
 }
 
-// Quota counts the requests and bytes that are held, per client and in total. K
+// Quota counts outstanding requests and their bytes, per client and in total. K
 // identifies a client. The zero value is ready for concurrent use.
 type Quota[K comparable] struct {
 	mu      sync.Mutex
 	total   Usage
-	clients map[K]Usage // no entry for a client that holds nothing
+	clients map[K]Usage // clients without outstanding requests have no entry
 }
 
 // Take counts one request of the given size until release is called. Calling release

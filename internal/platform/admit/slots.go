@@ -9,9 +9,9 @@ import (
 
 // SlotsConfig holds the limits of [Slots].
 type SlotsConfig struct {
-	Total     int           // requests that run at once; must be positive
-	PerClient int           // running requests of one client; must be positive
-	PerKind   int           // running requests of one kind; 0 means no limit
+	Total     int           // maximum number of running requests; must be positive
+	PerClient int           // maximum running requests per client; must be positive
+	PerKind   int           // maximum running requests per kind; 0 means no limit
 	MaxWait   time.Duration // longest wait for a slot; 0 means until the context ends
 
 	// OnWaiting, if set, receives the number of waiting requests whenever it changes.
@@ -19,10 +19,11 @@ type SlotsConfig struct {
 	OnWaiting func(n int)
 }
 
-// Slots is a semaphore that is shared fairly among clients, which K identifies. A
-// free slot goes to the waiting clients round-robin, and within one client to the
-// kinds of request round-robin. So neither a busy client nor a slow kind of request
-// delays the others for long. Requests of the same client and kind start in order.
+// Slots is a semaphore that is shared fairly among clients. K identifies a client. Free
+// slots go to the waiting clients in round-robin order, and within one client they
+// rotate among the kinds of request. So neither a busy client nor a slow kind of
+// request delays the others for long. Requests of the same client and kind start in
+// order.
 //
 // Slots doesn't limit the number of waiting requests; use a [Quota] for that. It is
 // safe for concurrent use.
@@ -32,15 +33,15 @@ type Slots[K comparable] struct {
 	mu       sync.Mutex
 	running  int
 	waiting  int
-	byClient counts[K]         // running requests
-	byKind   counts[string]    // running requests
-	queues   []*clientQueue[K] // clients with waiting requests, the next to be served first
+	byClient counts[K]         // number of running requests per client
+	byKind   counts[string]    // number of running requests per kind
+	queues   []*clientQueue[K] // clients with waiting requests, in the order of their turns
 }
 
 // clientQueue holds the waiting requests of one client. It is never empty.
 type clientQueue[K comparable] struct {
 	client K
-	kinds  []*kindQueue // the next to be served first
+	kinds  []*kindQueue // one queue per kind of request, in the order of their turns
 }
 
 // kindQueue holds one client's waiting requests of one kind. It is never empty.
@@ -60,14 +61,15 @@ func (c counts[K]) add(key K, n int) {
 	}
 }
 
-// NewSlots returns Slots that are all free.
+// NewSlots returns a semaphore with the given limits and all slots free.
 func NewSlots[K comparable](cfg SlotsConfig) *Slots[K] {
 	return &Slots[K]{cfg: cfg, byClient: counts[K]{}, byKind: counts[string]{}}
 }
 
 // Acquire waits for a slot and holds it until release is called. Calling release again
-// does nothing. A slot that is free is taken even if ctx has ended. Otherwise Acquire
-// returns the cause of ctx if that ends first, or context.DeadlineExceeded after MaxWait.
+// does nothing. If a slot is free, Acquire takes it even if ctx has already ended. If
+// it has to wait, it fails with the cause of ctx when ctx ends, or with
+// context.DeadlineExceeded after MaxWait.
 func (s *Slots[K]) Acquire(ctx context.Context, client K, kind string) (release func(), err error) {
 	if granted := s.enqueue(client, kind); granted != nil {
 		if err := s.wait(ctx, granted); err != nil {
@@ -79,7 +81,7 @@ func (s *Slots[K]) Acquire(ctx context.Context, client K, kind string) (release 
 	return func() { once.Do(func() { s.release(client, kind) }) }, nil
 }
 
-// Load returns the number of requests that hold a slot and that wait for one.
+// Load returns the numbers of running and of waiting requests.
 func (s *Slots[K]) Load() (running, waiting int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -100,9 +102,11 @@ func (s *Slots[K]) wait(ctx context.Context, granted <-chan struct{}) error {
 	}
 }
 
-// enqueue takes a slot and returns nil if the limits allow it. This overtakes no
-// request that could run, because release starts all of those. Otherwise enqueue
-// returns a channel that is closed when the request gets a slot.
+// enqueue takes a slot at once and returns nil if the limits allow it. Otherwise it
+// queues the request and returns a channel that is closed when the request gets a slot.
+//
+// Taking a slot at once is fair: release starts every waiting request that can run, so
+// none that could use this slot is still queued.
 func (s *Slots[K]) enqueue(client K, kind string) (granted chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -160,7 +164,8 @@ func (s *Slots[K]) releaseLocked(client K, kind string) {
 }
 
 // grantNext gives a slot to the first waiting request that the limits allow, and moves
-// its client and its kind to the back. It reports whether there was such a request.
+// its client and its kind to the back of their queues. It reports whether there was
+// such a request.
 func (s *Slots[K]) grantNext() bool {
 	for i, c := range s.queues {
 		for k, q := range c.kinds {
