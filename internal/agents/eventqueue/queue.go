@@ -1,4 +1,5 @@
-// Package eventqueue queues events for the analysis in one contiguous byte slice.
+// Package eventqueue queues events for the analysis engine. It stores them in one
+// contiguous byte slice.
 package eventqueue
 
 import (
@@ -40,7 +41,7 @@ func (b *Buffer) First() []byte {
 	return b.data[b.next+lengthSize:][:size]
 }
 
-// keptCapacity is the largest allocation that an empty Buffer keeps for reuse.
+// keptCapacity is the largest capacity, in bytes, that an empty Buffer keeps for reuse.
 const keptCapacity = 4 << 10
 
 // Pop removes the oldest event.
@@ -93,8 +94,8 @@ func (q *Queue) Push(event []byte) bool {
 	return true
 }
 
-// Next waits for an event and appends it to dst. ok is false after End, once the queue
-// is empty.
+// Next waits for an event and appends it to dst. ok is false once End has been called
+// and the queue is empty.
 func (q *Queue) Next(dst []byte) (event []byte, ok bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

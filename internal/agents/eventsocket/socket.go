@@ -19,7 +19,8 @@ import (
 )
 
 const (
-	// maxText is the longest event that the engine reads. Longer events are truncated.
+	// maxText is the maximum size in bytes of an event that the engine reads. Longer
+	// events are truncated.
 	maxText = 65535
 	// retryPause is the delay after a failed attempt to connect or send.
 	retryPause = 100 * time.Millisecond
@@ -30,7 +31,7 @@ type Socket struct {
 	path string
 	log  *slog.Logger
 
-	sendSlot chan struct{} // held by the one goroutine that may block on the engine
+	sendSlot chan struct{} // semaphore: only one goroutine at a time waits for the engine
 
 	mu   sync.Mutex // guards the fields below
 	conn *net.UnixConn
@@ -38,7 +39,7 @@ type Socket struct {
 	out  []byte
 	down bool // the engine is unreachable, and this has been logged
 
-	tryWrite func(fd uintptr) bool // try, bound once to avoid allocations
+	tryWrite func(fd uintptr) bool // the method value s.try, created once to avoid allocations
 	wait     bool
 	result   error
 }
@@ -58,7 +59,7 @@ func (s *Socket) Close() error {
 	return nil
 }
 
-// Submit sends an event, blocking while the engine is behind or unreachable. If ctx
+// Submit sends an event, blocking while the engine is overloaded or unreachable. If ctx
 // ends first, it returns ctx.Err() without sending the event.
 func (s *Socket) Submit(ctx context.Context, event []byte) error {
 	if s.sendAtOnce(event) {

@@ -22,7 +22,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func serve(t *testing.T, path string) *net.UnixConn {
 	t.Helper()
-	_ = os.Remove(path) // left by a previous engine
+	_ = os.Remove(path) // remove any socket file that a previous engine left
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)

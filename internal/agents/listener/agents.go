@@ -20,7 +20,7 @@ type registration struct {
 	secret  agent.Secret
 	key     *envelope.Key
 	network netip.Prefix // allowed source addresses; the zero value means any
-	origin  string       // the agent's name in events; see Peer.Origin
+	origin  string       // how events identify the agent, such as "[007] (web-01) any"
 }
 
 var errAddress = errors.New("not \"any\", an address or a network")
@@ -59,7 +59,8 @@ func parseNetwork(text string) (netip.Prefix, bool) {
 	return p, err == nil
 }
 
-// maskBits returns the prefix of a for a netmask such as 255.255.0.0.
+// maskBits returns the network prefix for the address a and a netmask such as
+// 255.255.0.0. It returns false if the mask isn't contiguous.
 func maskBits(a, mask netip.Addr) (netip.Prefix, bool) {
 	for bits := range 33 {
 		p := netip.PrefixFrom(netip.AddrFrom4([4]byte{255, 255, 255, 255}), bits).Masked()
@@ -86,7 +87,7 @@ func (r *registration) hasSingleAddress() bool {
 type link struct {
 	conn         *conn // nil for UDP
 	remote       netip.AddrPort
-	registration *registration // as of the link's creation
+	registration *registration // the agent's client.keys entry when the link was created
 }
 
 // agentState is the listener's in-memory state of one agent. It survives a change of
@@ -121,15 +122,16 @@ func (a *agentState) markHeard(now time.Time, c envelope.Cipher) {
 	}
 }
 
-// resetCounter sets the agent's message counter to zero. An agent with a new key may
-// start counting again, and messages under the old key can't be replayed.
+// resetCounter sets the agent's message counter to zero when its key is changed or
+// removed. An agent with a new key may start counting from the beginning. The reset is
+// safe, because messages encrypted with the old key can't be replayed.
 func (a *agentState) resetCounter() {
 	a.counterMu.Lock()
 	defer a.counterMu.Unlock()
 	a.counter, a.counterLoaded = envelope.Counter{}, true
 }
 
-// peer returns the Peer for agent r on this link.
+// peer returns the Peer that describes the agent r, reached over this link.
 func (k *link) peer(r *registration) Peer {
 	p := Peer{ID: r.id, Name: r.name, Address: r.address, Remote: k.remote, UDP: k.conn == nil}
 	if k.conn != nil {

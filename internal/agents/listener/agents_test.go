@@ -28,7 +28,7 @@ func TestClaim_SecondAgentWithOneKey(t *testing.T) {
 	byUDP := n.dial("udp", threeKeys)
 	byUDP.send("#!-agent startup ")
 	byUDP.sendWire([]byte(envelope.Ping))
-	byUDP.expect(envelope.Pong) // the start-up got no ack, or it would have come first
+	byUDP.expect(envelope.Pong) // the pong arrives first, so the start-up message got no ack
 
 	first.send("1:a:still here")
 	if got := next(t, n.events); !strings.HasSuffix(got, "still here") {
@@ -137,8 +137,9 @@ func TestKeys_ArriveLate(t *testing.T) {
 	}
 }
 
-// TestKeys_RemovedAgentWithWrongKey checks that a message with a wrong key is refused
-// cleanly when the reload it triggers removes the agent.
+// TestKeys_RemovedAgentWithWrongKey sends a message with a wrong key, which triggers a
+// reload of client.keys. The reload removes the agent, and the message must still be
+// refused cleanly.
 func TestKeys_RemovedAgentWithWrongKey(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, func(_ *node, c *Config) { c.KeyInterval = time.Hour })
@@ -306,8 +307,9 @@ func TestLookUp_LinkLocal(t *testing.T) {
 	}
 }
 
-// TestHear_AfterWait sends three messages in one write and blocks the second. The third
-// must be stamped with the time it was handled, not the time it was read.
+// TestHear_AfterWait sends three messages in one write and blocks the handling of the
+// second. The time recorded for the third must be when it was handled, not when it was
+// read.
 func TestHear_AfterWait(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, func(n *node, _ *Config) { n.controls = make(chan string) })

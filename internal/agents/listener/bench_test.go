@@ -78,8 +78,8 @@ func frameOf(b *testing.B, line, message string) []byte {
 	return wire
 }
 
-// BenchmarkEvents measures receiving events from 100 agents that each write four at a
-// time. The result includes the cost of sending.
+// BenchmarkEvents measures receiving events from 100 agents, each of which sends four
+// events per write. The result includes the cost of sending.
 func BenchmarkEvents(b *testing.B) {
 	const agents, together = 100, 4
 	s := &sink{wanted: int64(b.N), all: make(chan struct{})}
@@ -109,8 +109,8 @@ func BenchmarkEvents(b *testing.B) {
 	<-s.all
 }
 
-// BenchmarkIdle reports the memory used per idle connection. The agents are raw file
-// descriptors, so they add no heap of their own.
+// BenchmarkIdle reports the memory used per idle connection. The agents' ends of the
+// connections are raw file descriptors, so they don't add to the heap.
 func BenchmarkIdle(b *testing.B) {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {

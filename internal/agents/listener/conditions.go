@@ -20,9 +20,9 @@ const (
 const (
 	// healthInterval is how often the health conditions are updated from the counters.
 	healthInterval = time.Minute
-	// The manyRefused condition is raised at manyRefusals per minute and cleared below
-	// fewRefusals. An agent with a wrong key retries every 10 s, so these correspond to
-	// ten and five agents.
+	// manyRefusals and fewRefusals are the thresholds, in refused messages per minute,
+	// at which the health condition manyRefused is raised and cleared. An agent with a
+	// wrong key retries every 10 s, so they correspond to ten and five such agents.
 	manyRefusals = 60
 	fewRefusals  = 30
 )
@@ -48,8 +48,9 @@ func (l *Listener) watchHealth(ticks <-chan time.Time, stop <-chan struct{}) {
 	}
 }
 
-// updateConditions raises and clears conditions based on how the counters have changed
-// since last, and returns their current values.
+// updateConditions raises and clears health conditions based on how the counters have
+// changed since the previous check. last holds the counters from that check; the result
+// holds the current ones.
 func (l *Listener) updateConditions(last healthCounters, s *Statistics) healthCounters {
 	next := healthCounters{acceptFailures: s.AcceptFailures, refused: s.Refused[UnknownAgent] + s.Refused[WrongKey]}
 	if next.acceptFailures == last.acceptFailures {

@@ -25,8 +25,9 @@ import (
 const (
 	// frameHeader is the size of the length prefix of a message over TCP.
 	frameHeader = 4
-	// readSize is the size of one read, enough for a few hundred events. It also limits
-	// a frame on an unauthenticated connection; an agent's first message is short.
+	// readSize is the size of one read in bytes, enough for a few hundred events. It is
+	// also the maximum frame size before a connection is authenticated, which is enough
+	// because an agent's first message is short.
 	readSize = 16 << 10
 	maxFrame = frameHeader + envelope.MaxSize
 )
@@ -55,14 +56,14 @@ type conn struct {
 	sender       sender
 	partial      []byte // incomplete frame left from the previous read
 	received     readResult
-	backlog      eventqueue.Buffer // events that the analysis hasn't accepted yet
-	previous     *conn             // the agent's previous connection, whose events go first
+	backlog      eventqueue.Buffer // events that the analysis engine hasn't accepted yet
+	previous     *conn             // the agent's previous connection, whose events must be delivered first
 	hasEvents    bool              // the last read contained events
-	lastEvents   time.Time         // see coalesce
-	lastStallAck time.Time         // see ackIfStalled
+	lastEvents   time.Time         // when events were last read; see coalesce
+	lastStallAck time.Time         // when ackIfStalled last sent an ack
 
 	agent        atomic.Pointer[agentState] // set by the first authenticated message
-	throttled    atomic.Bool                // events are backlogged because the analysis is behind
+	throttled    atomic.Bool                // events wait in backlog because the analysis engine can't keep up
 	replaced     atomic.Bool                // the agent has a newer connection; remaining events are still delivered
 	pendingEntry *list.Element              // element of pendingConns.list, guarded by its mutex
 	out          outbox
@@ -73,7 +74,7 @@ type conn struct {
 
 // readResult is the state and result of one read system call.
 type readResult struct {
-	buffer *[readSize]byte // backs data, unless small does or the frame exceeds readSize
+	buffer *[readSize]byte // pooled buffer holding data; nil if data is in small or exceeds readSize
 	small  *[smallSize]byte
 	data   []byte
 	wait   bool // block until data arrives
@@ -221,8 +222,8 @@ func (c *conn) handleFrames(data []byte) bool {
 			c.keepPartial(data)
 			return true
 		}
-		// Read the clock for each message: the previous one may have blocked on the
-		// analysis.
+		// Read the clock for each message, because the previous one may have had to
+		// wait for the analysis engine.
 		if !c.handleMessage(time.Now(), data[frameHeader:size]) {
 			return false
 		}
@@ -255,9 +256,9 @@ func (c *conn) handleMessage(now time.Time, wire []byte) (ok bool) {
 	return err == nil
 }
 
-// mayGetKey reports whether it is worth waiting for a key after err. That is the case
-// for a connection's first message, because the agent may have just enrolled at another
-// node.
+// mayGetKey reports whether a message refused with err should wait for the agent's key
+// to appear in client.keys. Only a connection's first message waits, because the agent
+// may have just enrolled at another node.
 func (c *conn) mayGetKey(err error) bool {
 	r, isRefusal := errors.AsType[refusal](err)
 	return isRefusal && r.isKeyProblem() && c.agent.Load() == nil && c.l.serving.Load()
@@ -275,8 +276,8 @@ func (c *conn) handle(now time.Time, wire []byte) error {
 	return err
 }
 
-// decode decrypts a message. It passes a control message to the Handler and returns
-// nil; it returns an event formatted for the analysis.
+// decode decrypts a message. For an event, it returns the text formatted for the
+// analysis engine. For a control message, it calls the Handler and returns nil.
 func (c *conn) decode(now time.Time, wire []byte) (event *[]byte, err error) {
 	text := textBuffers.Get().(*[]byte)
 	defer textBuffers.Put(text)

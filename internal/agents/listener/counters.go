@@ -22,9 +22,9 @@ const (
 	counterMode    = 0o640
 	maxCounterFile = 64
 
-	// counterReserve is how far the saved sender counter runs ahead of the real one, in
-	// global steps of 9,997 messages. This prevents reuse of a number after a crash,
-	// even at high message rates.
+	// counterReserve is how far the outgoing message counter on disk runs ahead of the
+	// one in memory, in units of Counter.Global (9,997 messages each). The margin
+	// prevents reuse of a number after a crash, even at high message rates.
 	counterReserve = 100
 )
 
@@ -36,14 +36,14 @@ type counters struct {
 	verify bool
 	flush  uint64
 
-	refusals *slog.Logger // rate-limited, since agents can trigger its lines
+	refusals *slog.Logger // rate-limited logger, since agents can trigger its messages
 
 	mu   sync.Mutex
 	sent envelope.Counter
 
 	received atomic.Uint64
 	saves    chan savedCounter
-	changed  map[*agentState]struct{} // verified counters not yet saved; guarded by mu
+	changed  map[*agentState]struct{} // agents whose verified counter hasn't been saved yet; guarded by mu
 	failing  logging.Recurring
 }
 
@@ -112,7 +112,7 @@ func (n *counters) accept(s *sender, m envelope.Message) error {
 }
 
 // run saves counters until stop is closed. It then flushes pending saves and writes the
-// exact sender counter.
+// exact counter of outgoing messages, without the margin of counterReserve.
 func (n *counters) run(ticks <-chan time.Time, stop <-chan struct{}) {
 	var reserved uint32
 	reserve := func() {

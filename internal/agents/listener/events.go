@@ -9,12 +9,12 @@ import (
 	"time"
 )
 
-// eventBuffers pools the buffers in which events are passed to the analysis.
+// eventBuffers pools the buffers in which events are passed to the analysis engine.
 var eventBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// formatEvent inserts the agent's origin into an event: "1:LOCATION:TEXT" becomes
-// "1:[007] (web-01) any->LOCATION:TEXT". It returns nil for a malformed event or a
-// "keepalive" marker.
+// formatEvent inserts the agent's id, name and address into an event: "1:LOCATION:TEXT"
+// becomes "1:[007] (web-01) any->LOCATION:TEXT". It returns nil for a malformed event,
+// and for one whose location starts with "keepalive".
 func (l *Listener) formatEvent(s *sender, from netip.AddrPort, text []byte) *[]byte {
 	l.count.events.Add(1)
 	if end := bytes.IndexByte(text, 0); end >= 0 {
@@ -40,9 +40,10 @@ func (l *Listener) formatEvent(s *sender, from netip.AddrPort, text []byte) *[]b
 // coalesceDelay is how long a busy agent's events may accumulate in its socket.
 const coalesceDelay = 10 * time.Millisecond
 
-// coalesce sleeps briefly after a read of size bytes if events are arriving one by one
-// in quick succession, because waking up for an event costs as much as analysing it. It
-// doesn't sleep after large reads or for agents that rarely send events.
+// coalesce sleeps briefly if events are arriving one by one in quick succession, so
+// that the next read gets several at once. Waking up for an event costs as much as
+// analysing it. size is the number of bytes just read. There is no sleep after large
+// reads, or for agents that rarely send events.
 func (c *conn) coalesce(size int) {
 	if !c.hasEvents {
 		return
@@ -53,12 +54,13 @@ func (c *conn) coalesce(size int) {
 	c.hasEvents, c.lastEvents = false, time.Now()
 }
 
-// submitTimeout is the longest a connection blocks on the analysis before it reads on
-// to find control messages behind the event.
+// submitTimeout is the longest that a connection waits for the analysis engine to
+// accept an event. After that it buffers the event and continues reading, so that later
+// control messages are still handled.
 const submitTimeout = 250 * time.Millisecond
 
-// submitWindow is a context that all Submit calls share and that is cancelled every
-// submitTimeout. Sharing it avoids a timer per event.
+// submitWindow holds the context that all Submit calls share as their timeout. It is
+// cancelled and replaced every submitTimeout. Sharing it avoids a timer per event.
 type submitWindow struct {
 	ctx context.Context
 	end context.CancelFunc
@@ -81,10 +83,10 @@ func (l *Listener) newWindow() *submitWindow {
 	return &submitWindow{ctx, end}
 }
 
-// Limits in bytes on the events that connections buffer while the analysis is behind. A
-// connection that exceeds its limit stops reading from the agent.
+// Limits in bytes on the events that connections buffer while the analysis engine can't
+// keep up. A connection that exceeds its limit stops reading from the agent.
 const (
-	maxBacklog      = 64 << 10 // per connection; maxBacklogTotal is divided among all connections
+	maxBacklog      = 64 << 10 // limit per connection; the total below is also divided among them
 	maxBacklogTotal = 256 << 20
 )
 
@@ -93,8 +95,9 @@ func (c *conn) isFull() bool {
 	return c.backlog.Size() > min(maxBacklog, maxBacklogTotal/int(max(c.l.count.connections.Load(), 1)))
 }
 
-// submit passes an event to the analysis. If the analysis is behind, it adds the event
-// to the backlog so that later control messages aren't blocked.
+// submit passes an event to the analysis engine. If the engine doesn't accept it in
+// time, submit adds the event to the connection's backlog so that later control
+// messages aren't blocked.
 func (c *conn) submit(event []byte) {
 	for c.isFull() {
 		if !c.drainBacklog() {
@@ -108,7 +111,7 @@ func (c *conn) submit(event []byte) {
 }
 
 // awaitPrevious waits until the agent's previous connection has delivered its events.
-// It returns false if the current submitWindow ends first.
+// It gives up and returns false after at most submitTimeout.
 func (c *conn) awaitPrevious() bool {
 	if c.previous == nil {
 		return true
@@ -141,13 +144,15 @@ func (c *conn) drainBacklog() bool {
 	return true
 }
 
-// stallAckInterval is the time between unsolicited acks. It is well below the 60 s of
-// silence after which an agent reconnects.
+// stallAckInterval is the time between the acks that ackIfStalled sends to keep an
+// agent connected. It is well below the 60 s of silence after which an agent
+// reconnects.
 const stallAckInterval = 15 * time.Second
 
-// ackIfStalled sends an unsolicited ack while the backlog is full, because the agent's
-// keep-alives may be stuck behind its unread events. It also marks the agent as heard
-// so that it doesn't time out.
+// ackIfStalled keeps an agent connected while we have stopped reading from it because
+// the backlog is full. Its keep-alives may be stuck behind unread events, so we send an
+// ack without waiting for one. We also refresh the time of the agent's latest message,
+// so that it doesn't count as disconnected.
 func (c *conn) ackIfStalled() {
 	if !c.isFull() || c.sender.agent == nil || time.Since(c.lastStallAck) < stallAckInterval || c.isClosedByPeer() {
 		return
@@ -157,8 +162,8 @@ func (c *conn) ackIfStalled() {
 	_ = c.l.sendOn(c.sender.agent, c, []byte("#!-agent ack "))
 }
 
-// submit passes an event to the analysis. It returns false if the current submitWindow
-// ends first; the caller must then retry.
+// submit passes an event to the analysis engine. It gives up and returns false after at
+// most submitTimeout; the caller must then retry.
 func (l *Listener) submit(event []byte) bool {
 	ctx := l.window.Load().ctx
 	err := l.events.Submit(ctx, event)

@@ -14,7 +14,8 @@ import (
 	"testudo/internal/agents/envelope"
 )
 
-// waitFor polls until holds returns true, and fails the test after testTimeout.
+// waitFor polls until the given condition is true, and fails the test after
+// testTimeout.
 func waitFor(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	tick := time.NewTicker(time.Millisecond)
@@ -26,8 +27,8 @@ func waitFor(t testing.TB, what string, holds func() bool) {
 	}
 }
 
-// TestSubmit_AnalysisIsBehind blocks the analysis and checks that control messages
-// overtake waiting events, and that no event is lost or reordered.
+// TestSubmit_AnalysisIsBehind blocks the analysis engine and checks that control
+// messages overtake waiting events, and that no event is lost or reordered.
 func TestSubmit_AnalysisIsBehind(t *testing.T) {
 	t.Parallel()
 	for _, network := range []string{"tcp", "udp"} {
@@ -90,8 +91,9 @@ func noise(size int) string {
 	return string(b)
 }
 
-// TestSubmit_HoldsAgentsBack writes until the listener stops reading, then unblocks the
-// analysis and checks that every event arrives.
+// TestSubmit_HoldsAgentsBack blocks the analysis engine and writes events until the
+// listener stops reading. It then unblocks the engine and checks that every event
+// arrives.
 func TestSubmit_HoldsAgentsBack(t *testing.T) {
 	t.Parallel()
 	gate := make(chan struct{})
@@ -218,7 +220,7 @@ func TestPending_AreBounded(t *testing.T) {
 	n := start(t, threeKeys, func(_ *node, c *Config) { c.MaxPending = 2 })
 	silent := []*client{n.dial("tcp", threeKeys), n.dial("tcp", threeKeys), n.dial("tcp", threeKeys)}
 	agent := n.dial("tcp", threeKeys)
-	agent.startUp() // succeeds once the others' evictionGrace is over
+	agent.startUp() // succeeds once the silent connections are old enough to be evicted
 	silent[0].expectClosed()
 	silent[1].expectClosed()
 	silent[2].sendWire([]byte(envelope.Ping))

@@ -25,8 +25,8 @@ func (c *collector) Submit(_ context.Context, message []byte) error {
 	return nil
 }
 
-// FuzzFrames checks that a stream gives the same result whole and in pieces, and that
-// less than one maximum frame stays buffered.
+// FuzzFrames checks that a stream gives the same result whether it arrives whole or in
+// pieces, and that the buffered data always stays below the maximum frame size.
 func FuzzFrames(f *testing.F) {
 	dir := f.TempDir()
 	if err := os.MkdirAll(dir+"/etc", 0o750); err != nil {

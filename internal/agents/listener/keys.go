@@ -22,10 +22,10 @@ import (
 
 const keysPath = home.KeysPath
 
-// keyTable is an in-memory copy of client.keys. Enrolment, whether by this node or by
-// another program, writes the file before the agent receives its key. The table
-// therefore checks the file whenever a message has no matching key, and also
-// periodically to notice removed agents.
+// keyTable is an in-memory copy of client.keys. It checks the file for changes whenever
+// a message has no matching key. That finds every new agent, because enrolment writes
+// the file before the agent receives its key, whether this node or another program does
+// it. The table also checks the file periodically to notice removed agents.
 type keyTable struct {
 	home confine.Dir
 	log  *slog.Logger
@@ -40,7 +40,7 @@ type keyTable struct {
 	version   atomic.Uint64 // incremented each time the file is read
 	lastCheck steady.Time   // when the file was last checked for changes
 
-	mu        sync.RWMutex // held briefly; the holder of loadMu may read without it
+	mu        sync.RWMutex // guards the fields below; a goroutine holding loadMu may read them without it
 	agents    map[string]*agentState
 	addresses map[netip.Addr]*agentState // agents registered with a single address
 	reloads   uint64
@@ -83,8 +83,9 @@ func (t *keyTable) reloadCount() uint64 {
 	return t.reloads
 }
 
-// reloadPause limits the cost of a burst of enrolments: the full load that follows an
-// append waits for this multiple of the previous load's duration.
+// reloadPause limits the cost of a burst of enrolments. Lines appended to client.keys
+// are read at once, but the full reload that follows is delayed: if the previous full
+// load took time d, the next one starts at least reloadPause*d after it.
 const reloadPause = 20
 
 // newerThan reloads the file if it has changed, and reports whether the table is newer
@@ -118,7 +119,7 @@ func (t *keyTable) refresh() {
 	t.lastCheck.Store(time.Now())
 	f, info, err := home.OpenKeys(t.home)
 	if errors.Is(err, fs.ErrNotExist) {
-		return // being replaced, or not created yet
+		return // the file is being replaced, or hasn't been created yet
 	}
 	if err != nil {
 		t.fail(err)
@@ -151,8 +152,8 @@ func (t *keyTable) fail(err error) {
 	t.failing.Fail(t.log, slog.LevelError, text, slog.Any("err", err))
 }
 
-// tailSize is how many of the file's former last bytes must be unchanged for a change
-// to be treated as an append.
+// tailSize is how many bytes from the end of client.keys are remembered. If the file
+// has grown and these bytes are still in place, the change is treated as an append.
 const tailSize = 256
 
 // hasGrown reports whether f is the file that was last read, with lines appended.
@@ -231,9 +232,10 @@ func (t *keyTable) load(f *os.File, info fs.FileInfo) error {
 	return nil
 }
 
-// applyKey updates a with the key k and returns it, creating a new state if a is nil.
-// An unchanged key keeps its registration, so connections needn't validate it again.
-// applyKey returns nil if the address is invalid.
+// applyKey stores the key k in the agent's state and returns that state, which it
+// creates if the argument is nil. If the key hasn't changed, the existing *registration
+// is kept, so connections needn't validate it again. applyKey returns nil if the key's
+// address is invalid.
 func (t *keyTable) applyKey(k agent.Key, a *agentState) *agentState {
 	if a == nil {
 		a = &agentState{id: k.Text}
@@ -254,7 +256,8 @@ func (t *keyTable) applyKey(k agent.Key, a *agentState) *agentState {
 	return a
 }
 
-// indexAgent adds a to both maps. For a duplicate id or address, the first agent wins.
+// indexAgent adds an agent to the maps by id and by address. For a duplicate id or
+// address, the first agent wins.
 func indexAgent(a *agentState, agents map[string]*agentState, addresses map[netip.Addr]*agentState) {
 	if agents[a.id] != nil {
 		return

@@ -11,10 +11,10 @@ import (
 // Behind a load balancer, the close can arrive after the new start-up message.
 const closeWait = 500 * time.Millisecond
 
-// claim reports whether the agent may send on c, or over UDP if c is nil. A control
-// message makes its connection the agent's link. While that connection is open,
-// messages from elsewhere are refused, unless the agent has been silent for
-// Config.OvertakeAfter.
+// claim reports whether the agent may send on c, or over UDP if c is nil. An agent has
+// one current connection (agentState.link): the one that carried its latest control
+// message. While that connection is open, messages from elsewhere are refused, unless
+// the agent has been silent for Config.OvertakeAfter.
 func (l *Listener) claim(a *agentState, c *conn, from netip.AddrPort, now time.Time, isControl bool) bool {
 	for waited := false; ; waited = true {
 		current := a.link.Load()
@@ -46,15 +46,20 @@ func (l *Listener) claim(a *agentState, c *conn, from netip.AddrPort, now time.T
 	}
 }
 
-// isFrom reports whether k is the connection c or, if c is nil, the UDP address from.
+// isFrom reports whether the link uses the connection c. If c is nil, it reports
+// whether the link uses UDP with the given address.
 func (k *link) isFrom(c *conn, from netip.AddrPort) bool {
 	return k.conn == c && (c != nil || k.remote == from)
 }
 
-// isFree reports whether a new connection may take over the agent. It also returns the
-// current connection, unless that has ended. If the caller has already waited, two more
-// kinds of connection can be replaced: one that the agent has closed but that still has
-// unhandled messages, and a throttled one, on which a close can't be detected.
+// isFree reports whether a new connection may replace the agent's current one. It also
+// returns the current connection, unless that has ended.
+//
+// If the caller has already waited for the current connection to close, it can be
+// replaced in two more cases:
+//   - The agent has closed it, but it still has unhandled messages.
+//   - We have paused reading from it because the analysis engine is slow, so we can't
+//     tell whether the agent has closed it.
 func (l *Listener) isFree(a *agentState, current *link, now time.Time, waited bool) (former *conn, free bool) {
 	if current == nil || current.conn == nil {
 		return nil, true
@@ -92,7 +97,7 @@ func (c *conn) replace() {
 // data remains.
 func (c *conn) isClosedByPeer() bool {
 	const established = 1
-	closed := true // also the result if we have closed it ourselves
+	closed := true // Control fails if we have closed the socket, which counts as closed too
 	_ = c.raw.Control(func(fd uintptr) {
 		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
 		closed = err != nil || info.State != established

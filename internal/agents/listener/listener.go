@@ -1,11 +1,11 @@
 // Package listener serves the port that agents connect to, 1514 over TCP and UDP. It
-// authenticates agents against client.keys, passes their events to the analysis and
-// their control messages to a Handler, and sends messages to agents.
+// authenticates agents against client.keys, passes their events to the analysis engine
+// and their control messages to a Handler, and sends messages to agents.
 //
 // Each connection has one goroutine, which holds no buffer while idle. Each agent's
-// events stay in order. While the analysis is behind, the listener stops reading and
-// TCP flow control slows the agents down; a bounded backlog of events lets control
-// messages through meanwhile.
+// events stay in order. If the analysis engine can't keep up, a connection first
+// buffers a limited number of events, so that control messages still get through. It
+// then stops reading, and TCP flow control slows the agent down.
 package listener
 
 import (
@@ -32,9 +32,9 @@ var (
 
 // Peer is the agent that sent a message.
 type Peer struct {
-	ID      string // as in client.keys: "007"
+	ID      string // agent id as written in client.keys, such as "007"
 	Name    string
-	Address string // as in client.keys: "any", an address or a network
+	Address string // allowed source, as in client.keys: "any", an IP address or a network
 
 	Remote     netip.AddrPort
 	UDP        bool
@@ -51,8 +51,8 @@ type Handler interface {
 // Events receives the events of agents.
 type Events interface {
 	// Submit accepts an event of the form `1:[007] (web-01) any->LOCATION:TEXT`. It
-	// blocks while the analysis is behind. If ctx ends first, Submit returns the
-	// context's error without accepting the event, and the listener retries. Submit
+	// blocks while the analysis engine can't keep up. If ctx ends first, Submit returns
+	// the context's error without accepting the event, and the listener retries. Submit
 	// must not retain message.
 	Submit(ctx context.Context, message []byte) error
 }
@@ -79,12 +79,12 @@ type Config struct {
 	CounterFlush   int           // save the counter of every n-th message (remoted.recv_counter_flush); default 128
 	KeyInterval    time.Duration // how often client.keys is checked for removed agents; default 1 s
 
-	// KeyWait is how long a connection's first message waits for a missing key, which
-	// another node may have just issued.
+	// KeyWait is how long a connection's first message waits for the agent's key to
+	// appear in client.keys. Another node may have just issued that key.
 	KeyWait time.Duration // default 1 s
 
-	SendQueue int                 // bytes queued per agent (remoted.send_buffer_size); default 131,072
-	QueueSize int                 // UDP events queued for the analysis (queue_size); default 131,072
+	SendQueue int                 // maximum bytes queued per agent (remoted.send_buffer_size); default 131,072
+	QueueSize int                 // maximum number of queued UDP events (queue_size); default 131,072
 	KeepAlive net.KeepAliveConfig // TCP keep-alive; default 30 s idle, then 3 probes 10 s apart
 
 	// MaxPending limits the number of connections that haven't authenticated yet.
@@ -93,7 +93,7 @@ type Config struct {
 	// authenticated message.
 	AuthTimeout time.Duration // default 30 s
 	// StopTimeout limits how long Run waits at shutdown for agents to disconnect and
-	// for the analysis to accept the remaining events.
+	// for the analysis engine to accept the remaining events.
 	StopTimeout time.Duration // default 5 s
 
 	// UnknownKey, if set, is called for each message without a matching key, with a
@@ -112,17 +112,17 @@ type Statistics struct {
 	Control       uint64 // control messages from known agents
 	Orphaned      uint64 // control messages dropped because their connection was replaced
 	Pings         uint64
-	Refused       [reasons]uint64 // messages, by Reason
-	Unknown       uint64          // the sum of Refused
-	Lost          [losses]uint64  // events, by Loss
-	Discarded     uint64          // the sum of Lost, except BadEvent, which agents cause
+	Refused       [reasons]uint64 // refused messages, indexed by Reason
+	Unknown       uint64          // total of all Refused counters
+	Lost          [losses]uint64  // lost events, indexed by Loss
+	Discarded     uint64          // total of the Lost counters, except BadEvent, which is the agents' fault
 	Drops         uint64          // datagrams that the kernel dropped because we read too slowly
 	Unsent        uint64          // outgoing messages dropped because a send queue was full
 	KeyReloads    uint64
 
 	AcceptFailures uint64 // connections that couldn't be accepted
 	Connections    int    // open TCP connections
-	QueueUsed      int    // UDP events waiting for the analysis
+	QueueUsed      int    // UDP events waiting for the analysis engine
 	QueueSize      int
 }
 

@@ -26,8 +26,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // testTimeout is how long a test waits for an expected result.
 const testTimeout = 20 * time.Second
 
-// node is a running listener with its home. It acknowledges start-ups and keep-alives,
-// and collects events.
+// node is a running listener with its installation directory. It acknowledges start-up
+// messages and keep-alives, and collects events.
 type node struct {
 	t    testing.TB
 	l    *Listener
@@ -151,7 +151,7 @@ func next(t testing.TB, c <-chan string) string {
 type client struct {
 	t      testing.TB
 	key    *envelope.Key
-	id     string // "" omits the id prefix
+	id     string // agent id to send before each message; "" for none
 	cipher envelope.Cipher
 	count  envelope.Counter
 	conn   net.Conn
@@ -314,14 +314,14 @@ func keyLine(t testing.TB, line string) agent.Key {
 	return k
 }
 
-// readIfAny returns the content of a file in the node's home, or "" if it can't be
+// readIfAny returns the content of a file in the node's directory, or "" if it can't be
 // read.
 func (n *node) readIfAny(path string) string {
 	b, _ := os.ReadFile(filepath.Join(n.dir, path))
 	return string(b)
 }
 
-// read returns the content of a file in the node's home.
+// read returns the content of a file in the node's directory.
 func (n *node) read(path string) string {
 	n.t.Helper()
 	b, err := os.ReadFile(filepath.Join(n.dir, path))

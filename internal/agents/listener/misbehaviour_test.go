@@ -26,9 +26,9 @@ func (c *client) writeUntilBlocked() (sent int) {
 	}
 }
 
-// TestClaim_PreviousConnectionIsThrottled reconnects an agent while the analysis is
-// behind and its previous connection isn't being read. The agent must be accepted, and
-// its earlier events must arrive first.
+// TestClaim_PreviousConnectionIsThrottled reconnects an agent while the analysis engine
+// is blocked and the agent's previous connection isn't being read. The agent must be
+// accepted, and its earlier events must arrive first.
 func TestClaim_PreviousConnectionIsThrottled(t *testing.T) {
 	t.Parallel()
 	for name, overtake := range map[string]time.Duration{"living": time.Hour, "silent": time.Millisecond} {
@@ -193,8 +193,9 @@ func TestKeys_NewKeyTakesTheConnection(t *testing.T) {
 	old.expectClosed()
 }
 
-// TestCounters_AfterKill checks the counter files while the listener runs. After a
-// crash, they must keep the next listener from reusing a number or accepting a replay.
+// TestCounters_AfterKill checks the counter files while the listener runs, which is the
+// state that a crash would leave. They must keep the next listener from reusing a
+// message number or accepting a replayed message.
 func TestCounters_AfterKill(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, func(_ *node, c *Config) { c.VerifyCounters = true })
@@ -217,8 +218,8 @@ func TestRun_StopAsksAgentsOnUDP(t *testing.T) {
 	c.expect("#!-force_reconnect")
 }
 
-// TestRun_StopCountsWhatIsLost stops the listener while the analysis is blocked, and
-// checks that all undelivered events are counted.
+// TestRun_StopCountsWhatIsLost stops the listener while the analysis engine is blocked,
+// and checks that all undelivered events are counted.
 func TestRun_StopCountsWhatIsLost(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, func(n *node, c *Config) { n.gate, c.StopTimeout = make(chan struct{}), submitTimeout })

@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// originEscaper escapes colons, because the analysis ends an event's location at the
-// first unescaped one.
+// originEscaper escapes colons, because the analysis engine takes the first unescaped
+// colon as the end of an event's location.
 var originEscaper = strings.NewReplacer("|", "||", ":", "|:")
 
-// Origin returns the agent's name as it appears in events, "[007] (web-01) any", with
-// colons escaped.
+// Origin returns the text that identifies the agent in events, such as "[007] (web-01)
+// any", with colons escaped.
 func (p Peer) Origin() string {
 	return originEscaper.Replace("[" + p.ID + "] (" + p.Name + ") " + p.ShownAddress())
 }

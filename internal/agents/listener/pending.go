@@ -19,7 +19,7 @@ type pendingConns struct {
 	limit int
 
 	mu    sync.Mutex
-	list  *list.List // of pendingConn, oldest first
+	list  *list.List // elements are pendingConn, oldest first
 	freed chan struct{}
 }
 

@@ -21,9 +21,9 @@ type sender struct {
 	byAddress    bool // identified by address, since its messages carry no id
 }
 
-// An Opener has large buffers, so it returns to its pool right after decryption. The
-// text is copied to a right-sized buffer, because thousands of messages may be waiting
-// at once.
+// Pools for decryption. An Opener has large buffers and thousands of messages may be
+// waiting at once, so no message keeps its Opener: the text is copied to a buffer from
+// textBuffers, and the Opener goes straight back to its pool.
 var (
 	openers     = sync.Pool{New: func() any { return new(envelope.Opener) }}
 	textBuffers = sync.Pool{New: func() any { return new([]byte) }}
@@ -104,8 +104,8 @@ func (s *sender) refusal(err error, id []byte, from netip.Addr) refusal {
 	return badFormat(r.id, from)
 }
 
-// identify sets s to the agent with the given id, or to the agent at from if id is nil.
-// It checks client.keys for changes before refusing.
+// identify looks up the sending agent by id, or by source address if id is nil, and
+// stores it in s. It checks client.keys for changes before refusing.
 func (l *Listener) identify(s *sender, id []byte, from netip.Addr) error {
 	if s.agent != nil && s.byAddress == (id == nil) && (id == nil || string(id) == s.agent.id) && s.agent.registration.Load() == s.registration {
 		return nil
@@ -145,8 +145,8 @@ func (l *Listener) lookUp(s *sender, id []byte, from netip.Addr) error {
 		"(1408): Invalid ID %s for the source ip: '%s' (name '%s').", shown, from, name)}
 }
 
-// admit checks that no other connection holds the agent and, if configured, that the
-// message's counter is new. Errors are of type refusal.
+// admit checks that the agent isn't already using another connection and, if
+// configured, that the message's counter is new. Errors are of type refusal.
 func (l *Listener) admit(s *sender, c *conn, from netip.AddrPort, now time.Time, m envelope.Message) error {
 	_, isControl := m.IsControl()
 	if !l.claim(s.agent, c, from, now, isControl) {
@@ -159,7 +159,8 @@ func (l *Listener) admit(s *sender, c *conn, from netip.AddrPort, now time.Time,
 	return nil
 }
 
-// control passes a control message to the Handler, unless c has been replaced.
+// control passes a control message to the Handler, unless a newer connection of the
+// agent has replaced c.
 func (l *Listener) control(s *sender, c *conn, from netip.AddrPort, text []byte) {
 	if c != nil && c.replaced.Load() {
 		l.count.orphaned.Add(1)

@@ -14,8 +14,8 @@ import (
 )
 
 // TestRefusals_Recording replays messages that Wazuh accepted or refused, each on its
-// own connection, and compares the connection's state, the log and the events with the
-// recording.
+// own connection. It compares three things with the recording: whether the connection
+// is closed, the log and the events.
 func TestRefusals_Recording(t *testing.T) {
 	type step struct {
 		What, Name string
@@ -31,10 +31,10 @@ func TestRefusals_Recording(t *testing.T) {
 	n := start(t, keys, nil)
 	first := n.dial("tcp", keys)
 	first.sendWire([]byte(envelope.Ping))
-	first.expect(envelope.Pong) // the start-up log lines are written by now
+	first.expect(envelope.Pong) // the pong shows that the listener has finished logging its start
 	var events []string
 	for _, s := range steps[1:] {
-		if s.Socket == "queue/sockets/queue" && !strings.Contains(s.Datagram, "Agent stopped") { // package control sends this event
+		if s.Socket == "queue/sockets/queue" && !strings.Contains(s.Datagram, "Agent stopped") { // skip this event: package control sends it, not the listener
 			events = append(events, strings.TrimSuffix(s.Datagram, "\x00"))
 		}
 		if s.What != "case" {
@@ -118,8 +118,8 @@ func (m message) text(t *testing.T) string {
 	return text[len("RRRRRGGGGGGGGGG:LLLL:"):]
 }
 
-// TestReplay sends the exact bytes of recorded agents to the listener, and then sends
-// the recorded replies back through it.
+// TestReplay sends the exact bytes of recorded agents to the listener. It then has the
+// listener send the recorded replies, and checks that the agent receives them.
 func TestReplay(t *testing.T) {
 	type head struct {
 		Keys        []string

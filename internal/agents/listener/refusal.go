@@ -15,9 +15,9 @@ type refusal struct {
 	reason Reason
 	level  slog.Level
 	text   string // the log line
-	query  string // for Config.UnknownKey; "" for none
-	// undecrypted is set if decryption failed. Over TCP, this logs a second line that
-	// names the connection.
+	query  string // argument for Config.UnknownKey; "" if it isn't to be called
+	// undecrypted is set if decryption failed. Over TCP, a second log line then names
+	// the connection.
 	undecrypted bool
 }
 
@@ -30,7 +30,7 @@ func (r refusal) Error() string { return r.text }
 // Reason says why a message was refused.
 type Reason uint8
 
-// The reasons index Statistics.Refused.
+// Reasons for refusing a message. They are the indexes of Statistics.Refused.
 const (
 	Malformed    Reason = iota // the message is malformed or corrupt
 	UnknownAgent               // the id or address isn't in client.keys
@@ -64,7 +64,8 @@ func (l *Listener) requestKey(err error) {
 	}
 }
 
-// refuse counts and logs a refused message. connection is 0 for UDP.
+// refuse counts and logs a refused message. The last argument is the number of the TCP
+// connection, or 0 for UDP.
 func (l *Listener) refuse(err error, from netip.AddrPort, connection uint64) {
 	var r refusal
 	known := errors.As(err, &r)

@@ -35,7 +35,7 @@ type Listener struct {
 	handler  Handler
 	events   Events
 
-	life   context.Context // cancelled at shutdown to stop waiting for the analysis
+	life   context.Context // cancelled at shutdown to stop waiting for the analysis engine
 	kill   context.CancelFunc
 	window atomic.Pointer[submitWindow]
 	tasks  sync.WaitGroup // goroutines that serve connections
@@ -213,8 +213,8 @@ func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 	return nil
 }
 
-// housekeep, on every tick, reloads changed keys and closes connections that haven't
-// authenticated in time.
+// housekeep runs until stop is closed. On every tick it reloads client.keys if it has
+// changed, and closes connections that haven't authenticated in time.
 func (l *Listener) housekeep(ticks <-chan time.Time, stop <-chan struct{}) {
 	for {
 		select {

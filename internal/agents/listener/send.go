@@ -33,8 +33,8 @@ func (l *Listener) Send(id string, message []byte) error {
 	return l.sendTo(a, k, message)
 }
 
-// Reply is like Send, but only uses the connection that to describes. It returns
-// ErrNotConnected if the agent has since moved to another connection.
+// Reply is like Send, but only uses the connection that the given Peer describes. It
+// returns ErrNotConnected if the agent has since moved to another connection.
 func (l *Listener) Reply(to Peer, message []byte) error {
 	a := l.keys.byID([]byte(to.ID))
 	if a == nil {
@@ -97,7 +97,7 @@ type outbox struct {
 	writing bool // flush is running
 	closed  bool
 
-	current []byte // input of tryWrite; n is its result
+	current []byte // data for tryWrite to write; it stores the number of bytes written in n
 	n       int
 }
 

@@ -20,11 +20,11 @@ type counts struct {
 // Loss says why events were lost.
 type Loss uint8
 
-// The losses index Statistics.Lost.
+// Reasons for losing an event. They are the indexes of Statistics.Lost.
 const (
-	QueueFull Loss = iota // UDP events arrived faster than the analysis accepted them
-	Rejected              // the analysis returned an error
-	Stopped               // the analysis didn't accept them within StopTimeout
+	QueueFull Loss = iota // UDP events arrived faster than the analysis engine accepted them
+	Rejected              // the analysis engine returned an error
+	Stopped               // at shutdown, the engine didn't accept the events within StopTimeout
 	BadEvent              // the events were malformed
 	losses
 )

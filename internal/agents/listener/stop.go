@@ -23,7 +23,7 @@ func (l *Listener) stop(accepting <-chan struct{}) {
 	began := time.Now()
 	if l.udp != nil {
 		l.dismissUDP()
-		_ = l.udp.conn.SetReadDeadline(began.Add(leaveTime / 10)) // time to read queued datagrams
+		_ = l.udp.conn.SetReadDeadline(began.Add(leaveTime / 10)) // leave time to read the datagrams already received
 	}
 	for _, c := range l.connections() {
 		_ = c.tcp.SetReadDeadline(began.Add(l.c.StopTimeout))
@@ -45,7 +45,7 @@ func (l *Listener) stop(accepting <-chan struct{}) {
 	}
 	l.pending.closeIdle(time.Now())
 	for _, c := range l.connections() {
-		_ = c.tcp.SetReadDeadline(began.Add(l.c.StopTimeout)) // for connections that the first loop missed
+		_ = c.tcp.SetReadDeadline(began.Add(l.c.StopTimeout)) // also covers connections that were added after the loop above
 		_ = c.tcp.CloseWrite()
 	}
 	patience.Reset(l.c.StopTimeout)

@@ -91,8 +91,8 @@ func (d *udpServer) push(event []byte) {
 	}
 }
 
-// submit passes queued events to the analysis until the socket is closed and the queue
-// is empty.
+// submit passes queued events to the analysis engine until the socket is closed and the
+// queue is empty.
 func (d *udpServer) submit() {
 	var event []byte
 	for ok := true; ok; {

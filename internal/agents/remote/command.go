@@ -16,7 +16,7 @@ import (
 
 // answer handles one request on queue/sockets/remote: either a JSON command, or a
 // request for an agent such as "007 agent getconfig client". Each connection carries
-// one request. For an unknown agent, it is closed without a reply.
+// one request. If the agent is unknown, the connection is closed without a reply.
 func (s *Server) answer(ctx context.Context, conn *unixsock.Conn, request []byte) []byte {
 	conn.Hangup()
 	request = bytes.TrimSuffix(request, []byte{0})

@@ -47,7 +47,7 @@ const (
 )
 
 // Run sends queries until ctx ends. While the socket is unavailable, it retries the
-// current query with backoff and discards the others.
+// current query with backoff and discards the queued ones.
 func (k *KeyRequests) Run(ctx context.Context) error {
 	var conn net.Conn
 	defer func() {

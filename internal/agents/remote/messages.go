@@ -16,11 +16,12 @@ import (
 //
 //	(LOCATION) [SOURCE] XYZ ID TEXT
 //
-// The flags X, Y and Z select the recipients, and whether TEXT is an active response.
+// X, Y and Z are one-letter flags. They select the recipients and say whether TEXT is
+// an active response.
 type response struct {
 	toAll   bool
-	id      string // the recipient, unless toAll is set
-	message []byte // including the "#!-" prefix
+	id      string // id of the receiving agent, unless toAll is set
+	message []byte // message to send to the agents, including the "#!-" prefix
 }
 
 // parseResponse parses a datagram. ok is false if it is malformed or has no recipient.

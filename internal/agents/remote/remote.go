@@ -43,8 +43,8 @@ type Line interface {
 
 // Agents sends requests to agents. request.Client implements it.
 type Agents interface {
-	// Ask returns the agent's answer. The text of any error except
-	// listener.ErrUnknownAgent is sent to the socket's client.
+	// Ask sends a request to an agent and returns its answer. If it fails, the error's
+	// text is sent to the socket's client, except for listener.ErrUnknownAgent.
 	Ask(ctx context.Context, id string, text []byte) (answer []byte, err error)
 }
 
@@ -56,7 +56,7 @@ type Groups interface {
 // Config configures a Server.
 type Config struct {
 	Home     string
-	UID, GID int // owner of the sockets; negative keeps the process's own
+	UID, GID int // owner and group of the sockets; negative to leave them unchanged
 
 	Line     Line
 	Agents   Agents
@@ -64,7 +64,8 @@ type Config struct {
 	Counts   *traffic.Counts
 	Orphaned func() uint64 // counts control messages dropped because their connection had ended
 
-	// Settings are reported by getconfig. They also set the state file's interval.
+	// Settings are returned by the "getconfig" command. They also say how often the
+	// state file is written.
 	Settings config.Remote
 	Silence  config.Agents
 	Shared   config.SharedOptions
@@ -133,12 +134,13 @@ func (s *Server) Close() error {
 }
 
 const (
-	// maxMessage is the size limit of a request. It fits one chunk of an agent upgrade
-	// with its command.
+	// maxMessage is the size limit of a request, in bytes. It is large enough for a
+	// command that carries one chunk of an agent's upgrade package.
 	maxMessage = 64 << 10
 	// maxAnswer is the size limit of a reply.
 	maxAnswer = 64 << 10
-	// maxClients limits the connections to CommandSocket, including waiting requests.
+	// maxClients limits the connections to CommandSocket, including those that are
+	// waiting for an agent's answer.
 	maxClients = 4096
 	// readTime is how long a client may take to send its request.
 	readTime = 10 * time.Second

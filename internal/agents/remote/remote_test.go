@@ -154,7 +154,7 @@ func TestCommands_Recorded(t *testing.T) {
 			continue
 		}
 		asked++
-		request := strings.Replace(line.Request, "002", "003", 1) // must be an unknown agent, as in the recording
+		request := strings.Replace(line.Request, "002", "003", 1) // the recording's agent 002 was unknown, but ours exists, so use 003
 		answer, ok := w.ask(request)
 		want := ""
 		if line.Reply != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // pendingMessage is a message to retry because the agent's send queue was full, for
-// example during the push of a large file.
+// example while a large file is being sent to it.
 type pendingMessage struct {
 	id      string
 	message []byte
@@ -55,16 +55,17 @@ func (q *retryQueue) addLocked(l pendingMessage) bool {
 	return true
 }
 
-// addIfPending queues a message if its agent already has queued messages, which
-// preserves their order. It reports whether the message was queued.
+// addIfPending queues a message only if its agent already has queued messages, so that
+// it can't overtake them. It reports whether the message was queued.
 func (q *retryQueue) addIfPending(l pendingMessage) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.waiting[l.id] && q.addLocked(l)
 }
 
-// retry calls send for the queued messages and removes those for which it returns true.
-// After a false result it skips that agent's later messages.
+// retry calls send for each queued message, and removes the message if send returns
+// true. If send returns false, that agent's later messages are skipped, to keep them in
+// order.
 func (q *retryQueue) retry(send func(pendingMessage) (done bool)) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -27,13 +27,15 @@ func (s *Server) statistics() []byte {
 }
 
 const (
-	// maxAgents limits the number of agents in one getagentsstats reply.
+	// maxAgents limits the number of agents in one reply to the "getagentsstats"
+	// command.
 	maxAgents = 150
 	allAgents = `"all"`
 )
 
-// getAgentsStatistics returns the counters of the listed agents or, for "all", one page
-// of the agents after last_id. The code errMore means that more pages follow.
+// getAgentsStatistics returns the counters of the agents listed in the request. If the
+// request asks for "all" agents, it returns one page, starting after the id in
+// "last_id". The code errMore means that more pages follow.
 func (s *Server) getAgentsStatistics(_ context.Context, p *parameters) []byte {
 	var ids []agent.ID
 	code := 0

@@ -23,12 +23,13 @@ import (
 
 // Errors of Ask. Their texts are Wazuh's, and are sent to clients of the local socket.
 var (
-	// ErrBusy is returned if Config.MaxOpen requests stay in progress for
-	// Config.WaitTime.
+	// ErrBusy is returned if Config.MaxOpen requests are in progress and no slot
+	// becomes free within Config.WaitTime.
 	ErrBusy = errors.New("err Internal error")
 	// ErrCannotSend is returned for an agent without a live connection.
 	ErrCannotSend = errors.New("err Cannot send request")
-	// ErrAttempts is returned if a UDP agent acknowledges none of the attempts.
+	// ErrAttempts is returned if an agent on UDP doesn't acknowledge the request after
+	// Config.Attempts sends.
 	ErrAttempts = errors.New("err Maximum attempts exceeded")
 	// ErrTimeout is returned if the request was delivered but not answered in time.
 	ErrTimeout = errors.New("err Response timeout")
@@ -44,27 +45,27 @@ type Line interface {
 
 // Config configures a Client. Zero values select the defaults.
 type Config struct {
-	MaxOpen      int           // concurrent requests (remoted.request_pool); default 1024
-	WaitTime     time.Duration // wait for a free slot (remoted.request_timeout); default 10 s
-	ResponseTime time.Duration // wait for an answer (remoted.response_timeout); default 60 s
+	MaxOpen      int           // maximum concurrent requests (remoted.request_pool); default 1024
+	WaitTime     time.Duration // time to wait for a free slot (remoted.request_timeout); default 10 s
+	ResponseTime time.Duration // time to wait for an answer (remoted.response_timeout); default 60 s
 	RepeatTime   time.Duration // delay between attempts over UDP (remoted.request_rto_sec); default 1 s
 	Attempts     int           // attempts over UDP (remoted.max_attempts); default 4
 	Counts       *traffic.Counts
 	Log          *slog.Logger
 }
 
-// Client sends requests to agents and matches their answers. It is safe for concurrent
-// use.
+// Client sends requests to agents and pairs each answer with its request. It is safe
+// for concurrent use.
 type Client struct {
 	c          Config
 	line       Line
 	log        *slog.Logger
-	limitedLog *slog.Logger // rate-limited, for lines that agents can trigger
+	limitedLog *slog.Logger // rate-limited logger, for log messages that agents can trigger
 	slots      chan struct{}
 
 	mu   sync.Mutex
 	next uint32
-	open map[string]*call // by request counter in hex
+	open map[string]*call // requests in progress, indexed by their counter in hex
 }
 
 // call is a request in progress.
@@ -96,12 +97,13 @@ func New(c Config) *Client {
 	}
 }
 
-// Attach sets the Line used to send requests.
+// Attach sets the [Line] through which requests are sent to agents.
 func (d *Client) Attach(line Line) { d.line = line }
 
 // Ask sends a request to an agent and waits for the answer. The first word of text
-// names the agent's component. The error is listener.ErrUnknownAgent, one of this
-// package's errors, or the cause of ctx's cancellation.
+// names the agent's component that is to answer, such as "com". The error is
+// listener.ErrUnknownAgent, one of this package's errors, or the cause of ctx's
+// cancellation.
 func (d *Client) Ask(ctx context.Context, id string, text []byte) (answer []byte, err error) {
 	number, err := agent.ParseID(id)
 	if err != nil {
@@ -158,8 +160,9 @@ func (d *Client) remove(counter string) {
 	delete(d.open, counter)
 }
 
-// deliver sends the request once over TCP, or over UDP until the agent acknowledges or
-// answers it. It returns the answer if that arrives first.
+// deliver sends the request to the agent. Over TCP it sends it once. Over UDP it
+// repeats it until the agent acknowledges or answers it, and returns the answer if that
+// arrives before an acknowledgement.
 func (d *Client) deliver(ctx context.Context, to listener.Peer, id agent.ID, message []byte, q *call) ([]byte, error) {
 	for range d.c.Attempts {
 		if err := d.send(ctx, to, message); err != nil {
@@ -190,8 +193,8 @@ func (d *Client) deliver(ctx context.Context, to listener.Peer, id agent.ID, mes
 // fullPause is the time between two attempts to send to an agent whose queue is full.
 const fullPause = 50 * time.Millisecond
 
-// send sends a message, retrying for up to Config.WaitTime while the agent's queue is
-// full, as it may be during the push of a large file.
+// send sends a message, retrying for up to Config.WaitTime while the agent's send queue
+// is full. That can happen while a large file is being sent to the agent.
 func (d *Client) send(ctx context.Context, to listener.Peer, message []byte) error {
 	for began := time.Now(); ; {
 		err := d.line.Reply(to, message)

@@ -20,7 +20,7 @@ type fakeAgent struct {
 	err      error                                   // returned by Peer
 	onAsked  func(counter, text string, attempt int) // called for each request
 	attempts int
-	acks     int // acknowledgements of its answers
+	acks     int // number of acks that the Client sent for the agent's answers
 	full     int // number of upcoming sends that fail with ErrQueueFull
 }
 

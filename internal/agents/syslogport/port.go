@@ -30,7 +30,8 @@ var ErrNobodyAllowed = errors.New("(1501): IP or network must be present in sysl
 
 // Events receives the messages, in the form `2:192.0.2.1:TEXT`.
 type Events interface {
-	// Submit blocks while the analysis is behind. It must not retain message.
+	// Submit passes a message to the analysis engine, and blocks while the engine can't
+	// keep up. It must not retain message.
 	Submit(ctx context.Context, message []byte) error
 }
 
@@ -43,9 +44,9 @@ type Config struct {
 	Allowed []netip.Prefix
 	Denied  []netip.Prefix // takes precedence over Allowed
 
-	Connections int           // concurrent TCP connections; default 1024
-	QueueSize   int           // UDP messages queued for the analysis; default 131,072
-	StopTimeout time.Duration // how long Run waits for the analysis at shutdown; default 5 s
+	Connections int           // maximum number of open TCP connections; default 1024
+	QueueSize   int           // maximum number of queued UDP messages; default 131,072
+	StopTimeout time.Duration // how long Run waits for the analysis engine at shutdown; default 5 s
 
 	Health *status.Board // may be nil
 	Log    *slog.Logger
@@ -57,8 +58,9 @@ const (
 	maxWaitingBytes = 64 << 20
 	// udpBuffer is the requested size of the kernel's receive buffer.
 	udpBuffer = 4 << 20
-	// drainTime is how long queued datagrams are still read at shutdown. Over TCP, it
-	// is the extra time after StopTimeout for counting the remaining lines as lost.
+	// drainTime is how long reading continues at shutdown. Over UDP, it is the time for
+	// reading the datagrams already received. Over TCP, it is added to StopTimeout, so
+	// that the lines still unread then can be counted as lost.
 	drainTime = 100 * time.Millisecond
 )
 
@@ -69,14 +71,14 @@ type Port struct {
 	udp    *net.UDPConn
 	events Events
 
-	life    context.Context // cancelled at shutdown to stop waiting for the analysis
+	life    context.Context // cancelled at shutdown to stop waiting for the analysis engine
 	kill    context.CancelFunc
 	tasks   sync.WaitGroup
-	conns   admit.Conns[net.Conn] // a connection can be evicted until it sends its first byte
+	conns   admit.Conns[net.Conn] // open TCP connections; those that have sent nothing can be evicted
 	mu      sync.Mutex            // guards stopped, and is held while a connection is added
 	stopped bool
 
-	waiting *eventqueue.Queue // UDP messages waiting for the analysis
+	waiting *eventqueue.Queue // UDP messages waiting for the analysis engine
 	losses  status.Losses
 	refused *rate.Limiter
 	failing logging.Recurring
@@ -244,7 +246,8 @@ func appendEvent(dst []byte, origin string, message []byte) []byte {
 // origin formats an address as it appears in events, with colons escaped.
 func origin(a netip.Addr) string { return strings.ReplaceAll(a.String(), ":", "|:") }
 
-// submit passes an event to the analysis, blocking until it is accepted or rejected.
+// submit passes an event to the analysis engine, blocking until it is accepted or
+// rejected.
 func (p *Port) submit(event []byte) {
 	err := p.events.Submit(p.life, event)
 	if err == nil {

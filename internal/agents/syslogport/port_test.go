@@ -108,7 +108,7 @@ func TestRecording(t *testing.T) {
 		}
 		switch s.What {
 		case "UDP datagram":
-			if s.Text == "café" { // recorded in Latin-1
+			if s.Text == "café" { // the original input was encoded in Latin-1
 				s.Text = "caf\xe9"
 			}
 			write(t, byUDP, s.Text)
@@ -158,7 +158,7 @@ func TestEnter_SilentConnectionMakesRoom(t *testing.T) {
 }
 
 // TestRun_HandsOver checks that received messages are still delivered if the port stops
-// while the analysis is behind.
+// while they are waiting for the analysis engine.
 func TestRun_HandsOver(t *testing.T) {
 	for _, udp := range []bool{false, true} {
 		events := make(sink)

@@ -10,11 +10,11 @@ import (
 // Loss says why messages were lost.
 type Loss uint8
 
-// The losses index Statistics.Lost.
+// Reasons for losing a message. They are the indexes of Statistics.Lost.
 const (
 	TooLong   Loss = iota // the line was longer than 64 KiB
-	QueueFull             // UDP messages arrived faster than the analysis accepted them
-	Rejected              // the analysis returned an error, or the node stopped
+	QueueFull             // UDP messages arrived faster than the analysis engine accepted them
+	Rejected              // the analysis engine returned an error, or the node stopped
 	losses
 )
 
@@ -23,11 +23,11 @@ func (l Loss) String() string { return [...]string{"too long", "queue full", "re
 
 // Statistics holds a Port's counters since it was created.
 type Statistics struct {
-	Messages    uint64         // accepted by the analysis
-	Lost        [losses]uint64 // messages, by Loss
+	Messages    uint64         // messages accepted by the analysis engine
+	Lost        [losses]uint64 // lost messages, indexed by Loss
 	Drops       uint64         // datagrams that the kernel dropped because we read too slowly
 	Refused     uint64         // datagrams and connections from addresses that aren't allowed
-	TooMany     uint64         // connections closed because of Config.Connections
+	TooMany     uint64         // connections closed because the limit Config.Connections was reached
 	Connections int            // open TCP connections
 }
 

@@ -90,7 +90,7 @@ func (p *Port) drain(conn net.Conn) {
 // be truncated.
 func (p *Port) readLines(conn net.Conn, origin string) {
 	r := bufio.NewReaderSize(conn, maxLine)
-	_, _ = r.Peek(1) // the next read returns any error
+	_, _ = r.Peek(1) // wait for the first byte; the next read returns any error
 	p.conns.MarkBusy(conn)
 	var out []byte
 	for {

@@ -9,8 +9,8 @@ import (
 	"os"
 )
 
-// read moves datagrams into the queue, so that the kernel doesn't drop them while the
-// analysis is behind.
+// read moves datagrams into the queue, so that the kernel doesn't drop them when the
+// analysis engine can't keep up.
 func (p *Port) read() {
 	defer p.waiting.End()
 	buffer := make([]byte, maxLine)
@@ -41,7 +41,8 @@ func (p *Port) read() {
 	}
 }
 
-// submitWaiting passes queued messages to the analysis until the queue ends.
+// submitWaiting passes queued messages to the analysis engine until the queue is closed
+// and empty.
 func (p *Port) submitWaiting() {
 	var message []byte
 	for ok := true; ok; {

@@ -23,10 +23,10 @@ const (
 	Answer // answer to a request
 
 	Ack
-	ActiveResponse // any message from the socket queue/alerts/ar
+	ActiveResponse // an active response or other message forwarded from queue/alerts/ar
 	Request
-	PolicyDump // a request from the socket queue/alerts/cfgarq
-	File       // a piece of merged.mg, or its header or end mark
+	PolicyDump // a request to resend the results of an SCA policy (queue/alerts/cfgarq)
+	File       // a message of a merged.mg transfer: its start, a piece or its end
 	Discarded  // dropped because the agent reads too slowly
 	kinds
 )
