@@ -69,7 +69,7 @@ func (l *agentQueue) send(text string) error {
 	return l.broken
 }
 
-// sendToAgents sends each agent the message that text builds for it. Agents whose
+// sendToAgents calls text to build a message for each agent, and sends it. Agents whose
 // message was sent become affected items of r; the others become failed items.
 func (x *Changes) sendToAgents(ctx context.Context, r *result.Affected, agents []agentState, text func(a agentState) (string, error)) error {
 	if len(agents) == 0 {
@@ -99,7 +99,7 @@ func (x *Changes) sendToAgents(ctx context.Context, r *result.Affected, agents [
 }
 
 // keepActive returns the active agents and records the others in r as failed items. It
-// modifies all in place.
+// modifies the given slice in place.
 func keepActive(r *result.Affected, all []agentState) []agentState {
 	return slices.DeleteFunc(all, func(a agentState) bool {
 		if a.status != agent.Active {

@@ -25,10 +25,10 @@ const (
 
 // Database is a node's agent database.
 type Database interface {
-	// EachNode calls f for each agent in ids that exists, with the node it reports to.
-	// If ids is nil, it visits all agents, including the manager.
+	// EachNode calls f for each agent in ids that exists, with the name of the agent's
+	// cluster node. If ids is nil, it visits all agents, including the manager.
 	EachNode(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error
-	// Rows runs a read-only statement and calls each for every row.
+	// Rows runs a read-only statement and passes every row to the callback.
 	Rows(ctx context.Context, s query.Statement, each func(Row) error) error
 }
 

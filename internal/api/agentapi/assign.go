@@ -79,7 +79,8 @@ func groupToChange(c *dapi.Call, function string, named nameList) (string, error
 	return group, err
 }
 
-// movable returns the agents that the user may add to or remove from group.
+// movable returns the requested agents that the user may add to or remove from the
+// group.
 func (x *Changes) movable(ctx context.Context, c *dapi.Call, group string, agents nameList) (*scope, error) {
 	if !c.Permissions.Allows(modifyMember, groupID+":"+group) {
 		return nil, rbac.Denied(groupID, group)
@@ -100,8 +101,9 @@ func newAssignResult(group string, replace bool) *result.Affected {
 	return r
 }
 
-// mayJoin reports whether an agent with the groups in has can join group, and if not,
-// the error code. With replace, all its current groups must be in leavable.
+// mayJoin reports whether an agent can join a group and, if not, returns the error
+// code. The agent's current groups are given in has. If replace is set, the agent must
+// leave them, so all of them must be listed in leavable.
 func mayJoin(has []string, group string, replace bool, leavable []string) (fault.Code, bool) {
 	if replace {
 		for _, g := range has {
@@ -159,9 +161,12 @@ func (x *Changes) beginMembership(ctx context.Context, s *scope, r *result.Affec
 }
 
 // set applies the change and records each agent's outcome in r. If the database reports
-// a partial failure, set reads the groups again: an agent succeeded if asWanted accepts
-// its groups, is unknown if it was deleted meanwhile, and fails with the code otherwise
-// in any other case.
+// a partial failure, set reads the agents' groups again to find out which agents
+// failed:
+//   - An agent that was deleted meanwhile fails as unknown.
+//   - An agent whose groups asWanted rejects fails with the error code given as
+//     "otherwise".
+//   - All other agents succeeded.
 func (w *membership) set(ctx context.Context, r *result.Affected, mode string, data []agentdb.AgentGroups, otherwise fault.Code, asWanted func(now []string) bool) error {
 	if len(data) == 0 {
 		return nil

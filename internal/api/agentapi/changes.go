@@ -46,13 +46,13 @@ type States interface {
 // ChangeConfig describes the node that Changes operates on.
 type ChangeConfig struct {
 	Home          confine.Dir
-	Dir           string        // path of Home, needed for sockets
-	Reader        *API          // must use the same Home
+	Dir           string        // path of the Home directory, needed to connect to sockets
+	Reader        *API          // the read-only functions; must use the same Home
 	Groups        Memberships   // if nil, functions that need it fail with error 2005
 	States        States        // if nil, Reader's database is queried
 	Owner         groups.Owner  // owner of new files and directories
-	SendTimeout   time.Duration // for sending all messages of one request to agents; default 5 s
-	SocketTimeout time.Duration // for one exchange with a daemon; default 30 s
+	SendTimeout   time.Duration // time limit for sending a request's messages to agents; default 5 s
+	SocketTimeout time.Duration // time limit for one exchange with a daemon; default 30 s
 	Log           *slog.Logger  // if nil, nothing is logged
 }
 

@@ -124,7 +124,8 @@ func TestCommands_WithoutQueue(t *testing.T) {
 	w.expect(apiCall{function: restart, args: `{"agent_list": ["099", "007"]}`}, `| 1701 [099] | 1707 [007] `)
 }
 
-// A full queue costs a request one timeout, not one per agent.
+// If the socket's queue is full, a request waits for one timeout in total, not for one
+// per agent.
 func TestCommands_FullQueue(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(agentQueuePath), Net: "unixgram"})

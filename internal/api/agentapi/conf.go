@@ -86,8 +86,8 @@ func agentConfPage(text []byte, req *query.Request) (result.Object, error) {
 	return o, o.Set("affected_items", append([]json.RawMessage{}, items...))
 }
 
-// groupFile reads a file of the first group in groups. If the group has no ar.conf, it
-// reads the one that all groups share.
+// groupFile reads the named file from the directory of groups[0]. If ar.conf is
+// requested and the group has none, it reads the ar.conf that all groups share.
 func (a *API) groupFile(c *dapi.Call, groups []string, name string) ([]byte, error) {
 	group, err := a.firstGroup(c, groupRead, groups)
 	if err != nil {
@@ -168,8 +168,8 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 	return dataResult(allLines(string(text)))
 }
 
-// fileType returns the requested file type or, if there is none, derives it from the
-// file name. The type of ar.conf is arConfFile.
+// fileType returns the requested file type or, if none was requested, derives it from
+// the file name. The file ar.conf has a type of its own, named like the file.
 func fileType(name string, asked stringList) (string, error) {
 	if len(asked) > 0 && asked[0] != "" {
 		known := []string{typeConf, typeFiles, typeTrojans, typeRCL}

@@ -19,7 +19,7 @@ import (
 
 type deleteArgs struct {
 	Agents  nameList `json:"agent_list"`
-	Purge   bool     `json:"purge"` // don't keep a "removed" line in client.keys
+	Purge   bool     `json:"purge"` // don't keep the agent in client.keys marked as removed
 	Filters filters  `json:"filters"`
 	Q       string   `json:"q"`
 }
@@ -78,7 +78,8 @@ func (x *Changes) probeEnrolment(ctx context.Context) error {
 const maxParallelDeletes = 64
 
 // deleteEach removes agents concurrently and returns the IDs of the removed ones. It
-// sends the first request alone, and sends no more once the daemon has failed to reply.
+// waits for the first request to finish before it starts the others. Once the daemon
+// has failed to reply to a request, no more are sent.
 func (x *Changes) deleteEach(ctx context.Context, r *result.Affected, ids []agent.ID, purge bool) (gone []agent.ID, err error) {
 	var silent atomic.Pointer[error]
 	failures := make([]error, len(ids))
@@ -118,8 +119,8 @@ func (x *Changes) deleteEach(ctx context.Context, r *result.Affected, ids []agen
 	return gone, nil
 }
 
-// deleteOne removes one agent. refused reports whether failure came from the daemon's
-// reply rather than from the connection.
+// deleteOne removes one agent. refused is true if the daemon rejected the request, and
+// false on success or a connection error.
 func (x *Changes) deleteOne(ctx context.Context, id agent.ID, purge bool) (failure error, refused bool) {
 	request := enrolment.Message{Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: id.String(), Purge: purge}}
 	_, failure = x.askEnrolment(ctx, request, func(r *enrolment.Refusal) error {

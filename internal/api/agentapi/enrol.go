@@ -27,16 +27,17 @@ const (
 	minKeyLength = 64 // shortest key that add_agent accepts
 )
 
-// agentName matches valid agent names. Wazuh's enrolment daemon accepts any name, even
-// one that would corrupt client.keys.
+// agentName matches valid agent names. The check is needed because Wazuh's enrolment
+// daemon accepts any name, even one that would corrupt client.keys.
 var agentName = regexp.MustCompile(`^[A-Za-z0-9_.%-]+$`)
 
-// enrolKey matches valid agent keys, which are written to client.keys as well.
+// enrolKey matches valid agent keys. Like a name, an unchecked key could corrupt
+// client.keys.
 var enrolKey = regexp.MustCompile(`^[A-Za-z0-9]+$`)
 
 // askEnrolment sends one request to the enrolment daemon on a new connection. It fails
-// with error 1726 if the daemon is not running. If the daemon rejects the request,
-// refusal converts the rejection to an error.
+// with error 1726 if the daemon is not running. If the daemon rejects the request, the
+// refusal callback converts the rejection to an error.
 func (x *Changes) askEnrolment(ctx context.Context, request enrolment.Message, refusal func(*enrolment.Refusal) error) (enrolment.Answer, error) {
 	answer, err := registrar.Ask(ctx, x.cfg.Dir, x.cfg.SocketTimeout, request)
 	switch {
@@ -68,9 +69,9 @@ type forceArgs struct {
 	Registered json.RawMessage `json:"after_registration_time"`
 }
 
-// addAgent implements add_agent: it enrols an agent and returns its ID and its key in
-// import format. The enrolment daemon writes the database row after it has stored the
-// key.
+// addAgent implements add_agent: it enrols an agent and returns its ID and its key,
+// encoded for import on the agent. The enrolment daemon writes the database row after
+// it has stored the key.
 func (x *Changes) addAgent(ctx context.Context, c *dapi.Call, a addArgs) (result.Result, error) {
 	if err := requireMaster(c); err != nil {
 		return nil, err
@@ -105,8 +106,9 @@ func (x *Changes) addAgent(ctx context.Context, c *dapi.Call, a addArgs) (result
 	}})
 }
 
-// check validates a and converts it to the enrolment daemon's arguments. It rejects
-// anything that would corrupt client.keys, because Wazuh's daemon does not.
+// check validates the request's arguments and converts them to those of the enrolment
+// daemon. It rejects anything that would corrupt client.keys, because Wazuh's daemon
+// does no such validation.
 func (a addArgs) check() (n enrolment.Arguments, err error) {
 	wrong := func(argument, meaning string) (enrolment.Arguments, error) {
 		reason := fmt.Sprintf("argument %q is not a valid %s", argument, meaning)
@@ -150,8 +152,9 @@ func (a addArgs) check() (n enrolment.Arguments, err error) {
 	return n, nil
 }
 
-// withDefaults fills in the missing settings, because the daemon needs all or none.
-// Durations default to one hour. ok is false if a duration is invalid.
+// withDefaults fills in the missing "force" settings, because the enrolment daemon
+// needs either all of them or none. Durations default to one hour. ok is false if a
+// duration is invalid.
 func (f *forceArgs) withDefaults() (e enrolment.Force, ok bool) {
 	e, ok = enrolment.DefaultForce(), true
 	if f.Enabled != nil {

@@ -96,7 +96,8 @@ func TestDeleteAgents(t *testing.T) {
 		t.Error(diff)
 	}
 	r.requests = nil
-	// Filters and a query combine. With "*", agents that don't match are not reported.
+	// An agent must match both the filters and the query. With "*" as the agent list,
+	// agents that don't match are not reported as failed.
 	w.expect(apiCall{function: deleting, args: `{"agent_list": "*", "filters": {"status": "all", "older_than": "0s"}, "q": "id<9;group=web"}`}, `"001" "003" "006" "008" `)
 	w.expect(apiCall{function: deleting, args: `{"agent_list": ["001"], "filters": {"older_than": "1x"}}`}, "Error 1411 - Invalid time frame: 1x")
 	if len(r.requests) != 4 {

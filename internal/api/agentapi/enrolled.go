@@ -17,8 +17,9 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// keysSettle is the minimum age at which client.keys is cached. A newer file could
-// change again without getting a new modification time.
+// keysSettle is how long client.keys must have been unchanged before its content is
+// cached. A file that was just written could change again without getting a new
+// modification time.
 const keysSettle = 2 * time.Second
 
 // keyFile caches the set of agent IDs in client.keys.
@@ -73,8 +74,8 @@ func (x *Changes) allAgents() ([]string, error) {
 	return names, nil
 }
 
-// lookupID parses text and reports whether the ID is in have. It accepts only the
-// canonical form, padded to three digits.
+// lookupID parses an agent ID and reports whether it is in the given set. It accepts
+// only the canonical form, padded to three digits.
 func lookupID(have map[agent.ID]struct{}, text string) (agent.ID, bool) {
 	id, err := agent.ParseID(text)
 	if err != nil || id.String() != text {
@@ -84,8 +85,8 @@ func lookupID(have map[agent.ID]struct{}, text string) (agent.ID, bool) {
 	return id, ok
 }
 
-// enrolled returns the IDs in texts that have a key. It records the manager (error
-// 1703) and unknown IDs (error 1701) in r as failed items.
+// enrolled parses the given agent IDs and returns those that are in client.keys. It
+// records the manager (error 1703) and unknown IDs (error 1701) in r as failed items.
 func (x *Changes) enrolled(texts []string, r *result.Affected) ([]agent.ID, error) {
 	have, err := x.keys.enrolled(x.cfg.Home)
 	if err != nil {

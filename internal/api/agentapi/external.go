@@ -28,9 +28,9 @@ type Foreign interface {
 	EachNode(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error
 }
 
-// External adapts a Foreign database, of any SQLite version, to Database. It fetches
-// rows page by page, so a row that changes meanwhile may appear twice or not at all, as
-// in Wazuh.
+// External adapts a [Foreign] database to the [Database] interface. It works with any
+// SQLite version. It fetches rows page by page, so a row that changes meanwhile may
+// appear twice or not at all, as in Wazuh.
 type External struct{ Foreign }
 
 const (
@@ -50,7 +50,8 @@ func (e External) Rows(ctx context.Context, s query.Statement, each func(Row) er
 	return pagedSource{e.Foreign}.Rows(ctx, s, each)
 }
 
-// pagedSource adapts an SQLQuerier to source by fetching rows page by page.
+// pagedSource implements the [source] interface on an SQLQuerier by fetching rows page
+// by page.
 type pagedSource struct{ SQLQuerier }
 
 // Rows implements source.

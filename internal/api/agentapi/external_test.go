@@ -20,7 +20,7 @@ import (
 // fakeForeign is a Foreign database with a limit on its reply size.
 type fakeForeign struct {
 	*agentdb.Store
-	maxReply int // bytes per reply
+	maxReply int // maximum reply size in bytes
 	queries  int
 	err      error
 	reply    string // if set, returned instead of rows

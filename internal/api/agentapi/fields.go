@@ -47,8 +47,8 @@ var agentFields = []query.Field{
 	{Name: "group_config_status", Column: "group_config_status"},
 	{Name: "mergedSum", Column: "merged_sum"},
 	{Name: "configSum", Column: "config_sum"},
-	// Hidden, because Wazuh's filter on this field lets a user guess a key piece by
-	// piece.
+	// This field is hidden because filtering on it, which Wazuh allows, lets a user
+	// guess an agent's key piece by piece.
 	{Name: "internal_key", Column: "internal_key", Hidden: true},
 }
 

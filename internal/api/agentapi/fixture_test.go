@@ -32,17 +32,18 @@ type fixture struct {
 	sent    chan string // messages received on the agent queue
 }
 
-// recordedGroups holds the groups of agents 001 to 012 at the start of the recording.
+// recordedGroups holds the groups that agents 001 to 012 had when the replies were
+// recorded from Wazuh.
 var recordedGroups = [][]string{
 	{"default", "web"}, {"default", "db"}, {"default", "web", "db"}, {"default"},
 	{"default"}, {"default", "web"}, {"default", "db"}, {"default", "web", "db"},
 	{"default"}, {"default"}, {"default", "web"}, {"default", "db"},
 }
 
-// newFixture creates a node with the recorded agents: 1 to 4 report to m3, 5 to 8 to
-// w3, 9 and 10 to w4, and 11 to the absent w9. Agent 7 is disconnected and 12 has never
-// connected. All have keys, but the database contains only the agents for which has
-// returns true.
+// newFixture creates a node with the agents of the recorded Wazuh cluster: 1 to 4
+// belong to node m3, 5 to 8 to w3, 9 and 10 to w4, and 11 to w9, which isn't connected.
+// Agent 7 is disconnected and 12 has never connected. All have keys, but the database
+// contains only the agents that the "has" callback accepts.
 func newFixture(t *testing.T, node string, has func(id int) bool) *fixture {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -177,7 +178,8 @@ func (w *fixture) read(name string) string {
 	return string(text)
 }
 
-// listen creates the agent queue and forwards its messages to w.sent.
+// listen opens the socket that takes messages for agents, and forwards the messages to
+// w.sent.
 func (w *fixture) listen() {
 	w.Helper()
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(agentQueuePath), Net: "unixgram"})

@@ -60,10 +60,10 @@ type overviewCounts struct {
 type groupCount struct {
 	index  map[string]int
 	counts []int
-	key    []byte // scratch: the current row's values as a JSON object
+	key    []byte // scratch buffer for the current row's values as a JSON object
 }
 
-// add counts a row by the values that start at column.
+// add counts a row. The values to group by start at the given column index.
 func (g *groupCount) add(w *rowWriter, r Row, column int) {
 	g.key = w.append(g.key[:0], shifted{r, column})
 	at, known := g.index[string(g.key)]

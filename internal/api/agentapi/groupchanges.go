@@ -21,8 +21,9 @@ type createArgs struct {
 }
 
 // createGroup implements create_group. It creates the directory and then the database
-// row, so that agents can be assigned immediately. A crash in between is harmless: rows
-// are reconciled with the directories (docs/agents.md#the-database-follows-the-files).
+// row, so that agents can be assigned immediately. A crash in between is harmless: the
+// database is later updated to match the group directories
+// (docs/agents.md#the-database-follows-the-files).
 func (x *Changes) createGroup(ctx context.Context, c *dapi.Call, a createArgs) (result.Result, error) {
 	if err := requireMaster(c); err != nil {
 		return nil, err
@@ -65,7 +66,7 @@ func (x *Changes) ensureRow(ctx context.Context, db Memberships, name string) {
 	if err == nil && !slices.Contains(names, name) {
 		err = db.InsertGroup(ctx, name)
 	}
-	var refused *agentdb.QueryError // a concurrent insert won
+	var refused *agentdb.QueryError // this error means that the row was inserted concurrently
 	if err != nil && !errors.As(err, &refused) {
 		x.cfg.Log.Warn("Can't add a new group to the agent database; the next comparison with etc/shared adds it.", slog.String("group", name), slog.Any("error", err))
 	}
@@ -76,8 +77,8 @@ type deleteGroupsArgs struct {
 }
 
 // deleteGroups implements delete_groups. It removes each directory and then its
-// database row, which unassigns the agents. After a crash in between, reconciliation
-// removes the row.
+// database row, which unassigns the agents. After a crash in between, the row is
+// removed when the database is next compared with the group directories.
 func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroupsArgs) (result.Result, error) {
 	if err := requireMaster(c); err != nil {
 		return nil, err
@@ -130,7 +131,7 @@ func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroups
 func (x *Changes) deleteRow(ctx context.Context, name string) {
 	db, err := x.memberships()
 	if err != nil {
-		return // the process that owns the database reconciles its rows
+		return // the process that owns the database will remove the row itself
 	}
 	if err := db.DeleteGroup(ctx, name); err != nil {
 		x.cfg.Log.Warn("Can't remove a deleted group from the agent database; the next comparison with etc/shared removes it.", slog.String("group", name), slog.Any("error", err))

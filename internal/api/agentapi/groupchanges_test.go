@@ -60,7 +60,8 @@ func TestGroup_Lifecycle(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	w.put("etc/shared/agent-template.conf", "<agent_config>\n</agent_config>\n")
 	w.expect(apiCall{function: create, args: `{"group_id": "new"}`}, `{"message":"Group 'new' created."}`)
-	// Agents can be assigned immediately, without waiting for reconciliation.
+	// Agents can be assigned to the new group immediately, without waiting for the next
+	// scan of the group directories.
 	w.expect(apiCall{function: assign, args: `{"group_list": ["new"], "agent_list": ["009", "010"]}`}, `"009" "010" `)
 	w.expect(apiCall{function: assign, args: `{"group_list": ["new"], "agent_list": ["005"], "replace": true, "replace_list": "*"}`}, `"005" `)
 	if diff := cmp.Diff([][]string{{"new"}, {"default", "new"}}, [][]string{w.groupsOf(5), w.groupsOf(9)}); diff != "" {
@@ -104,8 +105,8 @@ func TestAssign_MaxGroups(t *testing.T) {
 	last := names[agent.MaxGroups]
 	w.expect(apiCall{function: assign, args: `{"group_list": ["` + last + `"], "agent_list": ["009", "010"]}`}, `"009" | 1737 [010] `)
 	w.expect(apiCall{function: assign, args: `{"group_list": ["` + last + `"], "agent_list": ["009", "010"]}`}, `| 1737 [010] | 1751 [009] `)
-	// With "*", agents that are already in the group are not reported, but agents with
-	// too many groups are.
+	// With "*" as the agent list, agents that are already in the group don't count as
+	// failed, but agents with too many groups do.
 	w.expect(apiCall{function: assign, args: `{"group_list": ["` + last + `"], "agent_list": "*"}`},
 		`"001" "002" "003" "004" "005" "006" "007" "008" "011" "012" | 1737 [010] `)
 }
@@ -177,7 +178,7 @@ func TestChanges_Refused(t *testing.T) {
 		function, args, _ := strings.Cut(args, " ")
 		for _, broadcasting := range []bool{false, true} {
 			o := w.ask(apiCall{function: function, args: args, permissions: white, broadcasting: broadcasting})
-			if broadcasting && o.Err == nil { // the result must be empty
+			if broadcasting && o.Err == nil { // a broadcast may succeed, but only with an empty result
 				if got := w.summary(o); got != "" {
 					t.Errorf("%s %s, of all nodes: got %s", function, args, got)
 				}
@@ -220,8 +221,8 @@ func TestChanges_WithoutDatabase(t *testing.T) {
 	}
 }
 
-// racing wraps Memberships and calls before ahead of each SetGroups, to simulate a
-// concurrent change.
+// racing wraps Memberships to simulate a concurrent change: it runs a callback just
+// before each SetGroups.
 type racing struct {
 	Memberships
 	before func()

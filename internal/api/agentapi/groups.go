@@ -128,8 +128,9 @@ func (a *API) wantedGroups(c *dapi.Call, named []string, r *result.Affected) (fu
 	return func(name string) bool { return slices.Contains(v.Allowed, name) }, nil
 }
 
-// groupItems returns the wanted groups in the database, sorted by name, each with its
-// agent count and file hashes. A group without a directory has no hashes.
+// groupItems returns the groups in the database for which wanted returns true, sorted
+// by name, each with its agent count and file hashes. A group without a directory has
+// no hashes.
 func (a *API) groupItems(ctx context.Context, wanted func(name string) bool, sum sumFunc) ([]json.RawMessage, error) {
 	if a.cfg.Database == nil {
 		return nil, errNoDatabase

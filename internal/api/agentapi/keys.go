@@ -26,8 +26,8 @@ func (p *permit) withoutManager(r *result.Affected) {
 	}
 }
 
-// listColumns queries columns for the permitted agents except the manager, and adds one
-// item per agent to r.
+// listColumns reads the given columns of all permitted agents except the manager, and
+// adds one item per agent to r.
 func (a *API) listColumns(ctx context.Context, c *dapi.Call, named []string, r *result.Affected, columns []string, item func(Row) json.RawMessage) (result.Result, error) {
 	p, err := a.readable(ctx, c, named)
 	if err != nil {
@@ -79,7 +79,7 @@ func (a *API) syncGroup(ctx context.Context, c *dapi.Call, args namedArgs) (resu
 	if err != nil {
 		return nil, err
 	}
-	hashes := map[string]string{} // current hash by comma-separated group list
+	hashes := map[string]string{} // caches the hash of merged.mg for each list of groups
 	return a.listColumns(ctx, c, args.Agents, r, []string{"id", "`group`", "merged_sum"}, func(row Row) json.RawMessage {
 		text, has := string(row.AppendText(nil, 1)), string(row.AppendText(nil, 2))
 		wanted, known := hashes[text]

@@ -16,7 +16,8 @@ import (
 // defaultLimit is the page size for a request without a limit.
 const defaultLimit = 500
 
-// filters maps a field name to its accepted values. A row must match one of them.
+// filters maps a field name to its accepted values. A row passes a filter if the field
+// has one of the values.
 type filters map[string]stringList
 
 // stringList is an argument that accepts a single value or an array of values.
@@ -117,8 +118,8 @@ func (a *API) rowReader() rowReader { return rowReader{a.cfg.Database} }
 // rowEncoder appends a row to dst as a JSON object.
 type rowEncoder func(dst []byte, r Row) []byte
 
-// page returns the requested page of rows and the total number of matching rows. If
-// none is true, it only validates the request and returns no rows.
+// page returns the requested page of rows and the total number of matching rows. If the
+// parameter "none" is true, it only validates the request and returns no rows.
 func (d rowReader) page(ctx context.Context, t *query.Table, w *query.Where, req *query.Request, fields []*query.Field, item rowEncoder, none bool) (items []json.RawMessage, total int, err error) {
 	if req.Distinct || w.Plain(req) {
 		s, err := w.Rows(req, fields)
@@ -237,7 +238,8 @@ const (
 	typicalRowBytes = 1 << 10 // enough for most rows
 )
 
-// add calls text to append to the arena and returns the appended bytes.
+// add passes the arena's buffer to the callback, which appends to it, and returns the
+// appended bytes.
 func (s *arena) add(text func(dst []byte) []byte) []byte {
 	if cap(s.free)-len(s.free) < typicalRowBytes {
 		s.free = make([]byte, 0, max(min(2*cap(s.free), maxArenaBlock), minArenaBlock))
@@ -248,13 +250,14 @@ func (s *arena) add(text func(dst []byte) []byte) []byte {
 }
 
 // total returns the number of rows that match the request, ignoring its limit. got is
-// the number of rows in the page, which often makes a query unnecessary.
+// the number of rows in the fetched page; if that was the last page, no query is
+// needed.
 func (d rowReader) total(ctx context.Context, w *query.Where, req *query.Request, fields []*query.Field, got int) (int, error) {
 	if (got > 0 || req.Offset == 0) && (req.Limit == 0 || got < req.Limit) {
 		return req.Offset + got, nil
 	}
 	if !req.Distinct {
-		if n, ok := d.source.(sized); ok && w.Empty() { // count(*) costs as much as reading 100 rows
+		if n, ok := d.source.(sized); ok && w.Empty() { // avoid count(*): it costs as much as reading 100 rows
 			return n.Size(), nil
 		}
 		fields = nil

@@ -17,9 +17,9 @@ var errNoDatabase = fault.New(fault.Unspecified, "this node has no agent databas
 
 // permit is the set of agents that a request may read.
 type permit struct {
-	all     bool       // all agents; ids is then empty
-	ids     []agent.ID // otherwise these agents, all of which exist
-	except  []agent.ID // complement of ids if no agents were named; used if it is shorter
+	all     bool       // all agents are permitted; ids is then empty
+	ids     []agent.ID // the permitted agents, all of which exist
+	except  []agent.ID // agents not in ids, if the request named none; shortens the SQL
 	unknown []string   // named in the request but nonexistent
 	denied  []string   // named in the request but not permitted
 }
@@ -54,7 +54,8 @@ func (a *API) readable(ctx context.Context, c *dapi.Call, named []string) (permi
 	if named != nil {
 		return p, a.splitByExistence(ctx, &p, verdict.Allowed)
 	}
-	// verdict.Allowed is a subsequence of all, so one pass splits all.
+	// verdict.Allowed keeps the order of the full agent list, so a single loop can
+	// split that list into permitted and denied agents.
 	for _, id := range all {
 		if len(p.ids) < len(verdict.Allowed) && verdict.Allowed[len(p.ids)] == id.String() {
 			p.ids = append(p.ids, id)

@@ -160,14 +160,15 @@ func replayParts(t *testing.T, r recorded, world func(node string) *fixture) (co
 		whole.args = arguments(t, ownPart(t, r, elsewhere))
 		sum = merged(w.ask(whole), sum)
 	}
-	// Skip the merged reply if nothing was merged: Wazuh returns the first reply to a
-	// request without arguments, and a request with node_id has only one.
+	// Don't compare the merged reply if Wazuh merged nothing. For a request without
+	// arguments it returns only the first node's reply, and a request with node_id goes
+	// to only one node.
 	if sum == (result.Outcome{}) || string(r.Arguments) == "{}" || strings.Contains(string(r.Arguments), "node_id") {
 		return compared
 	}
 	want := decoded(t, r.Reply)
 	for _, o := range []result.Outcome{want, sum} {
-		if a, ok := o.Result.(*result.Affected); ok { // failures of nodes come from routing, not from this package
+		if a, ok := o.Result.(*result.Affected); ok { // ignore failed nodes: package dapi adds those, not this package
 			a.Failed = slices.DeleteFunc(a.Failed, func(f result.Failure) bool {
 				return slices.ContainsFunc(f.IDs, func(id result.ID) bool { return strings.HasPrefix(id.String(), "w") })
 			})

@@ -83,8 +83,8 @@ func (x *Changes) restartAll(ctx context.Context, r *result.Affected, s *scope) 
 	return x.sendToAgents(ctx, r, keepActive(r, found), restartText)
 }
 
-// restartByNode implements restart_agents_by_node. The node that routes the request
-// supplies the list of agents that report to this node.
+// restartByNode implements restart_agents_by_node. The node that forwarded the request
+// has already set agent_list to the agents that are connected to this node.
 func (x *Changes) restartByNode(ctx context.Context, c *dapi.Call, a agentListArgs) (result.Result, error) {
 	if !c.Permissions.Allows("cluster:read", nodeID+":"+c.Node) {
 		return nil, rbac.Denied(nodeID, c.Node)

@@ -83,8 +83,9 @@ func rootkitTrojans(text string) []rootkitTrojan {
 	return list
 }
 
-// audit is a parsed system audit policy. The first control has no name: it holds the
-// checks that precede the first title and is usually empty.
+// audit is a parsed system audit policy. Each title in the file starts a control, which
+// is a named list of checks. Controls[0] has no name: it holds the checks before the
+// first title and is usually empty.
 type audit struct {
 	Vars     map[string]string `json:"vars"`
 	Controls []auditControl    `json:"controls"`

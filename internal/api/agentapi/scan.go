@@ -42,7 +42,8 @@ func (x *Changes) scanFunctions() []dapi.Function {
 
 // scan returns the handler of syscheck.run or rootcheck.run. Like Wazuh, the handler
 // also sends the message to the manager and to enrolled agents that are not in this
-// node's database. Of the enrolled agents, it fails only those known to be inactive.
+// node's database. An enrolled agent is reported as inactive only if the database says
+// so.
 func (x *Changes) scan(action string, messages result.Affected) func(context.Context, *dapi.Call, agentListArgs) (result.Result, error) {
 	return func(ctx context.Context, c *dapi.Call, a agentListArgs) (result.Result, error) {
 		r := messages

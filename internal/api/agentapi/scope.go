@@ -48,10 +48,10 @@ type scope struct {
 	kind   string
 	ids    []string
 	denied []string
-	named  bool // the user named them, so all failures are reported
+	named  bool // the user named the items, so all failures are reported
 }
 
-// resolveScope applies the user's permissions to the agents or groups in asked. It
+// resolveScope applies the user's permissions to the requested agents or groups. It
 // fails with error 4000 if the user named some and all of them are denied.
 func (x *Changes) resolveScope(ctx context.Context, c *dapi.Call, action, kind string, asked nameList) (*scope, error) {
 	ask := rbac.Query{Action: action, Type: kind}
@@ -81,8 +81,9 @@ func (x *Changes) resolveScope(ctx context.Context, c *dapi.Call, action, kind s
 	return s, nil
 }
 
-// finish completes the failed items of r. If the user named the items, it adds the
-// denied ones. Otherwise it removes the failures with the hidden codes.
+// finish finalises the failed items of r. If the user named the agents or groups, it
+// adds the denied ones. If the user asked for all, it instead drops the failures whose
+// error code is listed in hidden.
 func (s *scope) finish(r *result.Affected, hidden ...fault.Code) {
 	if !s.named {
 		r.Failed = slices.DeleteFunc(r.Failed, func(f result.Failure) bool { return slices.Contains(hidden, f.Err.Code) })
@@ -93,8 +94,9 @@ func (s *scope) finish(r *result.Affected, hidden ...fault.Code) {
 	}
 }
 
-// fail adds a failed item to r. There can be very many, so it finds an existing failure
-// by its code alone and allocates no new error.
+// fail adds a failed item to r. A request can have very many failed items, so fail
+// avoids allocating an error for each: it adds the ID to an existing failure with the
+// same code.
 func fail(r *result.Affected, code fault.Code, id string) {
 	for i := range r.Failed {
 		if f := &r.Failed[i]; f.Err.Code == code && f.Err.Extra == nil {

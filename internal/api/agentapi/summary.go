@@ -132,12 +132,13 @@ func (a *API) distinct(ctx context.Context, c *dapi.Call, args distinctArgs) (re
 	return r, err
 }
 
-// countField is the count column that follows the grouping fields.
+// countField describes the "count" column, which grouped selects after the fields that
+// it groups by.
 var countField = query.Field{Name: "count", Column: "count(*)", Kind: query.Number}
 
 // grouped counts agents by the values of the named fields, or of all fields if names is
-// empty. The items are ordered by their first agent. total is the number of agents, not
-// of items.
+// empty. It returns one item per combination of values, ordered by the first agent that
+// has the combination. total is the number of agents, not of items.
 func (a *API) grouped(ctx context.Context, p *permit, req *query.Request, names []string) (items []json.RawMessage, total int, err error) {
 	table := a.agentTable()
 	if len(names) == 0 {

@@ -32,7 +32,8 @@ var taskFields = []query.Field{
 	{Name: "error_message", Column: "ERROR_MESSAGE"},
 }
 
-// taskFilters maps the filters that are not named after a field to their fields.
+// taskFilters maps a filter's name to the field that it tests, where the two names
+// differ.
 var taskFilters = map[string]string{"task_list": "task_id", "agent_list": "agent_id"}
 
 type tasksArgs struct {

@@ -16,8 +16,9 @@ type removeArgs struct {
 	Agents nameList `json:"agent_list"`
 }
 
-// mayLeave reports whether an agent with the groups in has can leave group, and if not,
-// the error code. An agent cannot leave the default group if that is its only group.
+// mayLeave reports whether an agent can leave a group and, if not, returns the error
+// code. The agent's current groups are given in has. An agent cannot leave the default
+// group if that is its only group.
 func mayLeave(has []string, group string) (fault.Code, bool) {
 	switch {
 	case !slices.Contains(has, group):
@@ -28,8 +29,8 @@ func mayLeave(has []string, group string) (fault.Code, bool) {
 	return 0, true
 }
 
-// without returns has without group. Like the database, it falls back to the default
-// group if no group remains.
+// without returns a copy of an agent's group list with one group removed. Like the
+// database, it falls back to the default group if no group remains.
 func without(has []string, group string) []string {
 	left := slices.DeleteFunc(slices.Clone(has), func(g string) bool { return g == group })
 	if len(left) == 0 {
@@ -59,7 +60,7 @@ func (x *Changes) removeFromGroup(ctx context.Context, c *dapi.Call, a removeArg
 		return nil, err
 	}
 	defer w.unlock()
-	if len(w.ids) == 0 { // a broadcast request drops a denied agent silently
+	if len(w.ids) == 0 { // happens if a broadcast request names an agent that is denied
 		return nil, fault.New(fault.UnknownAgent, nil)
 	}
 	if !x.isGroup(group) {
@@ -106,10 +107,11 @@ func firstFailure(r *result.Affected) error {
 	return nil
 }
 
-// leave removes each agent in data from its listed groups, of which it must be a
-// member.
+// leave removes each agent in data from the groups listed for it. The agent must be a
+// member of these groups.
 func (w *membership) leave(ctx context.Context, r *result.Affected, data []agentdb.AgentGroups) error {
-	// A group that was deleted meanwhile has no members, which counts as success.
+	// If the group was deleted meanwhile, the agent is no longer a member, which counts
+	// as success.
 	return w.set(ctx, r, agentdb.GroupsRemove, data, fault.NotInGroup, func(now []string) bool {
 		return !slices.Contains(now, data[0].Groups[0]) || data[0].Groups[0] == agent.DefaultGroup
 	})
@@ -161,9 +163,9 @@ func (x *Changes) removeFromGroups(ctx context.Context, c *dapi.Call, a removeAr
 	return r, nil
 }
 
-// groupsToLeave returns the groups in asked that the agent can leave, in order of
+// groupsToLeave returns the requested groups that the agent can leave, in order of
 // removal, and records the others in r as failed items. It handles the default group
-// last, because leaving it depends on which groups remain.
+// last, because an agent can leave that group only if another one remains.
 func (x *Changes) groupsToLeave(has, asked []string, r *result.Affected) (leaves []string) {
 	asked = slices.Clone(asked)
 	if i := slices.Index(asked, agent.DefaultGroup); i >= 0 {

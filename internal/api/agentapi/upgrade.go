@@ -23,7 +23,8 @@ import (
 // (docs/protocol/agent-functions.md#upgrades).
 const upgradeSocket = "queue/tasks/upgrade"
 
-// Initial number of agents per request to the upgrade module.
+// Number of agents per request to the upgrade module, when starting upgrades and when
+// fetching their results. It is halved if the module fails with moduleTooMany.
 const (
 	upgradeChunk = 500
 	resultChunk  = 97
@@ -98,8 +99,8 @@ func (x *Changes) upgradeResult(ctx context.Context, c *dapi.Call, a upgradeResu
 }
 
 // runUpgradeCommand sends a command to the upgrade module for the active agents that
-// match the filters, at most chunk agents per request. The errors in perAgent become
-// failed items; any other error fails the request.
+// match the filters. The parameter chunk limits the number of agents per request. The
+// errors in perAgent become failed items; any other error fails the request.
 func (x *Changes) runUpgradeCommand(ctx context.Context, c *dapi.Call, r *result.Affected, a upgradeArgs, command string, chunk int, p upgradeParameters, perAgent ...fault.Code) (result.Result, error) {
 	s, err := x.resolveScope(ctx, c, "agent:upgrade", agentID, a.Agents)
 	if err != nil {
@@ -257,8 +258,8 @@ func addTasks(r *result.Affected, tasks []upgradeTask, perAgent []fault.Code, zo
 	return nil
 }
 
-// inUTC converts a timestamp of the upgrade module from zone to UTC. It returns any
-// other value unchanged.
+// inUTC converts a timestamp of the upgrade module from the given time zone to UTC. A
+// value that is not a timestamp is returned unchanged.
 func inUTC(value json.RawMessage, zone *time.Location) json.RawMessage {
 	at, err := time.ParseInLocation(`"2006/01/02 15:04:05"`, string(value), zone)
 	if err != nil {

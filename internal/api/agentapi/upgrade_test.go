@@ -67,8 +67,8 @@ func TestUpgradeResult(t *testing.T) {
 	}
 }
 
-// If the upgrade module cannot forward a request, it is retried with fewer agents. A
-// persistent or malformed error fails the request.
+// If the upgrade module cannot forward a request to the task manager, the request is
+// retried with fewer agents. It fails if the error persists or the reply is malformed.
 func TestUpgrade_ModuleErrors(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	w.expect(apiCall{function: upgraded, args: `{}`}, "Error 1013 - "+strings.TrimPrefix(w.summary(w.ask(apiCall{function: upgraded, args: `{}`})), "Error 1013 - "))

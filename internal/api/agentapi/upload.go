@@ -26,9 +26,11 @@ const (
 	confRoot = "agent_config"
 	confMode = 0o660
 
-	// checker is Wazuh's program that validates an agent.conf. It is optional.
+	// checker is the path of Wazuh's program that validates an agent.conf. It need not
+	// be installed.
 	checker = "bin/verify-agent-conf"
-	// Limits on the checker's run time and on the bytes kept of its output.
+	// Limits on how long the checker may run and on how many bytes of its output are
+	// kept.
 	checkerTimeout   = 20 * time.Second
 	maxCheckerOutput = 4 << 10
 
