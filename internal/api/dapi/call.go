@@ -15,13 +15,15 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// This file is the path of one call, from top to bottom. A request of a local program
-// enters at Handle or Forward. A request of another node enters at link.serve.
+// This file follows one API call from request to answer, in reading order. A request
+// from a local program enters at Handle or Forward. A request from another node enters
+// at link.serve.
 
-// Handle answers a request of a local program (`dapi`, docs/protocol/dapi.md#routing).
-// It passes the answer to send, in one or more pieces; the answer counts against
-// Config.AnswerBytes until send returns. The error is that of send, the context's
-// cause, or a *fault.Error if the request is malformed or the node is busy.
+// Handle answers a request from a local program (the `dapi` command,
+// docs/protocol/dapi.md#routing). It passes the answer to the send callback, in one or
+// more pieces; the answer counts against Config.AnswerBytes until send returns. Handle
+// returns send's error, the context's cause, or a *fault.Error if the request is
+// malformed or the node is busy.
 func (m *Master) Handle(ctx context.Context, client string, request []byte, send func(answer ...[]byte) error) error {
 	leave, err := m.admit(local, len(request))
 	if err != nil {
@@ -39,8 +41,9 @@ func (m *Master) Handle(ctx context.Context, client string, request []byte, send
 	return send(answer.raw...)
 }
 
-// Forward is like Handle, but has the named worker answer (`dapi_fwd`). It returns
-// error 3022 if that worker isn't connected or disconnects before it answers.
+// Forward is like Handle, but passes the request to the named worker (the `dapi_fwd`
+// command). It returns error 3022 if that worker isn't connected or disconnects before
+// it answers.
 func (m *Master) Forward(ctx context.Context, client, node string, request []byte, send func(answer ...[]byte) error) error {
 	err := m.relay(ctx, client, node, request, send)
 	if errors.Is(err, errGone) {
@@ -59,8 +62,8 @@ func (w *Worker) Handle(ctx context.Context, client string, request []byte, send
 	return err
 }
 
-// relay passes a request to another node and that node's answer to send. It decodes
-// neither.
+// relay forwards a request to another node and passes that node's answer to the send
+// callback. It decodes neither the request nor the answer.
 func (e *engine) relay(ctx context.Context, client, node string, request []byte, send func(...[]byte) error) error {
 	l := e.link(node)
 	if l == nil {
@@ -81,18 +84,20 @@ func (e *engine) relay(ctx context.Context, client, node string, request []byte,
 // job is a decoded request that this node is answering.
 type job struct {
 	*Request
-	asker  string  // name of the node that sent it, or local
-	record *Record // its entry in Status.Last
+	asker  string  // name of the node that sent the request, or the constant local
+	record *Record // the request's entry in Status.Last
 }
 
-// reply is the answer of one node: decoded in outcome, encoded in raw, or both.
+// reply is the answer of one node. It holds the decoded form (outcome), the encoded
+// form (raw), or both.
 type reply struct {
 	outcome result.Outcome
 	raw     session.Pieces
-	release func() // returns its bytes to the answers quota; may be nil
+	release func() // stops counting the reply against Config.AnswerBytes; may be nil
 }
 
-// done releases the reply's bytes. Every reply needs this call.
+// done stops counting the reply against Config.AnswerBytes. It must be called for every
+// reply.
 func (r reply) done() {
 	if r.release != nil {
 		r.release()
@@ -170,8 +175,8 @@ func (e *engine) fanOut(ctx context.Context, j *job, p plan) []reply {
 	return replies
 }
 
-// askNode has the node of hop run its part of a request. It decodes the answer unless
-// keepRaw is set.
+// askNode sends hop.Node its part of a request and waits for the answer. It decodes the
+// answer unless keepRaw is set.
 func (e *engine) askNode(ctx context.Context, part *job, hop *Hop, keepRaw bool) (reply, error) {
 	l := e.link(hop.Node)
 	if l == nil {
@@ -194,8 +199,9 @@ func (e *engine) askNode(ctx context.Context, part *job, hop *Hop, keepRaw bool)
 }
 
 // nodeFailed returns the outcome for a node that gave no usable answer. If the node has
-// disconnected, or is one of many, the error carries the node's name as its ID. Merging
-// turns such an error into a failed item and keeps the results of the other nodes.
+// disconnected, or if several nodes were asked (many is true), the error lists the
+// node's name in its IDs. Merging turns such an error into a failed item and keeps the
+// results of the other nodes.
 func (e *engine) nodeFailed(r *Request, hop *Hop, err error, many bool) result.Outcome {
 	var f *fault.Error
 	switch {
@@ -226,14 +232,15 @@ func (e *engine) merge(j *job, p plan, replies []reply) reply {
 		return reply{outcome: result.Outcome{Result: emptyResult(p.failed)}}
 	}
 	merged, rest := replies[0].outcome, replies[1:]
-	if p.named <= 1 { // like Wazuh, return only the first answer to an unaddressed broadcast
+	if p.named <= 1 { // the request names no nodes: like Wazuh, return only the first answer
 		rest = nil
 	}
 	for _, next := range rest {
 		bothOK := merged.Err == nil && next.outcome.Err == nil
 		if merged = result.Merge(merged, next.outcome); bothOK && merged.Err != nil {
 			e.logBadAnswer(j, "answers cannot be merged", merged.Err)
-			// Not wrapped: the asker gets the generic error 1000, without the details.
+			// The error is deliberately not wrapped, so the client gets the generic
+			// error 1000 without the details.
 			merged = e.failed(j.Request, errors.New("merge answers: "+merged.Err.Error()))
 			break
 		}
@@ -250,8 +257,8 @@ func (e *engine) merge(j *job, p plan, replies []reply) reply {
 	}}
 }
 
-// emptyResult returns the answer to a request that no node is left to run. Like Wazuh, it
-// uses the messages of the node list.
+// emptyResult returns the answer for a request when no node is left to run it. Like
+// Wazuh, it uses the messages of get_nodes_info.
 func emptyResult(failed []result.Failure) *result.Affected {
 	return &result.Affected{
 		Failed:  failed,
@@ -261,8 +268,8 @@ func emptyResult(failed []result.Failure) *result.Affected {
 	}
 }
 
-// encode fills in r.raw unless another node has encoded the reply already. If the bytes
-// exceed the answers quota, the reply becomes a "busy" error.
+// encode fills in r.raw unless another node has encoded the reply already. If the
+// encoded reply would exceed Config.AnswerBytes, it is replaced by a "busy" error.
 func (e *engine) encode(j *job, r reply) reply {
 	if r.raw != nil {
 		return r

@@ -102,7 +102,8 @@ func TestCut(t *testing.T) {
 				if e == nil || e.Code != c.want {
 					t.Errorf("got %s %v", got.answer, got.err)
 				}
-				// A request on a 4.7.5 node can't be cancelled remotely.
+				// The function must have stopped, unless it runs on a Wazuh 4.7.5 node
+				// that is still connected: such a node can't be told to cancel.
 				if !plain || c.cut == c.ran || c.ran == "m3" {
 					synctest.Wait()
 					if n := sleeping.of(c.ran); n != 0 {
@@ -118,7 +119,7 @@ func TestCut(t *testing.T) {
 	}
 }
 
-// When the asker cancels, the work stops on all nodes.
+// When the client cancels a request, the work stops on all nodes.
 func TestAskerGone(t *testing.T) {
 	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
@@ -152,7 +153,8 @@ func TestAskerGone(t *testing.T) {
 	})
 }
 
-// A request carries its remaining time, so no node works longer than the asker waits.
+// A request carries its remaining time, so no node works on it for longer than the
+// client waits.
 func TestDeadlineTravels(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Timeout = 30 * time.Second })
@@ -178,7 +180,7 @@ func TestDeadlineTravels(t *testing.T) {
 	})
 }
 
-// An answer that arrives after the timeout is rejected and leaves nothing behind.
+// An answer that arrives after the timeout is rejected and leaks no resources.
 func TestLateAnswer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Timeout = 5 * time.Second })

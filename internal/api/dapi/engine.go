@@ -22,13 +22,13 @@ type Config struct {
 	Node     string    // name of this node
 	Ready    Readiness // state of the daemons that functions depend on
 	Fallback Fallback  // runs functions that aren't in the registry; may be nil
-	Single   bool      // distributed_api.enabled is false: run every request on this node
+	Single   bool      // run every request on this node (distributed_api.enabled is false)
 
 	Queue        QueueConfig
-	Timeout      time.Duration // how long an asker waits (timeout_dapi_request); 0 means 200 s
+	Timeout      time.Duration // maximum wait for an answer (timeout_dapi_request); 0 means 200 s
 	RequestBytes int           // maximum size of a request; 0 means 32 MiB
 	AnswerBytes  int64         // maximum total size of the answers in memory; 0 means 100 MiB
-	Owed         int           // maximum of unanswered requests per peer node; 0 means 1,024
+	Owed         int           // maximum number of unanswered requests per peer; 0 means 1,024
 
 	Log     *slog.Logger
 	Metrics *status.Registry
@@ -50,7 +50,7 @@ func (c Config) withDefaults() Config {
 // Master is the master's end of the distributed API.
 type Master struct{ *engine }
 
-// NewMaster returns a Master that runs the functions of r. The function nodes must
+// NewMaster returns a Master that runs the functions in r. The nodes callback must
 // return the names of the connected nodes: the master first, then the workers in the
 // order in which they connected.
 func NewMaster(cfg Config, r *Registry, agents Agents, nodes func() []string) *Master {
@@ -65,17 +65,18 @@ type Worker struct{ *engine }
 // NewWorker returns a Worker that runs the functions of r.
 func NewWorker(cfg Config, r *Registry) *Worker { return &Worker{newEngine(cfg, r)} }
 
-// Special names of askers.
+// Special names for the sender of a request (the "asker"). Other senders go by their
+// node name.
 const (
-	local      = ""       // all programs on this node
-	masterName = "master" // the master as a worker sees it, whatever its node name
+	local      = ""       // any program on this node
+	masterName = "master" // a worker's name for the master, whatever its real node name
 )
 
 // engine holds the state of a Master or a Worker.
 type engine struct {
 	cfg      Config
 	master   bool
-	planner  planner // only on the master
+	planner  planner // used only on the master
 	registry *Registry
 	ready    readiness
 
@@ -88,14 +89,15 @@ type engine struct {
 
 	life    context.Context // cancelled by Close
 	end     context.CancelFunc
-	running *runners.Pool // functions, including those that outlive their deadline
+	running *runners.Pool // running functions, including those past their deadline
 
 	mu    sync.Mutex
-	links map[string]*link // by name of the peer; a worker has only masterName
+	links map[string]*link // indexed by peer name; on a worker the only key is masterName
 }
 
-// maxIdle is the number of goroutines kept for running functions. A new goroutine has to
-// grow its stack first, which makes BenchmarkMaster_Ask a tenth slower.
+// maxIdle is the number of idle goroutines that are kept for running functions. Reusing
+// them avoids growing a new stack for each call, which would make BenchmarkMaster_Ask
+// 10% slower.
 const maxIdle = 16
 
 func newEngine(cfg Config, r *Registry) *engine {
@@ -113,15 +115,15 @@ func newEngine(cfg Config, r *Registry) *engine {
 	return e
 }
 
-// Close fails the requests that wait for a running function, and waits for these
-// functions to return. Call it after the last request has been accepted.
+// Close fails all requests that are waiting for a running function, and then waits for
+// those functions to return. Call it once no more requests can arrive.
 func (e *engine) Close() {
 	e.end()
 	e.running.Wait()
 }
 
-// Offer implements member.Exchange. The peer can be asked while the returned function
-// runs.
+// Offer implements member.Exchange. Requests can be sent to the peer for as long as the
+// returned function runs.
 func (e *engine) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	l := newLink(e, s, mux)
 	return func(ctx context.Context) {
@@ -132,7 +134,7 @@ func (e *engine) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		<-ctx.Done()
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		if e.links[name] == l { // else the peer has reconnected already
+		if e.links[name] == l { // if it differs, the peer has reconnected already
 			delete(e.links, name)
 		}
 	}

@@ -53,7 +53,8 @@ func TestFanOut_MergesInOneAnswer(t *testing.T) {
 	})
 }
 
-// For a user who may not read a disconnected node, the errors match Wazuh's.
+// If a node is disconnected and the user has no permission to read it, the errors are
+// the same as Wazuh's.
 func TestFanOut_DeniedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -124,8 +125,8 @@ func TestFanOut_NoNodes(t *testing.T) {
 	})
 }
 
-// A node that disconnects while it works becomes a failed item beside the other nodes'
-// results.
+// A node that disconnects while it runs the request becomes a failed item. The other
+// nodes' results are kept.
 func TestFanOut_NodeDisconnects(t *testing.T) {
 	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)

@@ -171,7 +171,7 @@ func shuffle(_ context.Context, c *Call, args struct {
 	Millis map[string]int   `json:"millis"`
 	Items  map[string][]int `json:"items"`
 }) (result.Result, error) {
-	time.Sleep(time.Duration(args.Millis[c.Node]) * time.Millisecond) // synctest time
+	time.Sleep(time.Duration(args.Millis[c.Node]) * time.Millisecond) // runs on synctest's fake clock
 	a := &result.Affected{}
 	for _, n := range args.Items[c.Node] {
 		if n < 0 {
@@ -187,7 +187,7 @@ func shuffle(_ context.Context, c *Call, args struct {
 func stuck(_ context.Context, _ *Call, args struct {
 	Seconds int `json:"seconds"`
 }) (result.Result, error) {
-	time.Sleep(time.Duration(args.Seconds) * time.Second) // synctest time
+	time.Sleep(time.Duration(args.Seconds) * time.Second) // runs on synctest's fake clock
 	return &result.Affected{}, nil
 }
 

@@ -119,8 +119,8 @@ func TestHostile_Answers(t *testing.T) {
 	}
 }
 
-// A dapi_res that names an unknown string, or holds Wazuh's error text instead of an
-// ID, fails the request at once.
+// If dapi_res names an unknown chunked transfer, or holds Wazuh's error text instead of
+// a transfer ID, the request fails at once.
 func TestHostile_NoString(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)

@@ -15,10 +15,11 @@ import (
 // Commands between nodes, with their payloads.
 const (
 	cmdRequest = "dapi"     // "ID request"
-	cmdResult  = "dapi_res" // "ID SID": the answer is in the long string SID
+	cmdResult  = "dapi_res" // "ID SID": the answer was sent as the chunked transfer SID
 	cmdError   = "dapi_err" // "ID error": the request couldn't be run
 
-	// Only between Testudo nodes (docs/protocol/extensions.md).
+	// The following commands are used only between Testudo nodes
+	// (docs/protocol/extensions.md).
 	cmdTimed  = "t_dapi"     // "ID milliseconds request"
 	cmdAnswer = "t_dapi_res" // "ID answer"
 	cmdEnd    = "t_dapi_end" // "ID": cancel the request
@@ -31,7 +32,7 @@ const owedBytes = 64 << 20
 var errGone = errors.New("the node is not connected")
 
 // link carries requests over one session, in both directions. This file sends requests
-// and receives their answers; serve.go does the opposite.
+// and receives their answers; serve.go answers the peer's requests.
 type link struct {
 	e *engine
 	s *session.Session
@@ -42,14 +43,14 @@ type link struct {
 
 	mu      sync.Mutex
 	owed    map[string]*pending // our requests that the peer hasn't answered, by ID
-	bytes   int64               // total size of owed
+	bytes   int64               // total size of the requests in owed
 	serving map[string]*served  // the peer's requests that it can cancel, by ID
 }
 
 // pending is a request that the peer hasn't answered yet.
 type pending struct {
 	id    string
-	asker string // name of the node that it came from, or local
+	asker string // name of the node that sent the request, or the constant local
 	size  int64
 	done  chan response // buffered; receives at most one value
 }
@@ -76,7 +77,8 @@ func newLink(e *engine, s *session.Session, mux *session.Mux) *link {
 	return l
 }
 
-// peer returns the name under which the other node counts as an asker.
+// peer returns the name under which the other node's requests are counted against the
+// limits.
 func (l *link) peer() string {
 	if l.e.master {
 		return l.s.Name()
@@ -119,7 +121,7 @@ func (l *link) ask(ctx context.Context, asker string, request []byte, id *string
 	}
 }
 
-// hold counts a received answer against the answers quota and returns it as a reply.
+// hold counts a received answer against Config.AnswerBytes and returns it as a reply.
 func (l *link) hold(q *pending, data session.Pieces) (reply, error) {
 	release, err := l.e.answers.hold(q.asker, data.Len())
 	if err != nil {
@@ -145,8 +147,8 @@ func (l *link) askError(ctx context.Context, err error) error {
 	return err
 }
 
-// open registers a pending request. It returns fault.Busy if the peer already owes too
-// many answers.
+// open registers a pending request. It returns fault.Busy if the peer already has too
+// many of our requests to answer.
 func (l *link) open(asker string, size int) (*pending, error) {
 	q := &pending{id: session.NewID(), asker: asker, size: int64(size), done: make(chan response, 1)}
 	l.mu.Lock()
@@ -165,13 +167,13 @@ func (l *link) forget(q *pending) {
 	defer l.mu.Unlock()
 	l.removeLocked(q)
 	select {
-	case end := <-q.done: // arrived after ask gave up
+	case end := <-q.done: // release an answer that arrived after ask gave up
 		end.done()
 	default:
 	}
 }
 
-// removeLocked removes q from the owed requests. The caller holds l.mu.
+// removeLocked removes q from the unanswered requests. The caller holds l.mu.
 func (l *link) removeLocked(q *pending) {
 	if _, open := l.owed[q.id]; open {
 		delete(l.owed, q.id)
@@ -179,8 +181,9 @@ func (l *link) removeLocked(q *pending) {
 	}
 }
 
-// deliver completes the pending request id with the result of end, and reports whether
-// there was such a request. If not, it doesn't call end.
+// deliver completes the pending request that has the given ID, using the response that
+// the callback builds. If there is no such request, it returns false without calling
+// the callback.
 func (l *link) deliver(id string, end func(q *pending) response) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -193,8 +196,9 @@ func (l *link) deliver(id string, end func(q *pending) response) bool {
 	return true
 }
 
-// send sends a request and returns the peer's first reply. A Testudo peer also gets the
-// time until the deadline.
+// send sends a request and returns the peer's immediate reply, which is an
+// acknowledgement or already the answer. A Testudo peer is also told the time left
+// until the deadline.
 func (l *link) send(ctx context.Context, id string, request []byte) ([]byte, error) {
 	command, head := cmdRequest, id+" "
 	if l.s.PeerHas(session.FeatureCalls) {
@@ -212,16 +216,16 @@ func (l *link) sendCancel(id string) {
 		return
 	}
 	l.tryGo(l.cancelling, func(ctx context.Context) {
-		_, _ = l.s.Request(ctx, cmdEnd, []byte(id)) // on failure the deadline stops the request
+		_, _ = l.s.Request(ctx, cmdEnd, []byte(id)) // if this fails, the request still ends at its deadline
 	})
 }
 
-// maxNotices limits the "busy" errors in flight to one peer, and likewise the
-// cancellations.
+// maxNotices limits how many "busy" errors can be in flight to one peer. The same limit
+// applies separately to cancellations.
 const maxNotices = 64
 
-// tryGo runs send as a task of the session, holding a slot of the semaphore kind. It
-// returns false if no slot is free.
+// tryGo runs send in a goroutine of the session, which holds a slot of the given
+// semaphore. It returns false if no slot is free.
 func (l *link) tryGo(kind chan struct{}, send func(context.Context)) bool {
 	select {
 	case kind <- struct{}{}:
@@ -238,7 +242,8 @@ func (l *link) tryGo(kind chan struct{}, send func(context.Context)) bool {
 	return true
 }
 
-// handleResult handles dapi_res, an answer that was sent as a long string.
+// handleResult handles the dapi_res command, which names the chunked transfer that
+// holds an answer.
 func (l *link) handleResult(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	id, sid, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
@@ -251,7 +256,8 @@ func (l *link) handleResult(_ context.Context, s *session.Session, payload []byt
 	return l.answered(string(id), data, err)
 }
 
-// handleAnswer handles t_dapi_res, an answer in a single frame.
+// handleAnswer handles the t_dapi_res command, which carries a whole answer in a single
+// frame.
 func (l *link) handleAnswer(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	id, data, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
@@ -274,8 +280,8 @@ func (l *link) answered(id string, data session.Pieces, err error) (session.Repl
 	return session.OK("Response forwarded to worker"), nil
 }
 
-// unknown replies to an answer that matches no pending request, usually because it is
-// late.
+// unknown builds the reply to an answer that matches no pending request, usually
+// because the answer came too late.
 func (l *link) unknown(id string) (session.Reply, error) {
 	l.s.Log().Debug("Dropped an answer to an unknown or expired request", "id", logging.Cut(id))
 	if l.e.master {
@@ -284,7 +290,8 @@ func (l *link) unknown(id string) (session.Reply, error) {
 	return session.OK("Response forwarded to worker"), nil
 }
 
-// handleError handles dapi_err, the peer's reason for not running a request.
+// handleError handles the dapi_err command, with which the peer reports why it couldn't
+// run a request.
 func (l *link) handleError(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	id, text, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {

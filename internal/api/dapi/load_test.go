@@ -14,7 +14,8 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// frozen connects a node that blocks on its first request until thaw is called.
+// frozen connects a node that hangs on the first request it receives, until the
+// returned function is called.
 func (w *world) frozen(name string) (thaw func()) {
 	w.t.Helper()
 	block := make(chan struct{})
@@ -33,7 +34,8 @@ func (w *world) frozen(name string) (thaw func()) {
 	return thaw
 }
 
-// A frozen node delays only the requests sent to it, and these fail by their deadline.
+// A node that hangs delays only the requests sent to it, and these fail no later than
+// their deadline.
 func TestThousandCallsWithOneNodeFrozen(t *testing.T) {
 	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
@@ -116,8 +118,8 @@ func TestSlowFunctionDelaysNobody(t *testing.T) {
 	})
 }
 
-// A request beyond the limit fails at once with error 3090, whether it starts on the
-// master or on a worker.
+// A request that exceeds the queue limit fails at once with error 3090, whether it
+// starts on the master or on a worker.
 func TestBusy(t *testing.T) {
 	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, func(c *Config) { c.Queue = QueueConfig{Running: 2, Open: 20, OpenAll: 40} })
@@ -144,7 +146,7 @@ func TestBusy(t *testing.T) {
 	})
 }
 
-// A worker with too many unanswered requests gets no more.
+// The master sends no more requests to a worker that has left too many unanswered.
 func TestBusy_TooManyUnanswered(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Owed = 10 })
@@ -191,8 +193,8 @@ func TestLargeAnswer(t *testing.T) {
 	})
 }
 
-// Many concurrent long answers all arrive, although a session limits its open long
-// strings.
+// Many concurrent large answers all arrive, although a session allows only a few
+// chunked transfers at a time.
 func TestManyLongAnswers(t *testing.T) {
 	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)
@@ -216,8 +218,8 @@ func TestManyLongAnswers(t *testing.T) {
 	})
 }
 
-// A 4.7.5 node that floods a full queue gets an immediate reply to each request, even
-// if it doesn't accept the dapi_err messages.
+// A Wazuh 4.7.5 node that keeps sending to a full queue gets an immediate reply to each
+// request, even if it never acknowledges the master's dapi_err messages.
 func TestBusy_Flood(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Queue = QueueConfig{Open: 1} })
@@ -248,7 +250,8 @@ func TestBusy_Flood(t *testing.T) {
 	})
 }
 
-// An answer larger than Config.AnswerBytes of any node on its path becomes error 3090.
+// An answer is replaced by error 3090 if it exceeds Config.AnswerBytes on any node that
+// it passes through.
 func TestTooLargeAnswer(t *testing.T) {
 	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, func(c *Config) { c.AnswerBytes = 1 << 20 })

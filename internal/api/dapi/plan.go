@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Arguments that determine the nodes of a request.
+// Names of the arguments that determine which nodes run a request.
 const (
 	argAgent  = "agent_id"
 	argAgents = "agent_list"
@@ -23,26 +23,27 @@ const (
 
 const noNode = "unknown" // node name of an agent that has never connected
 
-// isNoNode reports whether name means "no node". The name "unknown" doesn't if a
-// connected worker has it.
+// isNoNode reports whether an agent's node name means that the agent has no node. That
+// is true of "" and of "unknown", unless a connected worker really is called "unknown".
 func isNoNode(name string, connected []string) bool {
 	return name == "" || name == noNode && !slices.Contains(connected, name)
 }
 
-// AgentNode pairs an agent with the node that it reports to.
+// AgentNode pairs an agent with the cluster node that it connects to.
 type AgentNode struct {
 	ID   agent.ID
-	Node string // "" or "unknown" if there is none
+	Node string // "" or "unknown" if the agent has no node
 }
 
-// Agents looks up which nodes agents report to.
+// Agents looks up the cluster node of each agent.
 type Agents interface {
 	// NodesOf returns the existing agents among ids, sorted by ID. A nil ids means all
 	// agents.
 	NodesOf(ctx context.Context, ids []agent.ID) ([]AgentNode, error)
 }
 
-// share names a node that gets a request, and the agents that it handles.
+// share is one node's part of a request: the node's name and the agents that it
+// handles.
 type share struct {
 	node   string
 	agents []string
@@ -52,19 +53,19 @@ type share struct {
 type plan struct {
 	here   bool // run on this node without a fan-out; the other fields are empty
 	shares []share
-	named  int              // nodes that the arguments name or imply; answers are merged only if above 1
-	failed []result.Failure // named nodes that are unknown or denied
+	named  int              // number of nodes the arguments select; answers are merged only if > 1
+	failed []result.Failure // requested nodes that are unknown or that the user may not read
 }
 
 // passThrough reports whether a single node's answer is the whole answer. Such an answer
 // is relayed without being decoded.
 func (p plan) passThrough() bool { return len(p.shares) == 1 && len(p.failed) == 0 }
 
-// planner makes the plans for requests of type distributed_master.
+// planner decides which nodes run a request of type distributed_master.
 type planner struct {
 	own    string
 	agents Agents
-	nodes  func() []string // see NewMaster
+	nodes  func() []string // returns the connected nodes; see NewMaster
 }
 
 // plan selects the nodes for a request. An error fails the whole request.
@@ -131,7 +132,8 @@ func argument(args result.Object, name string) (json.RawMessage, bool) {
 	return v, v != nil && string(v) != "null"
 }
 
-// stringList decodes a list of strings or a single string. The string "*" sets all.
+// stringList decodes a list of strings or a single string. The result "all" is true if
+// the value is the single string "*".
 func stringList(name string, v json.RawMessage) (list []string, all bool, err error) {
 	var one string
 	if json.Unmarshal(v, &one) == nil {
@@ -143,8 +145,8 @@ func stringList(name string, v json.RawMessage) (list []string, all bool, err er
 	return list, false, nil
 }
 
-// candidates returns the nodes that the arguments select, in merge order. An empty
-// result means all nodes.
+// candidates returns the nodes that the arguments select, in the order in which their
+// answers are merged. An empty result means all nodes.
 func (p planner) candidates(ctx context.Context, r *Request, t targets) ([]share, error) {
 	switch {
 	case t.hasAgents:
@@ -212,8 +214,8 @@ func group(list []AgentNode) (shares []share) {
 	return shares
 }
 
-// absent returns the requested agents that don't exist. The master gets them and
-// reports them as failed.
+// absent returns the requested agents that don't exist. They are assigned to the
+// master, which reports them as failed.
 func absent(t targets, found []AgentNode) (list []string) {
 	if t.allAgents {
 		return nil
@@ -241,8 +243,8 @@ func addShare(shares []share, node string, agents []string) []share {
 	return shares
 }
 
-// nodesWithAgents returns every node that an agent reports to, in descending order of
-// name.
+// nodesWithAgents returns every node that has at least one agent, in descending order
+// of name.
 func (p planner) nodesWithAgents(ctx context.Context) (shares []share, err error) {
 	found, err := p.agents.NodesOf(ctx, nil)
 	if err != nil {
@@ -255,7 +257,7 @@ func (p planner) nodesWithAgents(ctx context.Context) (shares []share, err error
 	return shares, nil
 }
 
-// assignOrphans moves the agents that have no node into the master's share.
+// assignOrphans assigns the agents that have no node to the master.
 func (p planner) assignOrphans(shares []share) []share {
 	var out []share
 	connected := p.nodes()
@@ -268,8 +270,8 @@ func (p planner) assignOrphans(shares []share) []share {
 	return out
 }
 
-// authorise keeps the nodes that exist and that the user may read. Nodes that the
-// request didn't name are dropped silently.
+// authorise restricts the plan to nodes that exist and that the user may read. A
+// removed node counts as failed only if the request named it.
 func (p planner) authorise(r *Request, out *plan, named bool) error {
 	connected := p.nodes()
 	var names []string
@@ -282,7 +284,7 @@ func (p planner) authorise(r *Request, out *plan, named bool) error {
 		}
 	}
 	known := r.Nodes
-	if len(known) == 0 { // the request has no node list
+	if len(known) == 0 { // the request doesn't list the cluster's nodes
 		known = connected
 	}
 	verdict, err := r.Permissions.Filter(rbac.Query{
@@ -305,8 +307,9 @@ func (p planner) authorise(r *Request, out *plan, named bool) error {
 	return nil
 }
 
-// keep restricts the plan to allowed nodes. A named node that isn't known becomes a
-// failed item. A known node that isn't connected fails the whole request.
+// keep restricts the plan to the allowed nodes. A requested node that isn't a known
+// member of the cluster becomes a failed item. A known node that isn't connected fails
+// the whole request.
 func (p *plan) keep(allowed, known, connected []string, named bool) error {
 	var kept []share
 	var absent []string
@@ -344,12 +347,13 @@ func (p *plan) keep(allowed, known, connected []string, named bool) error {
 	return nil
 }
 
-// partOf returns the copy of r for one node: marked as routed, without the node
-// argument, and with only that node's agents.
+// partOf returns the copy of r that is sent to one node. The copy is marked as already
+// routed, has no node argument, and lists only that node's agents.
 func partOf(r *Request, s share) *Request {
 	part := *r
 	part.FromCluster = true
-	// Drop null targets, which the planner also treats as absent.
+	// Drop agent and node arguments that are null, because the planner also treats them
+	// as absent.
 	part.Args = slices.DeleteFunc(slices.Clone(r.Args), func(m result.Member) bool {
 		return string(m.Value) == "null" && slices.Contains([]string{argAgent, argAgents, argNode, argNodes}, m.Name)
 	})

@@ -216,7 +216,8 @@ func (failing) NodesOf(context.Context, []agent.ID) ([]AgentNode, error) {
 	return nil, fault.New(fault.DatabaseUnreachable, nil)
 }
 
-// partOf keeps a null limit, and doesn't turn a null target into an empty list.
+// partOf keeps a null "limit" argument, but drops null agent and node arguments instead
+// of turning them into empty lists.
 func TestPartOf_Null(t *testing.T) {
 	args, err := result.SplitObject([]byte(`{"agent_list": null, "node_id": null, "node_list": ["w1"], "limit": null}`))
 	if err != nil {

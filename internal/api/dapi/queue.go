@@ -10,19 +10,21 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// QueueConfig limits the running and waiting requests of a node (docs/protocol/dapi.md#the-queue).
+// QueueConfig limits the running and waiting requests of a node
+// (docs/protocol/dapi.md#the-queue). A request is "open" while it waits, runs or is
+// being answered. A "sender" is another node, or all local programs together.
 type QueueConfig struct {
-	Running  int // functions that run at once; 0 means 4 per processor, at least 16
-	Share    int // running functions per asker; 0 means three quarters of Running
-	Function int // running calls per function; 0 means half of Running
+	Running  int // maximum running functions; 0 means 4 per processor, at least 16
+	Share    int // maximum running functions per sender; 0 means 3/4 of Running
+	Function int // maximum running calls of one function; 0 means half of Running
 
-	Open      int   // open (waiting, running or being answered) requests per asker; 0 means 2,048
-	OpenAll   int   // open requests in total; 0 means 4 times Open
-	OpenBytes int64 // total size of open requests, half of it per asker; 0 means 128 MiB
+	Open      int   // maximum open requests per sender; 0 means 2,048
+	OpenAll   int   // maximum open requests in total; 0 means 4 times Open
+	OpenBytes int64 // maximum bytes in open requests (per sender: half); 0 means 128 MiB
 }
 
-// minOpen is the number of open requests that each asker may have even if OpenAll is
-// reached.
+// minOpen is the number of unfinished requests that each sender may always have, even
+// if QueueConfig.OpenAll is reached.
 const minOpen = 16
 
 func (c QueueConfig) withDefaults() QueueConfig {
@@ -40,14 +42,14 @@ func busy(format string, args ...any) *fault.Error {
 	return fault.New(fault.Busy, fmt.Sprintf(format, args...))
 }
 
-// gate limits the open requests, per asker and in total.
+// gate limits the number and size of unfinished requests, per sender and in total.
 type gate struct {
 	admit.Quota[string]
 	cfg QueueConfig
 }
 
-// enter counts a request of size bytes until leave is called. It returns fault.Busy
-// if the request would exceed a limit.
+// enter counts a request of the given size in bytes against the limits, until leave is
+// called. It returns fault.Busy if the request would exceed a limit.
 func (g *gate) enter(asker string, size int) (leave func(), err error) {
 	n := int64(size)
 	return g.Take(asker, n, func(own, total admit.Usage) error {
@@ -63,8 +65,8 @@ func (g *gate) enter(asker string, size int) (leave func(), err error) {
 	})
 }
 
-// newSlots returns the slots in which functions run. Their clients are the askers, and
-// their kinds are the functions.
+// newSlots returns the limiter for running functions. It applies three limits: in
+// total, per sender (PerClient) and per function (PerKind).
 func newSlots(c QueueConfig, m *status.Registry) *admit.Slots[string] {
 	return admit.NewSlots[string](admit.SlotsConfig{
 		Total: c.Running, PerClient: c.Share, PerKind: c.Function,
@@ -72,8 +74,8 @@ func newSlots(c QueueConfig, m *status.Registry) *admit.Slots[string] {
 	})
 }
 
-// admit counts a request as open until leave is called. It returns fault.Busy if the
-// asker or the node has too many open requests.
+// admit counts a request as unfinished until leave is called. It returns fault.Busy if
+// there are too many unfinished requests, from this sender or in total.
 func (e *engine) admit(asker string, size int) (leave func(), err error) {
 	leave, err = e.gate.enter(asker, size)
 	if err != nil {
@@ -82,15 +84,15 @@ func (e *engine) admit(asker string, size int) (leave func(), err error) {
 	return leave, err
 }
 
-// answers limits the total size of the answers in memory. One asker may use half of the
-// limit, or more for a single answer.
+// answers limits the total size of the answers in memory. The answers for one sender
+// may use half of the limit; only a single large answer may use more.
 type answers struct {
 	admit.Quota[string]
 	limit int64
 }
 
-// hold counts an answer until release is called. It returns fault.Busy if the answer
-// would exceed a limit.
+// hold counts an answer's size against the limit until release is called. It returns
+// fault.Busy if the answer doesn't fit.
 func (a *answers) hold(asker string, size int) (release func(), err error) {
 	n := int64(size)
 	return a.Take(asker, n, func(own, total admit.Usage) error {

@@ -11,18 +11,20 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// daemons lists the names that basic_services may contain.
+// daemons lists the names that a request's "basic_services" field may contain.
 var daemons = []string{
 	"wazuh-agentlessd", "wazuh-analysisd", "wazuh-authd", "wazuh-csyslogd", "wazuh-dbd", "wazuh-monitord",
 	"wazuh-execd", "wazuh-integratord", "wazuh-logcollector", "wazuh-maild", "wazuh-remoted", "wazuh-reportd",
 	"wazuh-syscheckd", "wazuh-clusterd", "wazuh-modulesd", "wazuh-db", "wazuh-apid",
 }
 
-// defaultDaemons applies to requests without basic_services. The last one is skipped on
-// an installation of type local.
+// defaultDaemons lists the daemons that must be running if a request has no
+// "basic_services" field. The last one is not required on an installation of type
+// "local".
 var defaultDaemons = []string{"wazuh-modulesd", "wazuh-analysisd", "wazuh-execd", "wazuh-db", "wazuh-remoted"}
 
-// statusFunction reports the state of the daemons, so it must run even if they don't.
+// statusFunction is the API function that reports the state of the daemons, so it must
+// work even if they aren't running.
 const statusFunction = "wazuh.manager.get_status"
 
 // Daemons reports the state of this node's daemons.
@@ -31,16 +33,16 @@ type Daemons interface {
 	State(name string) string
 }
 
-// Readiness configures the check that the daemons of a request are running.
+// Readiness configures the check that the daemons needed by a request are running.
 type Readiness struct {
-	Daemons   Daemons                  // nil means that all are running
-	Installed func(daemon string) bool // stopped daemons that aren't installed are ignored; nil means all are
+	Daemons   Daemons                  // if nil, all daemons count as running
+	Installed func(daemon string) bool // only installed daemons must run; if nil, all count as installed
 	Embedded  []string                 // daemons that this process replaces; always ready
-	Local     bool                     // installation of type local, which has no wazuh-remoted
+	Local     bool                     // the installation has type "local", and so no wazuh-remoted
 }
 
-// readiness caches the states of the daemons for readyFor, because reading them takes
-// longer than most functions.
+// readiness caches the states of the daemons for a short time (readyFor), because
+// reading them takes longer than running most API functions.
 type readiness struct {
 	Readiness
 

@@ -13,20 +13,21 @@ import (
 	"testudo/internal/api/result"
 )
 
-// Call is the context of a running function: everything but its arguments.
+// Call tells a running function where it runs and for which user. The function's
+// arguments are passed separately.
 type Call struct {
 	Node         string // name of this node
 	Master       bool   // this node is the master
 	Permissions  rbac.Permissions
 	User         string
-	Nodes        []string // names of the cluster's nodes, as the asker knows them
+	Nodes        []string // names of the cluster's nodes, as listed in the request
 	Broadcasting bool     // the request is for all nodes
 }
 
 // Function describes a function that requests can call. Create one with Typed.
 type Function struct {
 	Module, Name string      // such as "wazuh.agent" and "get_agents" or "Agent.get_agents_overview"
-	Type         RequestType // the type that Wazuh's API uses; routing follows the request instead
+	Type         RequestType // request type that Wazuh's API uses; routing ignores this field
 	Async        bool        // must equal the request's is_async
 	Client       string      // must equal the request's local_client_arg
 	Params       []Param
@@ -48,7 +49,8 @@ type Permission struct{ Action, Resource string }
 // Key returns the qualified name under which the function is registered.
 func (f Function) Key() string { return f.Module + "." + f.Name }
 
-// Run calls the function directly, without a node. args must be a JSON object.
+// Run calls the function directly, bypassing routing and limits. args must be a JSON
+// object.
 func (f Function) Run(ctx context.Context, c *Call, args json.RawMessage) (result.Result, error) {
 	object, err := result.ReadObject(args, result.Limits{Bytes: len(args), Depth: maxDepth})
 	if err != nil {
@@ -65,11 +67,11 @@ type ArgumentError struct {
 
 func (e *ArgumentError) Error() string { return "arguments of " + e.Function + ": " + e.Reason }
 
-// Typed returns f with run as its implementation and with Params derived from A. A must
-// be a struct, or Typed panics. Its fields have `json` tags, and `required:"true"` if
-// the argument must be given. A null argument leaves its field unset, except that a
-// json.RawMessage tagged `nullable:"true"` receives it. Arguments that don't fit A
-// cause an *ArgumentError.
+// Typed returns f with run as its implementation and with Params derived from the
+// argument type A. A must be a struct, or Typed panics. Its fields have `json` tags,
+// and `required:"true"` if the argument must be given. A null argument leaves its field
+// unset, unless the field is a json.RawMessage tagged `nullable:"true"`. Arguments that
+// can't be decoded into A cause an *ArgumentError.
 func Typed[A any](f Function, run func(ctx context.Context, c *Call, args A) (result.Result, error)) Function {
 	params := paramsOf(reflect.TypeFor[A]())
 	f.Params = make([]Param, len(params))
@@ -109,7 +111,7 @@ func paramsOf(t reflect.Type) (list []param) {
 }
 
 // readParams decodes args into a struct. Names are case-sensitive, as in Wazuh. Errors
-// contain names but never values.
+// mention the names of arguments, but never their values.
 func readParams(into reflect.Value, params []param, args result.Object) error {
 	for _, m := range args {
 		i := slices.IndexFunc(params, func(p param) bool { return p.Name == m.Name })
@@ -131,8 +133,8 @@ func readParams(into reflect.Value, params []param, args result.Object) error {
 	return nil
 }
 
-// readArgument decodes a value that is known to be valid JSON. A json.RawMessage shares
-// the bytes of the request, which may be large.
+// readArgument decodes a value that is known to be valid JSON. If the target is a
+// json.RawMessage, the value isn't copied, because it may be large.
 func readArgument(value json.RawMessage, into any) error {
 	if raw, ok := into.(*json.RawMessage); ok {
 		*raw = value

@@ -33,7 +33,7 @@ func recorded(t *testing.T, name string) []exchange {
 	return recording.Lines[exchange](t, "golden/dapi/"+name)
 }
 
-// ask sends the recorded request to the same node with the same command.
+// ask replays the request, using the recorded node and command.
 func (e exchange) ask(ctx context.Context, w *world) ([]byte, error) {
 	switch {
 	case e.Command == "dapi_fwd":
@@ -122,14 +122,14 @@ func TestReplay_Errors(t *testing.T) {
 					if o := read(t, answer); o.Err == nil || o.Err.Extra != "the function "+e.function()+" is not there on this node" {
 						t.Errorf("got %s", answer)
 					}
-				case e.Role == "master" && r.Type == DistributedMaster && r.Args.Has("node_id"): // Wazuh fails here; we fan out
+				case e.Role == "master" && r.Type == DistributedMaster && r.Args.Has("node_id"): // Wazuh fails on this request; Testudo routes it to the named node
 					if got := items(t, answer); !strings.Contains(got, strings.Trim(string(r.Args.Get("node_id")), `"`)) {
 						t.Errorf("got %s", got)
 					}
-				case r.Args.Has("sort"), r.Function.Name == "get_nodes_info" && r.Async: // our test data differs
+				case r.Args.Has("sort"), r.Function.Name == "get_nodes_info" && r.Async: // not compared: the test functions' data differs from the recording
 				default:
-					// For an unknown request type from a worker, Wazuh blames the
-					// worker; we blame the master.
+					// If a worker sends an unknown request type, Wazuh's error names
+					// the worker, but Testudo's names the master.
 					want := bytes.ReplaceAll(e.Reply, []byte(`{"w3":`), []byte(`{"m3":`))
 					if d := diffJSON(t, answer, want); d != "" {
 						t.Errorf("(-recorded +ours)\n%s", d)

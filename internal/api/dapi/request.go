@@ -17,8 +17,8 @@ import (
 // Limits of a request, besides Config.RequestBytes.
 const (
 	maxDepth    = 64
-	maxNames    = 4096 // number of arguments, nodes or daemons
-	maxNameText = 256  // length of a name in bytes
+	maxNames    = 4096 // maximum number of arguments, nodes or daemons
+	maxNameText = 256  // maximum length of a name in bytes
 )
 
 // minTimeout is the default and minimum timeout of a function. It equals Wazuh's
@@ -30,9 +30,9 @@ type RequestType string
 
 // Types of requests.
 const (
-	LocalAny          RequestType = "local_any"          // the node that receives it
-	LocalMaster       RequestType = "local_master"       // the master
-	DistributedMaster RequestType = "distributed_master" // the nodes that the master selects
+	LocalAny          RequestType = "local_any"          // runs on the node that receives it
+	LocalMaster       RequestType = "local_master"       // runs on the master
+	DistributedMaster RequestType = "distributed_master" // runs on the nodes that the master selects
 )
 
 // Request is a decoded request (docs/protocol/dapi.md#requests).
@@ -40,10 +40,10 @@ type Request struct {
 	Function     result.Callable
 	Args         result.Object
 	Type         RequestType // not validated here; routing rejects an unknown type
-	Wait         bool        // Timeout doesn't apply
+	Wait         bool        // wait for completion, ignoring Timeout
 	FromCluster  bool        // the master has routed the request already
 	Async        bool
-	ClientArg    string // argument for which Wazuh supplies a local client; "" for none
+	ClientArg    string // argument in which Wazuh passes a local socket client; "" for none
 	Services     []string
 	Permissions  rbac.Permissions
 	User         string
@@ -76,7 +76,7 @@ var fields = map[string]func(r *Request, value json.RawMessage) error{
 
 // DecodeRequest decodes a request of at most limit bytes. The result shares memory with
 // data, which the caller must not modify afterwards. The error is a *fault.Error that
-// is safe to send to the asker.
+// is safe to return to the request's sender.
 func DecodeRequest(data []byte, limit int) (*Request, error) {
 	object, err := result.ReadObject(data, result.Limits{Bytes: limit, Depth: maxDepth})
 	if err != nil {
@@ -165,7 +165,7 @@ func readTexts(v json.RawMessage, to *[]string) error {
 	return s.End()
 }
 
-// scanName consumes a string of at most maxNameText bytes. It reads null as "".
+// scanName consumes a JSON string of at most maxNameText bytes. It reads null as "".
 func scanName(s *jsontext.Scanner[[]byte]) string {
 	if s.Accept("null") {
 		return ""

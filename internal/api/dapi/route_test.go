@@ -122,8 +122,9 @@ func TestWorker_WithoutAMaster(t *testing.T) {
 	})
 }
 
-// A malformed request is an error for local programs. A worker reports it to the master
-// as a result that holds the error.
+// For a malformed request, a local program gets an error return. If the master
+// forwarded the request to a worker, the worker sends a normal answer that contains the
+// error.
 func TestUndecodable(t *testing.T) {
 	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)

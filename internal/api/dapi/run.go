@@ -42,8 +42,8 @@ func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 	return e.runWithTimeout(ctx, j, f, release)
 }
 
-// dropStar removes agent_list if it is "*", because functions treat an absent list as
-// all agents.
+// dropStar removes the agent_list argument if it is "*", because functions treat an
+// absent list as all agents.
 func dropStar(r *Request) {
 	if string(r.Args.Get(argAgents)) == `"*"` {
 		removeMember(&r.Args, argAgents)
@@ -61,7 +61,8 @@ func removeMember(o *result.Object, name string) {
 }
 
 // runWithTimeout starts the function and waits for its outcome or its deadline. A
-// function that ignores the deadline keeps its slot until it returns.
+// function that ignores the deadline still counts against the concurrency limits until
+// it returns.
 func (e *engine) runWithTimeout(ctx context.Context, j *job, f *Function, release func()) result.Outcome {
 	var cancel context.CancelFunc
 	if j.Wait {

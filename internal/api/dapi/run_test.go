@@ -81,8 +81,8 @@ func TestRun_Ends(t *testing.T) {
 	}
 }
 
-// A function that ignores its deadline keeps its slot, so the limit on running
-// functions holds.
+// A function that ignores its deadline still counts as running, so the limit on running
+// functions is never exceeded.
 func TestRun_StuckFunctionKeepsItsSlot(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Queue = QueueConfig{Running: 2, Share: 2, Function: 1} })

@@ -17,22 +17,25 @@ import (
 
 const (
 	// maxSending limits the answers in flight to one node. A node accepts at most 16
-	// unfinished long strings per connection, and agent synchronisation needs some of
-	// them.
+	// unfinished chunked transfers per connection, and agent synchronisation needs some
+	// of them.
 	maxSending = 8
 	// maxInline is the size of the largest answer that Testudo nodes send in one frame.
 	maxInline = 256 << 10
 	maxID     = 128 // maximum length of a request ID
 
-	// If the peer refuses a long string, retry with exponential backoff.
+	// If the peer refuses a chunked transfer, it is tried up to stringTries times. The
+	// pause starts at stringPause and doubles each time.
 	stringTries = 6
 	stringPause = 100 * time.Millisecond
 )
 
-// errAskerGone cancels a request whose asker no longer waits for it.
+// errAskerGone is the cancellation cause for a request whose sender no longer waits for
+// the answer.
 var errAskerGone = errors.New("the asker cancelled the request")
 
-// served is a running request of the peer, which the peer can cancel.
+// served is a request from the peer that is running on this node. The peer can cancel
+// it.
 type served struct{ cancel context.CancelCauseFunc }
 
 // millisLeft returns the milliseconds until the deadline of ctx, at least 1, or 0 if
@@ -45,7 +48,7 @@ func millisLeft(ctx context.Context) int64 {
 	return max(1, time.Until(due).Milliseconds())
 }
 
-// handleRequest handles dapi, a request in Wazuh's format.
+// handleRequest handles the "dapi" command, which carries a request in Wazuh's format.
 func (l *link) handleRequest(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	id, request, ok := bytes.Cut(payload, []byte{' '})
 	if !ok || len(id) == 0 || len(id) > maxID {
@@ -64,7 +67,8 @@ func (l *link) refuse(id string, why error) bool {
 	return l.tryGo(l.refusing, func(ctx context.Context) { l.reply(ctx, id, nil, why) })
 }
 
-// handleTimed handles t_dapi, a request with a deadline from a Testudo node.
+// handleTimed handles the t_dapi command, with which a Testudo node sends a request
+// that has a deadline.
 func (l *link) handleTimed(_ context.Context, _ *session.Session, payload []byte, respond func(session.Reply, error)) {
 	id, rest, _ := bytes.Cut(payload, []byte{' '})
 	millis, request, ok := bytes.Cut(rest, []byte{' '})
@@ -87,8 +91,9 @@ func (l *link) handleEnd(_ context.Context, _ *session.Session, payload []byte) 
 	return session.OK("Thanks"), nil
 }
 
-// accept starts serving a request of the peer, or returns fault.Busy. It copies
-// payload, which the session reuses. first is nil if the peer is a 4.7.5 node.
+// accept starts serving a request from the peer, or returns fault.Busy. It copies
+// payload, because the session reuses that buffer. The parameter "first" is nil if the
+// peer is a Wazuh 4.7.5 node.
 func (l *link) accept(id string, payload []byte, left time.Duration, first *firstReply) error {
 	leave, err := l.e.admit(l.peer(), len(payload))
 	if err != nil {
@@ -107,8 +112,9 @@ func (l *link) accept(id string, payload []byte, left time.Duration, first *firs
 	return nil
 }
 
-// serve answers a request of the peer and sends the answer, unless the peer has
-// cancelled it. A positive left is the time until the peer's deadline.
+// serve runs a request from the peer and sends the answer, unless the peer has
+// cancelled the request. The parameter "left" is the time until the peer's deadline, or
+// 0 if there is none.
 func (l *link) serve(ctx context.Context, id string, request []byte, left time.Duration, first *firstReply) {
 	work, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -142,8 +148,9 @@ func (l *link) serve(ctx context.Context, id string, request []byte, left time.D
 	l.reply(ctx, id, answer.raw, err)
 }
 
-// reply sends an answer, or err if that is set. A worker sends an error as a result,
-// because a 4.7.5 master understands only results for its own requests.
+// reply sends an answer, or err if that is set. A worker sends the error like a normal
+// answer instead of using dapi_err, because a Wazuh 4.7.5 master doesn't understand
+// dapi_err for its own requests.
 func (l *link) reply(ctx context.Context, id string, data session.Pieces, err error) {
 	ctx, cancel := context.WithTimeout(ctx, l.e.cfg.Timeout)
 	defer cancel()
@@ -195,8 +202,8 @@ func (l *link) sendAnswer(ctx context.Context, id string, data session.Pieces) e
 	return err
 }
 
-// sendString sends a long string and returns its ID. It retries while the peer has no
-// room for it.
+// sendString sends data as a chunked transfer and returns the transfer's ID. It retries
+// if the peer has no room for another transfer.
 func (l *link) sendString(ctx context.Context, data session.Pieces) (string, error) {
 	pause := stringPause
 	for try := 1; ; try++ {
@@ -215,18 +222,20 @@ func (l *link) sendString(ctx context.Context, data session.Pieces) (string, err
 }
 
 const (
-	// textQueued is the first reply when the answer follows separately.
+	// textQueued acknowledges a request whose answer will follow in a separate message.
 	textQueued = "Added request to API requests queue"
-	// answerMark prefixes a first reply that holds the answer itself
-	// (docs/protocol/extensions.md).
+	// answerMark is the prefix of a reply that carries the answer itself instead of an
+	// acknowledgement (docs/protocol/extensions.md).
 	answerMark = "="
-	// replyWait is how long the first reply waits for the answer.
+	// replyWait is how long the acknowledgement is delayed, in the hope of sending the
+	// answer in its place.
 	replyWait = 100 * time.Millisecond
 )
 
-// firstReply is the reply to a t_dapi frame. It carries the answer if that is short and
-// ready within replyWait, which saves a round trip; otherwise it is textQueued. A nil
-// *firstReply counts as already sent.
+// firstReply sends the immediate reply to a t_dapi request. If the answer is short and
+// ready within replyWait, the reply carries it, which saves a round trip. Otherwise the
+// reply is the acknowledgement textQueued. A nil *firstReply behaves as if the reply
+// had been sent.
 type firstReply struct {
 	respond func(session.Reply, error)
 	sent    atomic.Bool
@@ -241,8 +250,8 @@ func newFirstReply(respond func(session.Reply, error), mayAnswer bool) *firstRep
 	return r
 }
 
-// accepted takes the result of link.accept. It replies now if there is an error or if
-// the peer doesn't accept answers in replies.
+// accepted must be called with the result of link.accept. It replies at once if that is
+// an error, or if the peer doesn't support receiving the answer in the reply.
 func (r *firstReply) accepted(err error) {
 	switch {
 	case err != nil:

@@ -32,7 +32,7 @@ func TestFirstReply(t *testing.T) {
 		features []string
 		request  []byte
 		reply    string // prefix of the first reply
-		later    string // prefix of the request that follows; "" for none
+		later    string // prefix of the master's follow-up message; "" for none
 	}{
 		{"at once", []string{session.FeatureReplies}, quick, `={"__wazuh_result__"`, ""},
 		{"an error at once", []string{session.FeatureReplies}, ask{function: "test.plain_error"}.JSON(), `={"__wazuh_exception__"`, ""},
@@ -62,7 +62,8 @@ func TestFirstReply(t *testing.T) {
 	}
 }
 
-// A t_dapi request beyond the limit gets error 3090 as its first reply.
+// A t_dapi request that exceeds the queue's size limit gets error 3090 as its immediate
+// reply.
 func TestFirstReply_Busy(t *testing.T) {
 	for _, features := range [][]string{nil, {session.FeatureReplies}} {
 		inBubble(t, func(t *testing.T) {

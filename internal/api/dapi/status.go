@@ -16,14 +16,14 @@ import (
 // Record describes a request that a node answered or relayed. It holds neither the
 // arguments nor the answer.
 type Record struct {
-	ID       string // the asker's ID for the request
+	ID       string // the ID that the sender gave the request
 	Function string // empty if the request was relayed undecoded
-	From     string // the node that asked; this node for local programs
+	From     string // the node that sent the request; this node for local programs
 	Began    time.Time
 	Took     time.Duration
 	Code     int  // error number, or 0
 	Bytes    int  // size of the answer
-	Gone     bool // the asker cancelled before the answer was ready
+	Gone     bool // the sender cancelled the request before the answer was ready
 	Hops     []Hop
 }
 
@@ -124,7 +124,7 @@ func (r *ring) last() []Record {
 // Status holds the current load and the latest requests of a Master or Worker.
 type Status struct {
 	Running     int      `json:"running"`      // running functions
-	Waiting     int      `json:"waiting"`      // requests that wait for a slot
+	Waiting     int      `json:"waiting"`      // requests that are waiting for their turn to run
 	Open        int      `json:"open"`         // all unfinished requests, including those that wait for other nodes
 	AnswerBytes int64    `json:"answer_bytes"` // total size of the answers in memory
 	Last        []Record `json:"last"`         // newest first
@@ -153,7 +153,7 @@ func (e *engine) recordAnswered(ctx context.Context, j *job, answer reply) {
 	r := j.record
 	r.Took, r.Bytes = time.Since(r.Began), answer.raw.Len()
 	r.Gone = ctx.Err() != nil && !fault.Has(context.Cause(ctx), fault.APITimeout)
-	label := "other" // a peer must not be able to create metric labels
+	label := "other" // a peer's arbitrary function names must not become metric labels
 	if e.registry.find(j.Function) != nil {
 		label = r.Function
 	}

@@ -31,8 +31,8 @@ func rawPeer(t *testing.T, offer pairtest.Offer) *peertest.Peer {
 	return peertest.New(t, far)
 }
 
-// Requests recorded between two Wazuh nodes get the same replies from Testudo, and the
-// answer follows in the same frames.
+// Testudo replies to requests recorded between two Wazuh nodes as Wazuh did, and then
+// sends the answer with the same sequence of commands.
 func TestReplay_FrameByFrame(t *testing.T) {
 	recorded := pairtest.Recording(t)
 	master := NewMaster(Config{Node: "master"}, functions(t), recordedAgents, func() []string { return nil })

@@ -134,7 +134,8 @@ func orDefault(s, d string) string {
 	return s
 }
 
-// allNodes is the "nodes" member for the cluster of the recordings.
+// allNodes is a request's "nodes" JSON member, listing the nodes of the recorded
+// cluster.
 const allNodes = `, "nodes": ["m3", "w3", "w4"]`
 
 // read decodes an answer.
