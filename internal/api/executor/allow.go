@@ -48,7 +48,8 @@ func hasObject(v any) bool {
 	return false
 }
 
-// allowedFunctions returns the functions of Wazuh's API by module, separated by spaces.
+// allowedFunctions maps each module of Wazuh's API to the space-separated names of its
+// functions.
 func allowedFunctions() map[string]string {
 	return map[string]string{
 		"api.authentication":         "check_token check_user_master get_security_conf",

@@ -19,14 +19,14 @@ import (
 // defaults.
 type Config struct {
 	Program string // path of the program, which gets no arguments
-	Home    string // the node's home; becomes the working directory and TESTUDO_HOME
+	Home    string // installation directory; used as working directory and TESTUDO_HOME
 
 	Processes   int           // maximum number of processes; default 2
 	IdleTime    time.Duration // a process that is idle for this long is stopped; default 5 min
 	AnswerBytes int64         // maximum size of an answer; default 64 MiB
 	MemoryBytes int64         // data segment limit per process, on Linux only; default 1 GiB
 
-	Pause    time.Duration // restart delay after a failure, doubled by each further one; default 1 s
+	Pause    time.Duration // restart delay after a failure, doubled each time; default 1 s
 	PauseMax time.Duration // maximum restart delay; default 1 min
 	Grace    time.Duration // time for a process to exit after its input is closed; default 2 s
 

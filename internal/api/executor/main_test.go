@@ -26,8 +26,8 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// never doesn't fire during a test. Blocking without a timer would make the runtime
-// report a deadlock and exit.
+// never is a channel to block on; it doesn't fire during a test. It needs a timer,
+// because otherwise the runtime would report a deadlock and exit.
 var never = time.After(time.Hour)
 
 // child is the external program. It echoes the argument "text", or misbehaves as the
@@ -57,7 +57,7 @@ func child() int {
 		switch r.Args.Do {
 		case "die":
 			return 3
-		case "hang": // and start a child process, which must be killed too
+		case "hang": // hang after starting a child process, which must be killed too
 			_ = exec.Command("sleep", "1000").Start()
 			<-never
 		case "deaf":

@@ -25,7 +25,7 @@ type Pool struct {
 
 	mu       sync.Mutex
 	closed   bool
-	idle     []*process // most recently used last
+	idle     []*process // idle processes, with the most recently used at the end
 	failures int        // consecutive failures
 	resume   time.Time  // no process is started before this time
 }
@@ -94,7 +94,8 @@ func (p *Pool) enter() bool {
 	return !p.closed
 }
 
-// take returns an idle process, or starts one unless the restart delay is running.
+// take returns an idle process or starts a new one. It fails instead of starting one
+// during the delay that follows a failure.
 func (p *Pool) take() (*process, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -159,7 +160,7 @@ func (p *Pool) Serve(ctx context.Context) error {
 	}
 }
 
-// endIdle stops the processes that were last used before since.
+// endIdle stops the processes that have not been used since the given time.
 func (p *Pool) endIdle(since time.Time) {
 	p.mu.Lock()
 	var leave []*process

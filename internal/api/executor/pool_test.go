@@ -59,7 +59,8 @@ func newPool(t *testing.T, change func(*Config)) (*Pool, *syncBuffer) {
 	return p, log
 }
 
-// request returns a request with the given arguments for child.
+// request returns a request whose arguments tell the fake program (func child) what to
+// do.
 func request(do, text string, size int) []byte {
 	quoted, _ := json.Marshal(text) // encoding a string can't fail
 	return fmt.Appendf(nil, `{"f": {"__callable__": {"__name__": "clear", "__module__": "wazuh.syscheck", "__qualname__": "clear", "__type__": "function"}},`+

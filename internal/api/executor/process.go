@@ -41,7 +41,7 @@ func start(cfg Config, jobs *sync.WaitGroup, logLine func(line string)) (*proces
 			cmd.Env = append(cmd.Env, name+"="+value)
 		}
 	}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that its children can be killed too
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // use a new process group, so that its children can be killed too
 	p := &process{cmd: cmd, ended: make(chan struct{})}
 	var pipes pipes
 	in, toIn := pipes.make()
@@ -153,7 +153,7 @@ func (p *process) ask(ctx context.Context, request []byte, limit int64) ([]byte,
 	if size > limit {
 		return nil, fault.New(fault.Unspecified, fmt.Sprintf("the external program's answer has %d bytes; the limit is %d", size, limit))
 	}
-	var answer bytes.Buffer // grows as data arrives, in case the announced size is false
+	var answer bytes.Buffer // not preallocated, because the announced size may be false
 	if _, err := io.CopyN(&answer, p.out, size); err != nil {
 		return nil, fmt.Errorf("read the answer: %w", err)
 	}
