@@ -17,8 +17,8 @@ const (
 	moduleCluster = "wazuh.cluster"
 	moduleControl = "wazuh.core.cluster.control"
 
-	// localClient is the argument for which Wazuh supplies a client of the local
-	// socket.
+	// localClient is the name of the argument in which Wazuh passes a client for the
+	// node's local socket.
 	localClient = "lc"
 
 	nodeID       = "node:id"
@@ -112,7 +112,7 @@ func (f *clusterFunctions) ruleset(ctx context.Context, _ *dapi.Call, _ noArgs) 
 }
 
 type syncedArgs struct {
-	Master map[string]string `json:"master_md5" required:"true"` // hash by path; not MD5, despite the name
+	Master map[string]string `json:"master_md5" required:"true"` // maps file paths to hashes, which are not MD5 despite the name
 }
 
 func (f *clusterFunctions) synced(ctx context.Context, c *dapi.Call, a syncedArgs) (result.Result, error) {
@@ -187,7 +187,8 @@ func (f *clusterFunctions) health(ctx context.Context, c *dapi.Call, a healthArg
 	}
 	slices.SortFunc(health.Nodes, func(a, b result.Member) int { return cmp.Compare(a.Name, b.Name) })
 	for _, n := range health.Nodes {
-		// Names that start with "tmp" belong to Wazuh's short-lived transfer clients.
+		// Skip names that start with "tmp": Wazuh gives them to short-lived clients
+		// used for transfers, which are not real nodes.
 		if !strings.HasPrefix(n.Name, "tmp") {
 			r.Items = append(r.Items, n.Value)
 		}

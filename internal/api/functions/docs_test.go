@@ -152,8 +152,8 @@ func TestDocs(t *testing.T) {
 	}
 }
 
-// Every function also exists in Wazuh, so that no client comes to depend on an
-// extension.
+// Every function in the table also exists in Wazuh, so that no client comes to depend
+// on a function that only Testudo has.
 func TestTable_OnlyWazuhFunctions(t *testing.T) {
 	for _, f := range fullRegistry(t).Functions() {
 		if !slices.Contains(strings.Fields(wazuhFunctions[f.Module]), f.Name) {

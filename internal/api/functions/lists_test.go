@@ -83,7 +83,8 @@ func TestAgents_BeyondOnePage(t *testing.T) {
 	w.expect("get_agents_keys", `{"agent_list": ["1000", "999"]}`, "999 1000 of 2")
 }
 
-// "null" is special in filters, but not as a group name.
+// The value "null" has a special meaning in filters, but a group named "null" is an
+// ordinary group.
 func TestAgents_GroupNamedNull(t *testing.T) {
 	w := newWorld(t)
 	w.write("etc/shared/null/agent.conf", emptyConf)

@@ -75,7 +75,7 @@ func (f *clusterFunctions) list(ctx context.Context, r *result.Affected, names [
 		if wanted, err = page.Request(clusterLimit); err != nil {
 			return err
 		}
-		a.Offset, a.Limit = nil, json.RawMessage("null") // page after the query has filtered all nodes
+		a.Offset, a.Limit = nil, json.RawMessage("null") // fetch all nodes; paging is applied after the query has filtered them
 	}
 	filter, err := a.filter(names)
 	if err != nil {

@@ -52,8 +52,8 @@ func recorded(t *testing.T, name string) (list []exchange) {
 	return list
 }
 
-// request returns the recorded request. For a call that the API process ran itself, it
-// builds the equivalent request.
+// request returns the recorded request. If Wazuh's API process ran the function itself,
+// no request was recorded, so an equivalent one is built.
 func (e *exchange) request(t *testing.T) []byte {
 	t.Helper()
 	if e.Asked == "" {
@@ -112,7 +112,7 @@ func compare(t *testing.T, got, want []byte) {
 	}
 }
 
-// has reports whether the function of e is in functions.
+// has reports whether the recorded request calls one of the given functions.
 func has(functions map[string]bool, e *exchange) bool { return functions[e.Function] }
 
 // tested returns the set of functions that these tests cover.
@@ -141,7 +141,7 @@ func TestReplay_Cluster(t *testing.T) {
 				}
 			}
 			if e.Type == "distributed_master" {
-				return // dapi tests the merging; each node's answer was compared above
+				return // each node's answer was compared above; package dapi tests merging
 			}
 			if strings.HasSuffix(e.Function, "get_health_nodes") && e.Node != "m3" {
 				w.info.health = healthOf(t, e.Reply)
@@ -151,8 +151,8 @@ func TestReplay_Cluster(t *testing.T) {
 	}
 }
 
-// healthOf rebuilds a get_health answer from a get_health_nodes answer, for recordings
-// that lack the former.
+// healthOf rebuilds the answer to the get_health socket command from the API's
+// get_health_nodes answer. Some recordings contain only the API's answer.
 func healthOf(t *testing.T, reply []byte) []byte {
 	t.Helper()
 	o, err := result.Decode(reply, result.Limits{})
@@ -174,8 +174,8 @@ func healthOf(t *testing.T, reply []byte) []byte {
 	return append(append([]byte(`{"nodes":`), nodes.JSON()...), '}')
 }
 
-// regroupings holds the group changes that happened between recorded requests, by the
-// index of the next request.
+// regroupings holds the group changes that happened between recorded requests. The key
+// is the index of the first request after the change.
 var regroupings = map[int]map[agent.ID]string{
 	10: {1: "default,web,db", 4: "web"},
 	17: {2: "default", 3: "default", 1: "default,db"},
@@ -223,8 +223,8 @@ func checkReplayPermissions(t *testing.T, w *world) {
 		t.Run(fmt.Sprintf("%d %s", i, e.Function), func(t *testing.T) {
 			answer := w.answer(&e)
 			if bytes.Contains(e.Reply, []byte("RAISED")) {
-				// Wazuh failed here because its process kept the context of an earlier
-				// request. The permissions deny the request.
+				// Wazuh raised an exception here, because its process still had state
+				// from an earlier request. The correct answer is a permission error.
 				if !bytes.Contains(answer, []byte(`"code": 4000`)) {
 					t.Errorf("%s, want error 4000", answer)
 				}

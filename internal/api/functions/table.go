@@ -30,10 +30,10 @@ type Deps struct {
 	Cluster string                 // name of the cluster
 	Role    string                 // this node's role: "master" or "worker"
 	Enabled bool                   // the cluster is configured and not disabled
-	Config  func() ([]byte, error) // returns the <cluster> section as JSON
+	Config  func() ([]byte, error) // Nodes provides information about the cluster's nodes. It is implemented by nodeinfo.Master and nodeinfo.Worker. All byte slices are JSON (docs/protocol/node-info.md), and errors are *fault.Error.
 	Nodes   Nodes
 
-	Parts []Part // agentapi, managerapi, rulesetapi
+	Parts []Part // further functions, from agentapi, managerapi and rulesetapi
 }
 
 // Table returns all functions.

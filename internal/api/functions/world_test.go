@@ -20,8 +20,8 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// world is the cluster of the recordings: master m3, workers w3 and w4, and twelve
-// agents in three groups.
+// world reproduces the Wazuh cluster on which the replies were recorded: master m3,
+// workers w3 and w4, and twelve agents in three groups.
 type world struct {
 	t      *testing.T
 	dir    string
@@ -167,11 +167,12 @@ func openStore(t testing.TB, dir string) *agentdb.Store {
 	return store
 }
 
-// recordedAt is the last keep-alive of the recorded agents.
+// recordedAt is the Unix time of the recorded agents' last keep-alive.
 const recordedAt = 1795351944
 
-// reported is the format of an agent's report. Its arguments are ID, node, status and
-// last keep-alive.
+// reported is the format string for an agent's status as JSON, as a worker sends it to
+// the master. Its arguments are the agent's ID, node, connection status and last
+// keep-alive.
 const reported = `{"id":%[1]d,"name":"agent-%06[1]d","ip":"10.0.0.%[1]d","os_name":"Debian GNU/Linux","os_version":"12","os_major":"12","os_minor":"5",` +
 	`"os_codename":"bookworm","os_platform":"debian","os_uname":"Linux |agent-%[1]d |6.1.0-18-amd64 |#1 SMP PREEMPT_DYNAMIC Debian 6.1.76-1 (2024-02-01) |x86_64",` +
 	`"os_arch":"x86_64","version":"Wazuh v4.7.5","config_sum":"ab73af41699f13fdd81903b5f23d8d00","merged_sum":"4a8724b20dee0124ff9656783c490c4e",` +
