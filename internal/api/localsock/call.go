@@ -17,14 +17,14 @@ import (
 type clientCall struct {
 	c        *Client
 	command  string
-	counter  uint32 // number of the request
-	echo     uint32 // number of the last echo-c
+	counter  uint32 // frame counter of the request, which its reply repeats
+	echo     uint32 // frame counter of the last keep-alive (echo-c)
 	deferred bool   // the result arrives as a separate request from the node
 	replied  bool
 
 	began    time.Time
 	due      time.Time // deadline of the current step
-	nextEcho time.Time // when to send the next echo-c
+	nextEcho time.Time // when to send the next keep-alive
 
 	done   bool
 	result []byte
@@ -36,7 +36,7 @@ func newCall(c *Client, command string) clientCall {
 	w.nextEcho = w.began.Add(c.o.KeepAlive)
 	switch command {
 	case cmdDAPI, cmdForward, cmdFile, cmdAsync, cmdSync:
-		w.deferred = true // even if no first reply arrives
+		w.deferred = true // for these commands, the result may come without a reply before it
 	}
 	w.due = w.began.Add(c.o.ReplyTime)
 	if w.deferred {
@@ -57,7 +57,7 @@ func (w *clientCall) run(payload []byte) ([]byte, error) {
 		}
 		w.handle(f)
 	}
-	_ = w.c.flush() // we have the result, even if our last reply gets lost
+	_ = w.c.flush() // ignore the error: we have the result even if our last reply is lost
 	return w.result, w.err
 }
 
@@ -115,7 +115,8 @@ func (w *clientCall) handle(f wire.Frame) {
 	w.c.buffer(wire.Frame{Counter: f.Counter, Command: reply.Command, Payload: reply.Payload})
 }
 
-// reply handles the first reply to the request.
+// reply handles the node's immediate reply to the request, which is the result, an
+// error or an acknowledgement.
 func (w *clientCall) reply(f wire.Frame) {
 	w.replied = true
 	switch {
@@ -132,14 +133,14 @@ func (w *clientCall) reply(f wire.Frame) {
 }
 
 // request handles a request from the node
-// (docs/protocol/local-socket.md#requests-from-the-node). Most of these carry the
-// result.
+// (docs/protocol/local-socket.md#requests-from-the-node). The node uses such requests
+// mainly to deliver the result of the call.
 func (w *clientCall) request(f wire.Frame) (session.Reply, error) {
 	switch f.Command {
 	case cmdNewString, cmdStringUpdate, cmdStringError:
 		r, err := w.c.takeString(f)
-		w.c.in.dec.Recycle(f.Payload) // the string store has copied it
-		if err != nil && w.deferred { // the result can't arrive any more
+		w.c.in.dec.Recycle(f.Payload) // safe, because takeString has copied the payload
+		if err != nil && w.deferred { // the chunked transfer of the result failed, so give up
 			w.done, w.err = true, fmt.Errorf("receive the result: %w", err)
 		}
 		return r, err
@@ -171,7 +172,7 @@ func (w *clientCall) request(f wire.Frame) (session.Reply, error) {
 // finish completes the call. Only the first result counts.
 func (w *clientCall) finish(result []byte, err *fault.Error) {
 	if w.done || !w.deferred && !w.replied {
-		return // doesn't belong to this call
+		return // a result before the node's reply can't belong to this call
 	}
 	w.done, w.result = true, result
 	if err != nil {

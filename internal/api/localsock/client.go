@@ -17,9 +17,9 @@ import (
 
 // ClientOptions sets a client's timeouts and limits. Zero values select the defaults.
 type ClientOptions struct {
-	ReplyTime   time.Duration // timeout for the first reply; default 20 s
+	ReplyTime   time.Duration // timeout for the node's immediate reply; default 20 s
 	ResultTime  time.Duration // timeout for the whole call; default 200 s
-	KeepAlive   time.Duration // interval of echo-c while waiting; default 1 min
+	KeepAlive   time.Duration // interval between keep-alives while waiting; default 1 min
 	FrameTime   time.Duration // timeout for reading or writing one frame; default 20 s
 	ResultBytes int64         // maximum size of a result; default 1 GiB
 }
@@ -40,7 +40,7 @@ type Client struct {
 	link
 	o      ClientOptions
 	bounds limits
-	turn   chan struct{} // holds a value while a call uses the connection
+	turn   chan struct{} // lock that a call holds while it uses the connection
 	call   clientCall    // state of the running call
 	closed atomic.Bool   // set by Close
 }
@@ -113,7 +113,7 @@ func (c *Client) Close() error {
 	select {
 	case c.turn <- struct{}{}:
 		c.endTurn()
-	default: // the running call releases the buffers
+	default: // a call is running, and will release the buffers when it ends
 	}
 	return err
 }

@@ -21,7 +21,8 @@ type outcome struct {
 	err  error
 }
 
-// call starts a call in a synctest bubble and lets test play the node.
+// call starts a client call in a synctest bubble and runs the test callback, which acts
+// as the node.
 func call(t *testing.T, o ClientOptions, command string, test func(t *testing.T, p *peertest.Peer, done <-chan outcome, cancel func())) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -52,7 +53,7 @@ func call(t *testing.T, o ClientOptions, command string, test func(t *testing.T,
 func TestCall_GivesUp(t *testing.T) {
 	tests := []struct {
 		command string
-		first   string // first reply; "" for none
+		first   string // the node's immediate reply; "" for none
 		after   time.Duration
 		echoes  int
 	}{
@@ -146,7 +147,7 @@ func TestCall_OddNode(t *testing.T) {
 		if answer := p.OK(cmdAPIResult, id); answer != "Distributed api response received" {
 			t.Errorf("%q", answer)
 		}
-		_ = p.Try(request, "ok", textQueued) // a late first reply
+		_ = p.Try(request, "ok", textQueued) // the acknowledgement arrives only after the result
 		if o := <-done; o.err != nil || o.text != "abc" {
 			t.Errorf("%+v", o)
 		}

@@ -6,34 +6,39 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Commands holds the handlers of a node. A nil handler makes its command unknown. A
-// handler may keep its payload, and its ctx is cancelled when the client disconnects.
-// Errors are sent as JSON (docs/protocol/wire.md#errors), except that a session.PlainError is sent
-// as text.
+// Commands holds a node's handlers for the commands of the local socket. If a handler
+// is nil, its command is rejected as unknown. A handler may keep its payload, and its
+// ctx is cancelled when the client disconnects. Errors are sent as JSON
+// (docs/protocol/wire.md#errors), except that a session.PlainError is sent as text.
 type Commands struct {
-	// Config and Hash, and on a master also Nodes and Health, run on the goroutine that
-	// reads the client's requests, so they must not block.
+	// The handlers Config and Hash must not block, because they run on the goroutine
+	// that reads the client's requests. On a master, the same applies to Nodes and
+	// Health.
 	Config        func() ([]byte, error)
 	Nodes, Health func(ctx context.Context, payload []byte) ([]byte, error)
 	Hash          func(ctx context.Context) ([]byte, error)
 	// Status returns the JSON of /status, for Testudo's own clients.
 	Status func() ([]byte, error)
-	// Why explains the state of nodes, for Testudo's own clients (docs/ctl.md#ctl-why). In
-	// both roles its answer follows the first reply as control_res.
+	// Why explains the state of nodes, for Testudo's own clients (docs/ctl.md#ctl-why).
+	// On both master and worker, the request is acknowledged first and the answer
+	// follows in a control_res message.
 	Why func(ctx context.Context, payload []byte) ([]byte, error)
-	// Forget makes the master forget a node. Its answer is sent like that of Why.
+	// Forget makes the master forget a node. As with the Why handler, the answer
+	// follows in a control_res message.
 	Forget func(ctx context.Context, payload []byte) ([]byte, error)
-	// DAPI handles an API request. It passes the answer, in one or more pieces, to
-	// take, which sends it to the client.
+	// DAPI handles an API request. It passes the answer, in one or more pieces, to the
+	// "take" callback, which sends it to the client.
 	DAPI func(ctx context.Context, client string, request []byte, take func(answer ...[]byte) error) error
-	// Forward is like DAPI, but has the named node answer. It is nil on a worker.
+	// Forward is like DAPI, but passes the request to the named node. It is nil on a
+	// worker.
 	Forward func(ctx context.Context, client, node string, request []byte, take func(answer ...[]byte) error) error
 	// Known reports whether Forward can reach a node. It is nil on a worker.
 	Known func(node string) bool
 	// Sync sends a request to a daemon on the master. It is nil on a master.
 	Sync func(ctx context.Context, client string, request []byte) ([]byte, error)
-	// Relayed is set on a worker, where Nodes and Health ask the master. Their answers
-	// then follow the first reply as control_res.
+	// Relayed is set on a worker, where the Nodes and Health handlers ask the master.
+	// Their requests are then acknowledged first, and the answer follows in a
+	// control_res message.
 	Relayed bool
 	// Connected returns error 3023 if a worker has no master. It is nil on a master.
 	Connected func() error
@@ -69,7 +74,8 @@ const (
 	nameEcho = "ok-m"
 )
 
-// Texts of first replies. Wazuh's clients depend on the exact words.
+// Texts with which a node acknowledges requests. Wazuh's clients depend on the exact
+// words.
 const (
 	textRelayed   = "Sent request to master node"
 	textQueued    = "Added request to API requests queue"

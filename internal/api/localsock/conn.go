@@ -22,8 +22,8 @@ type conn struct {
 	lastActive steady.Time // when the last complete frame arrived or the last task ended
 
 	tasks   sync.WaitGroup
-	running atomic.Int32 // number of running tasks
-	held    atomic.Int64 // total size of their requests
+	running atomic.Int32 // number of this client's requests that run in the background
+	held    atomic.Int64 // total size of those requests in bytes
 	ctx     context.Context
 	cancel  context.CancelFunc // nil until the first task; only the reading goroutine sets ctx and cancel
 }
@@ -57,7 +57,7 @@ func (c *conn) read(in *input) {
 			return
 		}
 		c.lastActive.Store(time.Now())
-		if first { // replies are matched by number, so keep ours far from the client's (docs/protocol/local-socket.md#connections)
+		if first { // replies are matched by frame counter, so start ours far from the client's (docs/protocol/local-socket.md#connections)
 			c.last, first = f.Counter+1<<31, false
 		}
 		if session.IsReply(f.Command) {
@@ -99,10 +99,10 @@ func (c *conn) result(f wire.Frame, data []byte, err error) {
 	c.answer(f, session.Reply{Command: nameOK, Payload: data})
 }
 
-// startTask replies with text, unless that is empty, and runs task in the background.
-// The reply is delayed briefly, so that it can share a write with the task's first
-// frame. The task's ctx ends with the connection. A client with too many open requests
-// gets "busy" instead.
+// startTask acknowledges a request with the given text, unless that is empty, and runs
+// task in the background. The acknowledgement is delayed briefly, so that it can be
+// sent in one write with the task's first frame. The task's ctx ends with the
+// connection. A client with too many unfinished requests gets a "busy" error instead.
 func (c *conn) startTask(f wire.Frame, text string, task func(ctx context.Context)) {
 	size := int64(len(f.Payload))
 	others := c.running.Load()
@@ -122,7 +122,7 @@ func (c *conn) startTask(f wire.Frame, text string, task func(ctx context.Contex
 	c.server.runners.Go(func() {
 		defer c.tasks.Done()
 		task(c.ctx)
-		c.lastActive.Store(time.Now()) // waiting for us doesn't count as idle time
+		c.lastActive.Store(time.Now()) // time spent waiting for the task doesn't count as idle time
 		c.held.Add(-size)
 		c.running.Add(-1)
 	})

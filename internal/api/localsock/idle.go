@@ -58,7 +58,7 @@ func (s *Server) closeIdle() {
 				c.conn.Close()
 			}
 		})
-		if open < s.o.Connections/2 { // hysteresis, so the log doesn't flap around the limit
+		if open < s.o.Connections/2 { // wait until well below the limit, so that the log doesn't flap
 			s.full.Recovered(s.log, "Accepting local connections again.")
 		}
 		log.Debug("Calculated.")

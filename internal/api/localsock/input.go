@@ -13,11 +13,11 @@ import (
 type input struct {
 	dec   *wire.Decoder
 	conn  net.Conn
-	frame time.Duration // see limits.frame
+	frame time.Duration // timeout for reading one frame
 	out   []byte        // write buffer; guarded by link.writing
 }
 
-// keptBytes is the largest write buffer that returns to the pool.
+// keptBytes is the maximum capacity of a write buffer that is kept for reuse.
 const keptBytes = 8 << 10
 
 // buffers is the pool of payload and frame buffers for all connections.

@@ -18,8 +18,8 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// bubble runs test with a server in a synctest bubble. Each call of meet connects a new
-// client.
+// bubble runs a test against a server in a synctest bubble. The test can call meet to
+// connect a new client.
 func bubble(t *testing.T, c Commands, o Options, test func(t *testing.T, s *Server, meet func() *peertest.Peer)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewServer(o, c)
@@ -225,7 +225,8 @@ func TestServer_Room(t *testing.T) {
 	})
 }
 
-// The server accepts long strings from clients, within limits, and expires them.
+// The server accepts chunked transfers from clients up to a size limit, and drops them
+// when they expire.
 func TestServer_Strings(t *testing.T) {
 	bubble(t, Commands{}, Options{MessageBytes: 1000}, func(t *testing.T, _ *Server, meet func() *peertest.Peer) {
 		p := meet()
@@ -247,12 +248,12 @@ func TestServer_Strings(t *testing.T) {
 		time.Sleep(time.Minute)
 		p.OK(cmdEcho, "")
 		time.Sleep(70 * time.Second)
-		p.OK(cmdNewString, "900") // the old strings have expired
+		p.OK(cmdNewString, "900") // succeeds because the earlier transfers have expired
 	})
 }
 
-// A client that refuses or ignores its result causes a log line. A client that
-// disconnects doesn't.
+// The server logs an error if a client refuses or ignores its result, but not if the
+// client disconnects.
 func TestServer_ResultNotTaken(t *testing.T) {
 	tests := []struct {
 		name string

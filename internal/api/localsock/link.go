@@ -9,7 +9,8 @@ import (
 	"testudo/internal/cluster/wire"
 )
 
-// limits bounds the memory and time that the other end can use up.
+// limits bounds the memory and time that the other end of a connection can make us
+// spend.
 type limits struct {
 	wire    wire.Limits
 	strings session.Limits
@@ -23,17 +24,17 @@ type link struct {
 	limits *limits
 	in     *input // decoder and write buffer; nil after release
 
-	writing   sync.Mutex  // serialises writes; guards in, except for the reading goroutine
-	holdTimer *time.Timer // flushes held frames; created on first use
+	writing   sync.Mutex  // serialises writes; guards the field "in", except for reading frames
+	holdTimer *time.Timer // flushes frames delayed by the hold method; created on first use
 
 	mu        sync.Mutex
-	last      uint32                     // number of the last request
-	open      map[uint32]chan wire.Frame // pending requests by number; created on first use
-	strings   *session.Strings           // received long strings; created on first use
+	last      uint32                     // frame counter of the last request that we sent
+	open      map[uint32]chan wire.Frame // pending requests by frame counter; created on first use
+	strings   *session.Strings           // received chunked transfers; created on first use
 	readEnded bool                       // reading has ended
 }
 
-// write sends any buffered frames and then frames, in a single write
+// write sends the buffered frames, followed by the given ones, in a single write
 // (docs/protocol/wire.md#never-send-a-header-alone).
 func (l *link) write(frames ...wire.Frame) error {
 	l.writing.Lock()
@@ -103,10 +104,13 @@ func (l *link) buffer(f wire.Frame) {
 }
 
 const (
-	// holdTime is how long a held frame waits to share a write with the next frame.
+	// holdTime is how long a frame may be delayed so that it can be sent in one write
+	// with the next frame.
 	holdTime = 5 * time.Millisecond
-	// maxHeld limits the bytes held back. Wazuh's clients need each header in a single
-	// read (docs/protocol/wire.md#never-send-a-header-alone), which a write of a few pages ensures.
+	// maxHeld limits the total size of the delayed frames. Wazuh's clients fail unless
+	// each frame header arrives in a single read
+	// (docs/protocol/wire.md#never-send-a-header-alone). Keeping a write this small
+	// ensures that it isn't split.
 	maxHeld = 4 << 10
 )
 

@@ -12,13 +12,13 @@ import (
 
 // Options configures a Server. Zero values select the defaults.
 type Options struct {
-	Path     string      // HOME/queue/cluster/c-internal.sock
-	Mode     fs.FileMode // default 0660
+	Path     string      // path of the socket, normally queue/cluster/c-internal.sock
+	Mode     fs.FileMode // permissions of the socket; default 0660
 	UID, GID int         // owner of the socket; negative means unchanged
 
-	Connections  int           // maximum of open connections, at most 524,288; default 1024
-	Requests     int           // maximum of open requests per client; default 16
-	MessageBytes int64         // limit for a request, and for a client's long strings; default 32 MiB
+	Connections  int           // maximum number of open connections, up to 524,288; default 1024
+	Requests     int           // maximum number of unfinished requests per client; default 16
+	MessageBytes int64         // size limit of a request or a client's chunked data; default 32 MiB
 	MessageTime  time.Duration // timeout for reading or writing one frame; default 10 s
 	ReplyTime    time.Duration // timeout for a client's reply to our request; default 20 s
 	Idle         time.Duration // a client that is idle for this long is closed; default 2 min

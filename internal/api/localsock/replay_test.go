@@ -121,7 +121,7 @@ func writeFrame(t *testing.T, conn net.Conn, frame []byte) {
 	}
 }
 
-// bytesOf encodes a frame with the command of m and the given number and payload.
+// bytesOf encodes a frame with the command of m and the given counter and payload.
 func bytesOf(t *testing.T, m message, counter uint32, text string) []byte {
 	t.Helper()
 	frame, err := wire.AppendFrame(nil, nil, wire.Frame{Counter: counter, Command: m.Command, Payload: []byte(text)})
@@ -131,7 +131,7 @@ func bytesOf(t *testing.T, m message, counter uint32, text string) []byte {
 	return frame
 }
 
-// Our server answers the recorded programs byte for byte as Wazuh did.
+// Our server answers the recorded client requests byte for byte as Wazuh did.
 func TestRecording_ProgramToOurServer(t *testing.T) {
 	eachRecording(t, func(t *testing.T, r recorded) {
 		_, path := serve(t, r.commands(t))
@@ -140,7 +140,7 @@ func TestRecording_ProgramToOurServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer conn.Close()
-		theirs := map[uint32]uint32{} // maps the recorded node's request numbers to ours
+		theirs := map[uint32]uint32{} // maps the recorded node's frame counters to our server's
 		for _, m := range r.messages {
 			counter := m.Counter
 			switch {
@@ -162,8 +162,9 @@ func TestRecording_ProgramToOurServer(t *testing.T) {
 	})
 }
 
-// Against the recorded nodes, our client sends the same frames as Wazuh's clients and
-// returns the same result. Unlike the C programs, it also acknowledges the answer.
+// When the recorded node's frames are replayed, our client sends the same frames as
+// Wazuh's clients and returns the same result. Unlike Wazuh's C programs, it also
+// acknowledges the answer.
 func TestRecording_NodeToOurClient(t *testing.T) {
 	eachRecording(t, func(t *testing.T, r recorded) {
 		path := socketPath(t)
@@ -202,8 +203,8 @@ func TestRecording_NodeToOurClient(t *testing.T) {
 	})
 }
 
-// playNode replays the node's frames, substituting our client's request number and
-// string IDs.
+// playNode replays the node's frames, substituting the frame counter and transfer IDs
+// that our client chose.
 func (r recorded) playNode(t *testing.T, conn net.Conn) {
 	var request uint32
 	theirID, ourID := "", ""

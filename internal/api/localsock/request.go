@@ -18,7 +18,7 @@ type pending struct {
 	reply   chan wire.Frame // buffered; closed if the connection ends first
 }
 
-// counter returns the next request number.
+// counter returns the frame counter for the next request.
 func (l *link) counter() uint32 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -31,8 +31,8 @@ func (l *link) notify(command string, payload []byte) error {
 	return l.write(wire.Frame{Counter: l.counter(), Command: command, Payload: payload})
 }
 
-// request sends a request and returns the payload of its reply. Another goroutine
-// must read the connection and pass replies to answered.
+// request sends a request and returns the payload of its reply. Another goroutine must
+// read the connection and pass each reply to [link.answered].
 func (l *link) request(ctx context.Context, command string, payload []byte) ([]byte, error) {
 	p := l.expect(command)
 	defer l.forget(p)
@@ -42,7 +42,8 @@ func (l *link) request(ctx context.Context, command string, payload []byte) ([]b
 	return l.await(ctx, p)
 }
 
-// expect numbers a request and registers it as pending. The caller must call forget.
+// expect assigns a frame counter to a request and registers the request as pending. The
+// caller must call forget afterwards.
 func (l *link) expect(command string) pending {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -31,7 +31,7 @@ const idSpace = 1 << 20
 // client blocks no other.
 type Server struct {
 	o        Options
-	root     *slog.Logger // log without the server's tag
+	root     *slog.Logger // logger without the "Local Server" tag
 	log      *slog.Logger
 	limits   limits
 	commands Commands
@@ -110,8 +110,8 @@ func (s *Server) Serve(ctx context.Context, ln *unixsock.Listener) error {
 	return errors.Join(err, closed)
 }
 
-// start prepares the server for clients. The function stop closes all connections and
-// waits for them.
+// start prepares the server for clients. The returned function closes all connections
+// and waits for their goroutines.
 func (s *Server) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	s.ctx, s.runners = ctx, runners.New(ctx, maxIdleRunners)

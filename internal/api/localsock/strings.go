@@ -11,16 +11,18 @@ import (
 )
 
 const (
-	// stringBytes is the payload size of one frame of a long string.
+	// stringBytes is the maximum payload size of one frame of a chunked transfer.
 	stringBytes = 512 << 10
-	// inOneWrite is the size of the largest answer that is written together with its
-	// dapi_res frame. Wazuh's clients need each header in a single read
-	// (docs/protocol/wire.md#never-send-a-header-alone), and they read this much at once.
+	// inOneWrite is the maximum size of an answer that is sent in one write with the
+	// dapi_res frame that follows it. Wazuh's clients fail unless each frame header
+	// arrives in a single read (docs/protocol/wire.md#never-send-a-header-alone), so
+	// the write must be small enough for them to read at once.
 	inOneWrite = keptBytes - 256
 )
 
-// sendResult sends the answer to an API request as a long string
-// (docs/protocol/wire.md#long-strings), then names that string in dapi_res and waits for the reply.
+// sendResult sends the answer to an API request as a chunked transfer
+// (docs/protocol/wire.md#long-strings). It then sends the transfer's ID in a dapi_res
+// request and waits for the reply.
 func (l *link) sendResult(ctx context.Context, answer session.Pieces) error {
 	id, err := l.request(ctx, cmdNewString, strconv.AppendInt(nil, int64(answer.Len()), 10))
 	if err != nil {
@@ -39,8 +41,9 @@ func (l *link) sendResult(ctx context.Context, answer session.Pieces) error {
 	return err
 }
 
-// sendShort sends the content of string id and its dapi_res in one write, which saves
-// a round trip (docs/protocol/local-socket.md#requests-from-the-node).
+// sendShort sends a short answer as the only chunk of the transfer with the given ID.
+// The dapi_res request goes in the same write, which saves a round trip
+// (docs/protocol/local-socket.md#requests-from-the-node).
 func (l *link) sendShort(ctx context.Context, id []byte, data session.Pieces) error {
 	update, result := l.expect(cmdStringUpdate), l.expect(cmdAPIResult)
 	defer l.forget(update)
@@ -61,8 +64,8 @@ func (l *link) sendShort(ctx context.Context, id []byte, data session.Pieces) er
 	return err
 }
 
-// sendLong sends the content of string id frame by frame and waits for each reply. It
-// builds each frame in place, so the data is copied only once.
+// sendLong sends data as the chunks of the transfer with the given ID, and waits for
+// the reply to each. It builds each frame in place, so the data is copied only once.
 func (l *link) sendLong(ctx context.Context, id []byte, data session.Pieces) error {
 	prefix, left, from := len(id)+1, data.Len(), data.Reader()
 	buf := buffers.Get(wire.HeaderSize + min(prefix+left, stringBytes))
@@ -91,7 +94,8 @@ func (l *link) sendLong(ctx context.Context, id []byte, data session.Pieces) err
 	return nil
 }
 
-// store returns the long strings received from the other end.
+// store returns the store for chunked transfers from the other end, creating it if
+// necessary.
 func (l *link) store() *session.Strings {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -101,7 +105,8 @@ func (l *link) store() *session.Strings {
 	return l.strings
 }
 
-// takeString handles new_str, str_upd and err_str.
+// takeString handles the commands of a chunked transfer: new_str (start), str_upd
+// (data) and err_str (abort).
 func (l *link) takeString(f wire.Frame) (session.Reply, error) {
 	st := l.store()
 	st.Expire(time.Now())

@@ -18,7 +18,7 @@ type route struct {
 	keeps  bool // the handler keeps the payload, so it must not be recycled
 }
 
-// table returns the routes of this node's commands
+// table maps each command that this node supports to its handler
 // (docs/protocol/local-socket.md#requests-from-clients).
 func (s *Server) table() map[string]route {
 	t := map[string]route{
@@ -72,8 +72,8 @@ func (s *Server) table() map[string]route {
 
 func unknown(c *conn, f wire.Frame) { c.result(f, nil, session.UnknownCommand(f.Command)) }
 
-// immediate returns a route that ignores the payload and replies with the result of
-// data.
+// immediate returns a route that ignores the payload and replies with what the callback
+// returns.
 func immediate(data func() ([]byte, error)) route {
 	return route{answer: func(c *conn, f wire.Frame) {
 		data, err := data()
@@ -81,8 +81,8 @@ func immediate(data func() ([]byte, error)) route {
 	}}
 }
 
-// control returns the route for a query about the cluster. A master answers it
-// directly; a worker relays it.
+// control returns the route for a query about the cluster. A master answers the query
+// directly; a worker passes it on to the master.
 func (s *Server) control(ask func(context.Context, []byte) ([]byte, error)) route {
 	if !s.commands.Relayed {
 		return route{answer: func(c *conn, f wire.Frame) {
@@ -97,8 +97,8 @@ func (s *Server) control(ask func(context.Context, []byte) ([]byte, error)) rout
 	}}
 }
 
-// relay replies with textRelayed, runs ask in the background and sends its result as
-// control_res.
+// relay acknowledges a request, runs the given handler in the background, and sends the
+// handler's result in a control_res message.
 func (c *conn) relay(f wire.Frame, ask func(context.Context, []byte) ([]byte, error)) {
 	c.startTask(f, textRelayed, func(ctx context.Context) {
 		data, err := ask(ctx, f.Payload)
@@ -112,8 +112,8 @@ func (c *conn) relay(f wire.Frame, ask func(context.Context, []byte) ([]byte, er
 	})
 }
 
-// refuseIfNoMaster replies with an error and returns true if this is a worker without a
-// master.
+// refuseIfNoMaster replies with an error and returns true if this node is a worker that
+// isn't connected to its master.
 func (c *conn) refuseIfNoMaster(f wire.Frame) bool {
 	if c.server.commands.Connected == nil {
 		return false
@@ -158,8 +158,9 @@ func (c *conn) unknownNode(f wire.Frame, node string) bool {
 	return true
 }
 
-// sendSync handles sendsync and sendasync. It sends the daemon's answer as a request
-// named "ok" or "err", because Wazuh's C programs understand nothing else
+// sendSync handles the sendsync and sendasync commands, which pass a request to a
+// daemon on the master. It delivers the daemon's answer as a new request with the
+// command "ok" or "err", because Wazuh's C programs understand nothing else
 // (docs/protocol/local-socket.md#requests-from-the-node).
 func sendSync(c *conn, f wire.Frame, first string) {
 	if c.refuseIfNoMaster(f) {
@@ -186,8 +187,8 @@ func plain(err error) string {
 	return fault.From(err).Error()
 }
 
-// sendFile rejects send_file, which never completes in Wazuh either
-// (docs/protocol/local-socket.md#requests-from-clients).
+// sendFile rejects the send_file command, which doesn't work in Wazuh either: it never
+// completes there (docs/protocol/local-socket.md#requests-from-clients).
 func sendFile(c *conn, f wire.Frame) {
 	_, node, ok := bytes.Cut(f.Payload, []byte{' '})
 	if !ok || bytes.IndexByte(node, ' ') >= 0 {
@@ -205,8 +206,9 @@ func longString(c *conn, f wire.Frame) {
 	c.result(f, r.Payload, err)
 }
 
-// cancelTask acknowledges "TASK error". It has nothing to cancel, because local clients
-// have no file transfers.
+// cancelTask acknowledges the cancel_task command, whose payload is a task ID and an
+// error as JSON. There is nothing to cancel, because local clients have no file
+// transfers.
 func cancelTask(c *conn, f wire.Frame) {
 	_, text, ok := bytes.Cut(f.Payload, []byte{' '})
 	if !ok || !json.Valid(text) {
@@ -227,8 +229,8 @@ func (c *conn) deliver(command string, data []byte) {
 // errUndelivered means that the client didn't accept the answer to an API request.
 var errUndelivered = errors.New("the client didn't accept the answer")
 
-// deliverAPI returns a function that sends the answer to an API request. It logs
-// failures, except when the client has just closed the connection.
+// deliverAPI returns a function that sends the answer to an API request. The function
+// logs a failure, unless the cause is that the client has closed the connection.
 func (c *conn) deliverAPI(ctx context.Context) func(answer ...[]byte) error {
 	return func(answer ...[]byte) error {
 		err := c.sendResult(ctx, answer)
