@@ -42,7 +42,7 @@ var components = []component{
 const (
 	passwordFile     = "etc/authd.pass" //nolint:gosec // a path, not a password
 	maxPasswordBytes = 4096
-	maxConfigName    = 256 // bytes in the name of a configuration section
+	maxConfigName    = 256 // maximum length in bytes of a configuration section's name
 )
 
 type activeArgs struct {
@@ -89,8 +89,8 @@ func unknownConfig(code fault.Code, args activeArgs) error {
 	return fault.New(code, args.Component+":"+args.Config)
 }
 
-// queryActiveConfig asks a local daemon for its active configuration. Errors caused by
-// the request: fault.SocketRefused, ComponentSilent, ConfigUnknown and the errors of
+// queryActiveConfig asks a local daemon for its active configuration. A bad request
+// results in fault.SocketRefused, ComponentSilent, ConfigUnknown or an error of
 // findComponent.
 func (a *API) queryActiveConfig(ctx context.Context, args activeArgs) (result.Object, error) {
 	part, err := findComponent(args)
@@ -153,8 +153,8 @@ func configErrorCode(reply string) fault.Code {
 	return fault.ConfigUnknown
 }
 
-// withPassword decodes a configuration. If it belongs to wazuh-authd and enables
-// passwords, withPassword adds the enrolment password, as Wazuh does.
+// withPassword decodes a daemon's configuration. If it is wazuh-authd's and has
+// use_password enabled, withPassword adds the enrolment password to it, as Wazuh does.
 func (a *API) withPassword(data []byte) (result.Object, error) {
 	conf, err := decodeObject(data)
 	if err != nil {

@@ -76,7 +76,8 @@ func (a *API) resolveAgents(ctx context.Context, c *dapi.Call, named []string) (
 	return s, a.lookUp(ctx, &s, verdict.Allowed)
 }
 
-// lookUp queries the agents with the given IDs and adds them to s in the given order.
+// lookUp queries the agents with the given IDs and adds each to s.found or s.unknown,
+// keeping their order.
 func (a *API) lookUp(ctx context.Context, s *scope, named []string) error {
 	for part := range slices.Chunk(named, agentsPerQuery) {
 		known := map[string]agentState{}
@@ -136,8 +137,9 @@ func validGroupName(text string) bool {
 	return text != "" && len(text) <= 255 && strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") == ""
 }
 
-// ids returns the IDs that statement selects, fetching them page by page. statement
-// must end in a condition with one %d, which receives the last ID of the previous page.
+// ids returns the agent IDs that an SQL statement selects, fetching them page by page.
+// The statement must end in a condition such as "id > %d", where %d is replaced by the
+// last ID of the previous page.
 func (a *API) ids(ctx context.Context, statement string) (list []string, err error) {
 	const pageSize = 2000
 	for after := int64(-1); ; {

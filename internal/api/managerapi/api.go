@@ -32,16 +32,17 @@ type Config struct {
 	Alone    bool        // the cluster is disabled; replies say "manager" instead of a node name
 	Embedded []string    // daemons that this process replaces
 
-	// Starting reports whether an embedded daemon is still starting. If it is nil, all
-	// embedded daemons count as running.
+	// Starting reports whether a daemon listed in Embedded is still starting. If
+	// Starting is nil, all of them count as running.
 	Starting func(daemon string) bool
-	StandIns []string // see Daemons.StandIns
+	StandIns []string // daemons that don't run, although this process wrote pid files for them
 
 	Key     config.Secret // the cluster key that the running node uses
 	HideKey bool          // replace the cluster key with *** in replies
 
-	// Check returns the problems that the next start would have with an ossec.conf.
-	// If it is nil, only the text itself is checked.
+	// Check returns the problems that the node would have if it restarted with the
+	// given ossec.conf. If Check is nil, the text is validated on its own, without
+	// looking at the installation.
 	Check func(ctx context.Context, conf []byte) []config.Problem
 
 	UID, GID int // owner of a written ossec.conf; a negative value keeps the owner
@@ -56,7 +57,7 @@ type API struct {
 	cfg     Config
 	daemons Daemons
 
-	ownsComSocket bool // see ListenAsExecutor
+	ownsComSocket bool // this process serves wazuh-execd's socket; see ListenAsExecutor
 
 	// writing is a lock, held while ossec.conf is replaced and validated.
 	writing chan struct{}
@@ -124,9 +125,9 @@ func needs(act string) []dapi.Permission {
 
 type noArgs struct{}
 
-// runIfPermitted calls run and returns r if the user may perform act on this node.
-// Otherwise it returns a permission error or, for a request broadcast to all nodes, the
-// empty r.
+// runIfPermitted checks that the user may perform the action on this node, then calls
+// run and returns r. If the user may not, it returns a permission error, or r with no
+// items if the request was broadcast to all nodes.
 func (a *API) runIfPermitted(c *dapi.Call, act string, r *result.Affected, run func() error) (result.Result, error) {
 	action, resource, denied := "cluster:"+act, nodeID+":"+c.Node, rbac.Denied(nodeID, c.Node)
 	if a.cfg.Alone {
@@ -161,8 +162,8 @@ func (a *API) newNodeResult(done, some, failed string) *result.Affected {
 	return &result.Affected{AllMsg: done + where, SomeMsg: some + " in some nodes", NoneMsg: failed + where}
 }
 
-// failNode records err in r as a failure of this node if the request caused it, and
-// then returns nil. It returns any other error unchanged.
+// failNode handles an error of an API function. If the request caused it, failNode adds
+// this node to r's failed items and returns nil. It returns any other error unchanged.
 func (a *API) failNode(c *dapi.Call, r *result.Affected, err error) error {
 	if f := fault.From(err); f != nil && f.HasIDs() {
 		r.Fail(f, fault.TextID(a.nodeName(c)))

@@ -46,9 +46,9 @@ func (a *API) apiSettings() (config.APIConf, error) {
 	return conf, nil
 }
 
-// checkUpload checks a new ossec.conf (roots) against the upload restrictions in
-// api.yaml. before is the current file. Errors: fault.RemoteCommand, ProtectedSection,
-// HigherVersions.
+// checkUpload checks a new ossec.conf against the upload restrictions in api.yaml. It
+// takes the text of the current file and the parsed new one. Errors:
+// fault.RemoteCommand, ProtectedSection, HigherVersions.
 func (a *API) checkUpload(before []byte, roots []*ossecxml.Element) error {
 	conf, err := a.apiSettings()
 	if err != nil {

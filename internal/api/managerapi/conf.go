@@ -50,7 +50,8 @@ func (a *API) readConf(_ context.Context, c *dapi.Call, args confArgs) (result.R
 	return r2, err
 }
 
-// confText reads ossec.conf from disk. It fails with fault.UnknownComponent.
+// confText reads ossec.conf from disk. If it can't, it returns fault.UnknownComponent
+// (error 1101).
 func (a *API) confText() ([]byte, error) {
 	text, err := readFile(a.path(config.ConfPath), maxConfBytes)
 	if err != nil {

@@ -23,10 +23,10 @@ var statsDaemons = []statsDaemon{
 	{"wazuh-db", databaseSocket},
 }
 
-const maxDaemonsPerRequest = 64 // needed because a request may repeat a name
+const maxDaemonsPerRequest = 64 // a limit is needed because a request may repeat a daemon's name
 
-// selectDaemons returns the named daemons out of available, or all of them if names is
-// empty. An unknown name results in a dapi.ArgumentError.
+// selectDaemons picks the named daemons from the available ones, or returns all of them
+// if names is empty. An unknown name results in a dapi.ArgumentError.
 func selectDaemons(function string, names []string, available []statsDaemon) ([]statsDaemon, error) {
 	if len(names) == 0 {
 		return available, nil
@@ -215,8 +215,8 @@ func (a *API) statsOfAgents(ctx context.Context, daemon statsDaemon, ids []agent
 }
 
 // activeAgents returns the agents in s that have statistics: all active ones except the
-// manager. If the request named its agents, the others are recorded in r as failed
-// items.
+// manager. If the request listed agents explicitly, those without statistics are
+// recorded in r as failed items.
 func activeAgents(r *result.Affected, s scope, named bool) (ids []agent.ID) {
 	if named {
 		s.failUnknown(r)

@@ -10,8 +10,8 @@ import (
 // keyMask replaces the cluster key in replies.
 const keyMask = "***"
 
-// The key is located with patterns instead of the XML parser, because users can also
-// read files that don't parse.
+// These regular expressions find the cluster key in ossec.conf. The XML parser isn't
+// used, because the key must also be hidden when a user reads a malformed file.
 var (
 	clusterSection = regexp.MustCompile(`(?is)<cluster[^>]*>.*?(?:</cluster|\z)`)
 	keyOption      = regexp.MustCompile(`(?i)<key[^>]*>\s*([^<\s]{16,})`)
@@ -26,8 +26,8 @@ func keyOf(text string) (key string, isGood bool) {
 	return cluster.Key.Reveal(), len(cluster.Key) == keyLength
 }
 
-// keyHider returns a replacer that masks both the running node's key and the key in the
-// configuration text.
+// keyHider returns a replacer that masks two cluster keys: the one that the running
+// node uses, and the one in the given configuration text.
 func (a *API) keyHider(text string) *strings.Replacer {
 	keys := []string{a.cfg.Key.Reveal()}
 	if key, isGood := keyOf(text); isGood {
@@ -47,8 +47,9 @@ func (a *API) keyHider(text string) *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 }
 
-// restoreKey undoes the masking in a configuration that a user has read, edited and
-// sent back. before is the stored configuration.
+// restoreKey puts the cluster key back in place of *** in a configuration that a user
+// has read, edited and uploaded. The parameter "before" is the configuration currently
+// on disk.
 func (a *API) restoreKey(text, before string) string {
 	if !strings.Contains(text, keyMask) {
 		return text
@@ -60,8 +61,9 @@ func (a *API) restoreKey(text, before string) string {
 	text = clusterSection.ReplaceAllStringFunc(text, func(section string) string {
 		return maskedOption.ReplaceAllLiteralString(section, "<key>"+key+"</key>")
 	})
-	// The key may also appear in a comment or in another section. Restore every line
-	// that equals the masked form of a stored line.
+	// The key may also have been masked in a comment or in another section. To restore
+	// those, mask each line of the stored file; if an uploaded line equals the result,
+	// replace it with the stored line.
 	hider, stored := a.keyHider(before), map[string]string{}
 	for line := range strings.Lines(before) {
 		line = strings.TrimSpace(line)

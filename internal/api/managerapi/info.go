@@ -11,7 +11,8 @@ import (
 	"testudo/internal/api/result"
 )
 
-// The Wazuh installer writes installFile.
+// The file in which the Wazuh installer records the version, type and date of the
+// installation, and its size limit.
 const (
 	installFile     = "framework/wazuh/core/wazuh.json"
 	maxInstallBytes = 64 << 10
@@ -57,8 +58,8 @@ func (a *API) info(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result, 
 	})
 }
 
-// installDate parses a date in the default format of date(1). It returns now if text
-// has another format.
+// installDate parses a date in the default format of date(1). If the text has another
+// format, it returns the given current time.
 func installDate(text string, now time.Time) time.Time {
 	at, err := time.Parse("Mon Jan _2 15:04:05 MST 2006", text)
 	if err != nil {

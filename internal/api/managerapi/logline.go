@@ -48,8 +48,8 @@ func parseJSONLine(text []byte, zone *time.Location) (logLine, bool) {
 	return newLogLine(zone, *l.Time, *l.Tag, *l.Level, *l.Description)
 }
 
-// newLogLine builds a logLine. Daemons log local time, so it converts at from zone to
-// UTC.
+// newLogLine builds a logLine. Daemons log in local time, so it converts the timestamp
+// from the given time zone to UTC.
 func newLogLine(zone *time.Location, at, tag, level, description string) (logLine, bool) {
 	moment, err := time.ParseInLocation(logTime, at, zone)
 	if err != nil {
@@ -79,7 +79,8 @@ type tail struct {
 
 func (t *tail) full() bool { return len(t.last) >= maxLogLines }
 
-// prepend adds the chunk that precedes all chunks added so far.
+// prepend adds the next chunk, which comes directly before the previous chunk in the
+// file.
 func (t *tail) prepend(piece []byte) {
 	if !t.started {
 		t.started = true

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// The expected values were measured on a Wazuh node.
+// The expected values were observed on a Wazuh node.
 func TestParseLine(t *testing.T) {
 	tests := []struct{ text, tag, level, description string }{
 		{"2026/11/22 12:00:00 wazuh-remoted: INFO: (1410): Reading.", "wazuh-remoted", "info", " (1410): Reading."},

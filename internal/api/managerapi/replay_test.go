@@ -83,8 +83,8 @@ func splitNodeID(t *testing.T, kwargs json.RawMessage) (node string, rest json.R
 	return node, kept.JSON()
 }
 
-// firstWithCom is the first line of the recording at which the nodes had log files and
-// a running wazuh-execd.
+// firstWithCom is a line number in the recording. From this line on, the nodes had log
+// files and a running wazuh-execd, which serves the "com" socket.
 const firstWithCom = 28
 
 // TestRecorded replays requests recorded from Wazuh nodes and compares the replies.
@@ -165,7 +165,7 @@ func (h *fixture) recordedDatabase(r record) func(string) string {
 
 func (h *fixture) kwargs(r record) string {
 	text := strings.ReplaceAll(string(r.kwargs), `"HOME/`, `"`+h.dir+`/`)
-	for _, day := range []string{"2026-11-21", "2026-11-22"} { // wrap dates as the API does
+	for _, day := range []string{"2026-11-21", "2026-11-22"} { // encode dates as __wazuh_datetime__ objects, as Wazuh's API does
 		text = strings.ReplaceAll(text, `"date": "`+day+`"`, `"date": {"__wazuh_datetime__": "`+day+`"}`)
 	}
 	return text

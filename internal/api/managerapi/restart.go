@@ -35,7 +35,7 @@ func (a *API) restart(ctx context.Context, c *dapi.Call, _ noArgs) (result.Resul
 }
 
 // askRestart asks wazuh-execd to restart this node. Errors: fault.ExecQueueMissing,
-// ExecQueueRefused, SocketTalk, or the cause of ctx.
+// ExecQueueRefused, SocketTalk, or the context's cause if it is cancelled.
 func (a *API) askRestart(ctx context.Context) error {
 	unlock, err := a.lock(ctx)
 	if err != nil {

@@ -139,7 +139,7 @@ func TestRestart(t *testing.T) {
 	if string(buf[:n]) != want {
 		t.Errorf("sent %s, want %s", buf[:n], want)
 	}
-	if err := queue.Close(); err != nil { // the socket file remains
+	if err := queue.Close(); err != nil { // closing the socket leaves its file behind, with no listener
 		t.Fatal(err)
 	}
 	if got := h.failure(h.call("wazuh.manager.restart", `{}`)); got.Code != fault.ExecQueueRefused {
@@ -147,7 +147,8 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// A restart that waits for the queue's lock fails when its request times out.
+// While the lock file for restarts is held elsewhere, a restart request fails when it
+// times out.
 func TestRestart_Locked(t *testing.T) {
 	h := newFixture(t)
 	h.queue()

@@ -13,10 +13,10 @@ import (
 // frameworkDir holds the Python code of Wazuh's API.
 const frameworkDir = "framework/wazuh"
 
-// ListenAsExecutor creates the socket of wazuh-execd if the installation has Wazuh's
-// API but not that daemon. The API queries this socket before it shows logs or accepts
-// a configuration. For other installations ListenAsExecutor returns a nil listener.
-// Call it before any API function runs.
+// ListenAsExecutor creates the socket of wazuh-execd, so that Testudo can answer in
+// that daemon's place. Wazuh's API queries this socket before it shows logs or accepts
+// a configuration. ListenAsExecutor returns a nil listener unless Wazuh's API is
+// installed and wazuh-execd is not. Call it before any API function runs.
 func (a *API) ListenAsExecutor(uid, gid int) (*unixsock.Listener, error) {
 	if !slices.Contains(a.cfg.StandIns, executorDaemon) || !exists(a.path(frameworkDir)) {
 		return nil, nil

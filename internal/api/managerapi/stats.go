@@ -122,8 +122,8 @@ func parseNumbers(parts []string, want int) ([]int64, error) {
 	return list, nil
 }
 
-// averages holds the average number of events for each hour and the number of days
-// averaged.
+// averages holds the average number of events for each hour of the day, and the number
+// of days that the averages cover.
 type averages struct {
 	Hours []int64 `json:"averages"`
 	Days  int64   `json:"interactions"`
@@ -140,8 +140,8 @@ func (a *API) hourly(_ context.Context, c *dapi.Call, _ noArgs) (result.Result, 
 	})
 }
 
-// dayAverages holds the hourly averages of one weekday and the number of weeks
-// averaged.
+// dayAverages holds the average number of events for each hour of one weekday, and the
+// number of weeks that the averages cover.
 type dayAverages struct {
 	Hours []int64 `json:"hours"`
 	Weeks int64   `json:"interactions"`
@@ -163,8 +163,8 @@ func (a *API) weekly(_ context.Context, c *dapi.Call, _ noArgs) (result.Result, 
 	})
 }
 
-// readAverages reads the hourly averages from the files 0 to 23 in dir, and the number
-// of samples from the file 24. A missing file counts as 0.
+// readAverages reads the hourly averages from the files named "0" to "23" in dir, and
+// the number of samples from the file named "24". A missing file counts as 0.
 func (a *API) readAverages(dir string) (hours []int64, times int64, err error) {
 	hours = make([]int64, 24)
 	for i := range 25 {
@@ -254,8 +254,8 @@ func readState(data []byte) (item result.Object, err error) {
 	return item, nil
 }
 
-// withPoint formats a number with a decimal point, as Wazuh shows counters. An integer
-// keeps all its digits.
+// withPoint formats a number so that it always has a decimal point, because Wazuh shows
+// counters that way. Large integers don't lose precision.
 func withPoint(number string) (json.RawMessage, error) {
 	if n, err := strconv.ParseUint(number, 10, 64); err == nil {
 		return fmt.Appendf(nil, "%d.0", n), nil

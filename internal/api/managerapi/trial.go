@@ -17,16 +17,16 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// trialFile is the backup that exists while a new configuration is on trial.
-// wazuh-execd can only validate etc/ossec.conf, so a new configuration has to be
-// written there before it is known to be valid. trialFile holds one line with the
+// trialFile is a backup of ossec.conf that exists while a new configuration is being
+// validated. wazuh-execd can only validate etc/ossec.conf, so a new configuration has
+// to be written there before it is known to be valid. trialFile holds one line with the
 // SHA-256 of the new configuration, followed by the previous configuration.
 const trialFile = "etc/.testudo-ossec.conf"
 
-// tryConf replaces ossec.conf with text, has wazuh-execd validate it, and restores
-// before if validation fails. If the process dies in between or the rollback fails,
-// EndTrial restores the file later. Errors: fault.BackupFailed, ConfigWrite and the
-// errors of askExecutor.
+// tryConf replaces ossec.conf with the new text and asks wazuh-execd to validate it. If
+// validation fails, it restores the previous content. If the process dies in between or
+// the rollback fails, EndTrial restores the file later. Errors: fault.BackupFailed,
+// ConfigWrite and the errors of askExecutor.
 func (a *API) tryConf(ctx context.Context, text, before []byte) error {
 	if err := atomicfile.Write(a.cfg.Home, trialFile, encodeTrial(text, before), a.writeOptions(0o600)); err != nil {
 		return fault.Wrap(fault.BackupFailed, nil, err)
@@ -36,12 +36,12 @@ func (a *API) tryConf(ctx context.Context, text, before []byte) error {
 		err = a.askExecutor(ctx)
 	}
 	if err == nil {
-		err = removeTrialFile(a.cfg.Home) // commit before reporting success
+		err = removeTrialFile(a.cfg.Home) // removing the backup makes the change final
 	}
 	if err == nil {
 		return nil
 	}
-	if back := a.writeConf(before); back != nil { // keep trialFile: it has the only copy
+	if back := a.writeConf(before); back != nil { // keep the backup: it is the only copy of the old configuration
 		return errors.Join(err, back)
 	}
 	return errors.Join(err, removeTrialFile(a.cfg.Home))
@@ -56,8 +56,8 @@ func digestOf(text []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Trial reports whether the installation in dir has a new ossec.conf that is being
-// validated, or was when the process died.
+// Trial reports whether an update of ossec.conf is unfinished in the installation at
+// dir: the new file is being validated, or the process died during its validation.
 func Trial(dir string) bool { return exists(filepath.Join(dir, trialFile)) }
 
 // EndTrial rolls back an interrupted update of ossec.conf in the installation at dir,

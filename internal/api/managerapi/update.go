@@ -43,7 +43,7 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 	if len(text) == 0 || len(text) > maxConfBytes {
 		return fault.New(fault.InvalidConfig, nil)
 	}
-	if _, err := EndTrial(a.cfg.Dir); err != nil { // an earlier rollback may have failed
+	if _, err := EndTrial(a.cfg.Dir); err != nil { // retry the rollback of an earlier update, in case it failed
 		return fault.Wrap(fault.BackupFailed, nil, err)
 	}
 	before, err := readFile(a.path(config.ConfPath), maxConfBytes)
@@ -61,7 +61,7 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 	if err := a.checkUpload(before, roots); err != nil {
 		return err
 	}
-	// Reject a configuration that this node could not start with before writing it.
+	// Before writing the file, check that this node could start with it.
 	if err := a.checkOwn(ctx, text); err != nil {
 		return err
 	}

@@ -16,7 +16,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// executorDaemon validates configurations and restarts the node, if it is installed.
+// executorDaemon is the Wazuh daemon that validates configurations and restarts the
+// node. It need not be installed.
 const executorDaemon = "wazuh-execd"
 
 const maxFindings = 100
@@ -49,8 +50,8 @@ func (a *API) hasExecutor() bool {
 	return !a.ownsComSocket && (a.daemons.Installed(executorDaemon) || exists(a.path(comSocket)))
 }
 
-// validate checks the stored configuration as update_ossec_conf checks a new one.
-// Errors: those of confText, askExecutor and checkOwn.
+// validate checks the stored configuration in the same way that update_ossec_conf
+// checks a new one. It returns the errors of confText, askExecutor and checkOwn.
 func (a *API) validate(ctx context.Context) error {
 	if a.hasExecutor() {
 		if err := a.askExecutor(ctx); err != nil {
@@ -104,8 +105,8 @@ func parseValidation(answer []byte) error {
 
 var findingLine = regexp.MustCompile(`^.*(?:ERROR|CRITICAL): (.*)$`)
 
-// findings returns the distinct messages of the ERROR and CRITICAL lines in a log, cut
-// off after maxFindings.
+// findings returns the distinct messages of the ERROR and CRITICAL lines in a log. The
+// list is cut off after maxFindings messages.
 func findings(lines string) (list []string) {
 	for line := range strings.SplitSeq(lines, "\n") {
 		parts := findingLine.FindStringSubmatch(strings.TrimSuffix(line, "\r"))
@@ -131,7 +132,7 @@ func (a *API) checkOwn(ctx context.Context, text []byte) error {
 	}
 	var list []string
 	for _, p := range problems {
-		finding := p.Text // a problem with a code has Wazuh's wording
+		finding := p.Text // problems with an error code use Wazuh's wording, so keep it
 		if p.Code == 0 {
 			finding = a.relative(p.String())
 		}
