@@ -73,8 +73,8 @@ func Agent(roots []*ossecxml.Element) ([]json.RawMessage, error) {
 	return items, nil
 }
 
-// filterKey returns a key that is equal for roots with the same attributes, in any
-// order.
+// filterKey returns a map key for an <agent_config> element. Elements with the same
+// attributes get the same key, whatever the attributes' order.
 func filterKey(root *ossecxml.Element) string {
 	parts := make([]string, 0, len(root.Attrs))
 	for _, a := range root.Attrs {
@@ -140,8 +140,8 @@ func addOption(left *budget, into *object, section string, rule sectionRule, opt
 }
 
 // valueOf converts an element to its text, to nil if it is empty, or to an object of
-// its attributes and children. Children whose name equals list are collected in an
-// array.
+// its attributes and children. The parameter "list" names the child element that may
+// repeat and is collected in an array.
 func valueOf(e *ossecxml.Element, list string) any {
 	if len(e.Attrs) == 0 && len(e.Children) == 0 {
 		return textOf(e)

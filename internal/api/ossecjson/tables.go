@@ -10,9 +10,9 @@ import (
 type kind int
 
 const (
-	merges   kind = iota // all merge into one object
-	repeats              // each becomes an element of a list
-	replaces             // the last one wins
+	merges   kind = iota // all occurrences are merged into one object
+	repeats              // each occurrence becomes an element of a list
+	replaces             // only the last occurrence counts
 )
 
 type sectionRule struct {
@@ -51,7 +51,8 @@ var sectionRules = map[string]sectionRule{
 	"vulnerability-detector": {lists: []string{"feed"}},
 }
 
-// converters holds the options that need their own conversion, by "section/option".
+// converters maps "section/option" to the conversion function, for the options that
+// need special handling.
 var converters = map[string]func(b *budget, into *object, option *ossecxml.Element){
 	"cluster/nodes":                   childTexts,
 	"sca/policies":                    childTexts,
@@ -142,8 +143,8 @@ func directories(b *budget, into *object, option *ossecxml.Element) {
 	})
 }
 
-// commaLists converts an option to an object of its children. A text with commas
-// becomes a list.
+// commaLists converts an option to an object with one member per child element. A child
+// whose text contains commas becomes a list.
 func commaLists(b *budget, into *object, option *ossecxml.Element) {
 	if len(option.Children) == 0 {
 		return
@@ -173,11 +174,13 @@ func provider(_ *budget, into *object, option *ossecxml.Element) {
 // maxParts limits the number of values that splitting at commas may create in one file.
 const maxParts = 200_000
 
-// budget is the remainder of maxParts. It is negative once the limit is exceeded.
+// budget is the number of values that splitting at commas may still create; it starts
+// at maxParts. It is negative once the limit is exceeded.
 type budget int
 
-// split calls f for each comma-separated part of text and charges values per part to
-// the budget. If the budget is exceeded, it doesn't call f.
+// split calls f for each comma-separated part of text. The parameter "values" is how
+// much each part costs from the budget. If the total exceeds the budget, split doesn't
+// call f at all.
 func (b *budget) split(text string, values int, f func(part string)) {
 	*b -= budget(values * (1 + strings.Count(text, ",")))
 	if *b < 0 {

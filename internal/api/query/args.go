@@ -38,7 +38,7 @@ type Args struct {
 // Page holds the arguments that select a page of a list.
 type Page struct {
 	Offset *json.Number    `json:"offset"`
-	Limit  json.RawMessage `json:"limit" nullable:"true"` // absent: the function's default; null: all items
+	Limit  json.RawMessage `json:"limit" nullable:"true"` // if absent, the function's default applies; null means no limit
 }
 
 // Sort specifies the order of a list.
@@ -47,8 +47,8 @@ type Sort struct {
 	Order  string   `json:"order"` // "asc" or "desc"
 }
 
-// Search matches items in which some value contains Value, or, if Negated, no value
-// does.
+// Search matches the items in which any field contains Value. If Negated is set, it
+// matches the other items.
 type Search struct {
 	Value   string   `json:"value"`
 	Negated bool     `json:"negation"`
@@ -58,7 +58,7 @@ type Search struct {
 // Request is the validated form of Args.
 type Request struct {
 	Offset   int
-	Limit    int // 0: no limit
+	Limit    int // maximum number of items; 0 means no limit
 	Sort     *Sort
 	Search   *Search
 	Select   []string
@@ -66,9 +66,10 @@ type Request struct {
 	Q        string
 }
 
-// Request validates the arguments. The parameter limit is the default limit, or 0 for
-// none. Errors are fault.BadOffset, BadLimit, LimitTooHigh, LimitZero and BadSortOrder,
-// and DatabaseRefused if the offset overflows int64.
+// Request validates the arguments and converts them to a [Request]. The parameter is
+// the default for the "limit" argument, or 0 for no limit. Errors are fault.BadOffset,
+// BadLimit, LimitTooHigh, LimitZero and BadSortOrder, and DatabaseRefused if the offset
+// overflows int64.
 func (a *Args) Request(limit int) (Request, error) {
 	r := Request{Limit: limit, Sort: a.Sort, Search: a.Search, Select: a.Select, Distinct: a.Distinct, Q: a.Q}
 	if len(r.Select) == 0 {

@@ -17,9 +17,10 @@ type Rules struct {
 	Select []string // selectable fields; nil means all; "a" also allows "a.b"
 	Always []string // fields added to every selection, unless Distinct is set
 
-	// Decoded lets the caller supply cached decoded items. It must return an item as
-	// encoding/json decodes it into an any with UseNumber. Items doesn't modify the
-	// result. If Decoded is nil, each request decodes the items again.
+	// Decoded, if set, replaces the decoding of an item, so that the caller can cache
+	// the results. It must return what encoding/json returns when decoding into an
+	// interface value with UseNumber. The function [Items] doesn't modify that value.
+	// If Decoded is nil, each request decodes the items again.
 	Decoded func(item json.RawMessage) (any, error)
 }
 
@@ -151,7 +152,8 @@ func decode(raw json.RawMessage) (v any, err error) {
 	return v, nil
 }
 
-// found reports whether a value of item contains lower, the search text in lower case.
+// found reports whether any searched field of the item contains the search text, which
+// must be given in lower case.
 func (s *Search) found(item any, lower string) bool {
 	if object, ok := item.(map[string]any); ok && len(s.In) > 0 {
 		return slices.ContainsFunc(s.In, func(name string) bool { return leafContains(object[name], lower) })
@@ -188,8 +190,9 @@ func leafText(v any) string {
 	return ""
 }
 
-// selectFields reduces each item to the named members, in the order of names, followed
-// by those in always. If names is nil, it returns items unchanged.
+// selectFields reduces each item to the members listed in names, in that order,
+// followed by the members listed in the parameter "always". If names is nil, it returns
+// the items unchanged.
 func selectFields(items []json.RawMessage, names, always []string) ([]json.RawMessage, error) {
 	if names == nil {
 		return items, nil

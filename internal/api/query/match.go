@@ -10,8 +10,8 @@ import (
 )
 
 // matcher compiles a query to a predicate for items in memory. As in Wazuh, parentheses
-// have no effect here: "," separates alternatives, and ";" joins clauses that must all
-// hold.
+// have no effect on such items: "," always separates alternatives, and ";" joins
+// clauses that must all be true.
 func matcher(text string) (func(item any) bool, error) {
 	n, err := Parse(text)
 	if err != nil {
@@ -25,8 +25,8 @@ func matcher(text string) (func(item any) bool, error) {
 	}, nil
 }
 
-// flatten returns the alternatives of n as if the query had no parentheses. Each
-// alternative is a list of clauses that must all hold.
+// flatten returns the alternatives ("or" branches) of a query as if it had no
+// parentheses. Each alternative is a list of clauses that must all be true.
 func flatten(n Node) (alternatives [][]*Clause) {
 	if n.Clause != nil {
 		return [][]*Clause{{n.Clause}}
@@ -51,7 +51,7 @@ func matches(v any, path string, c *Clause) bool {
 	case []any:
 		return slices.ContainsFunc(v, func(inner any) bool { return matches(inner, path, c) })
 	case map[string]any:
-		if path == "" { // "~" on an object tests for a member name
+		if path == "" { // on an object, "~" tests whether it has a member of that name
 			_, has := v[c.Value]
 			return has && c.Op == Contains
 		}

@@ -27,10 +27,12 @@ func sortKey(item any, fields []string) []any {
 	return key
 }
 
-// sortOrder returns the indices of keys in sorted order. If a key is missing or the
-// types differ, it only moves items without a key to the front, or to the back for a
-// descending order. As in Wazuh, comparison ignores case unless the items are plain
-// strings.
+// sortOrder returns the indices of the sort keys in sorted order. As in Wazuh,
+// comparison ignores case, unless the items are plain strings rather than objects.
+//
+// If a key is missing or the keys differ in type, no real sort takes place: items
+// without a key move to the front (to the back if descending), and the rest keep their
+// order.
 func sortOrder(keys [][]any, by *Sort) []int {
 	descending := by.descending()
 	order := make([]int, len(keys))

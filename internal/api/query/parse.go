@@ -12,9 +12,9 @@ import (
 
 // Limits of a `q` query. Exceeding one is error 1407.
 const (
-	maxQuery   = 32 << 10 // bytes
+	maxQuery   = 32 << 10 // maximum length in bytes
 	maxClauses = 256
-	maxDepth   = 32 // nesting of parentheses
+	maxDepth   = 32 // maximum nesting of parentheses
 )
 
 // Op is the comparison operator of a clause.
@@ -132,9 +132,9 @@ func (p *parser) clause(depth int) (Node, error) {
 	return Node{}, fault.New(fault.BadOperator, op)
 }
 
-// value reads a value up to the next separator or the end of the enclosing group, and
-// reports whether it is valid. Balanced parentheses, and commas inside brackets, are
-// part of the value.
+// value reads a clause's value, up to the next separator or the closing parenthesis of
+// the enclosing subquery, and reports whether it is valid. Balanced parentheses, and
+// commas inside square brackets, are part of the value.
 func (p *parser) value(c *Clause, depth int) bool {
 	round, square := 0, 0
 	end := len(p.rest)
@@ -161,7 +161,7 @@ scan:
 	return c.Value != "" && round == 0
 }
 
-// split splits text after its leading run of runes for which in returns true.
+// split splits text before the first rune that the predicate rejects.
 func split(text string, in func(rune) bool) (head, tail string) {
 	end := strings.IndexFunc(text, func(r rune) bool { return !in(r) })
 	if end < 0 {

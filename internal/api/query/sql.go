@@ -32,8 +32,8 @@ type Field struct {
 	Column  string // SQL expression
 	Kind    Kind
 	Order   []string // SQL expressions to sort by before Column
-	Epoch   bool     // for a Timestamp: a value without a unit is Unix time, not a duration
-	Version *Version // set for a Text that holds a version
+	Epoch   bool     // in a Timestamp filter, a bare number is Unix time, not a duration
+	Version *Version // set if the field is text that holds a version number
 	Hidden  bool     // the field can only be used for sorting
 }
 
@@ -42,7 +42,7 @@ type Table struct {
 	From            string // content of the FROM clause
 	Key             string // name of the field that identifies a row and gives the default order
 	Fields          []Field
-	TimestampFilter string // SQL condition added to comparisons of a Timestamp with a date or a duration
+	TimestampFilter string // extra SQL condition for every date or age filter on a Timestamp
 
 	// Plain restricts statements to SQL that old SQLite versions without JSON functions
 	// support. Such statements are longer.
@@ -89,10 +89,10 @@ func (w *Where) And(condition string, args ...any) *Where {
 // Empty reports whether no condition has been added.
 func (w *Where) Empty() bool { return len(w.terms) == 0 }
 
-// In requires column to hold one of the numbers.
+// In adds the condition that the column's value is one of the numbers.
 func (w *Where) In(column string, numbers []int64) error { return w.addIn(column+" IN ", numbers) }
 
-// NotIn requires column to hold none of the numbers.
+// NotIn adds the condition that the column's value is none of the numbers.
 func (w *Where) NotIn(column string, numbers []int64) error {
 	return w.addIn(column+" NOT IN ", numbers)
 }
@@ -122,9 +122,9 @@ func joinNumbers(numbers []int64, between string) string {
 	return string(list)
 }
 
-// Filter requires the named field to equal one of the values, ignoring case. The value
-// "all" disables the filter, and "null" matches NULL. An unknown field is
-// fault.BadQueryField.
+// Filter adds the condition that the named field equals one of the values, ignoring
+// case. The value "all" disables the filter, and "null" matches NULL. It returns
+// fault.BadQueryField for an unknown field.
 func (w *Where) Filter(name string, values []string) error {
 	f := w.t.Field(name)
 	if f == nil || f.Hidden {
@@ -148,8 +148,8 @@ func (w *Where) Filter(name string, values []string) error {
 	return nil
 }
 
-// HasName requires a column of kind Names to contain name. Unlike Filter, it treats
-// "all" and "null" as ordinary names.
+// HasName adds the condition that a column with a comma-separated list (kind [Names])
+// contains the name. Unlike Filter, it treats "all" and "null" as ordinary names.
 func (w *Where) HasName(column, name string) { w.And(namePosition(column)+" > 0", ","+name+",") }
 
 func namePosition(column string) string {
@@ -177,7 +177,8 @@ func (w *Where) Q(text string) error {
 	return err
 }
 
-// node returns the SQL for a query node, or "" if all its clauses have the value "all".
+// node returns the SQL for a query node. A clause with the value "all" imposes no
+// condition, so the result is "" if the node has only such clauses.
 func (w *Where) node(n Node) (string, error) {
 	if n.Clause != nil {
 		f := w.t.Field(n.Clause.Field)
@@ -281,8 +282,8 @@ func (t *Table) now() time.Time {
 	return time.Now()
 }
 
-// Span parses a duration, digits with an optional unit d, h, m or s, and returns it in
-// seconds.
+// Span parses a duration such as "7d" and returns it in seconds. The unit is d, h, m or
+// s; a bare number means seconds.
 func Span(text string) (seconds int64, ok bool) {
 	unit := int64(1)
 	if n := len(text); n > 0 {

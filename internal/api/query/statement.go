@@ -9,8 +9,9 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Search requires that some visible field contains the search text, or none if the
-// search is negated. A numeric key must equal the text instead.
+// Search adds the condition that at least one visible field contains the search text,
+// or that none does if the search is negated. A numeric primary key matches only if it
+// equals the searched number.
 func (w *Where) Search(s *Search) {
 	if s == nil {
 		return
@@ -20,7 +21,7 @@ func (w *Where) Search(s *Search) {
 		switch f := &w.t.Fields[i]; {
 		case f.Hidden:
 		case f.Name == w.t.Key && f.Kind == Number:
-			if n, err := strconv.ParseInt(s.Value, 10, 64); err == nil { // "007" finds 7, not 17
+			if n, err := strconv.ParseInt(s.Value, 10, 64); err == nil { // a search for "007" finds ID 7, but not 17
 				term = f.Column + " = ? OR "
 				w.args = append(w.args, n)
 			}
@@ -59,8 +60,8 @@ type Statement struct {
 	Columns int // number of result columns
 }
 
-// Count returns a statement that counts the matching rows. If distinct isn't nil, it
-// counts the distinct combinations of these fields.
+// Count returns a statement that counts the matching rows. If fields are given, it
+// counts the distinct combinations of their values instead.
 func (w *Where) Count(distinct []*Field) Statement {
 	if distinct == nil {
 		return Statement{"SELECT count(*) FROM " + w.t.From + w.String(), w.args, 1}
@@ -68,13 +69,14 @@ func (w *Where) Count(distinct []*Field) Statement {
 	return Statement{"SELECT count(*) FROM (SELECT DISTINCT " + columns(distinct) + " FROM " + w.t.From + w.String() + ")", w.args, 1}
 }
 
-// Plain reports whether the request asks for all rows, ordered by key.
+// Plain reports whether the request needs no filtering, no DISTINCT and no sorting
+// other than by primary key.
 func (w *Where) Plain(r *Request) bool {
 	return w.Empty() && !r.Distinct && (r.Sort == nil || len(r.Sort.Fields) == 0)
 }
 
-// Keys returns a statement that selects the keys of all matching rows in the requested
-// order. An unknown sort field is fault.BadSortField.
+// Keys returns a statement that selects the primary keys of all matching rows in the
+// requested order. It returns fault.BadSortField for an unknown sort field.
 func (w *Where) Keys(r *Request) (Statement, error) {
 	order, err := w.t.order(r.Sort)
 	if err != nil {
@@ -87,8 +89,8 @@ func (w *Where) Keys(r *Request) (Statement, error) {
 	}, nil
 }
 
-// RowsOf returns a statement that selects fields of the rows with the given keys, in
-// the order of keys.
+// RowsOf returns a statement that selects the given fields from the rows with the given
+// primary keys. The rows come in the same order as the keys.
 func (t *Table) RowsOf(keys []int64, fields []*Field) (Statement, error) {
 	wanted, args, err := t.keyTable(keys)
 	// SQLite never reorders a CROSS JOIN, so the rows keep the order of keys.
@@ -111,8 +113,9 @@ func (t *Table) keyTable(keys []int64) (table string, args []any, err error) {
 	return "(SELECT value AS wanted FROM json_each(?))", []any{string(list)}, err
 }
 
-// Rows returns a statement that selects fields of the matching rows, with the requested
-// order, offset and limit. An unknown sort field is fault.BadSortField.
+// Rows returns a statement that selects the given fields from the matching rows, with
+// the requested order, offset and limit. It returns fault.BadSortField for an unknown
+// sort field.
 func (w *Where) Rows(r *Request, fields []*Field) (Statement, error) {
 	order, err := w.t.order(r.Sort)
 	if err != nil {
@@ -134,9 +137,10 @@ func (w *Where) Rows(r *Request, fields []*Field) (Statement, error) {
 // Args returns the parameters of the condition.
 func (w *Where) Args() []any { return w.args }
 
-// Groups returns a statement that groups the matching rows by fields, with the row
-// count as the last column. Groups have the requested order, or else that of their
-// smallest key. An unknown sort field is fault.BadSortField.
+// Groups returns a statement that groups the matching rows by the given fields, with
+// the row count as the last column. The groups are sorted as requested, and by their
+// smallest primary key otherwise. It returns fault.BadSortField for an unknown sort
+// field.
 func (w *Where) Groups(r *Request, fields []*Field) (Statement, error) {
 	order, err := w.t.order(r.Sort)
 	if err != nil {
@@ -165,7 +169,7 @@ func (r *Request) limitClause() string {
 	return " LIMIT " + strconv.Itoa(limit) + " OFFSET " + strconv.Itoa(r.Offset)
 }
 
-// order returns the fields to sort by, followed by the key as a tie-breaker.
+// order returns the fields to sort by, followed by the primary key as a tie-breaker.
 func (t *Table) order(s *Sort) (fields []*Field, err error) {
 	if s != nil {
 		var wrong []string
@@ -211,8 +215,8 @@ func onlySelected(order, selected []*Field) (kept []*Field) {
 	return kept
 }
 
-// expressions returns the terms of ORDER BY. A key that only breaks ties is always
-// ascending.
+// expressions returns the terms of ORDER BY. If the primary key serves only as a
+// tie-breaker, it is ascending even in a descending sort.
 func expressions(order []*Field, s *Sort) (list []string) {
 	for _, f := range order {
 		direction := " ASC"
@@ -230,8 +234,9 @@ func expressions(order []*Field, s *Sort) (list []string) {
 	return list
 }
 
-// Selected returns the fields in names and in always, in table order. If names is nil,
-// it returns all visible fields. An unknown or hidden name is fault.BadSelect.
+// Selected returns the fields that either list names, in table order. If the first list
+// is nil, it returns all visible fields. It returns fault.BadSelect if the first list
+// has an unknown or hidden name.
 func (t *Table) Selected(names, always []string) (fields []*Field, err error) {
 	var wrong []string
 	for _, name := range names {
@@ -260,7 +265,7 @@ func (t *Table) visibleNames() (names []string) {
 	return names
 }
 
-// Filled requires each of the fields to be neither NULL nor empty.
+// Filled adds the condition that none of the fields is NULL or empty.
 func (w *Where) Filled(fields []*Field) {
 	for _, f := range fields {
 		w.And(f.Column + " IS NOT NULL AND " + f.Column + " <> ''")

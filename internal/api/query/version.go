@@ -6,9 +6,9 @@ import (
 	"testudo/internal/platform/dotted"
 )
 
-// Version describes a column that holds a version. Sorting, < and > use its numeric
-// components. The SQL uses only functions that every SQLite has, because another
-// program may serve the database.
+// Version describes a column that holds a version number. Sorting and the operators <
+// and > compare its components as numbers. The SQL uses only functions that every
+// SQLite version has, because the database may be served by another program.
 type Version struct {
 	Text  string // SQL expression for the column's text, starting at its first digit
 	Parts int    // number of components to compare; at most the length of a dotted.Number

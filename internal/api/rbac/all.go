@@ -1,8 +1,8 @@
 package rbac
 
 // AllowsAll reports whether the action is certainly allowed on every resource of a
-// type. If it returns false, the resources may still all be allowed; use Filter to find
-// out.
+// type. It is a quick, conservative check: false doesn't prove that any resource is
+// denied. Use Filter for the exact answer.
 func (p Permissions) AllowsAll(action, kind string) bool {
 	all := p.mode == Black
 	for _, e := range p.entries(action) {

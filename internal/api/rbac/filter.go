@@ -29,7 +29,7 @@ func (p Permissions) Allows(action, resource string) bool {
 	return allowed
 }
 
-// Query asks on which of several resources an action is allowed.
+// Query asks which of several resources the user may perform an action on.
 type Query struct {
 	// Action is the action, such as "agent:restart".
 	Action string
@@ -55,12 +55,12 @@ type Verdict struct {
 	Denied []string
 }
 
-// Refused reports whether every named resource is denied. The whole request then fails
-// with the error that Denied returns.
+// Refused reports whether every named resource is denied. The caller should then fail
+// the whole request with the error from the function [Denied].
 func (v Verdict) Refused() bool { return len(v.Allowed) == 0 && len(v.Denied) > 0 }
 
-// Filter splits resources into allowed and denied ones. It fails only if All or Members
-// does.
+// Filter splits resources into allowed and denied ones. It fails only if the query's
+// All or Members callback fails.
 func (p Permissions) Filter(ask Query) (Verdict, error) {
 	resources := ask.Named
 	if resources == nil {
@@ -90,15 +90,15 @@ func (p Permissions) Filter(ask Query) (Verdict, error) {
 	return v, nil
 }
 
-// rules indexes the entries of one action, to check many resources quickly. The last
-// matching entry decides.
+// rules indexes the allow and deny entries for one action, so that many resources can
+// be checked quickly. The last matching entry decides.
 type rules struct {
 	kind      string
 	byDefault bool // result if no entry matches
 	entries   []entry
-	last      map[string]int // by resource: index of the last entry that names it or its group
+	last      map[string]int // maps a resource to the last entry that names it or its group
 	wildcard  int            // index of the last wildcard entry, or -1
-	joined    []int          // indices of the entries with '&'
+	joined    []int          // indices of the entries that join several resources with '&'
 	groups    map[string]map[string]struct{}
 	members   func(group string) ([]string, error)
 }
@@ -116,7 +116,7 @@ func (p Permissions) rules(ask Query) (*rules, error) {
 	return r, nil
 }
 
-// index adds entry i to the index.
+// index records that entry i covers the given resource.
 func (r *rules) index(i int, resource string) error {
 	if strings.Contains(resource, "&") {
 		r.joined = append(r.joined, i)
@@ -142,7 +142,8 @@ func (r *rules) index(i int, resource string) error {
 	return nil
 }
 
-// group returns the set of agents if resource is a group, and nil otherwise.
+// group returns the agents of a group if the resource has the form "agent:group:NAME",
+// and nil otherwise.
 func (r *rules) group(resource string) (map[string]struct{}, error) {
 	kind, name := split(resource)
 	if r.kind != typeAgent || kind != typeGroup || r.members == nil {
@@ -187,8 +188,8 @@ func (r *rules) inGroup(group, id string) bool {
 	return ok
 }
 
-// matches reports whether an entry's resource covers the resource kind:value. If the
-// entry joins several resources with '&', all of them must.
+// matches reports whether a permission entry's resource covers the resource kind:value.
+// If the entry joins several resources with '&', each of them must cover it.
 func matches(resource, kind, value string, inGroup func(group string) bool) bool {
 	for part := range strings.SplitSeq(resource, "&") {
 		k, v := split(part)

@@ -27,7 +27,7 @@ const (
 	maxBytes   = 16 << 20
 	maxActions = 1000
 	maxEntries = 200000
-	maxJoined  = 1000 // total number of '&'; entries with it can't be indexed
+	maxJoined  = 1000 // maximum number of '&' in resources; such entries can't be indexed
 )
 
 // Permissions holds the permissions of one user. The zero value allows nothing.
@@ -36,7 +36,8 @@ type Permissions struct {
 	actions []action
 }
 
-// action holds the entries of one action, in the order in which they apply.
+// action holds the allow and deny entries for one action, in the order in which they
+// apply.
 type action struct {
 	name    string
 	entries []entry
@@ -54,8 +55,8 @@ func (e entry) allows() bool { return e.effect == "allow" }
 // without permissions.
 func All() Permissions { return Permissions{mode: Black} }
 
-// Parse decodes the permissions of a request. Empty input and null yield All. The error
-// is meant to be sent to the peer.
+// Parse decodes the permissions of a request. For empty input or null it returns [All],
+// which allows everything. The error is meant to be sent to the peer.
 func Parse(data json.RawMessage) (Permissions, error) {
 	if data = bytes.TrimSpace(data); len(data) == 0 || string(data) == "null" {
 		return All(), nil
@@ -75,7 +76,7 @@ func Parse(data json.RawMessage) (Permissions, error) {
 	return p, p.read(object)
 }
 
-// errNoMode has the same text as Wazuh's error.
+// errNoMode reports a missing "rbac_mode" member. Its text is the same as Wazuh's.
 var errNoMode = errors.New("'rbac_mode'")
 
 func (p *Permissions) read(object result.Object) error {

@@ -121,8 +121,8 @@ func TestAllows(t *testing.T) {
 	}
 }
 
-// web is a Members function: group "web" has agents 001, 003 and 006, and other groups
-// are empty.
+// web is a Query.Members callback: group "web" has agents 001, 003 and 006, and other
+// groups are empty.
 func web(group string) ([]string, error) {
 	if group == "web" || group == "*" {
 		return []string{"001", "003", "006"}, nil

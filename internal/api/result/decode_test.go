@@ -121,7 +121,7 @@ func TestDecode_Bounds(t *testing.T) {
 		want    string
 	}{
 		{"bytes", Limits{Bytes: len(listed(nil))}, listed(nil), listed(nil) + " ", "bytes, at most"},
-		// The items start at level four: three levels of envelope plus their list.
+		// The result's wrapper objects already take up three levels of nesting.
 		{"depth", Limits{Depth: 10}, listed(map[string]string{"affected_items": nested(7)}), listed(map[string]string{"affected_items": nested(8)}), "nested deeper than 10"},
 		{"items", Limits{Items: 3}, listed(map[string]string{"affected_items": many(3, "1")}), listed(map[string]string{"affected_items": many(4, "1")}), "affected_items: more than 3"},
 		{"failures", Limits{Failures: 3},

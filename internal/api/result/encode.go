@@ -28,12 +28,13 @@ func (o Outcome) JSON() []byte {
 	return o.Err.JSON()
 }
 
-// maxCopy is the size in bytes of the largest item list or body that Pieces copies.
+// maxCopy is the size in bytes up to which Pieces copies a result's items or body into
+// one buffer. Larger ones are returned without copying.
 const maxCopy = 64 << 10
 
-// Pieces returns the same bytes as JSON, split into slices so that a large result isn't
-// copied. The slices may share memory with the outcome, which must not be changed
-// afterwards.
+// Pieces returns the same bytes as the JSON method, split into slices so that a large
+// result isn't copied. The slices may share memory with the outcome, which must not be
+// changed afterwards.
 func (o Outcome) Pieces() [][]byte {
 	switch r := o.Result.(type) {
 	case *Plain:
@@ -68,18 +69,19 @@ func itemBytes(items []json.RawMessage) (size int) {
 	return size
 }
 
-// appendEnvelopeStart appends the start of a result's envelope, up to the value of
-// `__object__`.
+// appendEnvelopeStart appends the start of the JSON that wraps every result, up to the
+// value of `__object__`.
 func appendEnvelopeStart(dst []byte, class string) []byte {
 	dst = append(dst, `{"__wazuh_result__": {"__class__": "`...)
 	dst = append(dst, class...)
 	return append(dst, `", "__object__": `...)
 }
 
-// envelope encodes a result of the class, calling object to append its content. size
-// estimates the length of the items or the body.
+// envelope wraps a result in the `__wazuh_result__` object for the given class. The
+// callback appends the result's content. size estimates the length of the items or the
+// body, to preallocate the buffer.
 func envelope(class string, size int, object func([]byte) []byte) []byte {
-	const others = 1 << 10 // bytes; enough for the other members of most results
+	const others = 1 << 10 // bytes reserved for the members other than the items or the body
 	dst := object(appendEnvelopeStart(make([]byte, 0, size+others), class))
 	return append(dst, "}}"...)
 }

@@ -38,7 +38,7 @@ func (a *Affected) TotalFailed() int {
 	return n
 }
 
-// failures merges lists of failures in linear time, without modifying them.
+// failures merges several lists of [Failure] in linear time, without modifying them.
 type failures struct {
 	list  []Failure
 	index map[string]int

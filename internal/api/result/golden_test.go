@@ -50,8 +50,8 @@ func recordings(t testing.TB) (all []recorded) {
 	return all
 }
 
-// answers returns every typed answer in the recordings, both the final ones and those
-// from individual nodes.
+// answers returns every result and error in the recordings, both the final answers and
+// those from individual nodes.
 func answers(t testing.TB) (all []json.RawMessage) {
 	t.Helper()
 	isTyped := func(reply json.RawMessage) bool {
@@ -116,7 +116,7 @@ func TestDecode_RecordedAnswersSurvive(t *testing.T) {
 			continue
 		}
 		if bytes.Count(reply, []byte("HOME/queue/sockets/remote")) > 1 {
-			continue // these errors differed only in each node's directory, which the recording replaced with HOME
+			continue // skip: errors that differed only in a node's directory became duplicates when the recording replaced it with HOME
 		}
 		if want, got := document(t, reply), document(t, o.JSON()); !reflect.DeepEqual(want, got) {
 			t.Errorf("want %v\ngot  %v", want, got)
@@ -125,8 +125,8 @@ func TestDecode_RecordedAnswersSurvive(t *testing.T) {
 }
 
 // TestMerge_Recorded merges the recorded answers of the workers and compares the result
-// with the master's final answer. The master's own part wasn't recorded, so the merged
-// items only have to be a subsequence.
+// with the master's final answer. The master's own share of the items wasn't recorded
+// separately, so the merged items only have to be a subsequence of the final ones.
 func TestMerge_Recorded(t *testing.T) {
 	merged := 0
 	for _, r := range recordings(t) {

@@ -19,8 +19,8 @@ type Limits struct {
 	// Failures bounds the number of distinct errors among failed items. The default is
 	// 10,000.
 	Failures int
-	// IDs bounds the failed IDs of a result, and the IDs of an error. The default is
-	// 1,048,576.
+	// IDs bounds the number of failed IDs in a result, and the number of IDs in an
+	// error. The default is 1,048,576.
 	IDs int
 }
 
@@ -58,8 +58,8 @@ func (l Limits) check(data []byte) error {
 	return nil
 }
 
-// undecodable returns error 1000 with the formatted reason why a typed object is
-// invalid.
+// undecodable returns error 1000 for a result or other wire object that can't be
+// decoded. The arguments format the reason.
 func undecodable(format string, a ...any) *fault.Error {
 	return fault.New(fault.Unspecified, "result: "+fmt.Sprintf(format, a...))
 }

@@ -9,8 +9,9 @@ import (
 )
 
 // Merge combines the outcomes of two nodes without modifying either
-// (docs/protocol/dapi.md#errors-and-merging). Where the merge rules prefer one side, a
-// wins. To merge more nodes, fold their outcomes from left to right.
+// (docs/protocol/dapi.md#errors-and-merging). Where two values can't be combined, the
+// first outcome's value is kept. To merge more than two outcomes, call Merge repeatedly
+// from left to right.
 func Merge(a, b Outcome) Outcome {
 	switch {
 	case a.Err != nil && b.Err != nil:
@@ -48,7 +49,8 @@ func mismatch(a, b Result) Outcome {
 	return Outcome{Err: undecodable("%T and %T cannot be merged", a, b)}
 }
 
-// mergeErrors returns a copy of a with the node errors and IDs of b added.
+// mergeErrors returns a copy of the first error with the per-node errors and IDs of the
+// second added.
 func mergeErrors(a, b *fault.Error) *fault.Error {
 	merged := *a
 	if len(b.NodeErrors) > 0 {
@@ -60,8 +62,9 @@ func mergeErrors(a, b *fault.Error) *fault.Error {
 	return &merged
 }
 
-// mergeFailure merges a result with an error. If r is an *Affected and e has IDs, e
-// becomes a failed item of r. Otherwise e is the outcome.
+// mergeFailure merges one node's result with another node's error. If r is an *Affected
+// and the error has IDs, the error is added to r's failed items. Otherwise the error
+// replaces the result.
 func mergeFailure(r Result, e *fault.Error) Outcome {
 	a, lists := r.(*Affected)
 	if !lists || len(e.IDs) == 0 || !e.HasIDs() {

@@ -159,7 +159,7 @@ func TestMerge_Errors(t *testing.T) {
 	forbidden.NodeErrors = map[string]any{"w3": "a", "w4": "a"}
 	internal := fault.New(fault.ExecQueueMissing, nil)
 	internal.NodeErrors = map[string]any{"w4": "b"}
-	internal.IDs = fault.TextIDs("011") // this error class never sends its IDs
+	internal.IDs = fault.TextIDs("011") // errors of this class are encoded without their IDs
 	bare := fault.New(fault.UnknownAgent, nil)
 	listed := &Affected{Items: itemsOf(`"001"`), Total: 1, AllMsg: "all"}
 	plain := &Plain{Body: json.RawMessage(`{}`)}

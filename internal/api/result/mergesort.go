@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// ordering compares affected items by a result's sort fields, castings and directions.
+// ordering compares affected items as a result's SortFields, SortCasting and
+// SortAscending specify.
 type ordering struct {
 	fields []sortField
 	whole  bool // compare the item itself instead of its members
@@ -22,7 +23,9 @@ type sortField struct {
 	ascending bool
 }
 
-// newOrdering builds the ordering from a's three sort lists, truncated to the shortest.
+// newOrdering builds the ordering from the result's SortFields, SortCasting and
+// SortAscending. If these lists differ in length, the shortest decides how many fields
+// are compared.
 func newOrdering(a *Affected) ordering {
 	names := a.SortFields
 	o := ordering{whole: names == nil}
@@ -36,8 +39,8 @@ func newOrdering(a *Affected) ordering {
 	return o
 }
 
-// merge merges two sorted lists. If items are equal, a's comes first. It returns an
-// error if an item can't be compared.
+// merge merges two sorted lists. Of two equal items, the one from the first list comes
+// first. It returns an error if an item can't be compared.
 func (o ordering) merge(a, b []json.RawMessage) ([]json.RawMessage, error) {
 	merged := make([]json.RawMessage, 0, len(a)+len(b))
 	left, right := cursor{list: a}, cursor{list: b}
@@ -59,7 +62,8 @@ func (o ordering) merge(a, b []json.RawMessage) ([]json.RawMessage, error) {
 	return append(append(merged, left.list...), right.list...), nil
 }
 
-// cursor holds the remaining items of a list and caches the sort keys of the first.
+// cursor holds the remaining items of a list and caches the sort keys of the first
+// item.
 type cursor struct {
 	list []json.RawMessage
 	keys []sortKey
@@ -81,7 +85,7 @@ func (h *cursor) take() json.RawMessage {
 // sortKey is the value of one sort field: null, a number or a string.
 type sortKey struct {
 	null   bool
-	number *big.Float // set only if small can't hold the number exactly
+	number *big.Float // set only for integers too large for the float64 field below
 	small  float64
 	text   string
 }
@@ -157,8 +161,9 @@ func number(v json.RawMessage, k byte, whole bool) (key sortKey, ok bool) {
 	return sortKey{}, false
 }
 
-// parseNumber parses s as a sort key. If whole is set it behaves like Python's int: it
-// truncates the fraction of a JSON number, and rejects a fraction in a string.
+// parseNumber parses s as a sort key. If the parameter "whole" is set, it behaves like
+// Python's int(): it truncates the fraction of a JSON number, and rejects a fraction in
+// a string.
 func parseNumber(s string, whole, isText bool) (key sortKey, ok bool) {
 	if whole {
 		if key, ok = wholeNumber(s); ok || isText {
@@ -175,8 +180,8 @@ func parseNumber(s string, whole, isText bool) (key sortKey, ok bool) {
 	return sortKey{small: f}, true
 }
 
-// maxNumber bounds the digits of an integer sort key. A float64 holds any integer of up
-// to maxSmall digits exactly.
+// maxNumber is the maximum number of digits in an integer sort key. maxSmall is the
+// number of digits up to which a float64 represents every integer exactly.
 const (
 	maxNumber = 4300
 	maxSmall  = 15

@@ -12,16 +12,18 @@ import (
 
 // valueMerger merges JSON values recursively.
 type valueMerger struct {
-	// priority lists the strings that win a conflict, highest priority first.
+	// priority lists the preferred strings, highest priority first. When two different
+	// strings are merged, a preferred one replaces the other.
 	priority []string
 }
 
-// olderThan names the one member whose strings are never joined. It repeats the
-// request's time span, which is the same for all nodes.
+// olderThan is the name of the only member whose string values are never joined with
+// "|" when merged. It echoes the time span given in the request, which is the same for
+// all nodes.
 const olderThan = "older_than"
 
-// objects returns a copy of a with b's members added. Members present in both are
-// merged.
+// objects returns a copy of the first object with the second object's members added.
+// Members present in both are merged.
 func (v valueMerger) objects(a, b Object) (Object, error) {
 	merged := slices.Clone(a)
 	places := make(map[string]int, len(a))
@@ -57,8 +59,8 @@ func kind(v json.RawMessage) byte {
 	return v[0]
 }
 
-// mergeValues merges the two values of the member name. If a is null, b wins. If the
-// types differ or can't be combined, a wins.
+// mergeValues merges the two values of the named member. If the first is null, it
+// returns the second. If their types differ or can't be combined, it returns the first.
 func (v valueMerger) mergeValues(name string, a, b json.RawMessage) (json.RawMessage, error) {
 	ka, kb := kind(a), kind(b)
 	switch {
@@ -156,11 +158,12 @@ func canonical(v json.RawMessage) string {
 	return string(text)
 }
 
-// maxDigits bounds the length of the integers that add sums exactly.
+// maxDigits is the maximum number of digits of the integers that the function add can
+// sum exactly.
 const maxDigits = 64
 
-// add sums two JSON numbers: integers exactly, others in floating point. It returns a
-// if the sum overflows a float64.
+// add sums two JSON numbers: integers exactly, others in floating point. It returns the
+// first number if the sum overflows a float64.
 func add(a, b json.RawMessage) json.RawMessage {
 	if len(a) <= maxDigits && len(b) <= maxDigits {
 		x, wholeA := new(big.Int).SetString(string(a), 10)

@@ -10,7 +10,7 @@ import (
 type Origin struct {
 	// Node is the name of the node.
 	Node string
-	// Readable reports whether the user may see the name, which takes the
+	// Readable reports whether the user may see the node's name, which requires the
 	// `cluster:read` permission on the node.
 	Readable bool
 }
@@ -18,16 +18,18 @@ type Origin struct {
 // UnknownNode replaces the name of a node that the user may not see.
 const UnknownNode = "unknown-node"
 
-// logFile is the log path in Wazuh's error answers. WAZUH_HOME is literal text.
+// logFile is the log path in Wazuh's error answers. "WAZUH_HOME" is sent literally, not
+// replaced by the directory.
 const logFile = "WAZUH_HOME/logs/cluster.log"
 
-// Blame converts a function's error into the error of the answer, and names this node
-// in its `dapi_errors` (docs/protocol/dapi.md#errors-and-merging). An error forwarded
-// from another node keeps its own `dapi_errors`.
+// Blame converts a function's error into the error that is sent to the client, and
+// names this node in its `dapi_errors` member
+// (docs/protocol/dapi.md#errors-and-merging). An error forwarded from another node
+// keeps its own `dapi_errors`.
 //
-// A numbered error keeps its class and code. Any other error, and error 1000 without an
-// extra message, becomes a generic error 1000, because its text may contain details
-// that the user must not see.
+// A *fault.Error keeps its class and code. Any other error becomes a generic error
+// 1000, because its text may contain details that the user must not see. So does an
+// error 1000 that has no extra message.
 func (o Origin) Blame(err error) *fault.Error {
 	node := UnknownNode
 	if o.Readable {

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// The pieces must add up to the output of JSON, and large values must be separate
-// pieces.
+// The concatenated pieces must equal the output of Outcome.JSON, and large values must
+// be separate pieces.
 func TestOutcome_Pieces(t *testing.T) {
 	long := `"` + strings.Repeat("x", maxCopy) + `"`
 	list := func(items ...string) *Affected {
@@ -49,7 +49,7 @@ func TestOutcome_Pieces(t *testing.T) {
 	}
 }
 
-// The last value of a repeated name must win, in both small and large objects.
+// If a name occurs twice, its last value must win, in both small and large objects.
 func TestReadObject_NameTwice(t *testing.T) {
 	for _, n := range []int{1, 2, fewMembers - 1, fewMembers, fewMembers + 1, 3 * fewMembers} {
 		var text strings.Builder

@@ -22,8 +22,9 @@ type Result interface{ isResult() }
 
 // Plain is a result that consists of one JSON object (`WazuhResult`).
 type Plain struct {
-	// StrPriority lists the strings that win a conflict when results are merged,
-	// highest priority first. Nil is encoded as null.
+	// StrPriority lists preferred strings, highest priority first. When results are
+	// merged and two string values differ, a preferred one replaces the other. Nil is
+	// encoded as null.
 	StrPriority []string
 	// Body is the result's JSON object.
 	Body json.RawMessage
@@ -49,12 +50,12 @@ func NewPlain(body any) (*Plain, error) {
 type Affected struct {
 	// Items must be sorted according to SortFields, SortCasting and SortAscending.
 	Items []json.RawMessage
-	// SortFields names the members by which the items of several nodes are merged. A
-	// dot selects a nested member. Nil (null on the wire) compares the items
-	// themselves.
+	// SortFields names the members by which the items are sorted, so that the items of
+	// several nodes can be merged in order. A dot selects a nested member. Nil (null on
+	// the wire) means that the items themselves are compared.
 	SortFields []string
-	// SortCasting gives the type as which each field is compared: "int", "float" or
-	// "str". Nil means ["int"].
+	// SortCasting gives the type that each sort field is converted to for comparison:
+	// "int", "float" or "str". Nil means ["int"].
 	SortCasting []string
 	// SortAscending gives the direction of each field. Nil means [true].
 	SortAscending []bool
@@ -62,9 +63,10 @@ type Affected struct {
 	Total int
 	// Failed holds one entry for each distinct error.
 	Failed []Failure
-	// Extra holds additional members of the answer (`dikt`).
+	// Extra holds additional members of the answer. Its name on the wire is "dikt".
 	Extra Object
-	// The answer's message if all, some or none of the items succeeded.
+	// The answer's message for each of three cases: all items succeeded, only some did,
+	// or none did.
 	AllMsg, SomeMsg, NoneMsg string
 }
 

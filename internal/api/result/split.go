@@ -12,13 +12,14 @@ import (
 // the limit of encoding/json.
 const anyDepth = 10_000
 
-// fewMembers is the object size up to which names are found by linear search.
+// fewMembers is the number of members up to which an object is searched linearly
+// instead of through a map.
 const fewMembers = 16
 
 // members splits a JSON object that is known to be valid into its members.
 func members(data []byte) (Object, error) {
 	out := make(Object, 0, 8)
-	var places map[string]int // index by name; built once there are more than fewMembers
+	var places map[string]int // maps names to indices; built only for more than fewMembers members
 	s := jsontext.NewScanner(data, jsontext.Shallow)
 	for s.Enter('{'); s.More('}'); {
 		decoded, value := validUTF8(s.Key()), slices.Clip(s.Value(anyDepth))

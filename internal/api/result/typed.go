@@ -82,7 +82,7 @@ func ParseTime(s string) (Time, error) {
 	return Time{}, undecodable("%q is no date or time", s)
 }
 
-// checkTime truncates at to microseconds. It rejects the year 0, which MarshalJSON
+// checkTime truncates a time to microseconds. It rejects the year 0, which MarshalJSON
 // can't encode.
 func checkTime(at time.Time, s string) (Time, error) {
 	if at.Year() < 1 {
@@ -159,8 +159,8 @@ func isName(s string) bool {
 }
 
 // Of converts a function's return value to an Outcome. It accepts a Result, a
-// *fault.Error, a value that encodes to a JSON object, or a string. A string is used as
-// the body if it holds a JSON object, and becomes {"message": …} if it isn't JSON.
+// *fault.Error, a value that encodes to a JSON object, or a string. A string that holds
+// a JSON object is used as the body; a string that isn't JSON becomes {"message": …}.
 // Anything else gives error 1000.
 func Of(v any) Outcome {
 	switch v := v.(type) {
