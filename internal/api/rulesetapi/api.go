@@ -12,12 +12,13 @@ import (
 type Config struct {
 	Home confine.Dir
 	// Identity returns the owner for files written while running as root; see
-	// home.Identity. If it is nil or ok is false, new files belong to the user of the
+	// home.Identity. If it is nil or returns false, new files belong to the user of the
 	// process.
 	Identity func() (uid, gid int, ok bool)
 
-	// ExternalAnalysis is true if wazuh-analysisd reads the files instead of the
-	// embedded analysis engine. Uploads are then checked more strictly.
+	// ExternalAnalysis is true if the ruleset is used by Wazuh's own wazuh-analysisd
+	// rather than by Testudo's embedded analysis engine. Uploads are then checked more
+	// strictly.
 	ExternalAnalysis bool
 
 	// CacheBytes limits the total size of the cached files, separately for rules,

@@ -10,8 +10,8 @@ import (
 
 // cacheLimits limits the file sizes that a fileCache accepts.
 type cacheLimits struct {
-	total int64 // bytes in all cached files together
-	file  int64 // bytes in one file
+	total int64 // maximum bytes in all cached files together
+	file  int64 // maximum bytes in one file
 }
 
 // parsedFile is the result of parsing one file. It is immutable.
@@ -22,8 +22,8 @@ type parsedFile[T any] struct {
 	err   error // set if the file could not be read or parsed
 }
 
-// fileCache caches the parsed items of files until the files change. It holds only the
-// files of the most recent load.
+// fileCache caches the parsed items of files until the files change. It keeps only the
+// files that the most recent call of load asked for.
 type fileCache[T any] struct {
 	limits cacheLimits
 	parse  func(f file, text []byte) ([]T, error)
@@ -31,9 +31,9 @@ type fileCache[T any] struct {
 
 	mu      sync.Mutex
 	byPath  map[string]*parsedFile[T]
-	last    []*parsedFile[T] // the files of the most recent load
-	all     []T              // the sorted items of last
-	decoded *decodeCache     // decoded JSON of the items in all
+	last    []*parsedFile[T] // the files of the most recent call of load
+	all     []T              // the items of those files, sorted
+	decoded *decodeCache     // caches the decoded JSON of those items
 }
 
 func newFileCache[T any](l cacheLimits, parse func(file, []byte) ([]T, error), order func([]T)) *fileCache[T] {
@@ -42,7 +42,7 @@ func newFileCache[T any](l cacheLimits, parse func(file, []byte) ([]T, error), o
 
 // load returns the items of all files, and the files that could not be read or parsed.
 // The items are shared and must not be modified. load fails only if ctx is done; the
-// files parsed until then stay cached for the next request.
+// files parsed up to that point stay cached for the next request.
 func (s *fileCache[T]) load(ctx context.Context, home disk, files []file) (items []T, broken []*parsedFile[T], err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,7 +88,8 @@ func (s *fileCache[T]) loadFile(d *openDirs, f file, budget int64) *parsedFile[T
 	return &parsedFile[T]{file: f, stamp: now, items: items, err: err}
 }
 
-// replace makes parsed the content of the cache and rebuilds the sorted item list.
+// replace replaces the content of the cache with the given files and rebuilds the
+// sorted item list.
 func (s *fileCache[T]) replace(parsed []*parsedFile[T]) {
 	clear(s.byPath)
 	all := []T{}
@@ -109,8 +110,8 @@ func (s *fileCache[T]) decodeFunc() func(json.RawMessage) (any, error) {
 	return s.decoded.decode
 }
 
-// openDirs keeps directories open during a load, so that a stat call doesn't resolve
-// the whole path for each file.
+// openDirs keeps directories open during one fileCache.load, so that each file's stat
+// call doesn't have to resolve the whole path.
 type openDirs struct {
 	home disk
 	open map[string]*os.Root // a nil value means that opening failed
@@ -124,8 +125,8 @@ func (d *openDirs) close() {
 	}
 }
 
-// stampOf returns the stamp of f. A symbolic link may point outside its directory, but
-// not outside the installation directory.
+// stampOf returns the metadata that shows whether f has changed. If f is a symbolic
+// link, it may point outside its directory, but not outside the installation directory.
 func (d *openDirs) stampOf(f file) (stamp, error) {
 	root, ok := d.open[f.dir]
 	if !ok {

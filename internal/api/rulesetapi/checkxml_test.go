@@ -5,7 +5,7 @@ import "testing"
 // The API accepts exactly the uploads that the analysis engine can parse, and can show
 // them afterwards.
 func TestCheckXML_MatchesEngine(t *testing.T) {
-	for content, want := range map[string][2]bool{ // accepted by the {embedded, external} engine
+	for content, want := range map[string][2]bool{ // values: whether the {embedded, external} analysis engine accepts it
 		"<group\n name=\"a\"\n></group>":             {true, true},
 		`<group><match>\<div> & x</match></group>`:   {true, true},
 		"<group><match>a < b</match></group>":        {false, false},

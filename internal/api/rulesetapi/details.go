@@ -7,9 +7,9 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// details builds the "details" object of a rule or decoder: all attributes and child
-// elements that have no field of their own. Members keep the order in which their names
-// first appear.
+// details builds the "details" object of a rule or decoder. That object holds all XML
+// attributes and child elements that have no dedicated member in the API's reply.
+// Members keep the order in which their names first appear.
 type details struct {
 	names  []string
 	values map[string]*detail
@@ -17,9 +17,9 @@ type details struct {
 	emptyIsNull bool // encode an empty string as null
 }
 
-// detail is the value of one member of details.
+// detail is the value of one member of the "details" object.
 type detail struct {
-	pattern bool            // texts are concatenated into one pattern
+	pattern bool            // if set, the texts are concatenated into one pattern
 	texts   []string        // one entry per XML element
 	attrs   []ossecxml.Attr // attributes of the pattern
 	objects [][]ossecxml.Attr
@@ -57,7 +57,8 @@ func (d *details) addPattern(name, text string, attrs []ossecxml.Attr) {
 	v.attrs = attrs
 }
 
-// addNamed adds an object under name, with text as its "name" member followed by attrs.
+// addNamed adds an object to the given member. The object has the element's text as its
+// "name", followed by the element's attributes.
 func (d *details) addNamed(name, text string, attrs []ossecxml.Attr) {
 	v := d.get(name)
 	v.objects = append(v.objects, append([]ossecxml.Attr{{Name: "name", Value: text}}, attrs...))

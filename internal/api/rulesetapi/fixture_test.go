@@ -168,7 +168,8 @@ func codeOf(err error) fault.Code {
 	return fault.From(err).Code
 }
 
-// advanceClock moves the API's clock an hour ahead, so that no file counts as fresh.
+// advanceClock moves the API's clock an hour ahead, so that no file is too recently
+// changed to be cached.
 func (w *fixture) advanceClock() {
 	w.api.disk.now = func() time.Time { return time.Now().Add(time.Hour) }
 }

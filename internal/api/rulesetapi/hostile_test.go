@@ -11,7 +11,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// No file or directory name lets an upload or deletion escape the user directory.
+// No file or directory name lets an upload or deletion escape from etc/rules,
+// etc/decoders or etc/lists.
 func TestWriting_NamesCannotEscape(t *testing.T) {
 	w := newFixture(t)
 	outside := filepath.Join(w.dir, "etc", "target.xml")

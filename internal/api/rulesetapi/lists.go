@@ -18,7 +18,8 @@ import (
 // entry is one line of a CDB list: a key and a possibly empty value.
 type entry struct{ key, value string }
 
-// commentMark marks a line as a comment in the lists that Wazuh 4.7.5 ships.
+// commentMark is the word that marks a line as a comment in the lists that Wazuh 4.7.5
+// ships.
 const commentMark = "TEMPLATE"
 
 // parseList returns the entries of a list. It skips comments and, like the analysis

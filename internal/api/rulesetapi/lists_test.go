@@ -21,7 +21,7 @@ func TestParseList(t *testing.T) {
 		"\"x:y\":\"z:1\"\n":        {{"x:y", "z:1"}},
 		"\"x\":z\ny:\"z\"\n":       {{"x", "z"}, {"y", "z"}},
 		"10.0.0.:lan\n::1\n":       {{"10.0.0.", "lan"}},
-		"a:b:c\n":                  {{"a", "b:c"}}, // the analysis engine does the same
+		"a:b:c\n":                  {{"a", "b:c"}}, // the analysis engine also splits at the first colon
 		"none\n\"open:b\n\"a\"b:c": nil,
 		"a:\"open\n":               nil,
 		"":                         nil,

@@ -93,13 +93,13 @@ func reason(err error) string {
 
 // locations holds the paths that ossec.conf configures for rules or for decoders.
 type locations struct {
-	folders  []string // relative to the installation directory, without duplicates
-	included []string // individual files
-	excluded []string // paths, or base names that match in any directory
+	folders  []string // directories, relative to the installation, without duplicates
+	included []string // individually included files
+	excluded []string // excluded files: paths, or base names that match in any directory
 }
 
-// locationsIn extracts the paths for k from the elements of <ruleset>. It ignores paths
-// outside the installation directory.
+// locationsIn extracts the rule or decoder paths from the elements of <ruleset>. It
+// ignores paths outside the installation directory.
 func (k *kind) locationsIn(section []*ossecxml.Element) (p locations) {
 	add := func(list *[]string, text string) {
 		name := path.Clean(strings.TrimSpace(text))
@@ -189,7 +189,8 @@ func compareText(a, b string) int {
 }
 
 // namesIn returns the sorted names in a directory, or an error if there are more than
-// limit. A directory that is missing or outside home counts as empty.
+// limit. A directory that is missing or outside the installation directory counts as
+// empty.
 func namesIn(home confine.Dir, dir string, limit int) ([]string, error) {
 	d, err := home.Open(dir)
 	if err != nil {
@@ -224,5 +225,5 @@ func isMissingOrOutside(err error) bool {
 	if errors.As(err, &number) {
 		return number == syscall.ENOENT || number == syscall.ENOTDIR || number == syscall.ELOOP
 	}
-	return true // os.Root reports an escaping path without an errno
+	return true // no errno: this is os.Root's error for a path outside the root
 }

@@ -108,9 +108,9 @@ func readable(c *dapi.Call, k *kind, r *result.Affected, files []file, named str
 	return kept, nil
 }
 
-// permitted returns the items of the files that the user may read. Files that cannot be
-// loaded are recorded in r as failed items if chosen is nil or accepts them. The items
-// are shared and must not be modified.
+// permitted returns the rules or decoders in the files that the user may read. They are
+// shared and must not be modified. A file that cannot be loaded is recorded in r as a
+// failed item, unless the optional "chosen" callback rejects it.
 func permitted[T any](ctx context.Context, a *API, c *dapi.Call, k *kind, r *result.Affected, s *fileCache[T], chosen func(file) bool, fileOf func(*T) file) ([]T, error) {
 	files, err := a.files(k)
 	if err != nil {
@@ -155,8 +155,8 @@ func checkRead(c *dapi.Call, k *kind, name string) error {
 }
 
 // setPage applies the request's search, filter, sort and paging to items and stores the
-// result in r. items must already be sorted by the fields in order; a request for that
-// order skips the sort.
+// result in r. The parameter "order" names the fields by which the items are already
+// sorted; if the request asks for that order, no sort is needed.
 func setPage(r *result.Affected, a *query.Args, items []json.RawMessage, rules query.Rules, order ...string) error {
 	request, err := a.Request(defaultLimit)
 	if err != nil {
@@ -169,7 +169,7 @@ func setPage(r *result.Affected, a *query.Args, items []json.RawMessage, rules q
 		}
 	}
 	if len(items) == 0 {
-		request.Select = nil // an unknown field is not an error if there are no items
+		request.Select = nil // with no items, selecting an unknown field is not an error
 	}
 	page, total, err := query.Items(&request, items, rules)
 	if err != nil {
@@ -179,8 +179,8 @@ func setPage(r *result.Affected, a *query.Args, items []json.RawMessage, rules q
 	return nil
 }
 
-// failBroken records the chosen files that could not be loaded as failed items. It
-// ignores files that no longer exist.
+// failBroken records files that could not be loaded as failed items, if the "chosen"
+// callback accepts them. It ignores files that no longer exist.
 func failBroken[T any](r *result.Affected, k *kind, broken []*parsedFile[T], chosen func(file) bool) {
 	for _, b := range broken {
 		if chosen(b.file) && !errors.Is(b.err, fs.ErrNotExist) {

@@ -72,9 +72,9 @@ func recordings(t testing.TB) []recorded {
 	return recording.Lines[recorded](t, "golden/dapi/ruleset.jsonl")
 }
 
-// unordered reports whether the recorded page of items depends on Wazuh's arbitrary
-// directory or set order. Our items are sorted, so the test only checks that each
-// recorded item occurs in our full result.
+// unordered reports whether the recorded page of items depends on the arbitrary order
+// in which Wazuh reads directories and iterates over sets. Our items are sorted, so for
+// such a page the test only checks that each recorded item occurs in our full result.
 func unordered(r recorded) bool {
 	return strings.Contains(string(r.Args), `"limit"`) && !strings.Contains(r.Function, "list")
 }
@@ -101,7 +101,7 @@ func TestReplay_Ruleset(t *testing.T) {
 }
 
 // compareUnordered checks that each recorded item occurs in our unpaged result. It then
-// removes the items from have and want, so the caller can compare the rest.
+// removes the items from both replies, so that the caller can compare the rest.
 func compareUnordered(t *testing.T, w *fixture, r recorded, have, want map[string]any) {
 	var args map[string]any
 	if err := json.Unmarshal(r.Args, &args); err != nil {

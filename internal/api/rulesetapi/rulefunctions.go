@@ -86,7 +86,8 @@ func (a *rulesArgs) matches(f file) bool {
 	return strings.Contains(f.dir, a.Directory) && others.matches(f)
 }
 
-// required returns the compliance filters, indexed like requirements.
+// required returns the request's filters on compliance standards, in the order of the
+// requirements array.
 func (a *rulesArgs) required() [len(requirements)]string {
 	return [...]string{a.PCIDSS, a.GDPR, a.HIPAA, a.NIST80053, a.GPG13, a.TSC, a.Mitre}
 }
@@ -164,8 +165,8 @@ func (a *API) getRules(ctx context.Context, c *dapi.Call, args rulesArgs) (resul
 	return r, setPage(r, &args.Args, items, queryRules, "id")
 }
 
-// meets reports whether the rule is in group and has each required value. Empty strings
-// match every rule.
+// meets reports whether the rule is in the given group and has each of the given
+// compliance requirements. An empty string matches every rule.
 func (r *rule) meets(group string, required *[len(requirements)]string) bool {
 	if group != "" && !slices.Contains(r.groups, group) {
 		return false
@@ -205,8 +206,8 @@ func (a *API) getRequirement(ctx context.Context, c *dapi.Call, args requirement
 	return r, a.distinctValues(ctx, c, r, &args.Args, func(rl *rule) []string { return rl.requirements[at] })
 }
 
-// distinctValues stores in r the sorted, distinct values that field returns for the
-// rules that the user may read.
+// distinctValues collects the values that the callback returns for each rule that the
+// user may read. It stores them in r, sorted and without duplicates.
 func (a *API) distinctValues(ctx context.Context, c *dapi.Call, r *result.Affected, args *query.Args, field func(*rule) []string) error {
 	rules, err := a.permittedRules(ctx, c, r, nil)
 	if err != nil {

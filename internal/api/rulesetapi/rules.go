@@ -25,8 +25,8 @@ type rule struct {
 // "pci_dss_10.2.5". Error messages list them in this order.
 var requirements = [...]string{"pci_dss", "gdpr", "hipaa", "nist_800_53", "gpg13", "tsc", "mitre"}
 
-// requirementOrder holds indexes into requirements, in the order of a rule's JSON
-// members.
+// requirementOrder lists the compliance standards in the order in which a rule's JSON
+// shows them. Its values are indices into requirements.
 var requirementOrder = [...]int{0, 4, 1, 2, 3, 5, 6}
 
 // patterns are the child elements of a rule that contain a pattern. They may have the
@@ -194,8 +194,8 @@ func (r *rule) encode(d *details, description string) json.RawMessage {
 	return slices.Clip(append(dst, '}'))
 }
 
-// appendFile appends the JSON members "filename", "relative_dirname" and, if status is
-// true, "status".
+// appendFile appends the JSON members "filename" and "relative_dirname", and optionally
+// "status".
 func appendFile(dst []byte, f file, status bool) []byte {
 	dst = appendText(append(dst, `"filename": `...), f.name)
 	dst = appendText(append(dst, `, "relative_dirname": `...), f.dir)
@@ -205,8 +205,8 @@ func appendFile(dst []byte, f file, status bool) []byte {
 	return dst
 }
 
-// orderRules sorts rules by ID. Rules with the same ID (a later one may overwrite an
-// earlier one) stay in file order.
+// orderRules sorts rules by ID. Rules with the same ID stay in file order; IDs repeat
+// when a later rule overwrites an earlier one.
 func orderRules(rules []rule) {
 	slices.SortStableFunc(rules, func(a, b rule) int { return cmp.Compare(a.id, b.id) })
 }

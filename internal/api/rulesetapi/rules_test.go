@@ -24,9 +24,9 @@ func sameJSON(t *testing.T, what, want, got string) {
 	}
 }
 
-// In a rule's item, compliance groups get their own members, and other attributes and
-// elements go into "details". Repeated pattern elements are concatenated; other
-// repeated elements become an array.
+// In the JSON for a rule, groups that name compliance standards get their own members,
+// and other attributes and elements go into "details". Repeated pattern elements are
+// concatenated; other repeated elements become an array.
 func TestGetRules_Item(t *testing.T) {
 	r := newFixture(t).list("rule.get_rules", `{"rule_ids": [2]}`)
 	sameJSON(t, "rule 2", `{"filename": "0010-base_rules.xml", "relative_dirname": "ruleset/rules", "id": 2, "level": 5, "status": "enabled",

@@ -15,13 +15,14 @@ type stamp struct {
 	size         int64
 	mtime, ctime syscall.Timespec
 	inode, dev   uint64
-	// fresh is true if the file changed less than freshTime ago. Another write within
-	// the same tick of the kernel's clock would leave the timestamps unchanged, so a
-	// fresh file is always read again.
+	// fresh is true if the file changed less than freshTime ago. Such a file is always
+	// read again, because a second write within the same tick of the kernel's clock
+	// would leave the timestamps unchanged.
 	fresh bool
 }
 
-// freshTime is well above the timestamp granularity of common file systems.
+// freshTime is how long after a change a file's timestamps are not trusted. It is well
+// above the timestamp granularity of common file systems.
 const freshTime = time.Second
 
 func (s stamp) same(now stamp) bool { return !s.fresh && s == now }
@@ -41,8 +42,8 @@ var (
 	errTooLarge   = errors.New("file too large")
 )
 
-// disk reads files below a directory. now is the clock that decides whether a file is
-// fresh.
+// disk reads files below a directory. Its clock is used to tell whether a file changed
+// very recently (see stamp.fresh).
 type disk struct {
 	root confine.Dir
 	now  func() time.Time
@@ -58,8 +59,8 @@ func (d disk) stampOf(name string) (stamp, error) {
 	return stampFrom(info, d.now())
 }
 
-// readFile reads a regular file of at most limit bytes. The stamp is taken before
-// reading, so a concurrent write invalidates it.
+// readFile reads a regular file of at most limit bytes. It takes the returned stamp
+// before reading, so a write during the read shows up as a change later.
 func (d disk) readFile(name string, limit int64) ([]byte, stamp, error) {
 	// Check the file type first: opening a FIFO or a device could block forever.
 	if _, err := d.stampOf(name); err != nil {

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// maxNameBytes limits the name of an uploaded file. It leaves room for the longer names
-// of the temporary file and the compiled list.
+// maxNameBytes limits the length of an uploaded file's name. It leaves room for the
+// longer names of the temporary file and the compiled list.
 const maxNameBytes = 200
 
 const nameChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-"
@@ -52,8 +52,9 @@ func clip(text string) string {
 	return text
 }
 
-// writableDir returns dir relative to k.userDir. It fails unless dir is k.userDir or a
-// directory below it; for rules and decoders, ossec.conf must also name dir.
+// writableDir checks that files may be written to dir, and returns dir relative to
+// k.userDir. The directory must be k.userDir or lie below it. For rules and decoders,
+// it must also be listed in ossec.conf.
 func (a *API) writableDir(k *kind, dir string) (within string, err error) {
 	if dir == k.userDir && k == listKind {
 		return ".", nil
@@ -114,7 +115,7 @@ func checkXML(content []byte, isExternal bool) error {
 	if len(roots) == 0 {
 		return fault.New(fault.InvalidXML, "no element: line 1")
 	}
-	if _, err := parseXML(content); err != nil { // too large for the API to show, or not text
+	if _, err := parseXML(content); err != nil { // reject a file that the API couldn't show: too large, or not text
 		return fault.New(fault.InvalidXML, reason(err))
 	}
 	return nil

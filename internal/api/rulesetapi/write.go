@@ -156,8 +156,9 @@ func (a *API) storeFile(c *dapi.Call, k *kind, args *uploadArgs) error {
 	return nil
 }
 
-// losesLegacyBytes reports whether an upload would overwrite bytes of a legacy code
-// page with the U+FFFD that rawText showed in their place.
+// losesLegacyBytes reports whether an upload would destroy characters of a stored file
+// that isn't UTF-8. The API shows such characters as U+FFFD, so a user who edits the
+// file and uploads it again would store U+FFFD in their place.
 func (a *API) losesLegacyBytes(name, content string) bool {
 	if !strings.Contains(content, "\uFFFD") {
 		return false
@@ -261,8 +262,8 @@ func (a *API) unlink(k *kind, dir, name string) error {
 	}
 	removal.Announce(a.cfg.Home, path.Join(k.userDir, t.relPath))
 	if k == listKind {
-		// Remove the compiled list first, so that a failure cannot leave it without its
-		// source.
+		// Remove the compiled list first, so that a failure cannot leave a compiled
+		// list without its source file.
 		if err := root.Remove(t.relPath + compiledSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fault.Wrap(fault.UploadKept, nil, err)
 		}

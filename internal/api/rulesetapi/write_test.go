@@ -17,8 +17,9 @@ import (
 	"testudo/internal/testkit/filelimit"
 )
 
-// step is one request in a scenario, with its expected result: path is an affected item
-// if failed is 0, and otherwise a failed item with that code.
+// step is one request in a scenario, with its expected result. If the field "failed" is
+// 0, the path must be reported as affected; otherwise it must be reported as failed
+// with that error code.
 type step struct {
 	function string
 	args     map[string]any

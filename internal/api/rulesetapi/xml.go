@@ -12,14 +12,15 @@ import (
 )
 
 // parseXML parses a rule or decoder file. It accepts every encoding and letter case
-// that the analysis engine accepts. Bytes of an undeclared code page become U+FFFD.
+// that the analysis engine accepts. If a file isn't UTF-8 and declares no encoding, its
+// invalid bytes become U+FFFD.
 func parseXML(data []byte) ([]*ossecxml.Element, error) {
 	text, _, err := rulexml.Decode(data)
 	if err != nil {
 		return nil, err
 	}
 	roots, err := ossecxml.Parse(strings.NewReader(strings.ToValidUTF8(textfile.UnixLines(text), "\uFFFD")), ossecxml.Limits{})
-	if err != nil { // the engine's parser is more lenient, e.g. with multi-line tags and \<
+	if err != nil { // fall back to the analysis engine's parser, which also accepts multi-line tags and \<
 		if read, analysisErr := rulexml.Parse("", data); analysisErr == nil && !errors.Is(err, ossecxml.ErrLimit) {
 			roots, err = ossecjson.FromDaemon(read), nil
 		}
