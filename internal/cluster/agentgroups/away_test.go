@@ -7,8 +7,8 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// A worker that was away while a change was confirmed gets a full sync as soon as it
-// returns.
+// A worker that missed a change while it was disconnected gets a full sync as soon as
+// it reconnects.
 func TestMaster_WorkerThatWasAway(t *testing.T) {
 	for name, change := range map[string]func(src *source){
 		"a checksum tells":    func(src *source) { src.set(1, "web") },
@@ -70,8 +70,8 @@ func TestMaster_StrangerThatHasMissedSomething(t *testing.T) {
 	})
 }
 
-// A worker that connects while a change is unconfirmed gets it with the next message,
-// before the change counts as sent.
+// A worker that connects before the other workers have stored a change gets the change
+// with the next message. Only then does the master mark the change as sent.
 func TestMaster_WorkerThatComesBetween(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, slow, comes := newSource(), newSink(1), newSink(1)

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// agentdb.Store serves both ends of both exchanges.
+// agentdb.Store must work on master and worker, for agent-groups and agent-info.
 var (
 	_ Source           = (*agentdb.Store)(nil)
 	_ Sink             = (*agentdb.Store)(nil)
@@ -94,8 +94,8 @@ func sameGroups(t *testing.T, master, worker *agentdb.Store, n int) {
 	}
 }
 
-// Both exchanges converge on real databases, even after a worker's groups were changed
-// locally.
+// With real databases, agent-groups and agent-info sync bring master and worker into
+// agreement, even after groups were changed directly on the worker.
 func TestDatabases_AgreeInBothDirections(t *testing.T) {
 	const n = 300
 	for _, plain := range []bool{true, false} {

@@ -11,7 +11,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// maxNamed is how many agents with differing groups one log line names.
+// maxNamed is the maximum number of agents listed in the log line about differing
+// groups.
 const maxNamed = 20
 
 // difference lists the agents whose groups on this worker differ from the master's.

@@ -320,7 +320,7 @@ func TestExchange_EarlyBetweenTestudoNodes(t *testing.T) {
 	})
 }
 
-// fakeMaster returns a master's end that sends the worker's results and requests to
+// fakeMaster sets up a fake master that forwards the worker's results and requests to
 // done.
 func fakeMaster(done chan<- string) func(*pairtest.End) {
 	return pairtest.ByHand(done, cmdChangesDone, cmdChangesFailed, cmdFullDone, cmdFullFailed, cmdAsk)

@@ -22,8 +22,8 @@ type fullCache struct {
 
 // fullSync is the encoded groups of all agents.
 type fullSync struct {
-	number     uint64 // the last message made before the read
-	lastChange uint64 // the last message with changes made before the read
+	number     uint64 // number of the last message built before the database was read
+	lastChange uint64 // like number, but counting only messages with changes
 	text       []byte // nil when there are no agents
 	chunks     int
 	read       time.Time
@@ -88,7 +88,7 @@ func (c *workerLink) sendFull(ctx context.Context) {
 	c.full.Ended, c.full.Chunks = time.Now(), r.Chunks
 	c.storedDigest = [sha256.Size]byte{}
 	if c.next != nil && c.next.number <= all.number {
-		c.next = nil // the full sync was newer
+		c.next = nil // drop the queued message: the full sync had newer data
 	}
 	if ok {
 		c.lastStored, c.failures, c.fullTries, c.isNew = max(c.lastStored, all.number), 0, 0, false

@@ -20,10 +20,11 @@ import (
 
 // MasterConfig configures a Master.
 type MasterConfig struct {
-	StartDelay time.Duration // before the first periodic message (agent_group_start_delay)
-	Interval   time.Duration // between messages (sync_agent_groups); 0 means 10 s
-	// Early is the shortest time between two messages that a change in the Source
-	// triggers. Only Testudo workers get such messages. 0 disables them.
+	StartDelay time.Duration // delay before the first periodic message (agent_group_start_delay)
+	Interval   time.Duration // time between messages (sync_agent_groups); 0 means 10 s
+	// Early enables extra messages, sent to Testudo workers as soon as the Source
+	// changes. It is the minimum time since the previous message. 0 disables the extra
+	// messages.
 	Early time.Duration
 	// Patience is how long a worker may take to store one message; 0 means 2 minutes.
 	Patience time.Duration
@@ -33,7 +34,8 @@ type MasterConfig struct {
 
 const (
 	// maxFailures is how many messages in a row a worker may fail to store before the
-	// master stops waiting for it. The checksum later reveals the gap.
+	// master stops waiting for it. The worker later notices the missed changes, because
+	// its checksum differs from the master's.
 	maxFailures = 3
 	// maxAway is how many disconnected workers the master remembers.
 	maxAway = 1024
@@ -67,11 +69,11 @@ type message struct {
 	text         []byte // the changes and the checksum
 	chunks       int
 	checksumOnly []byte            // the checksum alone; nil if there is none
-	digest       [sha256.Size]byte // of the changes; zero if there are none
+	digest       [sha256.Size]byte // hash of the changes; zero if there are none
 }
 
-// unconfirmed is a message that some of its workers have not stored yet. Until they
-// have, every later message repeats its changes in their newest form.
+// unconfirmed is a message that some of its recipients have not stored yet. Until they
+// have, every later message also includes the current groups of the agents in this one.
 type unconfirmed struct {
 	number  uint64
 	workers []*workerLink
@@ -103,7 +105,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 type WorkerStatus struct {
 	Changes Status         // the last message with changed groups
 	Full    Status         // the last message with all groups
-	Problem status.Problem // messages that the worker didn't store completely
+	Problem status.Problem // the worker's failures to store a message completely
 }
 
 // Status returns the state of the exchange with a worker, or false if it isn't connected.
@@ -128,10 +130,12 @@ func (m *Master) find(worker string) *workerLink {
 	return nil
 }
 
-// arrived registers a connected worker. If changes were confirmed while the worker was
-// away, it gets a full sync: the checksum takes several messages to reveal a gap, and
-// can miss one. A worker that this process has never seen gets a full sync if it is a
-// Testudo node; a 4.7.5 worker relies on the checksum.
+// arrived registers a connected worker. If the worker missed changes while it was
+// disconnected, it gets a full sync. Comparing checksums is not enough: it takes
+// several messages to detect missed changes, and doesn't detect all of them.
+//
+// A Testudo worker also gets a full sync when it first connects to this process. A
+// 4.7.5 worker then relies on the checksum.
 func (m *Master) arrived(c *workerLink) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -139,7 +143,7 @@ func (m *Master) arrived(c *workerLink) {
 	had, known := m.away[c.s.Name()]
 	c.setHistory(known, had < m.settled)
 	delete(m.away, c.s.Name())
-	for i := range m.open { // the next message brings it the unconfirmed changes
+	for i := range m.open { // wait for this worker too; it gets these changes in the next message
 		m.open[i].workers = append(slices.Clip(m.open[i].workers), c)
 	}
 }
@@ -213,18 +217,19 @@ func (m *Master) Run(ctx context.Context) error {
 	}
 }
 
-// lateRound is a round that was postponed because all workers were busy.
+// lateRound records that a call of Master.round sent nothing because all workers were
+// busy, and must be repeated.
 type lateRound struct {
 	waits bool
-	early bool // all postponed rounds were early ones
+	early bool // all postponed calls were triggered by a change, not by the interval
 }
 
-// record notes whether a round was done or postponed.
+// record notes the outcome of a call of Master.round: done, or postponed.
 func (l *lateRound) record(done, early bool) {
 	switch {
 	case !done:
 		l.waits, l.early = true, early && (l.early || !l.waits)
-	case early && !l.early: // an early round can't replace a postponed periodic one
+	case early && !l.early: // a postponed periodic message is still due: an early one skips 4.7.5 workers
 	default:
 		l.waits = false
 	}
@@ -315,8 +320,8 @@ func (m *Master) message(list [][]byte, confirm func(context.Context) error, wor
 	return msg
 }
 
-// confirm finds the newest message that all of its workers have stored, and marks its
-// changes as sent. That also settles all earlier messages.
+// confirm finds the newest message that all recipients have stored, and marks its
+// changes as sent in the database. Earlier messages count as confirmed too.
 func (m *Master) confirm(ctx context.Context, log *slog.Logger) {
 	m.mu.Lock()
 	var done *unconfirmed
@@ -340,9 +345,9 @@ func (m *Master) confirm(ctx context.Context, log *slog.Logger) {
 	m.unmarked.Recovered(log, "Groups can be marked as sent again.")
 }
 
-// reachedLocked reports whether all workers of a message, and at least one, have stored
-// it. It ignores workers that have disconnected or keep failing; they catch up through
-// the checksum.
+// reachedLocked reports whether all recipients of a message have stored it. It ignores
+// workers that have disconnected or keep failing, which catch up later with a full
+// sync. At least one worker must have stored the message.
 func (m *Master) reachedLocked(u unconfirmed) bool {
 	reached := false
 	for _, c := range u.workers {

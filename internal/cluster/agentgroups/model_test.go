@@ -150,11 +150,11 @@ func (p *process) down() {
 type modelWorker struct {
 	process
 	name   string
-	plain  bool // speaks 4.7.5 only
+	plain  bool // uses only the Wazuh 4.7.5 protocol
 	groups *sink
 	lives  *workerKeepAlives
 	faults *faultnet.Control
-	lags   []func() // added and removed agents that have not reached it yet
+	lags   []func() // additions and removals of agents not yet applied to this worker
 }
 
 // model is a master and three workers with databases in memory.
@@ -242,7 +242,7 @@ func (m *model) step() {
 	switch n := m.IntN(100); {
 	case n < 20:
 		m.enrol()
-	case n < 45: // a keep-alive at any worker
+	case n < 45: // an agent sends a keep-alive to a random worker
 		w.groups.mu.Lock()
 		_, known := w.groups.groups[id]
 		w.groups.mu.Unlock()

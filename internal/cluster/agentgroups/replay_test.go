@@ -17,8 +17,9 @@ import (
 
 func newAgent(id int) agent.ID { return agent.ID(id) }
 
-// groupStrings returns the recorded messages of the exchange in order, with each string
-// id replaced by the string's text. It skips the test if the recording is absent.
+// groupStrings returns the recorded agent-groups messages in order. Where a message
+// refers to an uploaded payload by ID, the ID is replaced by the payload. It skips the
+// test if the recording is absent.
 func groupStrings(t *testing.T) (list []pairtest.Recorded) {
 	t.Helper()
 	strs := map[string]string{}
@@ -37,7 +38,7 @@ func groupStrings(t *testing.T) (list []pairtest.Recorded) {
 	return list
 }
 
-// recordedAgents returns the assignments and the checksum in a recorded string.
+// recordedAgents returns the group assignments and the checksum in a recorded message.
 func recordedAgents(t *testing.T, text string) (agents []entry, hash string) {
 	t.Helper()
 	str, err := chunks.Decode([]byte(text))

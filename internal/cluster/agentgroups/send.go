@@ -31,12 +31,12 @@ type workerLink struct {
 	busy          bool // a transfer is in progress
 	next          *message
 	fullRequested bool              // the worker has asked for a full sync
-	fullTries     int               // attempts left at a full sync, after the worker missed changes
+	fullTries     int               // remaining attempts at a full sync; set when the worker has missed changes
 	isNew         bool              // this process has not seen the worker before
 	lastFull      time.Time         // start of the last full sync
 	lastStored    uint64            // number of the newest message that the worker has stored
 	storedDigest  [sha256.Size]byte // digest of the changes that the worker stored last
-	failures      int               // in a row
+	failures      int               // consecutive messages that the worker failed to store
 	last          Status
 	full          Status
 }
@@ -143,7 +143,7 @@ func (c *workerLink) done() {
 	wakeup.Notify(c.m.progress)
 }
 
-// take returns the next message, or that a full sync is due, or how long to wait. It
+// take returns the next thing to do: send msg, run a full sync, or sleep for wait. It
 // allows at most one full sync per interval.
 func (c *workerLink) take() (msg *message, full bool, wait time.Duration) {
 	c.mu.Lock()
@@ -179,7 +179,7 @@ func (c *workerLink) send(ctx context.Context, msg *message) {
 	if ctx.Err() != nil {
 		return
 	}
-	missed := ok && c.m.settledAfter(c.newest()) && c.isBehind() // the master went on without this worker
+	missed := ok && c.m.settledAfter(c.newest()) && c.isBehind() // changes were confirmed without waiting for this worker
 	c.mu.Lock()
 	c.last.Ended, c.last.Chunks = time.Now(), r.Chunks
 	if ok {

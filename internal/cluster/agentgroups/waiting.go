@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	// fileDelay is how long the agents and groups of two healthy nodes may differ.
-	// Files travel separately from assignments, and a master keeps an agent without a
-	// key for up to two minutes.
+	// fileDelay is how long two healthy nodes may disagree on which agents and groups
+	// exist. Keys and group directories are synchronised separately from group
+	// assignments, and the master keeps an agent in its database for up to two minutes
+	// after its key is gone.
 	fileDelay = 3 * time.Minute
 	// retryPause is the shortest time between two attempts to store waiting assignments.
 	retryPause = 200 * time.Millisecond
@@ -31,12 +32,13 @@ const (
 	listBytes = 24 << 10
 )
 
-// waitingRoom stores the master's assignments in the database. An assignment that
-// arrives before the agent's key or the group's directory waits until the database has
-// both. After fileDelay it is dropped; the checksum then reveals any gap.
+// waitingRoom stores the master's group assignments in the worker's database. An
+// assignment that arrives before the agent's key or the group's directory waits in
+// memory until the database knows both. After fileDelay it is dropped, and the checksum
+// comparison detects that it is missing.
 type waitingRoom struct {
 	sink     Sink
-	maxBytes int           // bytes
+	maxBytes int           // memory limit for the waiting assignments
 	wake     chan struct{} // signalled while assignments wait
 
 	mu      sync.Mutex // held while storing, so that a retry can't overwrite a newer assignment
@@ -49,7 +51,8 @@ type waiter struct {
 	since time.Time
 }
 
-// size estimates the memory of an assignment. Its JSON is shorter.
+// size estimates the bytes that an assignment takes in memory. That is also an upper
+// bound for its length as JSON.
 func (e entry) size() int {
 	n := 96
 	for _, name := range e.Groups {

@@ -19,7 +19,7 @@ import (
 
 // WorkerConfig configures a Worker.
 type WorkerConfig struct {
-	Timeout time.Duration // for the chunks of one message (timeout_agent_groups); 0 means 40 s
+	Timeout time.Duration // time limit for storing one message (timeout_agent_groups); 0 means 40 s
 	// Mismatches is how many times in a row the checksums may differ before the worker
 	// asks for a full sync (agent_groups_mismatch_limit); 0 means 5.
 	Mismatches int
@@ -68,10 +68,10 @@ type masterLink struct {
 	refused          int           // inbox.Refused() when last checked
 	asked            bool          // a full sync has been requested
 	ours             string        // our checksum at the last mismatch
-	unchanged        time.Time     // since when our checksum has neither changed nor matched
+	unchanged        time.Time     // when our current, mismatching checksum was first seen
 	theirs           string        // the master's checksum at the last mismatch
-	stableMismatches int           // mismatches in a row of these two checksums, while no assignment waited
-	diff             difference    // found during the last full sync
+	stableMismatches int           // consecutive mismatches of the same two checksums, with no assignment waiting
+	diff             difference    // agents whose groups the last full sync corrected
 }
 
 // Offer implements member.Exchange.
@@ -153,7 +153,8 @@ func (c *masterLink) compare(ctx context.Context, log *slog.Logger, began time.T
 	}
 }
 
-// noteMismatch counts a mismatch and records whether anything has changed since the last.
+// noteMismatch counts a checksum mismatch, and records whether either checksum has
+// changed since the previous mismatch.
 func (c *masterLink) noteMismatch(ours string) {
 	if c.unchanged.IsZero() || ours != c.ours {
 		c.ours, c.unchanged, c.stableMismatches = ours, time.Now(), 0
