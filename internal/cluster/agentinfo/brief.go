@@ -16,7 +16,8 @@ import (
 // such batches are in memory: one being read, one sent and one stored.
 const wholeAgents = 4000
 
-// errNotBrief is returned when the master does not accept brief rows.
+// errNotBrief is returned when the master does not accept the short form of agent rows
+// (see [BriefSource]).
 var errNotBrief = errors.New("the master doesn't accept brief agent rows")
 
 // portion is one batch of agents read from the database.
@@ -25,14 +26,15 @@ type portion struct {
 	last    agent.ID
 	confirm func(ctx context.Context, whole []agent.ID) error
 
-	open   int  // strings sent whose result is outstanding
-	failed bool // the master failed to store one of the strings
+	open   int  // uploads of this batch that await the master's result
+	failed bool // the master failed to store one of the uploads
 	whole  []agent.ID
 }
 
-// flow describes how to send one form of rows, brief or complete.
+// flow describes how to send agent rows in one of their two forms: brief (only the
+// fields that change often) or complete.
 type flow struct {
-	command, text string // the cluster command, and the database command inside the string
+	command, text string // the cluster command, and the database command named in the upload
 	next          func(ctx context.Context, after agent.ID) (*portion, error)
 }
 
@@ -68,16 +70,17 @@ func (c *masterLink) sendBoth(ctx context.Context, log *slog.Logger, total *chun
 	return err
 }
 
-// sentPart is a string that awaits its result, with the number of its chunks.
+// sentPart is an uploaded part of a batch that awaits the master's result, with the
+// number of its chunks.
 type sentPart struct {
 	sent   *chunks.Sent
 	chunks int
 	of     *portion
 }
 
-// stream sends all portions in a pipeline: it reads one while the previous ones are
-// sent and stored. If the master fails to store a portion, stream goes on with the
-// others and then returns chunks.ErrIncomplete.
+// stream sends all batches of agents in a pipeline: it reads one while the previous
+// ones are sent and stored. If the master fails to store a batch, stream goes on with
+// the others and then returns chunks.ErrIncomplete.
 func (c *masterLink) stream(ctx context.Context, log *slog.Logger, total *chunks.Result, f flow) error {
 	var open []sentPart
 	var fewer error

@@ -10,11 +10,12 @@ import (
 )
 
 // minLead is the smallest clock difference that is corrected. Smaller ones can't be
-// measured, because tokens carry whole seconds and requests take time.
+// measured, because Fernet timestamps are in whole seconds and requests take time.
 const minLead = 3 * time.Second
 
-// clockPayload returns the payload of a request for permission: the worker's clock in
-// milliseconds for a Testudo master, since sealed frames carry no time.
+// clockPayload returns the payload with which a worker asks for permission to send. For
+// a Testudo master it is the worker's Unix time in milliseconds, because frames between
+// Testudo nodes carry no timestamp. Otherwise it is empty.
 func clockPayload(s *session.Session) []byte {
 	if !s.PeerHas(session.FeatureAgents) {
 		return nil
@@ -22,8 +23,9 @@ func clockPayload(s *session.Session) []byte {
 	return strconv.AppendInt(nil, time.Now().UnixMilli(), 10)
 }
 
-// measureLead returns how far a worker's clock is ahead of ours, from its request for
-// permission. It returns 0 if neither the payload nor a token has a time.
+// measureLead returns how far a worker's clock is ahead of ours. It uses the time in
+// the payload of the worker's request for permission, or else the Fernet timestamp. It
+// returns 0 if there is neither.
 func measureLead(s *session.Session, payload []byte) time.Duration {
 	if millis, err := strconv.ParseInt(string(payload), 10, 64); err == nil {
 		return time.Until(time.UnixMilli(millis))
@@ -31,8 +33,9 @@ func measureLead(s *session.Session, payload []byte) time.Duration {
 	return s.TokenLead()
 }
 
-// workerClock holds the last two measurements of a worker's lead. The greater one
-// counts, since a request that was held up looks like one from a slow clock.
+// workerClock holds the last two measurements of how far a worker's clock is ahead of
+// ours. The greater one is used, because a delayed request makes the worker's clock
+// look slow.
 type workerClock []time.Duration
 
 func (c *workerClock) add(lead time.Duration) { *c = append((*c)[max(len(*c)-1, 0):], lead) }

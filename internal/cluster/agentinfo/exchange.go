@@ -25,23 +25,24 @@ const (
 	setCommand = "global sync-agent-info-set"
 	payload    = "{}"
 
-	// briefCommand replaces setCommand in strings of brief rows.
+	// briefCommand replaces setCommand in uploads of brief rows (see [BriefSource]).
 	briefCommand = "testudo agents brief"
 )
 
 // Status describes the exchange with one worker (docs/protocol/agent-sync.md#status).
 type Status struct {
 	Free    bool      // no transfer is in progress
-	Started time.Time // of the last finished exchange; zero when there was none
+	Started time.Time // start of the last finished exchange; zero if there was none
 	Ended   time.Time
 	Chunks  int // number of chunks stored in that exchange
 
-	Problem status.Problem // on a master: failures to store the worker's strings
+	Problem status.Problem // on a master: failures to store the worker's data
 }
 
 // Source is the worker's database.
 type Source interface {
-	// ReportAll marks all agents of the node as pending.
+	// ReportAll marks all agents of the node as pending, so that they are sent to the
+	// master.
 	ReportAll(ctx context.Context, node string) error
 	// PendingInfo returns the rows of at most max pending agents, as JSON lists of
 	// about 64 kB. Call confirm when the master has stored them; agents that have

@@ -135,8 +135,8 @@ func TestExchange_DatabaseOfTheWorkerIsAway(t *testing.T) {
 	})
 }
 
-// All chunks of a string share one timeout. Later chunks are not stored, and the worker
-// learns how many were.
+// All chunks of an upload share one timeout. When it expires, the remaining chunks are
+// not stored, and the master tells the worker how many it did store.
 func TestExchange_SlowDatabase(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, dst := newSource(100), newSink()
@@ -245,7 +245,7 @@ func TestHostile_Row19_InvalidStrings(t *testing.T) {
 	})
 }
 
-// The master queues a bounded number of strings and bytes.
+// The master limits the number and total size of queued uploads.
 func TestMaster_Bounds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		done := make(chan string, 9)
@@ -277,7 +277,7 @@ func TestMaster_Bounds(t *testing.T) {
 	})
 }
 
-// A 4.7.5 worker sends all agents in one string, which may reach 60 MB.
+// A 4.7.5 worker sends all agents in one upload, which may reach 60 MB.
 func TestMaster_LargeString(t *testing.T) {
 	done := make(chan string, 1)
 	dst := new(collected)
@@ -294,14 +294,15 @@ func TestMaster_LargeString(t *testing.T) {
 	}
 }
 
-// strict is a fake 4.7.5 master. It requires permission before each string.
+// strict is a fake 4.7.5 master. It requires the worker to ask for permission before
+// each upload.
 type strict struct {
 	mu      sync.Mutex
 	granted bool
 	wrong   []string
 	strings int
 	slow    time.Duration
-	refuse  int // how often to refuse permission after each string
+	refuse  int // how many times to refuse permission after each upload
 	refused int
 }
 

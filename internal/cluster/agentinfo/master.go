@@ -15,23 +15,23 @@ import (
 
 // MasterConfig configures a Master.
 type MasterConfig struct {
-	Timeout time.Duration // for the chunks of one string (timeout_agent_info); 0 means 40 s
+	Timeout time.Duration // time limit for storing one upload (timeout_agent_info); 0 means 40 s
 
-	// Writing is how many strings are stored at once; 0 means 2. The database has one
-	// writer, so a higher number only uses more memory.
+	// Writing is how many uploads from workers are stored at once; 0 means 2. The
+	// database has one writer, so a higher number only uses more memory.
 	Writing int
-	// Bytes bounds the total size of all workers' queued strings. Above it, no worker
+	// Bytes bounds the total size of all workers' queued uploads. Above it, no worker
 	// gets permission to send. 0 means 256 MiB.
 	Bytes int64
 }
 
 const (
-	// overlap is how many strings a Testudo worker may have in flight: it sends the
-	// second while the first is stored.
+	// overlap is how many uploads a Testudo worker may have in flight: it sends the
+	// second while the master stores the first.
 	overlap = 2
-	// maxStrings is how many strings of one worker may be open. It exceeds overlap
-	// because the worker can send a new string before we have closed the one whose
-	// result it just got.
+	// maxStrings is how many uploads of one worker may be queued or in progress. It is
+	// greater than overlap because an upload still counts for a moment after we send
+	// its result, and the worker may already send the next one.
 	maxStrings = overlap + 1
 )
 
@@ -39,7 +39,7 @@ const (
 type Master struct {
 	cfg     MasterConfig
 	sink    Sink
-	writing chan struct{} // semaphore for the strings being stored
+	writing chan struct{} // semaphore that limits how many uploads are stored at once
 
 	mu      sync.Mutex
 	workers map[string]*workerLink // connected workers, by name
@@ -69,7 +69,7 @@ func (m *Master) Status(worker string) (Status, bool) {
 	return last, true
 }
 
-// held returns the total size of all queued strings and those being stored.
+// held returns the total size of all uploads that are queued or being stored.
 func (m *Master) held() (bytes int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -113,7 +113,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return c.run
 }
 
-// storeBrief is like store, for brief rows.
+// storeBrief is like store, for rows that hold only the fields that change often.
 func (c *workerLink) storeBrief(ctx context.Context, log *slog.Logger, sink BriefSink, list [][]byte) (chunks.Result, error) {
 	var whole []agent.ID
 	r, err := c.storeWith(ctx, log, list, func(ctx context.Context, chunk []byte) error {
@@ -139,9 +139,9 @@ func (c *workerLink) run(ctx context.Context) {
 	}
 }
 
-// permission handles a worker's request to send. It says yes if none of the worker's
-// strings is open and the total is below MasterConfig.Bytes. It also measures the
-// worker's clock.
+// permission handles a worker's request to send agent data. It says yes if the master
+// has finished this worker's earlier uploads, and all workers' uploads together are
+// below MasterConfig.Bytes. It also measures the worker's clock offset.
 func (c *workerLink) permission(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	c.mu.Lock()
 	c.clock.add(measureLead(s, payload))
@@ -152,7 +152,7 @@ func (c *workerLink) permission(_ context.Context, s *session.Session, payload [
 	return session.OK("True"), nil
 }
 
-// store writes the chunks of one string into the database.
+// store writes the chunks of one upload into the database.
 func (c *workerLink) store(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
 	return c.storeWith(ctx, log, list, func(ctx context.Context, chunk []byte) error {
 		return c.m.sink.SetSyncInfo(ctx, toOwnClock(chunk, wholeTimes, c.lead()))

@@ -18,20 +18,22 @@ import (
 // WorkerConfig configures a Worker.
 type WorkerConfig struct {
 	Node     string        // this node's name
-	Interval time.Duration // between exchanges (sync_agent_info); 0 means 10 s
-	// Early is the shortest time between two exchanges that a change in the Source
-	// triggers. It applies only with a Testudo master; 0 disables them.
+	Interval time.Duration // time between exchanges (sync_agent_info); 0 means 10 s
+	// Early enables extra exchanges with a Testudo master as soon as the Source
+	// changes. It is the minimum time since the previous exchange. 0 disables the extra
+	// exchanges.
 	Early time.Duration
-	// Patience is how long the master may take to store one string; 0 means 3 minutes.
+	// Patience is how long the master may take to store one upload; 0 means 3 minutes.
 	Patience time.Duration
 
 	Agents int // agents read at once; 0 means 20,000
-	Bytes  int // approximate size of one string; 0 means 4 MiB
+	Bytes  int // approximate size of one upload; 0 means 4 MiB
 }
 
 const (
-	// maxAhead is the largest factor by which the batch size grows beyond
-	// WorkerConfig.Agents while the master fails to store some agents.
+	// maxAhead limits the batch size to this multiple of WorkerConfig.Agents. Batches
+	// grow while the master fails to store some agents, so that those don't block the
+	// rest.
 	maxAhead = 16
 
 	// After sending a result, a 4.7.5 master may need a moment before it gives
@@ -40,7 +42,8 @@ const (
 	permissionPause = 100 * time.Millisecond
 )
 
-// errNoPermission is returned when the master refuses further strings in this exchange.
+// errNoPermission is returned when the master refuses permission to send the rest of
+// the agents in this exchange.
 var errNoPermission = errors.New("no permission for the rest")
 
 // Worker is the worker's end of the exchange.
@@ -48,7 +51,7 @@ type Worker struct {
 	cfg WorkerConfig
 	src Source
 
-	ahead    int // multiplies cfg.Agents; used only by the current session
+	ahead    int // the batch size is cfg.Agents times this; used only by the current session
 	failed   logging.Recurring
 	source   logging.Recurring
 	partial  logging.Recurring
@@ -81,7 +84,7 @@ type masterLink struct {
 	outbox    chunks.Outbox
 	allMarked bool // all agents have been marked as pending
 
-	brief BriefSource // nil if brief rows are not used
+	brief BriefSource // nil if only complete agent rows are sent
 }
 
 // Offer implements member.Exchange.
@@ -133,7 +136,7 @@ func (c *masterLink) round(ctx context.Context) {
 		}
 		return
 	}
-	c.outbox.Forget() // permission means that the master has none of our strings open
+	c.outbox.Forget() // permission means that the master has finished all our earlier uploads
 	log.Info("Starting.")
 	began := time.Now()
 	c.w.set(func(s *Status) { s.Free = false })
@@ -156,9 +159,10 @@ func (c *masterLink) round(ctx context.Context) {
 	}
 }
 
-// markAll marks all agents as pending, and returns false if the database is
-// unreachable. A database that refuses the statement, for example because SQL writes
-// are disabled, still reports changed agents; markAll tries again in the next round.
+// markAll marks all agents as pending, so that they are sent to the master. It returns
+// false if the database is unreachable. If the database only refuses the statement, for
+// example because SQL writes are disabled, changed agents can still be sent: markAll
+// returns true and is called again in the next exchange.
 func (c *masterLink) markAll(ctx context.Context, log *slog.Logger) bool {
 	err := c.w.src.ReportAll(ctx, c.w.cfg.Node)
 	refused, ok := errors.AsType[*fault.Error](err)
@@ -257,9 +261,9 @@ func (c *masterLink) sendAll(ctx context.Context, log *slog.Logger) (total chunk
 	return total, nil
 }
 
-// send sends chunks in strings of bounded size and waits for the results. A Testudo
-// master gets the next string while it stores the previous one. A 4.7.5 master is asked
-// for permission before each string.
+// send groups the chunks into uploads of bounded size, sends them and waits for the
+// results. A Testudo master gets the next upload while it stores the previous one. A
+// 4.7.5 master is asked for permission before each upload.
 func (c *masterLink) send(ctx context.Context, log *slog.Logger, list [][]byte, first *bool, total *chunks.Result) error {
 	log.Debug("Sending chunks.")
 	window, fewer := 1, error(nil)
@@ -307,7 +311,7 @@ func (c *masterLink) send(ctx context.Context, log *slog.Logger, list [][]byte, 
 	return fewer
 }
 
-// part is a string that awaits its result, with the number of its chunks.
+// part is an upload that awaits the master's result, with the number of its chunks.
 type part struct {
 	sent   *chunks.Sent
 	chunks int
