@@ -2,8 +2,8 @@ package chunks
 
 import "errors"
 
-// Failure returns why a string of n chunks wasn't stored completely, or nil if it was. r and
-// err are the results of storing or sending the string.
+// Failure returns why an upload of n chunks wasn't stored completely, or nil if it was.
+// r and err are the results of storing or sending the upload.
 func Failure(r Result, err error, n int) error {
 	switch {
 	case err != nil:

@@ -14,36 +14,36 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// ErrBusy is returned when a peer sends a string while the Inbox is full.
+// ErrBusy is returned when a peer announces an upload while the Inbox is full.
 var ErrBusy = errors.New("too many strings are queued")
 
-// Kind describes how to process the strings of one exchange.
+// Kind describes how to process one kind of uploaded chunk list.
 type Kind struct {
 	Name    string // "agent-info" or "agent-groups", for messages
 	Task    string // task name in log lines
-	Command string // the database command that Wazuh would run; a string with another one causes a warning
+	Command string // database command that the upload should name; any other logs a warning
 	Done    string // command that reports the result
 	Failed  string // command that reports a complete failure
 
-	// Store stores the chunks of one string. It returns an error only if it stored
+	// Store stores the chunks of one upload. It returns an error only if it stored
 	// nothing.
 	Store func(ctx context.Context, log *slog.Logger, chunks [][]byte) (Result, error)
-	// After, if set, runs after the result is reported and before it is logged.
+	// After, if set, runs after the result is sent to the peer and before it is logged.
 	After func(ctx context.Context, log *slog.Logger, began time.Time, chunks [][]byte, r Result)
 	// Finally, if set, runs after the result is logged.
 	Finally func(ctx context.Context, log *slog.Logger, r Result)
 }
 
-// Inbox queues the strings of one session and processes them one at a time, in the
-// order in which the peer announced them.
+// Inbox queues the chunk lists uploaded on one session and processes them one at a
+// time, in the order in which the peer announced them.
 type Inbox struct {
-	MaxOpen int // maximum number of strings queued or in progress
+	MaxOpen int // maximum number of uploads queued or in progress
 
 	mu      sync.Mutex
 	waiting []job
-	open    int   // strings queued or in progress
-	bytes   int64 // total size of the open strings
-	refused int   // strings rejected with ErrBusy so far
+	open    int   // number of uploads queued or in progress
+	bytes   int64 // total size of those uploads
+	refused int   // number of uploads rejected with ErrBusy so far
 }
 
 type job struct {
@@ -53,25 +53,26 @@ type job struct {
 	err  error
 }
 
-// Open returns the number and total size of the strings that are queued or in progress.
+// Open returns the number and total size of the uploads that are queued or in progress.
 func (in *Inbox) Open() (strings int, bytes int64) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.open, in.bytes
 }
 
-// Refused returns the number of strings rejected because the Inbox was full.
+// Refused returns the number of uploads rejected because the Inbox was full.
 func (in *Inbox) Refused() int {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.refused
 }
 
-// Handle returns the handler for the command that announces a string of this kind.
+// Handle returns the handler for the command by which the peer announces a finished
+// upload of this kind.
 func (in *Inbox) Handle(kind Kind) session.Handler {
 	return func(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 		j := job{kind: kind, id: string(payload[:min(len(payload), 32)])}
-		j.data, j.err = s.TakeString(j.id) // take it first, so that a rejected string is freed too
+		j.data, j.err = s.TakeString(j.id) // take the data first, so that it is freed even if add rejects it
 		first, err := in.add(j)
 		if err != nil {
 			return session.Reply{}, err
@@ -103,7 +104,7 @@ func (in *Inbox) work(ctx context.Context, s *session.Session) {
 	for {
 		in.mu.Lock()
 		j := in.waiting[0]
-		in.waiting[0] = job{} // don't keep the large string reachable
+		in.waiting[0] = job{} // let the garbage collector free the large payload
 		in.waiting = in.waiting[1:]
 		in.mu.Unlock()
 		if ctx.Err() == nil {
@@ -120,7 +121,7 @@ func (in *Inbox) work(ctx context.Context, s *session.Session) {
 	}
 }
 
-// run processes one string and reports the outcome to the peer.
+// run processes one upload and reports the outcome to the peer.
 func (j job) run(ctx context.Context, s *session.Session) {
 	log := s.Log().With(logging.Task(j.kind.Task))
 	log.Info("Starting.")
@@ -150,7 +151,7 @@ func (j job) run(ctx context.Context, s *session.Session) {
 	}
 }
 
-// do decodes the string and stores its chunks. If nothing could be stored, report is
+// do decodes the upload and stores its chunks. If nothing could be stored, report is
 // the error text for the peer, in Wazuh's wording.
 func (j job) do(ctx context.Context, log *slog.Logger) (chunks [][]byte, r Result, report string) {
 	fail := func(code fault.Code, format string, args ...any) string {

@@ -20,25 +20,25 @@ var (
 	ErrIncomplete = errors.New("the peer didn't store all chunks")
 )
 
-// PeerError is the peer's report that it couldn't process a string at all.
+// PeerError is the peer's report that it couldn't process an upload at all.
 type PeerError struct{ Text string }
 
 func (e *PeerError) Error() string { return e.Text }
 
-// maxUnanswered bounds the strings that an Outbox tracks while they await a result.
+// maxUnanswered is the maximum number of uploads for which an Outbox awaits a result.
 const maxUnanswered = 8
 
-// Outbox sends one exchange's strings on one session and matches the peer's results to
-// them. A Wazuh 4.7.5 node doesn't say which string a result belongs to, so such a
-// result goes to the oldest unanswered string.
+// Outbox uploads chunk lists to the peer of one session, and pairs each result from the
+// peer with its upload. A Wazuh 4.7.5 node doesn't say which upload a result belongs
+// to, so its results go to the oldest unanswered upload.
 type Outbox struct {
-	Command string // the command that announces a string
+	Command string // the command that tells the peer to process an upload
 
 	mu   sync.Mutex
-	sent []*Sent // strings awaiting a result, oldest first
+	sent []*Sent // uploads awaiting a result, oldest first
 }
 
-// Sent is a string that has been sent and awaits its result.
+// Sent is an uploaded chunk list that awaits the peer's result.
 type Sent struct {
 	id    string
 	began time.Time
@@ -48,13 +48,13 @@ type Sent struct {
 	err    error
 }
 
-// Send uploads a string and announces it with o.Command. If the peer rejects the
-// upload, the error is fault.ErrorResponse with Wazuh's wording.
+// Send uploads text, an encoded chunk list, and announces it with o.Command. If the
+// peer rejects the upload, the error is fault.ErrorResponse with Wazuh's wording.
 func (o *Outbox) Send(ctx context.Context, s *session.Session, text []byte) (*Sent, error) {
 	return o.SendAs(ctx, s, o.Command, text)
 }
 
-// SendAs is like Send, but announces the string with the given command.
+// SendAs is like Send, but announces the upload with the given command.
 func (o *Outbox) SendAs(ctx context.Context, s *session.Session, command string, text []byte) (*Sent, error) {
 	began := time.Now()
 	id, err := s.SendString(ctx, text)
@@ -89,8 +89,8 @@ func (t *Sent) settle(r Result, err error) {
 	close(t.done)
 }
 
-// Wait waits for the string's result. It returns ErrNoResult after limit, and a
-// *PeerError if the peer reports a complete failure.
+// Wait waits for the peer's result for this upload. It returns ErrNoResult after limit,
+// and a *PeerError if the peer reports a complete failure.
 func (t *Sent) Wait(ctx context.Context, limit time.Duration) (Result, error) {
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
@@ -104,9 +104,9 @@ func (t *Sent) Wait(ctx context.Context, limit time.Duration) (Result, error) {
 	}
 }
 
-// Forget abandons all strings that await a result. A Wazuh 4.7.5 node may never send a
-// result for a string. If that string stayed queued, every later result of the session
-// would be matched to the wrong string.
+// Forget abandons all uploads that await a result. A Wazuh 4.7.5 node may never answer
+// an upload. If that upload stayed queued, every later result of the session would be
+// paired with the wrong upload.
 func (o *Outbox) Forget() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -119,7 +119,7 @@ func (o *Outbox) Forget() {
 // Began returns the time at which the upload started.
 func (t *Sent) Began() time.Time { return t.began }
 
-// take removes and returns the oldest string for which fits is true, or nil.
+// take removes and returns the oldest unanswered upload for which fits is true, or nil.
 func (o *Outbox) take(fits func(*Sent) bool) *Sent {
 	o.mu.Lock()
 	defer o.mu.Unlock()

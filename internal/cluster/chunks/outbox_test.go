@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// A result that never arrives must not cause later results to be matched to the wrong
-// strings.
+// A result that never arrives must not cause later results to be paired with the wrong
+// uploads.
 func TestOutbox_ForgetDropsUnansweredStrings(t *testing.T) {
 	var box Outbox
 	send := func() *Sent {

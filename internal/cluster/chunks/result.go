@@ -20,12 +20,12 @@ const (
 	shownErrors  = 5 // error messages per log line
 )
 
-// Result is the receiver's report on one string of chunks.
+// Result is the receiver's report on one uploaded list of chunks.
 type Result struct {
 	Chunks int      // number of chunks stored
 	Errors []string // messages for the chunks that failed; at most maxErrors
 	Took   time.Duration
-	String string     // ID of the string; sent only between Testudo nodes
+	String string     // ID of the upload that this answers; sent only between Testudo nodes
 	Whole  []agent.ID // agents whose full record the receiver needs; sent only between Testudo nodes
 }
 

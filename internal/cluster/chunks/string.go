@@ -9,23 +9,24 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// MaxChunks bounds the chunks in one string. At about 64 kB a chunk, no real database
-// comes near it. The bound stops a peer from sending tiny chunks that each cost us a
-// 24-byte slice header.
+// MaxChunks is the maximum number of chunks in one upload. At about 64 kB a chunk, no
+// real database comes near it. The limit stops a peer from sending tiny chunks that
+// each cost us a 24-byte slice header.
 const MaxChunks = 100_000
 
-// maxDepth bounds the nesting of objects and arrays in a string or a chunk.
+// maxDepth bounds the nesting of JSON objects and arrays in an upload or a chunk.
 const maxDepth = 65
 
 var (
-	// ErrNoChunks is returned when a string is a JSON object without the member
+	// ErrNoChunks is returned when an upload is a JSON object without the member
 	// "chunks".
 	ErrNoChunks = errors.New("the object has no 'chunks'")
-	// ErrTooMany is returned when a string holds more than MaxChunks.
+	// ErrTooMany is returned when an upload holds more than MaxChunks chunks.
 	ErrTooMany = fmt.Errorf("more than %d chunks", MaxChunks)
 )
 
-// String is a decoded string of chunks.
+// String is a decoded upload: a list of chunks. The name is Wazuh's term for a large
+// payload.
 type String struct {
 	// Command is the database command that the sender asks the receiver to run. We
 	// never run it; the receiver uses Kind.Store instead.
@@ -33,8 +34,9 @@ type String struct {
 	Chunks  [][]byte
 }
 
-// Decode decodes a string of chunks in place: it overwrites data, and the returned
-// chunks refer to it. It returns a *jsontext.SyntaxError, ErrNoChunks or ErrTooMany.
+// Decode decodes an uploaded list of chunks in place: it overwrites data, and the
+// returned chunks point into data. The error is a *jsontext.SyntaxError, ErrNoChunks or
+// ErrTooMany.
 func Decode(data []byte) (String, error) {
 	var out String
 	found := false
@@ -77,14 +79,14 @@ func readShort(s *jsontext.Scanner[[]byte], limit int) string {
 	return string(text[:min(len(text), limit)])
 }
 
-// Encode encodes a string of chunks byte for byte as Wazuh does. payload must be a JSON
-// object. Invalid UTF-8 becomes U+FFFD, because a Wazuh 4.7.5 node would otherwise
-// reject the whole string.
+// Encode encodes a list of chunks for upload, byte for byte as Wazuh does. payload must
+// be a JSON object. Invalid UTF-8 becomes U+FFFD, because a Wazuh 4.7.5 node would
+// otherwise reject the whole upload.
 func Encode(command, payload string, chunks [][]byte) []byte {
 	head := `{"set_data_command": "` + command + `", "payload": ` + payload + `, "chunks": `
 	size := len(head) + len("[]}")
 	for _, c := range chunks {
-		// Count the quotes, and leave a little room for the rarer escapes.
+		// Each quote needs a backslash. Leave a little room for the rarer escapes too.
 		size += len(c) + bytes.Count(c, []byte{'"'}) + len(c)/64 + len(`"", `)
 	}
 	dst := append(make([]byte, 0, size), head...)
