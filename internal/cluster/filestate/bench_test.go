@@ -43,7 +43,7 @@ func benchStore(b *testing.B) *Store {
 
 const benchFiles = 10_000
 
-// BenchmarkSet_Same measures a round in which nothing has changed.
+// BenchmarkSet_Same measures submitting an unchanged snapshot.
 func BenchmarkSet_Same(b *testing.B) {
 	s, rows := benchStore(b), tree(benchFiles, Synchronized, "a")
 	b.ReportAllocs()
@@ -81,7 +81,7 @@ func BenchmarkSet_First(b *testing.B) {
 }
 
 // BenchmarkSet_OneOf500000 changes one file in a database of 50 nodes with 10,000 files
-// each. There is no master, so all rows are stored.
+// each. There is no master whose rows the nodes could share, so all rows are stored.
 func BenchmarkSet_OneOf500000(b *testing.B) {
 	s := benchStore(b)
 	for i := range 50 {

@@ -7,18 +7,19 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// cursor reads the stored and inherited rows of one node, sorted by file. Each page is a
-// transaction of its own, so a slow reader doesn't make the write-ahead log grow.
+// cursor reads the rows of one node, sorted by file, including the rows that a worker
+// inherits from the master (see inherit.go). It reads each page in a separate
+// transaction, so a slow reader doesn't make the write-ahead log grow.
 type cursor struct {
 	db     *sqlitedb.DB
 	filter Filter // Node must be set; Limit is ignored
-	size   int    // rows read from a node at once
+	size   int    // maximum number of rows per query
 
 	after string // the last file that has been read
 	end   bool   // no page follows
 
 	page              []Row // rows not yet returned
-	own, base, merged []Row // buffers
+	own, base, merged []Row // buffers: the node's rows, the master's rows, and both merged
 }
 
 // peek returns the next row without consuming it, or nil at the end.
@@ -44,7 +45,7 @@ func (k *cursor) readPage(c *sqlitedb.Conn) error {
 	}
 	state := k.filter.State
 	if source != "" {
-		state = "" // a row in any state hides an inherited one
+		state = "" // read all states: any own row overrides an inherited one
 	}
 	if k.own, err = k.readRows(c, k.own[:0], k.filter.Node, state); err != nil {
 		return err
@@ -58,8 +59,9 @@ func (k *cursor) readPage(c *sqlitedb.Conn) error {
 	return nil
 }
 
-// mergePage fills the page from own and base. It stops at the end of a full list,
-// because the rows that follow this list haven't been read.
+// mergePage merges the node's own rows and the master's rows (base) into the next page.
+// If one of the two lists has the maximum size, the page ends where that list ends,
+// because the database may hold more rows after it.
 func (k *cursor) mergePage(batches map[int64]time.Time) {
 	own, base := k.own, k.base
 	moreOwn, moreBase := len(own) == k.size, len(base) == k.size
@@ -83,13 +85,14 @@ func (k *cursor) mergePage(batches map[int64]time.Time) {
 	k.page = k.merged
 }
 
-// readInherited returns the node's source and, by batch, the time since which the node
-// has it. The source is "" if no inherited row can match the filter.
+// readInherited returns the node from which this node inherits rows (see inherit.go),
+// and the time at which this node received each inherited batch of files. source is ""
+// if no inherited row can match the filter.
 func (k *cursor) readInherited(c *sqlitedb.Conn) (source string, batches map[int64]time.Time, err error) {
 	if k.filter.State != "" && k.filter.State != Synchronized {
 		return "", nil, nil
 	}
-	// Readers don't migrate a database of version 1.
+	// Version 1 of the schema lacks this table, and readers don't migrate the database.
 	if found, err := hasRows(c, `SELECT 1 FROM sqlite_schema WHERE name = 'inherited'`); !found {
 		return "", nil, err
 	}
@@ -101,12 +104,13 @@ func (k *cursor) readInherited(c *sqlitedb.Conn) (source string, batches map[int
 	return source, batches, err
 }
 
-// readRows appends the next stored rows of a node that are in a state, "" for any.
+// readRows appends a node's next stored rows that have the given state. An empty state
+// matches all rows.
 func (k *cursor) readRows(c *sqlitedb.Conn, rows []Row, node string, state State) ([]Row, error) {
 	from := max(k.after+"\x00", k.filter.FilePrefix) // the first name after k.after
-	var to any = []byte{0}                           // SQLite sorts a blob after all texts
+	var to any = []byte{0}                           // no upper bound: SQLite sorts a blob after all texts
 	if k.filter.FilePrefix != "" {
-		to = k.filter.FilePrefix + "\xff" // no UTF-8 text contains this byte
+		to = k.filter.FilePrefix + "\xff" // upper bound of the prefix: 0xff never occurs in UTF-8
 	}
 	const query = `SELECT file, state, digest, reason, since FROM file_state
 		WHERE node = ?1 AND file >= ?2 AND file < ?3 AND (?4 = '' OR state = ?4) ORDER BY file LIMIT ?5`

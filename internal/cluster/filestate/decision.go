@@ -9,11 +9,13 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// shrink is the only value of the column kind. It is named after the first reason for
-// holding changes back: the master has lost many files at once.
+// shrink is the only value of the column "kind", whatever the reason for holding a
+// change back. The name refers to one such reason: the master has lost many files at
+// once.
 const shrink = "shrink"
 
-// Held describes a change that the master holds back until an operator decides.
+// Held describes a file change that the master doesn't send to its workers until an
+// operator accepts it.
 type Held struct {
 	Since  time.Time
 	Detail string // one sentence about the change
@@ -48,8 +50,9 @@ func HeldBack(ctx context.Context, path string) (*Held, error) {
 	return h, err
 }
 
-// AcceptShrink records an operator's permission to release a held-back change, valid
-// until the given time. The database at path must exist; its node may be running.
+// AcceptShrink records an operator's permission to send a held-back change to the
+// workers. The permission expires at until. The database at path must exist; the node
+// that owns it may be running.
 func AcceptShrink(ctx context.Context, path string, until time.Time) (err error) {
 	o := options(path)
 	o.Readers, o.Existing = 1, true

@@ -4,21 +4,25 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Workers mostly have the master's files, so file_state stores only their exceptions.
+// Workers mostly have the same files as the master. To save space, a worker "inherits"
+// the master's rows, and file_state stores only the rows in which it differs.
 //
-// A batch is the master's synchronized rows with one value of since: the files that
-// changed together. A row of the table inherited means that a worker has had all files
-// of a batch since a given time. A row in file_state overrides an inherited file. All
-// rows of inherited name the same source node, which inherits nothing itself.
+// Inheritance works by batch. A batch is the set of the master's synchronized rows with
+// the same "since" time, that is, files that changed together. A row in the table
+// "inherited" says that a worker has had all files of a batch since a given time. A
+// worker's own row in file_state overrides the inherited one. All workers inherit from
+// the same node, the source, which inherits nothing itself.
 //
-// No function in this file changes the rows that a cursor returns, including their times.
+// The functions in this file change only how rows are stored. A cursor returns the same
+// rows and times before and after.
 
-// inheritedFiles joins each synchronized row m of the source ?1 with the rows i of the
-// workers that inherit it. CROSS JOIN makes SQLite read the source's rows only once.
+// inheritedFiles is a FROM clause that joins the master's synchronized rows (m) with
+// the workers that inherit them (i). ?1 is the master's name. CROSS JOIN makes SQLite
+// read the master's rows only once.
 const inheritedFiles = ` FROM file_state m CROSS JOIN inherited i
 WHERE m.node = ?1 AND m.state = 'synchronized' AND i.batch = m.since`
 
-// copyInherited gives workers their own rows for inherited files.
+// copyInherited copies inherited rows into file_state, as the workers' own rows.
 const copyInherited = `INSERT OR IGNORE INTO file_state
 SELECT i.node, m.file, m.state, m.digest, m.reason, i.since` + inheritedFiles
 
@@ -37,8 +41,8 @@ func hasRows(c *sqlitedb.Conn, query string, args ...any) (found bool, err error
 	return found, err
 }
 
-// expand replaces inheritance with stored rows: for one worker, or for all workers if
-// node is the source.
+// expand turns the rows that a worker inherits into its own stored rows. If node is the
+// source, it does so for all workers.
 func expand(c *sqlitedb.Conn, source, node string) error {
 	if err := sqlitedb.Exec(c, copyInherited+` AND ?2 IN (?1, i.node)`, source, node); err != nil {
 		return err
@@ -46,16 +50,17 @@ func expand(c *sqlitedb.Conn, source, node string) error {
 	return sqlitedb.Exec(c, `DELETE FROM inherited WHERE ?1 IN (source, node)`, node)
 }
 
-// detach must precede a change to a node's row. It ensures that changing a row of the
-// source leaves the workers' rows as they are, and that deleting a worker's row doesn't
-// reveal an inherited one.
+// detach must be called before a node's row is changed. It copies inherited rows where
+// necessary, so that a change to the master's row doesn't also change the workers'
+// rows, and so that a worker's deleted row doesn't reappear by inheritance.
 func detach(c *sqlitedb.Conn, source, node string, ch *change) error {
 	var conflict bool
 	var err error
 	switch {
 	case node == source:
-		// Workers keep the old version. A batch that they inherit must not grow, as it
-		// would after the clock was set back.
+		// Give the workers their own copy of the old row. The new row must also not
+		// join a batch that workers already inherit, which can happen after the clock
+		// was set back.
 		err = sqlitedb.Exec(c, copyInherited+` AND m.file = ?2`, source, ch.file)
 		if err == nil && ch.state == Synchronized {
 			conflict, err = hasRows(c, `SELECT 1 FROM inherited WHERE batch = ?1`, ch.since)
@@ -69,9 +74,10 @@ func detach(c *sqlitedb.Conn, source, node string, ch *change) error {
 	return expand(c, source, node)
 }
 
-// compact lets a worker inherit the master's batches and deletes the rows that this makes
-// redundant. The worker must have a row, in any state, for each of the master's files.
-// For the master itself, compact deletes the references to batches that have become empty.
+// compact deletes the rows of a worker that equal the master's, and records that the
+// worker inherits them instead. The worker must have a row, in any state, for each of
+// the master's files. If node is the master, compact only deletes references to batches
+// that have no files left.
 func compact(c *sqlitedb.Conn, master, node string) error {
 	source, err := sourceNode(c)
 	if err == nil && source != "" && source != master { // the master has a new name
@@ -83,7 +89,8 @@ func compact(c *sqlitedb.Conn, master, node string) error {
 	if node == master {
 		return sqlitedb.Exec(c, `DELETE FROM inherited WHERE batch NOT IN (SELECT since FROM file_state WHERE node = ?1)`, master)
 	}
-	// Of a batch's rows with different times, the largest group is inherited.
+	// A worker inherits a batch with one timestamp. If its rows for the batch have
+	// different timestamps, use the most common one.
 	err = sqlitedb.Exec(c, `INSERT OR IGNORE INTO inherited SELECT ?2, m.since, ?1, o.since
 		FROM file_state o CROSS JOIN file_state m WHERE o.node = ?2 AND m.node = ?1 AND m.state = 'synchronized'
 		AND `+sameRow+` GROUP BY m.since, o.since ORDER BY count(*) DESC`, master, node)

@@ -60,8 +60,8 @@ func TestSet_StoresOnlyExceptionsOfWorkers(t *testing.T) {
 	}
 }
 
-// Inheritance is invisible: queries return the same rows and times as a model that
-// stores every row.
+// Sharing the master's rows with workers must not affect queries: they return the same
+// rows and times as a model that stores every row.
 func TestSet_InheritanceMatchesModel(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
@@ -113,7 +113,8 @@ func mutateFiles(t *rapid.T, files map[string]Row) {
 	}
 }
 
-// nextRows returns the rows of a node that has files. Unchanged rows keep their time.
+// nextRows returns the rows that a node should have for the given files. Rows that are
+// unchanged from old keep their time.
 func nextRows(old []Row, files map[string]Row, node string, now time.Time) (rows []Row) {
 	for _, file := range slices.Sorted(maps.Keys(files)) {
 		r := files[file]

@@ -21,9 +21,10 @@ type change struct {
 // errDeferred means that a snapshot should be written later.
 var errDeferred = errors.New("snapshot is deferred")
 
-// mergeSnapshot makes the rows of a node equal to a snapshot. Both are sorted by file
-// and compared page by page, so memory use is constant. If the snapshot is young, large
-// and changed, mergeSnapshot writes nothing and returns errDeferred.
+// mergeSnapshot makes the stored rows of a node equal to a snapshot. Both are sorted by
+// file and compared page by page, so memory use is constant. young means that the
+// snapshot was submitted recently. If such a snapshot is large and has changes,
+// mergeSnapshot writes nothing and returns errDeferred, since a newer one may follow.
 func (s *Store) mergeSnapshot(ctx context.Context, node string, rows iter.Seq[Row], young bool) error {
 	k := s.nodes[node]
 	if k == nil {
@@ -61,7 +62,8 @@ type merge struct {
 	now        int64
 	maxChanges int // maximum changes per transaction
 
-	// Changes are written only up to the cursor's position, so they don't disturb it.
+	// stored reads the node's existing rows. We only write rows that this cursor has
+	// already passed, so it never reads our own changes.
 	stored  cursor
 	changes []change
 }
@@ -98,8 +100,9 @@ func (m *merge) mergeRow(ctx context.Context, r Row) error {
 	})
 }
 
-// finish deletes the stored rows after the end of the snapshot and writes the counts.
-// It compacts the rows against those of master, unless master is "".
+// finish deletes the stored rows that sort after the snapshot's last row, and writes
+// the number of files per state. Unless master is "", it also removes the rows that the
+// node can inherit from the master (see compact).
 func (m *merge) finish(ctx context.Context, counts map[State]int, master string) error {
 	for {
 		old, err := m.stored.peek(ctx)

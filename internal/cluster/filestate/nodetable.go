@@ -11,7 +11,7 @@ import (
 type nodeTable map[string]*nodeRecord
 
 type nodeRecord struct {
-	state    NodeState // as stored
+	state    NodeState // the state as stored in the database
 	touched  time.Time // when it was last written
 	snapshot summary   // summary of the last snapshot; valid if merged
 	merged   bool      // the rows in the database equal that snapshot
@@ -56,9 +56,10 @@ func (r nodeTable) master() string {
 	return ""
 }
 
-// inheritFrom returns the master's name if a node's new rows can be compacted, else "".
-// A worker needs a row for each of the master's files. It also waits until no file is
-// pending, so that most files of a batch have the same time.
+// inheritFrom returns the master's name if compact may be run for a node's new rows,
+// and "" otherwise. For a worker, two conditions must hold. It must have a row for each
+// of the master's files. And no file may be pending, so that files that changed
+// together mostly have the same timestamp on the worker too.
 func (r nodeTable) inheritFrom(node string, sum summary) string {
 	master := r.master()
 	if k := r[master]; node == master || k != nil && k.merged && k.snapshot.names == sum.names && sum.counts[Pending] == 0 {

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// damagedKept is the number of damaged databases that are kept.
+// damagedKept is how many damaged database files are kept on disk after being replaced.
 const damagedKept = 2
 
 // needsReopening reports whether err persists until the database is reopened.
@@ -22,8 +22,9 @@ func needsReopening(err error) bool {
 	return unusable(err) || errors.Is(err, sqlitedb.ErrClosed)
 }
 
-// unusable reports whether the database file must be replaced. That includes a file of
-// another application or a later release, because the content can be rebuilt.
+// unusable reports whether err means that the database file must be replaced. That
+// includes a file written by another application or by a later release; replacing it is
+// safe because the content can be rebuilt.
 func unusable(err error) bool {
 	return sqlitedb.IsBroken(err) || errors.Is(err, sqlitedb.ErrForeign) || errors.Is(err, sqlitedb.ErrSchema)
 }
@@ -69,9 +70,9 @@ func (s *Store) openChecked(ctx context.Context) (*sqlitedb.DB, nodeTable, error
 	return db, nodes, nil
 }
 
-// refill handles a database that another program has overwritten; path is a copy of it.
-// It deletes the copy unless that is a valid cluster.db, and tells the writer to fill
-// the database again.
+// refill is called after another program has overwritten the database; path is a copy
+// of the overwritten file. refill deletes the copy unless it is a valid cluster.db, and
+// tells the writer goroutine to fill the database again.
 func (s *Store) refill(ctx context.Context, path string) error {
 	s.overwritten.Store(true)
 	wakeup.Notify(s.kick)
@@ -105,7 +106,8 @@ func (s *Store) rewriteNodes(ctx context.Context) error {
 	return nil
 }
 
-// reopen closes the database after the error cause and opens or rebuilds it.
+// reopen closes the database and opens it again, rebuilding it if necessary. cause is
+// the error that made this necessary.
 func (s *Store) reopen(ctx context.Context, cause error) error {
 	s.dbMu.Lock()
 	defer s.dbMu.Unlock()

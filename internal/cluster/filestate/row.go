@@ -47,10 +47,10 @@ const maxReasonBytes = 1024
 // Row is the state of one file on one node.
 type Row struct {
 	Node   string
-	File   string // slash-separated, relative to the home
+	File   string // slash-separated, relative to the installation directory
 	State  State
 	Reason string          // why the file failed; truncated to 1024 bytes
-	Digest manifest.Digest // of the master's file, or of the node's if it is to be deleted; zero if unknown
+	Digest manifest.Digest // digest of the master's file (the node's if ToBeDeleted); zero if unknown
 	Since  time.Time       // when State, Digest or Reason last changed
 }
 
@@ -67,7 +67,8 @@ func cleanReason(s string) string {
 	return s[:cut]
 }
 
-// summary holds the counts of a snapshot, and hashes to recognise it.
+// summary holds the row counts of a snapshot, and hashes that tell whether two
+// snapshots are equal.
 type summary struct {
 	fingerprint uint64
 	names       uint64 // hash of the file names, without files to be deleted
@@ -94,7 +95,7 @@ func summarise(seed maphash.Seed, rows iter.Seq[Row]) (summary, error) {
 		if r.State != ToBeDeleted {
 			sum.names += maphash.String(seed, r.File)
 		}
-		var head [9]byte // the lengths delimit the fields; each state has its own first letter
+		var head [9]byte // lengths keep the hash unambiguous; the first letter identifies the state
 		binary.BigEndian.PutUint32(head[0:], uint32(len(r.File)))
 		binary.BigEndian.PutUint32(head[4:], uint32(len(r.Reason)))
 		head[8] = r.State[0]

@@ -73,8 +73,8 @@ func options(path string) sqlitedb.Options {
 	return sqlitedb.Options{Path: path, Readers: 2, Migrations: migrations(), AppID: appID}
 }
 
-// openAnyVersion opens a database without migrating it. It also accepts version 1, which
-// a node of an earlier release has left or is still writing.
+// openAnyVersion opens a database without migrating it. It also accepts schema version
+// 1, because an earlier release may have written the file or may still be running.
 func openAnyVersion(ctx context.Context, o sqlitedb.Options) (*sqlitedb.DB, error) {
 	db, err := sqlitedb.Open(ctx, o)
 	if errors.Is(err, sqlitedb.ErrSchema) {

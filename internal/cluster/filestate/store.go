@@ -69,7 +69,7 @@ type Store struct {
 	db   *sqlitedb.DB // replaced if the file turns out to be damaged
 
 	mu        sync.Mutex
-	waiting   map[string]*update // by node; at most limit entries
+	waiting   map[string]*update // unwritten updates by node name; at most limit entries
 	submitted uint64             // number of updates submitted so far
 	attempted uint64             // number of updates that the writer has attempted
 	lastErr   error              // result of the last attempt
@@ -91,12 +91,12 @@ type update struct {
 // Option configures a Store in Open.
 type Option func(*Store)
 
-// WithNodeLimit sets the maximum number of nodes; the default is 4096. A further node
-// replaces the one that has been disconnected for longest.
+// WithNodeLimit sets the maximum number of nodes; the default is 4096. At the limit, a
+// new node replaces the one that has been disconnected the longest.
 func WithNodeLimit(n int) Option { return func(s *Store) { s.limit = n } }
 
-// WithHealth sets the board on which the Store reports a database that has vanished and
-// can't be rebuilt.
+// WithHealth sets the health board. The Store raises a condition there if the database
+// file has vanished and can't be rebuilt.
 func WithHealth(b *status.Board) Option { return func(s *Store) { s.health = b } }
 
 // Open opens the database at path and starts the writer goroutine, which Close stops. A

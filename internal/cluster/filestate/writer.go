@@ -36,7 +36,8 @@ func (s *Store) write(ctx context.Context) {
 }
 
 // waitForWork blocks until there is something to write. hurried is true if Flush is
-// waiting, so that no snapshot may be delayed. more is false if the store is closing.
+// waiting, in which case no snapshot may be delayed. more is false if the store is
+// closing.
 func (s *Store) waitForWork(ctx context.Context, failing bool) (hurried, more bool) {
 	pause := batchDelay
 	if failing {
@@ -108,9 +109,9 @@ func (s *Store) disconnectAll() {
 	}
 }
 
-// attempt writes the pending updates. Unless all is true, it skips large snapshots that
-// are not due yet. It queues unwritten updates again and returns an error that a retry
-// may resolve.
+// attempt writes the pending updates. Unless all is true, it skips large snapshots
+// whose delay has not expired. Updates that weren't written go back into the queue. It
+// returns only errors that are worth a retry.
 func (s *Store) attempt(ctx context.Context, all bool) error {
 	s.mu.Lock()
 	batch, upTo, refused := s.waiting, s.submitted, s.dropped
@@ -169,8 +170,9 @@ func (s *Store) putBackLocked(node string, old *update) {
 	}
 }
 
-// writeBatch writes updates and clears the parts that it has handled. bad reports
-// invalid snapshots, which are not retried. err is the failure that stopped the batch.
+// writeBatch writes the updates in batch, and clears each field of an update once it is
+// handled. bad reports invalid snapshots, which are not retried. err is the failure
+// that stopped the batch.
 func (s *Store) writeBatch(ctx context.Context, batch map[string]*update, all bool) (bad, err error) {
 	if err := s.rewriteNodes(ctx); err != nil {
 		return nil, err
@@ -179,7 +181,7 @@ func (s *Store) writeBatch(ctx context.Context, batch map[string]*update, all bo
 	if err := s.writeNodes(ctx, names, batch); err != nil {
 		return nil, err
 	}
-	// Workers can inherit only the rows that the master already has.
+	// Write the master first: workers can inherit only rows that are already stored.
 	if i := slices.Index(names, s.nodes.master()); i > 0 {
 		names[0], names[i] = names[i], names[0]
 	}
