@@ -20,8 +20,8 @@ type absentWorkers struct {
 	nodes     map[string]filestate.NodeState
 }
 
-// left records a worker that has disconnected. m is the manifest that it was in step
-// with, or nil if it was behind.
+// left records a worker that has disconnected. m is the manifest of its files if they
+// equalled the master's, and nil otherwise.
 func (a *absentWorkers) left(n filestate.NodeState, m *manifest.Manifest) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -44,7 +44,8 @@ func (a *absentWorkers) returned(name string) {
 // Forget stops updating the file states of an absent worker.
 func (m *Master) Forget(worker string) { m.local.absent.returned(worker) }
 
-// refresh updates the file states of all absent workers for a new generation.
+// refresh updates the file states of all disconnected workers after the master's files
+// have changed.
 func (a *absentWorkers) refresh(g *generation) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -8,13 +8,13 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// Ahead describes a file that the worker appends to before the master's new version
-// arrives. That file is client.keys, which gets the keys of agents that enrol at the
-// worker.
+// Ahead describes a file in which the worker may be ahead of the master, because it
+// appends to the file before the master's new version arrives. In practice this is
+// client.keys, to which the worker adds the keys of agents that enrol through it.
 type Ahead struct {
 	Path string
 	// Is reports whether the file is the master's version plus the worker's additions.
-	Is func() bool // nil if no file is ahead
+	Is func() bool // nil if the worker appends to no file
 }
 
 // aheadTracker remembers the master's version of the Ahead file.
@@ -22,15 +22,17 @@ type aheadTracker struct {
 	Ahead
 	masterDigest atomic.Pointer[manifest.Digest] // digest of the master's latest version
 
-	// Cache for forComparison: result is the manifest source with digest substituted.
+	// Cache for forComparison: result is a copy of source in which the file's digest is
+	// replaced by digest.
 	source *manifest.Manifest
 	digest manifest.Digest
 	result *manifest.Manifest
 }
 
-// forComparison returns the manifest to compare with the master's. While the file is
-// ahead, the manifest lists the digest of the master's version. Otherwise each
-// enrolment would make the worker fetch the whole file, possibly without the new key.
+// forComparison returns the manifest to compare with the master's. If the worker has
+// only appended to the file, the manifest lists the digest of the master's version
+// instead of the real one. Otherwise each enrolment would make the worker fetch the
+// whole file again, possibly without the new key.
 func (a *aheadTracker) forComparison(own *manifest.Manifest) *manifest.Manifest {
 	given := a.masterDigest.Load()
 	if a.Is == nil || given == nil {

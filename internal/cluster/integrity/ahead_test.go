@@ -25,8 +25,9 @@ func manifestWith(t *testing.T, rule, keys string) *manifest.Manifest {
 	return m
 }
 
-// A file that the worker has appended to is compared as the master's version until
-// another program changes it. Other files are unaffected.
+// If the worker has only appended to client.keys, the manifest that it compares with
+// the master's still lists the master's version. That ends when another program changes
+// the file. Other files are unaffected.
 func TestAhead(t *testing.T) {
 	added := true
 	a := aheadTracker{Ahead: Ahead{Path: "etc/client.keys", Is: func() bool { return added }}}

@@ -25,11 +25,11 @@ const condApply = "files-not-applied"
 
 func isReceiveTimeout(err error) bool { return fault.Has(err, fault.ReceiveTimeout) }
 
-// apply stages a package and moves its files into place. progress is true if the
-// package had changes and all of them succeeded.
+// apply unpacks a package of files from the master and moves the files into place.
+// progress is true if the package had changes and all of them succeeded.
 func (c *workerSession) apply(ctx context.Context, log *slog.Logger, u *session.Upload, early *earlyStage) (progress bool, err error) {
 	defer u.Close()
-	defer early.discard() // it may still be reading u
+	defer early.discard() // must run before u.Close, since early may still be reading u
 	c.w.apply.Lock()
 	defer c.w.apply.Unlock()
 	log.Info("Starting.")
@@ -102,8 +102,8 @@ func (e *memberError) Error() string { return e.err.Error() }
 func (e *memberError) Unwrap() error { return e.err }
 
 // withoutFileName removes the file name from a disk error that occurred while
-// unpacking. The next round may fail at another file, and the log should treat that as
-// the same error.
+// unpacking. The next attempt may fail at another file, and the log should treat that
+// as a repeat of the same error.
 func withoutFileName(err error) error {
 	var member *memberError
 	var errno syscall.Errno
@@ -113,8 +113,9 @@ func withoutFileName(err error) error {
 	return err
 }
 
-// put stages one file. It skips a file that this node's configuration doesn't
-// synchronise; Apply reports it later, and the other files are still installed.
+// put writes one file to the staging directory. It skips a file that this node's
+// configuration doesn't synchronise; Apply reports that file later, and still installs
+// the others.
 func put(stage *filetree.Stage, path string, content io.Reader) error {
 	_, err := stage.Put(path, content)
 	var elsewhere *manifest.PathError
@@ -209,7 +210,7 @@ func (c *workerSession) sendFailures(ctx context.Context, log *slog.Logger, prob
 	}
 }
 
-// recordFiles records the worker's file states after a package.
+// recordFiles records the worker's file states after it has tried to apply a package.
 func (c *workerSession) recordFiles(diff manifest.Difference, problems []filetree.Problem) {
 	c.mu.Lock()
 	own := c.own

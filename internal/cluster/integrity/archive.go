@@ -16,13 +16,15 @@ import (
 )
 
 const (
-	// archiveDir is writable for the node in a 4.7.5 installation too, unlike its parent.
+	// archiveDir is where a worker saves files before the master deletes or replaces
+	// them. Unlike its parent, this directory is writable for the node in a Wazuh 4.7.5
+	// installation.
 	archiveDir = "backup/db"
-	// The archives form two series, so that routine archives never displace the archive
-	// of a loss.
+	// Archives have one of two name prefixes and are rotated separately, so that
+	// routine archives never push out the archive of a large loss.
 	seriesLost, seriesReplaced = "files-lost-", "files-replaced-"
-	// maxArchives limits the archives per series, and maxArchived the bytes of file
-	// content per archive.
+	// maxArchives is how many archives are kept per name prefix. maxArchived limits the
+	// bytes of file content in one archive.
 	maxArchives, maxArchived = 5, 128 << 20
 )
 
@@ -40,13 +42,14 @@ func filesThatFit(m *manifest.Manifest, limit int64) (files []manifest.Entry, le
 	return files, m.Len() - len(files)
 }
 
-// saveArchive writes files to a new, durable tar archive and returns its path in the home. It
-// deletes the oldest archives of the series.
+// saveArchive writes files to a new tar archive, syncs it to disk, and returns its path
+// relative to home. series is the prefix of the archive's name. The oldest archives
+// with that prefix are deleted.
 func saveArchive(home confine.Dir, tree Tree, series string, files []manifest.Entry) (string, error) {
 	if err := home.MkdirAll(archiveDir, 0o750); err != nil {
 		return "", err
 	}
-	leftovers, _ := fs.Glob(home.FS(), archiveDir+"/."+series+"*") // from a crash
+	leftovers, _ := fs.Glob(home.FS(), archiveDir+"/."+series+"*") // temporary files left by a crash
 	older, _ := fs.Glob(home.FS(), archiveDir+"/"+series+"*.tar")
 	name := archiveDir + "/" + series + time.Now().UTC().Format("20060102T150405.000Z") + ".tar"
 	r, w := io.Pipe()
@@ -57,7 +60,7 @@ func saveArchive(home confine.Dir, tree Tree, series string, files []manifest.En
 		return "", err
 	}
 	for _, old := range slices.Concat(leftovers, older[:max(0, len(older)+1-maxArchives)]) {
-		_ = home.Remove(old) // the next archive tries again
+		_ = home.Remove(old) // on failure, the next call tries again
 	}
 	return name, nil
 }

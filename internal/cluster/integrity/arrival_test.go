@@ -14,7 +14,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// nodeStates is a States that keeps the last connected state of each node.
+// nodeStates is a fake States that keeps the last state each node had while connected.
 type nodeStates map[string]filestate.NodeState
 
 func (nodeStates) Set(string, iter.Seq[filestate.Row]) {}
@@ -27,7 +27,8 @@ func (s nodeStates) SetNode(n filestate.NodeState) {
 	}
 }
 
-// On a busy master, a worker's first check can end before the session's task starts.
+// On a busy master, a worker's first check can finish before masterSession.run starts.
+// The worker must still be shown as in step.
 func TestMaster_CheckBeforeSessionTask(t *testing.T) {
 	key, err := wire.NewKey(strings.Repeat("k", 32))
 	if err != nil {

@@ -49,11 +49,11 @@ func readEntry(tree Tree, e manifest.Entry) ([]byte, bool) {
 	return content, err == nil && manifest.DigestOf(content) == e.Digest
 }
 
-// maxNamed limits the files and directories that a health condition lists.
+// maxNamed is the maximum number of files and directories listed in a health condition.
 const maxNamed = 8
 
-// describe sorts a map from path to reason and returns its first maxNamed paths, with a
-// text for each.
+// describe takes a map from path to reason. It returns the first maxNamed paths in
+// sorted order, and a "path, reason" text for each.
 func describe(reasons map[string]string) (paths, texts []string) {
 	paths = slices.Sorted(maps.Keys(reasons))[:min(len(reasons), maxNamed)]
 	for _, path := range paths {
@@ -72,7 +72,8 @@ type brokenCondition struct {
 	ofKeys               status.Severity // severity for client.keys; other files are warnings
 }
 
-// update clears the conditions of repaired files and raises those of the files in now.
+// update raises the condition for each file that is broken now, and clears it for files
+// that were broken before and have been repaired.
 func (c brokenCondition) update(board *status.Board, before, now map[string]string) {
 	paths, texts := describe(now)
 	for path := range before {

@@ -213,7 +213,8 @@ func TestCluster_ShrinkIsHeldBack(t *testing.T) {
 			t.Errorf("still recorded as held back: %v", h)
 		}
 
-		// The accepted state survives a restart.
+		// The master remembers its files across a restart, so it notices files deleted
+		// while it was down.
 		master.Stop()
 		master.Remove("etc/rules")
 		c.StartMaster()

@@ -14,12 +14,13 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// copiesDir holds the last released version of each file that the Checker validates,
-// under the file's own path.
+// copiesDir holds the last good version of each file that the Checker validates, under
+// the file's own path.
 const copiesDir = "queue/db/testudo-released"
 
-// copies manages the files in copiesDir. While a file is held back, new workers get its
-// copy. Copies aren't synced to disk; their digests are verified instead.
+// copies manages the last good versions in copiesDir. While the master holds back a
+// broken or deleted file, new workers get this copy instead. Copies aren't synced to
+// disk; their digests are verified when they are read.
 type copies struct {
 	home    confine.Dir
 	log     *slog.Logger
@@ -35,7 +36,8 @@ type released struct {
 	source manifest.Digest // digest of the master's file; differs from Digest if the Checker replaced the content
 }
 
-// load finds the copies that belong to the accepted state, and deletes all others.
+// load keeps the copies on disk whose digests match accepted, the last manifest
+// approved for the workers. It deletes all others.
 func (c *copies) load(accepted *manifest.Manifest) {
 	c.files = map[string]released{}
 	_ = fs.WalkDir(c.home.FS(), copiesDir, func(name string, d fs.DirEntry, err error) error {
@@ -116,8 +118,9 @@ func (c *copies) removeLocked(file string) {
 	}
 }
 
-// ForgetReleased deletes the copies and the accepted state that a node has kept as a master.
-// A worker calls it, because they would be out of date if it became the master again.
+// ForgetReleased deletes what a node saved while it was the master: the last good
+// copies of files and the last manifest approved for the workers. A worker calls it,
+// because they would be out of date if it became the master again.
 func ForgetReleased(home confine.Dir) error {
 	return errors.Join(home.RemoveAll(copiesDir), home.RemoveAll(acceptedFile), home.RemoveAll(keysLostFile))
 }

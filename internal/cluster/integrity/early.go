@@ -9,10 +9,10 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// earlyStage unpacks a package while it is still arriving. Its files are applied only
-// after the session confirms that this same package is complete. Its errors are not
-// reported: the worker then unpacks the complete package again, which reports any
-// lasting error.
+// earlyStage unpacks a package of files while it is still being uploaded. The files are
+// applied only after the session confirms that this same package is complete. Errors
+// are not reported: after one, the worker unpacks the complete package again, and
+// reports the error if it recurs.
 type earlyStage struct {
 	cancel context.CancelFunc
 	began  chan struct{} // closed when path is set
@@ -20,7 +20,7 @@ type earlyStage struct {
 
 	path string // path of the upload being unpacked, or "" if there is none
 
-	// set before done is closed
+	// The result of unpacking; set before done is closed.
 	stage *filetree.Stage
 	diff  manifest.Difference
 	err   error
@@ -49,8 +49,8 @@ func (c *workerSession) unpackEarly(ctx context.Context, d *session.Delivery) *e
 	return e
 }
 
-// take returns the stage if it belongs to the package at path; the caller must then
-// close it. The upload must already be complete.
+// take returns the unpacked files if they belong to the package at path; the caller
+// must then close the Stage. The upload must already be complete.
 func (e *earlyStage) take(path string) (*filetree.Stage, manifest.Difference, error) {
 	<-e.began
 	if e.path != "" && e.path != path {
@@ -66,7 +66,8 @@ func (e *earlyStage) take(path string) (*filetree.Stage, manifest.Difference, er
 	return stage, e.diff, nil
 }
 
-// discard stops unpacking and removes the stage, unless take has returned it.
+// discard stops unpacking and deletes the unpacked files, unless take has returned
+// them.
 func (e *earlyStage) discard() {
 	e.cancel()
 	<-e.done

@@ -13,8 +13,8 @@ import (
 	"testudo/internal/testkit/clustertest"
 )
 
-// The worker applies the upload that the master names at the end, even if it has
-// started to unpack another.
+// If the master uploads two files, the worker applies the one that the master finally
+// names as the package, even if it has already started to unpack the other.
 func TestEarly_AnotherFileArrivesFirst(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		const decoy, real = "/queue/cluster/1/decoy.zip", "/queue/cluster/1/real.zip"
@@ -52,7 +52,8 @@ func TestEarly_AnotherFileArrivesFirst(t *testing.T) {
 	})
 }
 
-// While a package is arriving, its files are staged but none is installed.
+// While a package is arriving, its files are unpacked into a staging directory, but
+// none is installed.
 func TestEarly_StagedWhileArriving(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		const path = "/queue/cluster/1/slow.zip"

@@ -226,7 +226,8 @@ func TestCluster_CancelInTheMiddle(t *testing.T) {
 	})
 }
 
-// received returns "" once the upload has atLeast bytes, and otherwise its progress.
+// received returns "" once the uploaded file has reached the size atLeast, and
+// otherwise a text that describes its progress.
 func (p *peer) received(atLeast int64) string {
 	found, err := filepath.Glob(filepath.Join(p.home, "queue/cluster/*/*.zip"))
 	if err != nil || len(found) != 1 {
@@ -242,8 +243,8 @@ func (p *peer) received(atLeast int64) string {
 	return ""
 }
 
-// If a worker refuses syn_m_c, the master marks its files as failed, logs that once and
-// still answers its next check.
+// If a worker refuses a package (command syn_m_c), the master marks the worker's files
+// as failed, logs that once, and still answers the worker's next check.
 func TestCluster_RefusedSync(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		master := c.Node(clustertest.MasterName)
@@ -335,7 +336,7 @@ func TestCluster_RealRuleset(t *testing.T) {
 	})
 }
 
-// sameFiles compares two homes byte for byte.
+// sameFiles compares the rules, decoders and lists of two nodes byte for byte.
 func sameFiles(t *testing.T, a, b *clustertest.Node) {
 	t.Helper()
 	seen := 0

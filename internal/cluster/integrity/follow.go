@@ -17,9 +17,9 @@ const settleDelay = 50 * time.Millisecond
 // agents enrol.
 const maxSettleDelay = 2 * time.Second
 
-// maxScanAge is how long a scan stays valid if the watch covers all its files and
-// reports no change. It limits the delay for changes that cause no event, such as
-// writes to a mapped file or a mount over a directory.
+// maxScanAge is how long a scan stays valid if the file watcher covers all its files
+// and reports no change. It limits the delay for changes that cause no event, such as
+// writes to a memory-mapped file or a mount over a directory.
 const maxScanAge = time.Minute
 
 // lastScan is the most recent scan of a tree.
@@ -28,8 +28,9 @@ type lastScan struct {
 	at   time.Time // when the scan started
 }
 
-// isCurrent reports whether the scan can be reused. The watch must have seen no change,
-// and the scan must be younger than age or, if it is Steady, than maxScanAge.
+// isCurrent reports whether the scan can be reused. The file watcher must have seen no
+// change since, and the scan must be younger than age. If the watcher covers all its
+// files (Scan.Steady), the scan may be up to maxScanAge old.
 func (l lastScan) isCurrent(tree Tree, age time.Duration) bool {
 	if l.scan == nil {
 		return false
@@ -45,14 +46,15 @@ func (l lastScan) isCurrent(tree Tree, age time.Duration) bool {
 type scanThrottle struct{ until steady.Time }
 
 const (
-	// throttleBytes is the number of changed bytes per second that scans triggered by
-	// the watch may read.
+	// throttleBytes limits how many bytes of changed files are hashed per second, on
+	// average, when the file watcher triggers the scans.
 	throttleBytes = 16 << 20
-	// maxThrottle is the longest delay.
+	// maxThrottle is the longest time for which a scan is delayed.
 	maxThrottle = time.Second
 )
 
-// after starts a delay in proportion to the bytes that a scan has just read.
+// after delays the next scan in proportion to the number of bytes that the last scan
+// has read.
 func (r *scanThrottle) after(bytes int64) {
 	d := min(time.Duration(float64(bytes)/throttleBytes*float64(time.Second)), maxThrottle)
 	r.until.Store(time.Now().Add(d))

@@ -9,7 +9,8 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// restlessTree reports a change at each interval every, for the duration span.
+// restlessTree is a Tree whose watcher reports changes at a fixed interval (every) for
+// a limited time (span).
 type restlessTree struct {
 	Tree
 	every, span time.Duration

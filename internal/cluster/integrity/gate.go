@@ -30,13 +30,14 @@ func newGate(cfg *MasterConfig, tree Tree, log *slog.Logger) *gate {
 		log.Warn("Can't read the last accepted state of the files; starting without it", "error", err)
 	}
 	g.copies.load(g.guard.accepted)
-	if keys, ok := g.copies.lookup(keysFile); ok { // the saved state has no sizes
+	if keys, ok := g.copies.lookup(keysFile); ok { // the saved manifest has no file sizes; take this one from the copy
 		g.guard.accepted = edits{keysFile: &keys.Entry}.apply(g.guard.accepted)
 	}
 	return g
 }
 
-// edits are changes to a manifest, by path. nil deletes the entry.
+// edits are changes to a manifest, by path. A nil value deletes the path from the
+// manifest.
 type edits map[string]*manifest.Entry
 
 func (ed edits) apply(m *manifest.Manifest) *manifest.Manifest {
@@ -67,7 +68,7 @@ type inspection struct {
 	unsettled []string            // files that have changed since the scan
 }
 
-// inspect runs the Checker on the files that differ from their copies.
+// inspect runs the Checker on the files that differ from their last good copies.
 func (g *gate) inspect(ctx context.Context, files *manifest.Manifest) *inspection {
 	in := &inspection{selected: func(string) bool { return false }, versions: map[string]released{}, broken: map[string]string{}}
 	if g.cfg.Checker == nil {
@@ -103,9 +104,9 @@ func (g *gate) inspect(ctx context.Context, files *manifest.Manifest) *inspectio
 	return in
 }
 
-// candidate returns the manifest that the shrink guard examines. Broken, unsettled and
-// unreadable files appear in their last accepted versions; kept maps their paths to the
-// reasons.
+// candidate returns the manifest that shrinkGuard examines for accidental deletions. A
+// file that is broken, unreadable or still changing is listed with its last accepted
+// version; kept maps the path of each such file to the reason.
 func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.Manifest, kept map[string]string) {
 	kept, changed := map[string]string{}, edits{}
 	for path, v := range in.versions {
@@ -135,7 +136,8 @@ func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.M
 	return changed.apply(scan.Manifest), kept
 }
 
-// pass returns the generation that workers get after a scan, or nil if ctx has ended.
+// pass decides which files of a scan the workers get, and returns them as a new
+// generation. It returns nil if ctx has ended.
 func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 	in := g.inspect(ctx, scan.Manifest)
 	if ctx.Err() != nil {
@@ -147,8 +149,9 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 	if g.cfg.HoldShrink {
 		lost = g.guard.losses(state)
 	}
-	// A decision releases either the losses or the broken files, so that confirming a
-	// deletion doesn't also send a broken file.
+	// An operator's confirmation applies to the deletions if there are any, and
+	// otherwise to the broken files. That way, confirming a deletion doesn't also send
+	// a broken file.
 	switch {
 	case !g.report.isOverruled(ctx, lost, in.broken):
 	case len(lost) > 0:
@@ -179,8 +182,9 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 	return g.publish(scan, in, held)
 }
 
-// publish builds a generation in which copies replace the files that are held back or
-// were converted by the Checker. A held file without a copy is left out.
+// publish builds the generation for the workers. For files that are held back, or whose
+// content the Checker converted, it lists the saved copy instead of the file on disk. A
+// held-back file without a copy is left out.
 func (g *gate) publish(scan *filetree.Scan, in *inspection, held map[string]string) *generation {
 	standIns := edits{}
 	for path, v := range in.versions {

@@ -19,7 +19,8 @@ import (
 
 const ruleA, ruleB, someList, keys = "etc/rules/a.xml", "etc/rules/b.xml", "etc/lists/l", "etc/client.keys"
 
-// wordChecker refuses the word "broken" and removes CRs.
+// wordChecker is a Checker that removes carriage returns and rejects a file whose
+// content is "broken".
 type wordChecker struct{}
 
 func (wordChecker) Select() func(string) bool { return func(string) bool { return true } }
@@ -32,8 +33,8 @@ func (wordChecker) Check(_ context.Context, changes []*integrity.Change) {
 	}
 }
 
-// settles waits for several rounds and then checks a node's files. "" means that the
-// file must not exist.
+// settles waits long enough for several syncs and then checks a node's files. In want,
+// "" means that the file must not exist.
 func settles(t *testing.T, n *clustertest.Node, want map[string]string) {
 	t.Helper()
 	time.Sleep(inStep) // fake time
@@ -51,7 +52,7 @@ func TestGate_BrokenFile(t *testing.T) {
 		master.Write(ruleA, "good\r")
 		settles(t, worker, map[string]string{ruleA: "good"})
 
-		master.Store.AcceptShrink() // a decision made in advance must not release these files
+		master.Store.AcceptShrink() // accepting in advance must not let the broken files below through
 		master.Write(ruleA, "broken")
 		master.Write(ruleB, "broken")
 		master.Write(someList, "travels")

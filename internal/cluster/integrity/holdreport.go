@@ -33,8 +33,8 @@ type holdReport struct {
 	recorded *string           // the last summary that cfg.Held has stored
 }
 
-// summary describes the changes that the operator's next decision releases. It returns
-// "" if nothing is held back.
+// summary describes the held-back changes that the workers would get if the operator
+// accepted them. It returns "" if nothing is held back.
 func summary(lost losses, broken map[string]string) string {
 	texts := slices.Sorted(maps.Values(lost))
 	if len(lost) == 0 {
@@ -45,8 +45,8 @@ func summary(lost losses, broken map[string]string) string {
 	return strings.Join(texts, "; ")
 }
 
-// isOverruled reports whether changes are held back and the operator has accepted them.
-// It consumes the decision.
+// isOverruled reports whether changes are held back and the operator has accepted them
+// with 'testudo files --accept-shrink'. Each such acceptance counts only once.
 func (r *holdReport) isOverruled(ctx context.Context, lost losses, broken map[string]string) bool {
 	if len(lost)+len(broken) == 0 {
 		return false
@@ -55,7 +55,8 @@ func (r *holdReport) isOverruled(ctx context.Context, lost losses, broken map[st
 	if err != nil {
 		r.log.Error("Can't read the operator's decision on held-back files", "error", err)
 	}
-	// A decision made in advance applies to a loss, but not to a file that broke later.
+	// The operator may accept a deletion in advance, but can accept broken files only
+	// after they have been reported.
 	accepted = accepted && (len(lost) > 0 || maps.Equal(broken, r.broken))
 	if accepted {
 		r.log.Warn("The operator has accepted the held-back files: " + summary(lost, broken))
@@ -63,14 +64,14 @@ func (r *holdReport) isOverruled(ctx context.Context, lost losses, broken map[st
 	return accepted
 }
 
-// update refreshes the log, the health conditions, the metric and the record for
-// 'testudo files'.
+// update reports the currently held-back changes in the log, the health conditions, a
+// metric and the record that 'testudo files' shows.
 func (r *holdReport) update(ctx context.Context, lost losses, lostFiles int, broken map[string]string) {
 	why := summary(lost, broken)
 	if len(lost) > 0 {
 		r.lost.Fail(r.log, slog.LevelError, "Changes are held back from all workers: "+why+". To go on: "+remedyShrink+".")
 		severity := status.Critical
-		if lostFiles == 1 && lost[keysFile] == "" { // probably intended, so the health check must not fail
+		if lostFiles == 1 && lost[keysFile] == "" { // a single deleted file is probably intended: only warn
 			severity = status.Warning
 		}
 		r.cfg.Health.Raise(condShrink, severity, why, remedyShrink)
@@ -98,7 +99,7 @@ func (r *holdReport) updateBroken(broken map[string]string) {
 	r.broken = broken
 }
 
-// record saves the list of held files, for 'testudo files' to show.
+// record saves the description of the held-back files, for 'testudo files' to show.
 func (r *holdReport) record(ctx context.Context, why string) {
 	if r.cfg.Held == nil || r.recorded != nil && *r.recorded == why {
 		return

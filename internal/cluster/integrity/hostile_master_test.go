@@ -181,7 +181,8 @@ func TestHostile_Row25_PackagesAnnouncedEndlessly(t *testing.T) {
 	})
 }
 
-// The worker doesn't log confirmations that it didn't ask for.
+// The worker doesn't log "in step" confirmations from the master that answer none of
+// its checks.
 func TestHostile_Row25_EndlessConfirmations(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		worker, _ := afterAttack(t, c, func(ctx context.Context, s *session.Session) error {

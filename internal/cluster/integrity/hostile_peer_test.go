@@ -38,8 +38,8 @@ type peer struct {
 	home string
 }
 
-// establish creates a session on conn and returns it with its home. The caller must run
-// it.
+// establish creates a session on conn and returns it with its temporary base directory.
+// The caller must run the session.
 func establish(t *testing.T, conn net.Conn) (*session.Session, string) {
 	t.Helper()
 	key, err := wire.NewKey(clustertest.Key)
@@ -104,7 +104,7 @@ func bombBytes() int64 {
 	return 128 << 20
 }
 
-// zeros returns a member of zero bytes, which compresses extremely well.
+// zeros returns a file filled with zeros, which compresses extremely well.
 func zeros(path string, bytes int64) member {
 	return member{path, io.LimitReader(zeroReader{}, bytes)}
 }
@@ -257,8 +257,8 @@ func (h *hostileMaster) wait() {
 	}
 }
 
-// outside creates a directory with one file beside the homes. check fails the test if
-// the directory has changed.
+// outside creates a directory with one file, outside the nodes' installation
+// directories. check fails the test if the directory has changed.
 func outside(t *testing.T, c *clustertest.Cluster) (dir string, check func()) {
 	t.Helper()
 	dir = filepath.Join(c.Dir, "outside")

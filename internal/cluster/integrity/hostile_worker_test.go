@@ -234,8 +234,8 @@ func splitPackage(t *testing.T, r io.Reader) map[string]string {
 	return files
 }
 
-// An unknown cluster_item_key fails only that check. The master releases the lock and
-// logs the reason.
+// An unknown cluster_item_key fails only the check that contains it. The master logs
+// the reason and permits the worker's next check.
 func TestHostile_Row31_UnknownItemKey(t *testing.T) {
 	master := attacked(t, func(t *testing.T, c *clustertest.Cluster, p *peer) {
 		p.check(workerMetadata("etc/rules/a.xml", "etc/unknown/", "a"))

@@ -8,7 +8,8 @@ import (
 	"testudo/internal/files/filetree"
 )
 
-// changedAt is a Tree that implements only Quiet.
+// changedAt is a fake Tree whose files last changed at a fixed time. It implements only
+// Quiet.
 type changedAt struct {
 	Tree
 	at time.Time

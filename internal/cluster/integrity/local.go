@@ -26,7 +26,7 @@ import (
 type generation struct {
 	number   uint64
 	manifest *manifest.Manifest
-	withheld map[string]string // path to reason, for unreadable or held files and directories; workers keep these
+	withheld map[string]string // unreadable or held-back paths, with the reason; workers keep their versions
 	standIns edits             // entries in which manifest differs from the files on disk
 	at       time.Time         // when the change was noticed
 }
@@ -43,7 +43,7 @@ func (g *generation) spare(d manifest.Difference) manifest.Difference {
 }
 
 // localTree tracks the master's own files. It scans them at the start, periodically,
-// and when the watch reports a change.
+// and when the file watcher reports a change.
 type localTree struct {
 	cfg  MasterConfig
 	tree Tree
@@ -54,7 +54,7 @@ type localTree struct {
 	absent     absentWorkers
 	unreadable logging.Recurring
 	failed     logging.Recurring
-	last       lastScan // set only if nothing was withheld; used only by run
+	last       lastScan // set only if no file was held back or unreadable; used only by run
 	throttle   scanThrottle
 
 	mu      sync.Mutex
@@ -198,8 +198,8 @@ func (l *localTree) subscribe(wake chan<- struct{}) (cancel func()) {
 	}
 }
 
-// releasedTree is the master's tree as workers see it, with copies in place of held
-// files.
+// releasedTree is the master's files as workers see them: a held-back file is replaced
+// by its last good copy.
 type releasedTree struct {
 	Tree
 	local *localTree

@@ -20,12 +20,13 @@ const (
 
 var emptyDigest = manifest.DigestOf(nil)
 
-// losses maps a directory (with a trailing slash) or keysFile to the description of a
-// deletion that looks accidental.
+// losses lists the deletions that look accidental. The key is a directory (with a
+// trailing slash) or keysFile, and the value is a description for the operator.
 type losses map[string]string
 
-// of returns the loss that affects a file, or "". A loss in a group also affects the
-// multigroups that contain the group or whose members are unknown.
+// of returns the description of the loss that affects a file, or "". A loss in a
+// group's directory also affects every multigroup that contains the group, and every
+// multigroup whose groups are unknown.
 func (l losses) of(e manifest.Entry, members func(hash string) []string) string {
 	if e.ItemKey == multigroupsDir {
 		var groups []string
@@ -51,7 +52,8 @@ func groupOf(file string) string {
 	return ""
 }
 
-// tally counts the previous files of a directory, and how many are now gone or empty.
+// tally counts the files that a directory had before, and how many of them are gone or
+// have been emptied.
 type tally struct{ files, gone, emptied int }
 
 // isAccident reports whether the share of lost files exceeds ratio. A single lost file
@@ -61,15 +63,16 @@ func (t tally) isAccident(ratio float64) bool {
 	return float64(lost) > ratio*float64(t.files) && (lost > 1 || t.gone == t.files)
 }
 
-// isUserFile reports whether a file counts towards losses. Generated files don't,
-// because they come and go, and hidden files don't, because "rm *" leaves them.
-// client.keys has its own check.
+// isUserFile reports whether deleting a file counts towards an accidental loss.
+// Generated files don't count, because they come and go. Hidden files don't, because
+// "rm *" leaves them. client.keys is checked separately.
 func isUserFile(file string) bool {
 	return file != keysFile && path.Base(file) != mergedName && path.Ext(file) != ".cdb" && !strings.Contains(file, "/.")
 }
 
-// tallies counts the losses of each synchronised directory and of each group. A file that
-// was renamed within its synchronised directory isn't lost.
+// tallies counts the deleted and emptied files of each synchronised directory and of
+// each group. A file that was renamed within its synchronised directory doesn't count
+// as deleted.
 func tallies(before, now *manifest.Manifest) map[string]tally {
 	type content struct {
 		dir    string
@@ -102,10 +105,10 @@ func tallies(before, now *manifest.Manifest) map[string]tally {
 	return byDir
 }
 
-// findLosses returns the directories whose losses look accidental. Deleting a group's
-// directory is the normal way to remove the group. That counts as an accident only for
-// "default", for many groups at once, and for a group that held most of all
-// synchronised files.
+// findLosses returns the directories in which so many files are gone that it looks
+// accidental. Deleting a group's directory is the normal way to remove the group. It
+// counts as an accident only if the group is "default", if many groups go at once, or
+// if the group held most of all synchronised files.
 func findLosses(before, now *manifest.Manifest, ratio float64, exists func(dir string) bool) losses {
 	byDir, found := tallies(before, now), losses{}
 	shared, groups := byDir[sharedDir], 0
@@ -128,8 +131,9 @@ func findLosses(before, now *manifest.Manifest, ratio float64, exists func(dir s
 	return found
 }
 
-// isFirstMerge reports whether a group has just got its first merged.mg. No agent has
-// its files yet, and that merged.mg may have kept "rm -r" from deleting the directory.
+// isFirstMerge reports whether a group has just got its first merged.mg. Such a group
+// is treated as deleted on purpose even though its directory exists: the merged.mg may
+// have appeared during "rm -r", and no agent has the group's files yet.
 func isFirstMerge(before, now *manifest.Manifest, group string) bool {
 	_, had := before.Lookup(group + mergedName)
 	_, has := now.Lookup(group + mergedName)

@@ -29,12 +29,12 @@ type MasterConfig struct {
 	Version        string
 	Items          manifest.Items
 	Recalculate    time.Duration
-	MaxLocked      time.Duration // after this time a running check no longer blocks the next one
+	MaxLocked      time.Duration // after this time, a worker's unfinished check stops blocking its next one
 	ReceiveTimeout time.Duration
 	MaxZip, MinZip int64
 	Tolerance      float64
 	Level          int
-	Limits         manifest.Limits // for a worker's metadata
+	Limits         manifest.Limits // limits on the file list that a worker sends
 	Watch          bool
 
 	HoldShrink  bool
@@ -78,13 +78,13 @@ func (m *Master) Run(ctx context.Context) error { return m.local.run(ctx) }
 // Ready reports whether the first scan has finished. No worker is compared before that.
 func (m *Master) Ready() bool { return m.local.latest() != nil }
 
-// Released returns the last version of a file that the master released to its workers.
-// It knows only files that the Checker selects.
+// Released returns the last version of a file that the master approved for its workers.
+// ok is false for files that the Checker doesn't validate.
 func (m *Master) Released(path string) (content []byte, ok bool) {
 	return m.local.gate.copies.read(path)
 }
 
-// Files returns the number of files in the current generation.
+// Files returns the number of files that the master currently offers to its workers.
 func (m *Master) Files() int {
 	if g := m.local.latest(); g != nil {
 		return g.manifest.Len()
@@ -97,8 +97,8 @@ type masterSession struct {
 	m        *Master
 	s        *session.Session
 	limit    sizeLimit
-	arrival  sync.Once         // calls arrived, from run or from a check that comes first
-	changed  chan struct{}     // notified of each new generation
+	arrival  sync.Once         // runs arrived once, from run or from the first check, whichever is earlier
+	changed  chan struct{}     // signalled when the master's files change
 	failing  logging.Recurring // failed checks
 	unsent   logging.Recurring // failed packages
 	leftOut  logging.Recurring // files that are too large or unreadable
@@ -109,14 +109,15 @@ type masterSession struct {
 	faults     status.Tracker     // failures since the worker was last in step
 	behind     time.Time          // since when the worker is known to be behind
 	busy       time.Time          // start of the running check; zero if there is none
-	inStepWith *manifest.Manifest // the manifest that the worker is in step with; nil if it is behind
+	inStepWith *manifest.Manifest // the worker's files while they equal the master's; otherwise nil
 	node       filestate.NodeState
-	recorded   snapshotID        // the snapshot in States while the worker is in step
+	recorded   snapshotID        // identifies the rows last given to States; zero while the worker is behind
 	failed     map[string]string // path to reason, for files that the worker refused or could not apply
-	pending    *pendingSync      // the worker's difference while it is behind
+	pending    *pendingSync      // how the worker's files differ from the master's; nil while in step
 }
 
-// snapshotID identifies a snapshot given to States, by generation and States.Epoch.
+// snapshotID identifies the file states given to States, by the version of the master's
+// files (generation) and States.Epoch.
 type snapshotID struct{ generation, epoch uint64 }
 
 // Offer implements cluster.Exchange.
@@ -130,8 +131,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return c.run
 }
 
-// run registers the worker and, if it supports pushes, notifies it of each new
-// generation.
+// run registers the worker. If the worker supports it, run also notifies it whenever
+// the master's files change.
 func (c *masterSession) run(ctx context.Context) {
 	defer c.m.register(c)()
 	defer c.left()
@@ -151,8 +152,8 @@ func (c *masterSession) run(ctx context.Context) {
 	}
 }
 
-// permission tells a worker whether it may start a check. It may if the master has
-// scanned its files and no other check of this worker is running.
+// permission tells a worker whether it may start an integrity check. The answer is yes
+// if the master has scanned its own files and no other check of this worker is running.
 func (c *masterSession) permission(context.Context, *session.Session, []byte) (session.Reply, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -162,8 +163,9 @@ func (c *masterSession) permission(context.Context, *session.Session, []byte) (s
 	return session.OK("True"), nil
 }
 
-// freeLocked reports whether no check is running. Every check releases its lock when it
-// ends; MaxLocked is an additional safeguard, as in Wazuh.
+// freeLocked reports whether no check is running. Every check clears c.busy when it
+// ends. As an extra safeguard, as in Wazuh, a check older than MaxLocked is treated as
+// ended.
 func (c *masterSession) freeLocked() bool {
 	if c.busy.IsZero() {
 		return true
@@ -248,8 +250,8 @@ func (c *masterSession) checkFailed(ctx context.Context, log *slog.Logger, err e
 	c.failing.Fail(log, slog.LevelError, "Error in synchronization process: "+logging.Quote(err.Error()))
 }
 
-// compare reads a worker's metadata and returns its difference from a generation, and
-// the number of the worker's files.
+// compare reads a worker's file list and returns how it differs from the master's files
+// in g, and the number of the worker's files.
 func (c *masterSession) compare(ctx context.Context, u *session.Upload, g *generation) (manifest.Difference, int, error) {
 	theirs, err := readMetadata(ctx, u, c.m.cfg.Limits)
 	if err != nil {
@@ -291,8 +293,8 @@ func (c *masterSession) digest(_ context.Context, _ *session.Session, payload []
 	case g == nil || !free:
 		return session.OK(answerBusy), nil
 	case g.manifest.Sum() != sum:
-		// A worker that keeps files which the master withholds has another digest, but
-		// may still be in step.
+		// While the master withholds files, the worker keeps its own versions of them.
+		// Its digest then differs even though it may be in step.
 		if len(g.withheld) == 0 || !c.wasInStep(g) {
 			c.differs(g)
 		}
@@ -373,7 +375,8 @@ func refusal(err error) error {
 // before the master warns.
 const maxUnsteady = 10
 
-// warn logs the files that a package left out, once rather than in every round.
+// warn logs the files that couldn't be put into a package. It logs them once, not for
+// every package.
 func (c *masterSession) warn(log *slog.Logger, p *outgoing) {
 	if len(p.leftOut) == 0 {
 		c.unsteady.Store(0)

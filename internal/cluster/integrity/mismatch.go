@@ -9,17 +9,17 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// A Wazuh 4.7.5 master announces the digests from its last scan but packs the current
-// content. A file that is being written therefore arrives with the wrong digest, which
-// the next round usually corrects. But if the master scanned the file during the final
-// write, it keeps the digest of the partial file with the mtime of the complete one,
-// and never hashes it again.
+// A Wazuh 4.7.5 master announces the digests from its last scan, but sends the files'
+// current content. A file that is being written therefore arrives with the wrong
+// digest. The next sync usually corrects that. But if the master scanned the file
+// during the final write, it remembers the digest of the partial file with the mtime of
+// the complete one, and never hashes the file again.
 
 // acceptMismatches handles files from a Wazuh 4.7.5 master that don't match their
-// announced digests. It lets such a file fail once, and accepts it if the next package
-// has a mismatch for it too. It returns the difference without the mismatched files
-// that the worker already has, and the number of accepted files. The caller must hold
-// w.apply.
+// announced digests. Such a file is rejected the first time, and accepted if it
+// mismatches again in the next package. acceptMismatches returns d without the accepted
+// files that the worker already has, and the number of accepted files. The caller must
+// hold w.apply.
 func (c *workerSession) acceptMismatches(log *slog.Logger, stage *filetree.Stage, d manifest.Difference) (manifest.Difference, int) {
 	if c.s.PeerIsTestudo() {
 		return d, 0 // a Testudo master verifies digests while packing
@@ -64,8 +64,8 @@ func hasContent(m *manifest.Manifest, e manifest.Entry) bool {
 	return ok && own.Digest == e.Digest
 }
 
-// onlyMismatches reports whether all problems are digest mismatches of a Wazuh master,
-// which acceptMismatches resolves in the next round. If so, it logs them.
+// onlyMismatches reports whether all problems are wrong digests from a Wazuh master,
+// and if so logs them. acceptMismatches resolves those when the next package arrives.
 func (c *workerSession) onlyMismatches(log *slog.Logger, problems []filetree.Problem) bool {
 	if c.s.PeerIsTestudo() || slices.ContainsFunc(problems, func(p filetree.Problem) bool { return !errors.Is(p.Err, filetree.ErrDigest) }) {
 		return false
@@ -75,11 +75,11 @@ func (c *workerSession) onlyMismatches(log *slog.Logger, problems []filetree.Pro
 	return true
 }
 
-// postponeWipe reports whether to ignore a package that deletes all files of the
-// worker. A Wazuh 4.7.5 master that has just started compares with an empty list until
-// it has hashed its files; obeying would leave the worker without keys and local rules
-// for a round. That master permits the next check only after hashing, so only one
-// package per connection is ignored.
+// postponeWipe reports whether to ignore a package that would delete all files of the
+// worker. A Wazuh 4.7.5 master that has just started has an empty file list until it
+// has hashed its files. Obeying it would leave the worker without keys and local rules
+// until the next sync. Such a master permits the next check only after hashing, so only
+// one package per connection is ignored.
 func (c *workerSession) postponeWipe(log *slog.Logger, diff manifest.Difference) bool {
 	c.mu.Lock()
 	own := c.own

@@ -12,7 +12,8 @@ import (
 )
 
 // The master announces the digest of a partial file but sends the complete one. The
-// worker accepts it the second time and doesn't rewrite it the third time.
+// worker rejects the file the first time, accepts it the second time, and doesn't
+// rewrite it the third time.
 func TestMismatch_AcceptedTheSecondTime(t *testing.T) {
 	const file = "etc/rules/x.xml"
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
@@ -50,8 +51,8 @@ func TestMismatch_AcceptedTheSecondTime(t *testing.T) {
 	})
 }
 
-// A Wazuh 4.7.5 master that hasn't hashed its files yet lists all files of a worker as
-// extra. The worker deletes them only when the master repeats that.
+// A Wazuh 4.7.5 master that hasn't hashed its files yet tells a worker to delete all of
+// its files. The worker does so only if the master asks a second time.
 func TestWorker_PostponesWipe(t *testing.T) {
 	const keys, rules = "etc/client.keys", "etc/rules/x.xml"
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {

@@ -38,17 +38,17 @@ type packer struct {
 	spool *bundle.Spool
 }
 
-// outgoing is a package to be sent. It holds the files of a difference, in order, up to
-// the size limit.
+// outgoing is a package of files to be sent to a worker. It holds the worker's changed
+// and missing files, in order, up to the size limit.
 type outgoing struct {
 	*packer
-	difference manifest.Difference // including files that are left out
+	difference manifest.Difference // all differing files, including those that are left out
 	limit      int64
 	large      bool                      // the receiver accepts a file above the limit if it is alone in its package
 	leftOut    map[string]string         // files left out: path to reason
 	ready      map[string]*bundle.Packed // compressed large files that are not written yet
 
-	// progress of writeTo
+	// The remaining fields track the progress of writeTo.
 	remaining int64
 	files     int
 	shared    int  // entries of difference.Shared that have been handled
@@ -117,7 +117,8 @@ func (p *outgoing) writeTo(ctx context.Context, w io.Writer, level int) error {
 	return bw.Close(p.sent().WriteJSON)
 }
 
-// sent returns the difference for the metadata, without the files that were left out.
+// sent returns the changes to list in the package's metadata: p.difference without the
+// files that were left out or didn't fit.
 func (p *outgoing) sent() manifest.Difference {
 	took := func(entries []manifest.Entry, handled int) []manifest.Entry {
 		isLeft := func(e manifest.Entry) bool { _, out := p.leftOut[e.Path]; return out }
@@ -251,8 +252,9 @@ func (p *packer) compressAll(ctx context.Context, b *batch) error {
 }
 
 // get returns a compressed file from the spool, compressing it if necessary. It reads
-// only the scanned size and leaves appended bytes for the next round. Otherwise
-// client.keys would never match its digest while many agents enrol.
+// only as many bytes as the file had when it was scanned; bytes appended since go into
+// a later package. Otherwise client.keys would never match its digest while many agents
+// enrol.
 func (p *packer) get(ctx context.Context, e *manifest.Entry) (*bundle.Packed, error) {
 	return p.spool.Get(ctx, e.Digest, func() (io.ReadCloser, error) {
 		f, err := p.tree.OpenFile(e.Path)
@@ -263,7 +265,7 @@ func (p *packer) get(ctx context.Context, e *manifest.Entry) (*bundle.Packed, er
 	})
 }
 
-// limitedFile reads the first part of a file and closes the whole.
+// limitedFile reads only the first part of a file. Close closes the underlying file.
 type limitedFile struct {
 	io.Reader
 	io.Closer

@@ -52,8 +52,8 @@ func newPacker(t *testing.T) (*packer, folder) {
 	return &packer{f, spool}, f
 }
 
-// written writes a package and returns the paths of its members and the paths in its
-// metadata.
+// written writes a package and returns the paths of the files that it contains, and the
+// paths that its metadata lists.
 func written(t *testing.T, p *outgoing) (members, announced []string) {
 	t.Helper()
 	var buf bytes.Buffer

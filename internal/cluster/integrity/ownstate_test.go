@@ -10,8 +10,8 @@ import (
 	"testudo/internal/testkit/faultnet"
 )
 
-// A worker's own state stays correct while a file can't be installed and while the
-// master is down.
+// The state that a worker records about itself stays correct while a file can't be
+// installed and while the master is down.
 func TestWorker_OwnStateStaysCorrect(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		master := c.Node(clustertest.MasterName)
@@ -64,7 +64,7 @@ func TestMaster_LastSyncIsOneThatSucceeded(t *testing.T) {
 		master.Write("etc/lists/large", incompressible(200_000))
 		c.Faults.Script(func(int) []faultnet.Fault { return []faultnet.Fault{faultnet.Reset(faultnet.Read, 50_000)} })
 		c.StartWorker("1")
-		c.Wait(time.Minute, func() string { // each new session resets LastCheck
+		c.Wait(time.Minute, func() string { // wait, because each new session resets LastCheck
 			if master.Store.NodeState("1").LastCheck.IsZero() {
 				return "not checked yet"
 			}

@@ -19,8 +19,8 @@ type Reader struct {
 // NewReader returns a Reader for the tree.
 func NewReader(tree Tree) *Reader { return &Reader{tree: tree} }
 
-// Manifest returns the current manifest. It reuses the previous scan if the watch
-// covers all files and has seen no change.
+// Manifest returns the current manifest. It reuses the previous scan if the file
+// watcher covers all files and has seen no change.
 func (r *Reader) Manifest(ctx context.Context) (*manifest.Manifest, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

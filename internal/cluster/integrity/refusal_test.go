@@ -49,8 +49,8 @@ func TestWithoutFileName(t *testing.T) {
 	}
 }
 
-// The reason for a left-out file distinguishes a fault of the file from one of the
-// spool.
+// When a file is left out of a package, the reason says whether reading the file failed
+// or writing to the spool did.
 func TestReasonOf(t *testing.T) {
 	for _, c := range []struct {
 		err  error

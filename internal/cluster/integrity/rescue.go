@@ -24,13 +24,14 @@ type damage struct {
 	files   *manifest.Manifest // the worker's versions of the files that are deleted or replaced
 	keys    int                // number of agent keys removed
 	deleted int                // number of files deleted
-	most    bool               // most keys, or most files of a directory, are removed
+	most    bool               // the majority of the keys, or of a directory's files, is removed
 }
 
-// rescue archives the files that a package deletes or replaces, if they may exist
-// nowhere else. That applies to a large loss, and to the first package of a connection,
-// because the master may be new or restored from a backup. After an error the package
-// must not be applied. The caller must hold w.apply.
+// rescue archives the files that a package from the master is about to delete or
+// replace, if the worker may have the only copy. That is the case when most keys or
+// files would be lost, and for the first package of a connection, because the master
+// may be new or restored from a backup. If rescue fails, the package must not be
+// applied. The caller must hold w.apply.
 func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *filetree.Stage, diff manifest.Difference) error {
 	c.mu.Lock()
 	w, own := c.w, c.own
@@ -43,8 +44,8 @@ func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *fil
 	if d.files.Len() == 0 || !first && !d.most || d.files.Sum() == w.rescued {
 		return nil
 	}
-	// A Testudo master releases only deliberate losses, and a worker without keys is
-	// new.
+	// Two cases are no cause for alarm: a worker without keys is new, and after its
+	// first package a Testudo master sends only deletions that were intended.
 	alarming := d.most && d.keys+d.deleted > 1 && hasKeys(own) && (first || !c.s.PeerIsTestudo())
 	series := seriesReplaced
 	if alarming {
@@ -73,8 +74,8 @@ func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *fil
 	return nil
 }
 
-// reportLoss warns the operator. It also backs up the agent database, which is about to lose
-// the agents' groups.
+// reportLoss warns the operator that the master removes many keys or files. It also
+// backs up the agent database, which is about to lose the agents' groups.
 func (w *Worker) reportLoss(ctx context.Context, log *slog.Logger, archive, text string) {
 	if w.cfg.BackupAgents != nil {
 		if name, err := w.cfg.BackupAgents(ctx); err != nil {
@@ -88,7 +89,8 @@ func (w *Worker) reportLoss(ctx context.Context, log *slog.Logger, archive, text
 	w.cfg.Health.Raise(condLost, status.Warning, text+".", remedyLost)
 }
 
-// forgetLoss clears the warning once the operator has deleted its archive.
+// forgetLoss clears the health warning about lost files once the operator has deleted
+// the archive that it names.
 func (w *Worker) forgetLoss() {
 	if name := w.lossArchive.Load(); name != nil {
 		if _, err := w.cfg.Home.Stat(*name); err != nil && w.lossArchive.CompareAndSwap(name, nil) {
@@ -97,9 +99,10 @@ func (w *Worker) forgetLoss() {
 	}
 }
 
-// assess returns the damage that a package would do. Each enrolment changes
-// client.keys, so after the first package assess compares the keys only if that file
-// shrinks by half.
+// assess returns the keys and files that a package would remove or replace. Comparing
+// keys is expensive and each enrolment changes client.keys. So, except for the first
+// package of a connection, assess compares the keys only if that file shrinks by more
+// than half.
 func (w *Worker) assess(own *manifest.Manifest, stage *filetree.Stage, diff manifest.Difference, first bool) (d damage) {
 	doomed, changes, shrinks := edits{}, edits{}, false
 	for i, e := range slices.Concat(diff.Extra, diff.Shared, diff.Missing) {

@@ -18,19 +18,20 @@ import (
 )
 
 const (
-	// acceptedFile stores the last manifest that was released to the workers.
+	// acceptedFile stores the last manifest that was approved for the workers.
 	acceptedFile = "queue/db/testudo-accepted.json"
-	// keysLostFile is an empty file that exists while the loss of all keys is held back.
+	// keysLostFile is an empty marker file. It exists while client.keys is held back
+	// because it lost all its keys.
 	keysLostFile = "queue/db/testudo-keys-lost"
 
-	// noteAge is how long a note from package removal waits for the deletion that it
-	// announces.
+	// noteAge is how long an announced deletion (see package removal) stays valid if
+	// the file isn't deleted.
 	noteAge = time.Minute
 )
 
-// shrinkGuard keeps an accident on the master (an unmounted volume, a script
-// gone wrong) from emptying every worker. It compares each new state with the
-// last accepted one, which it keeps on disk.
+// shrinkGuard keeps an accident on the master (an unmounted volume, a script gone
+// wrong) from emptying every worker. It compares each new manifest with the last
+// accepted one, which it keeps on disk.
 type shrinkGuard struct {
 	ratio float64
 	home  confine.Dir
@@ -40,7 +41,7 @@ type shrinkGuard struct {
 	log         *slog.Logger
 
 	accepted *manifest.Manifest
-	lost     losses // of the previous scan; nil before the first
+	lost     losses // losses found by the previous scan; nil before the first scan
 	keysLost bool   // client.keys is held back because it lost all keys
 	saved    manifest.Digest
 	unsaved  logging.Recurring
@@ -106,8 +107,8 @@ func (g *shrinkGuard) forgetRemoved(now *manifest.Manifest) {
 func (g *shrinkGuard) losses(now *manifest.Manifest) losses {
 	found := findLosses(g.accepted, now, g.ratio, g.exists)
 	for dir := range found {
-		// New files count as replacements only if they appear in the same scan as the
-		// loss.
+		// A directory whose files were swapped for new ones is no loss, but only if the
+		// new files appear in the same scan in which the old ones vanish.
 		if g.lost != nil && g.lost[dir] == "" && isReplacement(g.accepted, now, dir) {
 			delete(found, dir)
 		}
@@ -119,8 +120,9 @@ func (g *shrinkGuard) losses(now *manifest.Manifest) losses {
 	return found
 }
 
-// keysSuspicion returns why the keys count as lost, or "". Once they are lost, a single
-// new enrolment doesn't end the suspicion.
+// keysSuspicion returns why client.keys seems to have been wiped by accident, or "".
+// Once the file has been empty, it stays suspect until it has regained enough of its
+// former size; one new enrolment is not enough.
 func (g *shrinkGuard) keysSuspicion(m *manifest.Manifest) string {
 	if !hasKeys(g.accepted) || g.keysRemoved != nil && g.keysRemoved() {
 		return ""
@@ -145,8 +147,9 @@ func hasKeys(m *manifest.Manifest) bool {
 	return ok && e.Digest != emptyDigest
 }
 
-// accept makes now the accepted state, except for its losses. It returns the files that
-// are held back because of them, with the reasons.
+// accept makes now the accepted manifest, but keeps the old entries for files affected
+// by the suspicious deletions in lost. It returns the paths of those held-back files,
+// with the reasons.
 func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[string]string) {
 	held, undone := map[string]string{}, edits{}
 	diff := manifest.Compare(g.accepted, now)
@@ -157,7 +160,7 @@ func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[stri
 			held[old.Path], undone[old.Path] = why, &old
 		}
 	}
-	for _, e := range diff.Extra { // new files are sent, but must not make a loss look smaller
+	for _, e := range diff.Extra { // send new files, but don't count them: they would hide the loss
 		if lost.of(e, g.members) != "" {
 			undone[e.Path] = nil
 		}

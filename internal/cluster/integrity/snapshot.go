@@ -11,11 +11,13 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// Snapshots generate their rows during iteration. This saves memory and time, because
-// one per worker may be waiting to be written, and most are replaced before that.
+// The functions in this file return file states as iterators that generate their rows
+// on demand. This saves memory and time: one such snapshot per worker may be waiting to
+// be written, and most are replaced by a newer one first.
 
 // snapshotOf returns the states of a worker's files. A file that differs is pending, or
-// failed if why has a reason for it. The arguments must not change afterwards.
+// failed if the map why has a reason for it. The arguments must not be modified
+// afterwards.
 func snapshotOf(node string, g *generation, d manifest.Difference, why map[string]string) iter.Seq[filestate.Row] {
 	return func(yield func(filestate.Row) bool) {
 		missing, shared := d.Missing, d.Shared
@@ -37,7 +39,7 @@ func snapshotOf(node string, g *generation, d manifest.Difference, why map[strin
 }
 
 // ownRows returns the states of the node's own files: synchronized, or failed if they
-// are withheld.
+// are unreadable or held back.
 func ownRows(node string, g *generation) iter.Seq[filestate.Row] {
 	return snapshotOf(node, g, manifest.Difference{}, nil)
 }
@@ -52,8 +54,8 @@ func popIfFirst(list *[]manifest.Entry, path string) bool {
 	return found
 }
 
-// otherRows returns sorted rows for the files outside the generation's manifest: the
-// worker's extra files and the master's withheld files.
+// otherRows returns sorted rows for the files that are not in g.manifest: files that
+// only the worker has, and files that the master can't read or holds back.
 func otherRows(node string, g *generation, d manifest.Difference, why map[string]string) []filestate.Row {
 	rows := failedRows(node, g)
 	for _, e := range d.Extra {
@@ -83,8 +85,9 @@ func mergeRows(entries []manifest.Entry, at func(manifest.Entry) filestate.Row, 
 	}
 }
 
-// failedRows returns rows for the withheld files that are not in the manifest. A file
-// that keeps changing is withheld but stays in the manifest with its previous entry.
+// failedRows returns a failed row for each file in g.withheld that is not in the
+// manifest. A file can be in both: one that keeps changing is withheld, but the
+// manifest still lists its previous version.
 func failedRows(node string, g *generation) []filestate.Row {
 	var rows []filestate.Row
 	for path, reason := range g.withheld {

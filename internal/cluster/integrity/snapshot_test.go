@@ -11,8 +11,8 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// A file that keeps changing is both in the manifest and withheld. A snapshot must list
-// it only once.
+// A file that keeps changing is listed both in the manifest and in generation.withheld.
+// It must still get only one row of file state.
 func TestSnapshot_ListsChangingFileOnce(t *testing.T) {
 	m, err := manifest.New([]manifest.Entry{{Path: "etc/rules/a"}, {Path: "etc/rules/b"}})
 	if err != nil {

@@ -44,7 +44,7 @@ func (c *masterSession) updateNode(change func(*filestate.NodeState)) {
 	c.m.cfg.States.SetNode(c.node)
 }
 
-// inStep records that the worker has all files of a generation.
+// inStep records that the worker's files equal the master's files in g.
 func (c *masterSession) inStep(g *generation) {
 	now := time.Now()
 	c.unsent.Recovered(c.s.Log(), "Packages reach the worker again.")
@@ -65,8 +65,8 @@ func (c *masterSession) inStep(g *generation) {
 	member.RecordLag(c.m.cfg.Metrics, n.Node, true, n.Lag)
 }
 
-// differs records that the worker is behind a generation, before its difference is
-// known.
+// differs records that the worker's files differ from the master's files in g, when it
+// isn't yet known which ones.
 func (c *masterSession) differs(g *generation) {
 	now := time.Now()
 	c.mu.Lock()
@@ -85,7 +85,8 @@ func (c *masterSession) wasInStep(g *generation) bool {
 	return c.recorded.generation == g.number
 }
 
-// markBehindLocked records that the worker is behind and its snapshot is outdated.
+// markBehindLocked records that the worker is behind the master, and that its recorded
+// file states are out of date.
 func (c *masterSession) markBehindLocked(now time.Time) {
 	c.recorded = snapshotID{}
 	if c.behind.IsZero() {
@@ -93,8 +94,8 @@ func (c *masterSession) markBehindLocked(now time.Time) {
 	}
 }
 
-// outOfStep records the worker's difference, and the reasons for files that can't be
-// sent.
+// outOfStep records how the worker's files differ from the master's. left gives the
+// reason for each file that can't be sent.
 func (c *masterSession) outOfStep(g *generation, d manifest.Difference, left map[string]string) {
 	now := time.Now()
 	c.mu.Lock()
@@ -110,7 +111,7 @@ func (c *masterSession) outOfStep(g *generation, d manifest.Difference, left map
 	member.RecordLag(c.m.cfg.Metrics, n.Node, false, now.Sub(latest(g.at, n.ConnectedSince)))
 }
 
-// pendingSync is a difference that the worker has yet to apply.
+// pendingSync holds the file changes that the worker has yet to apply.
 type pendingSync struct {
 	generation *generation
 	difference manifest.Difference
@@ -175,7 +176,7 @@ type failure struct {
 	Reason string `json:"reason"`
 }
 
-// maxFailures limits the items in a report.
+// maxFailures is the maximum number of files in a worker's report of failures.
 const maxFailures = 1000
 
 // report handles a Testudo worker's report of files that it could not apply.

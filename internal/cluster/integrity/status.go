@@ -21,7 +21,7 @@ type Status struct {
 	Ready       bool      // the master has scanned its own files
 	InStepSince time.Time // zero unless the worker is known to be in step
 	BehindSince time.Time // zero unless the worker is known to be behind
-	Compared    bool      // Missing, Extra and Shared describe the worker's current difference
+	Compared    bool      // Missing, Extra and Shared are current, not from an earlier sync
 	Busy        time.Time // start of the running check; zero if there is none
 
 	Problem status.Problem // failed checks and synchronisations since the worker was last in step
@@ -90,14 +90,15 @@ func (c *masterSession) synced(began time.Time) {
 	c.m.cfg.States.SetNode(c.node)
 }
 
-// maxLeftOut limits the files that Master.LeftOut returns.
+// maxLeftOut is the maximum number of files that Master.LeftOut returns.
 const maxLeftOut = 10
 
 // LeftOut is a file that can't be synchronised to a worker, with the reason.
 type LeftOut struct{ Path, Reason string }
 
-// LeftOut returns the first ten files, by path, that don't reach a connected worker, and the
-// number of all such files. They aren't part of Status because listing them needs a sort.
+// LeftOut returns the files that can't be synchronised to a connected worker: the first
+// ten in path order, and their total number. They aren't part of Status because listing
+// them needs a sort.
 func (m *Master) LeftOut(worker string) (files []LeftOut, total int) {
 	c := m.worker(worker)
 	if c == nil {

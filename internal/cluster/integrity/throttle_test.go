@@ -46,7 +46,7 @@ func (noStates) Epoch() uint64                       { return 0 }
 func TestLocalTree_ThrottlesLargeChanges(t *testing.T) {
 	for name, c := range map[string]struct {
 		size  int64
-		scans int // expected in ten seconds
+		scans int // number of scans expected in ten seconds
 	}{
 		"a rule": {2 << 10, 100}, "8 MiB": {8 << 20, 19}, "1 GiB": {1 << 30, 10},
 	} {

@@ -127,7 +127,8 @@ func isFailed(n *clustertest.Node, file string) string {
 	return ""
 }
 
-// A client.keys that is unreadable and then reappears empty is still held back.
+// If client.keys is unreadable and then reappears empty, the master still doesn't send
+// the empty file to workers.
 func TestCluster_UnreadableKeysDoNotOpenTheGate(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		master := c.Node(clustertest.MasterName)

@@ -25,13 +25,13 @@ import (
 // (docs/configuration.md#clusterjson).
 type WorkerConfig struct {
 	Node           string
-	Interval       time.Duration // between checks
-	Rescan         time.Duration // how long a scan is reused while the watch sees no change
+	Interval       time.Duration // time between checks
+	Rescan         time.Duration // how long a scan is reused while the file watcher sees no change
 	ReceiveTimeout time.Duration
 	Level          int
 	Watch          bool
-	Package        bundle.Limits   // for the master's packages
-	Limits         manifest.Limits // for the metadata in them
+	Package        bundle.Limits   // limits on a package of files from the master
+	Limits         manifest.Limits // limits on the file list in such a package
 
 	Ahead   Ahead
 	Checker Checker // finds broken files that a 4.7.5 master has sent; may be nil
@@ -64,8 +64,8 @@ type Worker struct {
 	unread     logging.Recurring
 	mismatches logging.Recurring
 
-	rescued     manifest.Digest        // sum of the files archived for a package that isn't applied yet; guarded by apply
-	lossArchive atomic.Pointer[string] // the archive named in condLost
+	rescued     manifest.Digest        // digest of the last archived files, so that a retry skips them; guarded by apply
+	lossArchive atomic.Pointer[string] // path of the archive named in the condLost health warning
 }
 
 // NewWorker returns a Worker for the tree.
@@ -94,10 +94,10 @@ type workerSession struct {
 
 	mismatched    map[string]bool // files of the last package that didn't match their digests; guarded by w.apply
 	wipePostponed bool            // see postponeWipe; guarded by w.apply
-	caughtUp      atomic.Bool     // the worker was in step with this master, or has applied a package
+	caughtUp      atomic.Bool     // the worker has been in step or applied a package on this connection
 
 	mu         sync.Mutex
-	applying   int                // packages announced or being applied
+	applying   int                // number of packages announced or being applied
 	asked      time.Time          // start of the latest check that sent metadata
 	waiting    bool               // the master has not confirmed that check yet
 	own        *manifest.Manifest // the manifest sent in that check
@@ -117,8 +117,8 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return c.run
 }
 
-// run starts a check immediately, after each interval, and whenever either side has
-// changed.
+// run starts a check immediately, after each interval, and whenever the files change on
+// the master or on this worker.
 func (c *workerSession) run(ctx context.Context) {
 	defer c.connected()()
 	timer := time.NewTimer(0)
@@ -204,7 +204,7 @@ func (c *workerSession) permitted(ctx context.Context, log *slog.Logger) bool {
 }
 
 // read returns the worker's manifest. It reuses the last scan if that is recent and the
-// watch has seen no change.
+// file watcher has seen no change.
 func (w *Worker) read(ctx context.Context, log *slog.Logger) (*manifest.Manifest, error) {
 	if w.lastScan.isCurrent(w.tree, w.cfg.Rescan) {
 		return w.lastScan.scan.Manifest, nil
@@ -292,8 +292,8 @@ func (c *workerSession) recordInStep(log *slog.Logger, own *manifest.Manifest, b
 	w.state.inStep(own)
 }
 
-// receive stages and applies one package from the master. After a success it triggers
-// the next check at once; after a failure that check waits for the interval.
+// receive unpacks and applies one package from the master. After a success it triggers
+// the next check at once. After a failure the next check comes at the normal interval.
 func (c *workerSession) receive(ctx context.Context, d *session.Delivery) {
 	c.addApplying(1)
 	c.w.state.differs()
