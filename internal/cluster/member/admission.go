@@ -11,18 +11,19 @@ import (
 // AdmissionLimits bounds the connections of a master. A stranger is a connection whose
 // hello has not been accepted yet. Many workers may share one address.
 type AdmissionLimits struct {
-	Connections         int // in total
-	PerAddress          int // from one address
-	StrangersPerAddress int // from one address, before their hello is accepted
+	Connections         int // maximum number of connections in total
+	PerAddress          int // maximum number of connections from one address
+	StrangersPerAddress int // maximum number of connections from one address without an accepted hello
 }
 
-// limitConnections names the limit that all addresses share.
+// limitConnections is the name of the limit on the total number of connections, as used
+// in logs and metrics.
 const limitConnections = "connections"
 
 // admission counts connections by address.
 type admission struct {
 	limits AdmissionLimits
-	conns  admit.Conns[*visitor] // idle until their hello
+	conns  admit.Conns[*visitor] // a connection counts as idle, and may be evicted, until it sends a hello
 
 	mu        sync.Mutex
 	byAddress map[string]*addressCount
@@ -31,7 +32,7 @@ type admission struct {
 type addressCount struct{ all, strangers int }
 
 // enter admits a new connection, or returns the name of the limit that it would exceed.
-// hangUp must lead to a call of leave.
+// hangUp must close the connection, so that its owner calls leave.
 func (a *admission) enter(addr net.Addr, hangUp func()) (*visitor, string) {
 	key := hostOf(addr)
 	a.mu.Lock()
@@ -58,9 +59,9 @@ func (a *admission) enter(addr net.Addr, hangUp func()) (*visitor, string) {
 	return v, ""
 }
 
-// evict closes the oldest connection without a hello that counts against the given
-// limit for addr, and waits until it has left. It returns that connection, or nil if
-// there is none.
+// evict makes room under the given limit for a new connection from addr. It closes the
+// oldest connection that counts towards that limit and has sent no hello, and waits
+// until it is gone. It returns that connection, or nil if there is none.
 func (a *admission) evict(addr net.Addr, limit string) *visitor {
 	key := hostOf(addr)
 	oldest, ok := a.conns.Evict(func(v *visitor, _ time.Time) bool { return limit == limitConnections || v.key == key })

@@ -30,7 +30,7 @@ func TestAdmission_Limits(t *testing.T) {
 	first, second := enter("a", ""), enter("a", "")
 	enter("a", "strangers_per_address")
 	first.known()
-	first.known() // twice counts once
+	first.known() // a second call must have no effect
 	third := enter("a", "")
 	enter("a", "strangers_per_address")
 	second.known()
@@ -46,8 +46,8 @@ func TestAdmission_Limits(t *testing.T) {
 	enter("c", "connections")
 }
 
-// After any sequence of connections, the counts match the open ones, and no entry
-// remains for an address without any.
+// After any sequence of connects and disconnects, the counters match the open
+// connections, and addresses without a connection are forgotten.
 func TestAdmission_CountsWhoIsThere(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := admission{limits: AdmissionLimits{Connections: 12, PerAddress: 5, StrangersPerAddress: 3}}
@@ -87,8 +87,8 @@ func TestAdmission_CountsWhoIsThere(t *testing.T) {
 	})
 }
 
-// Many workers may connect from one address at the same time. The limit on strangers
-// only delays them.
+// Many workers may connect from one address at the same time. The limit on connections
+// without a hello only delays them.
 func TestMaster_ManyWorkersBehindOneAddress(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -125,8 +125,8 @@ func (w *world) tryJoin(name, from string) bool {
 	return err == nil
 }
 
-// At each limit the master evicts the oldest connection without a hello, never a
-// worker.
+// Whichever connection limit is reached, the master evicts the oldest connection that
+// has sent no hello, and never a worker.
 func TestMaster_SilentConnectionsMakeRoom(t *testing.T) {
 	for limit, c := range map[string]struct {
 		limits AdmissionLimits

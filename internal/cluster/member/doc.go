@@ -1,8 +1,8 @@
 // Package member manages cluster membership: a master admits and registers its workers,
 // and a worker connects and reconnects to its master (docs/protocol/wire.md).
 //
-// The messages of an established session belong to the exchanges, which this package
-// knows only through the Exchange interface.
+// Once a session is established, its messages are handled by other packages, which plug
+// in through the Exchange interface.
 package member
 
 import (

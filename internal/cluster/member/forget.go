@@ -8,7 +8,7 @@ import (
 // ErrConnected is returned by Forget for a worker that is connected.
 var ErrConnected = errors.New("the worker is connected")
 
-// Expect records the workers of an earlier process as absent until they connect.
+// Expect records the workers known from before a restart as absent until they connect.
 // Call it before Serve.
 func (m *Master) Expect(workers []Departure) {
 	m.history.mu.Lock()
@@ -20,9 +20,9 @@ func (m *Master) Expect(workers []Departure) {
 	}
 }
 
-// Forget drops the departure and the refusals of a worker. It calls erase to remove
-// the worker's other data; no worker can join meanwhile. It returns ErrConnected or
-// the error of erase.
+// Forget deletes the records of a worker's last disconnection and refused hellos. It
+// calls erase to remove the worker's other data; no worker can join meanwhile. It
+// returns ErrConnected or the error of erase.
 func (m *Master) Forget(name string, erase func() error) error {
 	m.members.mu.Lock()
 	defer m.members.mu.Unlock()

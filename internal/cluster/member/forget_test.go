@@ -42,8 +42,8 @@ func TestMaster_Forget(t *testing.T) {
 	})
 }
 
-// A node with a wrong key is reported while it keeps trying. Port scans and other
-// workers at its address don't displace it.
+// A node with a wrong key is listed as long as it keeps trying. Neither port scans nor
+// other workers at the same address remove it from the list.
 func TestMaster_Undecryptable(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)

@@ -87,7 +87,7 @@ func TestMaster_RefusesHello(t *testing.T) {
 			if want := c.code.Class(); e.Class != want {
 				t.Errorf("%s: class %s, want %s", c.name, e.Class, want)
 			}
-			g.WantClosed() // whether or not the worker closes
+			g.WantClosed() // the master closes even though the worker keeps its end open
 			if took := time.Since(began); took > 5*time.Second {
 				t.Errorf("%s: closed after %v", c.name, took)
 			}
@@ -148,14 +148,14 @@ func TestMaster_HandshakeInTheLog(t *testing.T) {
 		g.Raw([]byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n")) // parsed as a huge frame length
 		g.WantClosed()
 		g = w.dial("10.0.0.4")
-		g.Send(1, "a\x01\\", "") // another command than hello
+		g.Send(1, "a\x01\\", "") // a first command other than hello
 		g.WantClosed()
 		synctest.Wait()
 		w.stop()
 		if err := <-w.served; err != nil {
 			t.Fatal(err)
 		}
-		w.served <- nil // for the cleanup
+		w.served <- nil // put the result back: the cleanup reads it too
 		for _, want := range []string{
 			`detail="frame 'TP/1.1\r\nHos' of `, `detail="first command is 'a\x01\\': no hello"`,
 		} {
@@ -166,7 +166,8 @@ func TestMaster_HandshakeInTheLog(t *testing.T) {
 	})
 }
 
-// A master that stops closes all connections, in whatever state, and waits.
+// A master that stops closes all connections, whatever their state, and waits for their
+// goroutines.
 func TestMaster_Stops(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -180,7 +181,7 @@ func TestMaster_Stops(t *testing.T) {
 		if err := <-w.served; err != nil || time.Since(began) != 0 {
 			t.Errorf("Serve: %v after %v", err, time.Since(began))
 		}
-		w.served <- nil // for the cleanup
+		w.served <- nil // put the result back: the cleanup reads it too
 		for _, g := range guests {
 			for { // skip frames sent before the close
 				if _, err := g.Dec.Next(); err != nil {

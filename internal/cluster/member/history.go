@@ -21,8 +21,8 @@ const (
 	// drops its oldest entry.
 	maxRemembered = 256
 
-	// retryWindow is how long a refused or undecryptable peer is reported after its
-	// last attempt. A running worker retries every ten seconds.
+	// retryWindow is how long a peer whose hello was refused or couldn't be decrypted
+	// stays listed after its last attempt. A running worker retries every ten seconds.
 	retryWindow = time.Minute
 )
 
@@ -32,14 +32,14 @@ type Departure struct {
 	Connected, Ended       time.Time
 	Reason                 string       // short text for operators
 	Fault                  *fault.Error // nil if the cause has no error number
-	BeforeStart            bool         // the session was with an earlier process: Ended is the last recorded contact, Reason is empty
+	BeforeStart            bool         // ended before the master started; Ended is the last known contact, Reason is empty
 }
 
 // Refusal describes a hello that the master refused.
 type Refusal struct {
 	Name, Address string
-	Cluster       string // as sent in the hello
-	Version       string // as sent in the hello
+	Cluster       string // cluster name that the peer sent
+	Version       string // version that the peer sent
 	Since, Last   time.Time
 	Times         int
 	Fault         *fault.Error
@@ -52,7 +52,7 @@ type Stranger struct {
 	Times       int
 	Reason      string
 	Fault       *fault.Error // nil if the cause has no error number
-	WrongClock  bool         // the token's time is outside session.Limits.TokenAge
+	WrongClock  bool         // the hello's timestamp is off by more than session.Limits.TokenAge
 }
 
 // history records the master's disconnected and refused peers.
@@ -61,8 +61,9 @@ type history struct {
 	departed  map[string]Departure
 	refused   map[string]Refusal
 	strangers map[string]Stranger
-	// undecryptable are the strangers that sent a hello. They have their own table,
-	// so that a port scan can't displace them.
+	// undecryptable holds the addresses whose hello couldn't be decrypted or had a
+	// wrong timestamp. They are kept apart from strangers, so that a port scan can't
+	// push them out.
 	undecryptable map[string]Stranger
 }
 
@@ -103,7 +104,7 @@ func (m *Master) Refused(name string) (r Refusal, ok bool) {
 	return r, ok
 }
 
-// Refusals lists the nodes that were refused in the last minute, by name.
+// Refusals lists the nodes that were refused in the last minute, sorted by name.
 func (m *Master) Refusals() []Refusal {
 	m.history.mu.Lock()
 	defer m.history.mu.Unlock()
@@ -120,8 +121,9 @@ func (m *Master) Strangers() []Stranger {
 	})
 }
 
-// Undecryptable lists the addresses that sent a hello with an invalid token in the
-// last minute, by address. These are nodes, not port scans or health checks.
+// Undecryptable lists, in sorted order, the addresses that in the last minute sent a
+// hello that couldn't be decrypted or had a wrong timestamp. These are cluster nodes,
+// not port scans or health checks.
 func (m *Master) Undecryptable() []Stranger {
 	m.history.mu.Lock()
 	defer m.history.mu.Unlock()
@@ -161,15 +163,16 @@ func (m *history) departLocked(d Departure) {
 	m.departed[d.Name] = d
 }
 
-// welcome clears the departure and the refusal of a worker that has been accepted.
+// welcome deletes the records of a worker's last disconnection and refused hellos, once
+// it has been accepted.
 func (m *history) welcome(w *member) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.clearLocked(w.name, w.address)
 }
 
-// clearLocked drops the records of a worker. The records of its address stay if
-// they may belong to another absent worker.
+// clearLocked deletes the records of a worker. It keeps the records of failed
+// connections from its address if another disconnected worker has the same address.
 func (m *history) clearLocked(name, address string) {
 	delete(m.departed, name)
 	delete(m.refused, name)
@@ -218,8 +221,8 @@ func (m *history) stranger(address string, err error) {
 	table[address] = s
 }
 
-// evictOldest deletes the oldest entry of a full table, unless the table already has
-// key.
+// evictOldest makes room for key in a full table by deleting the oldest entry. It does
+// nothing if the table already has key.
 func evictOldest[T any](table map[string]T, key string, at func(T) time.Time) {
 	if _, there := table[key]; there || len(table) < maxRemembered {
 		return
@@ -236,7 +239,7 @@ func evictOldest[T any](table map[string]T, key string, at func(T) time.Time) {
 // shortened cuts a text from an unverified peer to 128 bytes.
 func shortened(text string) string { return text[:min(len(text), 128)] }
 
-// numbered returns the numbered error for err, or nil if it has none.
+// numbered returns err as an error with a Wazuh error code, or nil if no code applies.
 func numbered(err error) *fault.Error {
 	var refused *wire.RefusedError
 	if errors.As(err, &refused) && refused.Reason == wire.ReasonToken {

@@ -71,7 +71,7 @@ func TestHostile_Row05_RefusedHelloLeavesNoName(t *testing.T) {
 			if len(w.Members()) != 0 {
 				t.Errorf("%s: members %v", hello, w.Members())
 			}
-			w.join("w1").Close() // while the refused connection is still open
+			w.join("w1").Close() // the name is free even while the refused connection is still open
 			synctest.Wait()
 			g.WantClosed()
 		}
@@ -213,7 +213,7 @@ func TestHostile_Row32_LogIsNotForged(t *testing.T) {
 	})
 }
 
-// Peers without the key can't fill the log.
+// Peers without the cluster key can't flood the log.
 func TestHostile_Row32_StrangersDoNotFillTheLog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -246,8 +246,8 @@ func TestHostile_Row34_NoTLS(t *testing.T) {
 	})
 }
 
-// A peer without the key gets no reply. A peer with the key can't take the name of a
-// live worker.
+// A peer without the cluster key gets no reply. A peer with the key can't take the name
+// of a live worker.
 func TestHostile_Row35_KeyHolders(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)

@@ -47,7 +47,7 @@ func (m *fakeMaster) welcome() *peertest.Peer {
 	return g
 }
 
-// newWorldWithoutMaster returns a world whose master has been stopped.
+// newWorldWithoutMaster returns a test network whose master has been stopped.
 func newWorldWithoutMaster(t *testing.T) *world {
 	w := newWorld(t, nil)
 	w.stop()
@@ -122,8 +122,8 @@ func TestKeepAlive_WorkerAsksEachMinute(t *testing.T) {
 
 func TestKeepAlive_WorkerClosesAfterFailures(t *testing.T) {
 	for name, c := range map[string]struct {
-		answer func(g *peertest.Peer, counter uint32) // to a keep-alive
-		after  time.Duration                          // from the welcome
+		answer func(g *peertest.Peer, counter uint32) // how the master answers a keep-alive
+		after  time.Duration                          // expected time from the handshake to the disconnection
 	}{
 		"no answer": {func(*peertest.Peer, uint32) {}, time.Minute + 2*20*time.Second},
 		"refused":   {func(g *peertest.Peer, counter uint32) { g.Send(counter, "err", "no") }, time.Minute},

@@ -38,7 +38,7 @@ func TestListen_Everywhere(t *testing.T) {
 	}
 }
 
-// startLoopback switches on the loopback interface of a new network.
+// startLoopback brings up the loopback interface of a new network namespace.
 func startLoopback(t *testing.T) {
 	t.Helper()
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)

@@ -31,7 +31,7 @@ type MasterConfig struct {
 
 	CheckEvery   time.Duration // period of the keep-alive check; 0 means a minute
 	MaxSilence   time.Duration // a worker that is silent for longer is disconnected; 0 means two minutes
-	ProbeTimeout time.Duration // for probing the old connection when a worker reconnects; 0 means 5 s
+	ProbeTimeout time.Duration // when a worker reconnects, how long its old connection has to answer; 0 means 5 s
 
 	Log     *slog.Logger
 	Metrics *status.Registry
@@ -72,8 +72,8 @@ func orDefault(d, otherwise time.Duration) time.Duration {
 	return d
 }
 
-// shareTokens gives all connections of a node one replay cache, because a token
-// recorded on one connection can be replayed on another.
+// shareTokens gives all connections of a node one replay cache, because an encrypted
+// message recorded on one connection could be replayed on another.
 func shareTokens(cfg *session.Config) {
 	if cfg.Tokens == nil {
 		cfg.Tokens = wire.NewTokenPolicy(cfg.Limits.TokenAge)
@@ -206,7 +206,7 @@ func (m *Master) serveMember(ctx context.Context, w *member, h session.Hello) {
 	}
 	err := s.Run(ctx)
 	m.history.left(w, err, m.cfg.MaxSilence)
-	m.cfg.Metrics.Delete(workerLag, h.Name) // after the last task that could call RecordLag
+	m.cfg.Metrics.Delete(workerLag, h.Name) // safe here: all tasks that could call RecordLag have ended
 	m.cfg.Metrics.Delete(workerInStep, h.Name)
 	m.members.remove(w)
 	if isOrderly(err) || ctx.Err() != nil {
@@ -221,9 +221,10 @@ func (m *Master) memberLog(name string) *slog.Logger {
 	return m.cfg.Log.With(logging.Tag("Worker " + name))
 }
 
-// register adds a worker to the registry. If its name is in use, register probes the
-// old connection, which keeps the name if it answers within ProbeTimeout and is closed
-// otherwise (docs/protocol/wire.md#disconnecting-and-reconnecting).
+// register adds a worker to the registry. If another connection already uses the name,
+// register sends it a keep-alive. If that connection answers within ProbeTimeout, the
+// new worker is refused; otherwise the old connection is closed
+// (docs/protocol/wire.md#disconnecting-and-reconnecting).
 func (m *Master) register(ctx context.Context, h session.Hello, s *session.Session) (*member, error) {
 	w := newMember(h, s)
 	for {

@@ -24,7 +24,7 @@ type Member struct {
 	Version       string
 	Address       string
 	Connected     time.Time
-	LastKeepAlive time.Time // zero before the first
+	LastKeepAlive time.Time // zero until the first keep-alive
 	Testudo       bool
 }
 
@@ -34,7 +34,7 @@ type member struct {
 	address   string
 	session   *session.Session
 	connected time.Time
-	echoed    atomic.Int64  // unix nanoseconds of the last echo-c
+	echoed    atomic.Int64  // time of the worker's last keep-alive (echo-c), in Unix nanoseconds
 	gone      chan struct{} // closed when the name is free again
 
 	probe   sync.Mutex // guards probing

@@ -17,8 +17,9 @@ var (
 		"Seconds since the worker was last known to have the master's files.", status.By("worker").Max(1024))
 )
 
-// RecordLag records whether a connected worker has the master's files, and how long ago that
-// was last known. The Master deletes both series when the worker leaves.
+// RecordLag sets the metrics that say whether a connected worker has the master's
+// files, and how long ago it was last known to have them. The Master deletes both
+// series when the worker leaves.
 func RecordLag(r *status.Registry, worker string, inStep bool, lag time.Duration) {
 	r.Set(workerInStep, status.Bool(inStep), worker)
 	r.Set(workerLag, lag.Seconds(), worker)

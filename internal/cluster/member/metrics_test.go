@@ -31,7 +31,7 @@ func TestMaster_Metrics(t *testing.T) {
 		other.WantClosed()
 		late := w.dial("10.0.0.4")
 		synctest.Wait()
-		w.dial("10.0.0.4").WantClosed() // only one stranger per address is allowed
+		w.dial("10.0.0.4").WantClosed() // only one connection without a hello is allowed per address
 		late.WantClosed()
 		broken := w.dial("10.0.0.5")
 		if _, err := broken.Conn.Write(make([]byte, 20)); err != nil {
@@ -60,7 +60,7 @@ func TestMaster_Metrics(t *testing.T) {
 	})
 }
 
-// A worker's metric series are removed with its session, even one that a task sets
+// A worker's metric series are removed when its session ends, even if a task sets them
 // during shutdown.
 func TestMaster_RemovesSeriesOfGoneWorkers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {

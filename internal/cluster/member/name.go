@@ -11,7 +11,8 @@ import (
 
 var nodeType = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
 
-// CheckName returns the error that a worker gets for a name that can't be used, or nil.
+// CheckName validates a worker's name. It returns the error to send to the worker, or
+// nil if the name is valid.
 func CheckName(name string) error {
 	if err := config.CheckWorkerName(name); err != nil {
 		return fault.New(fault.Unspecified, err.Error())
@@ -20,9 +21,10 @@ func CheckName(name string) error {
 }
 
 // check validates a hello against the master's configuration, in the same order as
-// Wazuh (docs/protocol/wire.md#hello). Wazuh reports a name in use before a wrong cluster or
-// version, so check does too. For a hello that is otherwise valid, register decides by
-// probing the old connection.
+// Wazuh (docs/protocol/wire.md#hello). If the hello has a wrong cluster or version and
+// its name is also in use, check reports the name, as Wazuh does. A name in use is not
+// an error here if the hello is otherwise valid: register decides that by probing the
+// old connection.
 func (m *Master) check(h session.Hello) error {
 	if h.Name == m.cfg.NodeName {
 		return fault.New(fault.SameAsMaster, nil)

@@ -34,8 +34,8 @@ func TestProbe_LiveWorkerKeepsItsName(t *testing.T) {
 	})
 }
 
-// A worker that comes back while its old connection hangs takes its place
-// within seconds.
+// If a worker reconnects while its old connection hangs, the new connection replaces
+// the old one within seconds.
 func TestProbe_OldConnectionHangs(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *MasterConfig) { c.ProbeTimeout = 5 * time.Second })
@@ -75,8 +75,9 @@ func TestProbe_OldConnectionEnds(t *testing.T) {
 	})
 }
 
-// Of many simultaneous connections with one name, exactly one replaces a dead worker
-// and none replaces a live one. They share one probe.
+// Many connections claim a worker's name at the same time. If the worker is dead,
+// exactly one replaces it; if it is alive, none does. The master probes the worker only
+// once for all of them.
 func TestProbe_ManyNewcomers(t *testing.T) {
 	for name, c := range map[string]struct {
 		alive bool
@@ -95,7 +96,7 @@ func TestProbe_ManyNewcomers(t *testing.T) {
 						switch f.Command {
 						case "ok":
 							welcomed.Add(1)
-						case "echo-m": // the winner is probed in turn
+						case "echo-m": // the accepted connection is then probed on behalf of the others
 							newcomer.Send(f.Counter, "ok-c", "keepalive")
 						}
 					}
@@ -122,7 +123,7 @@ func TestProbe_ManyNewcomers(t *testing.T) {
 	}
 }
 
-// Two live workers of one name never push each other out.
+// Two live workers with the same name never push each other out.
 func TestProbe_TwoLiveWorkersOfOneName(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -167,8 +168,8 @@ func TestProbe_WorkerComesBackAfterAPartition(t *testing.T) {
 		for worker.Connected().Before(cut) {
 			time.Sleep(time.Second)
 		}
-		// The bound adds up: one keep-alive period, two timeouts, a retry pause and a
-		// probe.
+		// The limit is the sum of one keep-alive period, two timeouts, a retry pause
+		// and the master's probe of the old connection.
 		if took := time.Since(cut); took > time.Minute+2*20*time.Second+10*time.Second+5*time.Second {
 			t.Errorf("came back after %v", took)
 		}

@@ -12,8 +12,9 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Problem returns why the worker has no master. It is the zero value while the worker is
-// connected and before its first attempt. Its Err is a *fault.Error or nil.
+// Problem returns why the worker isn't connected to its master. It is the zero value
+// while the worker is connected, and before its first attempt. Problem.Err is a
+// *fault.Error or nil.
 func (w *Worker) Problem() status.Problem { return w.problem.Problem() }
 
 // MasterAddress returns the host and port that the worker connects to.

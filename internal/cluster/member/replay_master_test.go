@@ -30,7 +30,8 @@ func recordedIntegrity(packages *int) Exchange {
 	})
 }
 
-// notOurs lists the recorded commands of exchanges that the test nodes don't have.
+// notOurs lists the recorded commands for which the nodes in these tests have no
+// handler.
 var notOurs = map[string]bool{
 	"dapi": true, "dapi_res": true, "dapi_err": true, "get_nodes": true, "get_health": true, "sendsync": true, "sendsyn_res": true, "sendsyn_err": true,
 	"syn_a_w_m_p": true, "syn_a_w_m": true, "syn_g_m_w": true, "syn_g_m_w_c": true, "syn_w_g_c": true, "syn_w_g_e": true, "syn_wgc_e": true, "syn_m_a_e": true,
@@ -53,7 +54,8 @@ func (r *replay) compare(pair [2]*recorded, worker string) {
 	}
 }
 
-// newRecordedWorld returns a world whose master has the key of the recordings.
+// newRecordedWorld returns a test network whose master uses the cluster key of the
+// recordings.
 func newRecordedWorld(t *testing.T, packages *int) *world {
 	return newWorld(t, func(c *MasterConfig) { c.Session.Key = goldenKey(t) }, recordedIntegrity(packages))
 }

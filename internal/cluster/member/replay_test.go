@@ -59,7 +59,7 @@ func readRecording(t *testing.T, base string) (frames []recorded) {
 	}
 	for _, line := range recording.Lines[entry](t, base+".jsonl") {
 		if line.Command == "" {
-			continue // the end of a direction
+			continue // this line marks the end of one direction's stream
 		}
 		r := recorded{towardsMaster: line.Dir == "c2s", bad: line.Bad != ""}
 		r.raw = streams[line.Dir][line.Offset : line.Offset+wire.HeaderSize+line.Length]
@@ -78,8 +78,8 @@ type replay struct {
 	t          *testing.T
 	guest      *peertest.Peer
 	frames     []recorded
-	fromWorker bool              // which side is played
-	learned    map[string]string // maps recorded task and string ids to ours
+	fromWorker bool              // true to play the worker's side, false for the master's
+	learned    map[string]string // maps the recorded IDs of tasks and uploads to our node's IDs
 	seen       map[string]int    // requests played, by command
 }
 
@@ -106,8 +106,9 @@ func (r *replay) requests() (list [][2]*recorded) {
 	return list
 }
 
-// play sends a recorded request and returns the answer. If the request contains an id,
-// play substitutes ours; otherwise it sends the recorded bytes.
+// play sends a recorded request and returns the answer. If the request contains a
+// recorded ID, play replaces it with the ID that our node assigned. Otherwise it sends
+// the recorded bytes.
 func (r *replay) play(f *recorded) (answer wire.Frame) {
 	r.t.Helper()
 	id, _, _ := strings.Cut(string(f.Payload), " ")
@@ -134,8 +135,8 @@ var (
 	sidText  = regexp.MustCompile(`^[0-9]{1,10}$`)
 )
 
-// same compares our answer with the recorded one. If the answer is a new id, it stores
-// the mapping instead.
+// same compares our answer with the recorded one. If the answer is a newly assigned ID,
+// it instead remembers which recorded ID that corresponds to.
 func (r *replay) same(request, want *recorded, got wire.Frame) {
 	r.t.Helper()
 	text := string(got.Payload)
@@ -184,7 +185,7 @@ func (r *replay) refusedOnly(request *recorded, got wire.Frame) {
 }
 
 // outside reports whether a recorded file command names a path outside the worker's
-// directory, which only Wazuh accepts.
+// directory. Wazuh accepts such a path, but we don't.
 func outside(request *recorded, worker string) bool {
 	switch request.Command {
 	case "new_file", "file_upd", "file_end":

@@ -14,9 +14,10 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// connectionText describes a connection's error, in Wazuh's words where it has any: a
-// bad token is error 3025. The text contains no port number and no data from the peer,
-// so the log can recognise repetitions.
+// connectionText describes a connection's error, using Wazuh's wording where there is
+// one: for example, a message that can't be decrypted is error 3025. The text contains
+// no port number and no data from the peer, so that the log can recognise repeats of
+// the same error.
 func connectionText(err error) string {
 	var refused *wire.RefusedError
 	var system syscall.Errno

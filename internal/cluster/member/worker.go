@@ -25,14 +25,14 @@ type WorkerConfig struct {
 	Port    int
 	Session session.Config
 
-	KeepAlive time.Duration // period; 0 means a minute
-	MaxFailed int           // keep-alives that may fail in a row, at least 1
+	KeepAlive time.Duration // time between keep-alives; 0 means a minute
+	MaxFailed int           // disconnect after this many failed keep-alives in a row; at least 1
 	Retry     time.Duration // longest pause before connecting again; 0 means 10 s
 
 	// Plain disables the Testudo extensions, even with a Testudo master.
 	Plain bool
 
-	// Dial replaces the network, in tests.
+	// Dial, if set, replaces the real network connection. Tests use it.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 
 	Log     *slog.Logger
@@ -77,9 +77,9 @@ func (w *Worker) Connected() time.Time {
 }
 
 // Run connects to the master, and reconnects whenever the session ends, until ctx ends.
-// The pause between attempts grows from a tenth of Retry to a random time between a
-// third of Retry and Retry, so that workers don't all return at once. A session that
-// lasts at least Retry resets the pause.
+// The pause between attempts starts at a tenth of Retry and grows. At its longest it is
+// a random time between a third of Retry and Retry, so that workers don't all return at
+// once. A session that lasts at least Retry resets the pause.
 func (w *Worker) Run(ctx context.Context) error {
 	pause := backoff.NewExponentialBackOff()
 	pause.InitialInterval = max(w.cfg.Retry/10, 10*time.Millisecond)
@@ -224,11 +224,12 @@ func (w *Worker) explain(err error, try *attempt) {
 	}
 }
 
-// restartRetries is how long a master may take to restart, in units of Retry.
+// restartRetries times WorkerConfig.Retry is how long a master may take to restart
+// before the worker logs an error.
 const restartRetries = 3
 
-// unreachable logs a failed attempt to reach the master. That is no error while the master
-// may be restarting.
+// unreachable logs a failed attempt to reach the master. While the master may still be
+// restarting, it logs at info level instead of as an error.
 func (w *Worker) unreachable(line string, detail slog.Attr) {
 	if time.Since(w.masterLeft) < restartRetries*w.cfg.Retry {
 		w.cfg.Log.Info(line, detail)

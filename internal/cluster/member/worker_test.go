@@ -136,8 +136,9 @@ func TestWorker_HelloIsNotAnswered(t *testing.T) {
 	})
 }
 
-// The pauses grow up to the configured one, with jitter, and the first try is
-// made at once. The name of the master is looked up each time.
+// The worker's first attempt to connect is immediate. The pauses between attempts then
+// grow, with jitter, up to WorkerConfig.Retry. The master's host name is resolved for
+// each attempt.
 func TestWorker_BackOff(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var mu sync.Mutex
@@ -185,7 +186,7 @@ func TestWorker_BackOff(t *testing.T) {
 func TestWorker_BackOffAfterASession(t *testing.T) {
 	for name, c := range map[string]struct {
 		lasts       time.Duration
-		least, most time.Duration // of the pause after twenty sessions
+		least, most time.Duration // expected range of the pause after twenty sessions
 	}{
 		"lasting sessions": {time.Minute, 500 * time.Millisecond, 1500 * time.Millisecond},
 		"short sessions":   {time.Second, 3 * time.Second, 10 * time.Second},

@@ -21,7 +21,7 @@ func inBubble(t *testing.T, test func(t *testing.T)) {
 	synctest.Test(t, test)
 }
 
-// world is a network with a master on it.
+// world is an in-memory test network with a running master.
 type world struct {
 	*Master
 	t       *testing.T
