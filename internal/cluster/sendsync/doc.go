@@ -17,8 +17,8 @@ const (
 	textErrorForwarded = "SendSync error forwarded to worker"
 )
 
-// daemons maps the name of each daemon that workers may ask to its socket, relative to
-// the home.
+// daemons returns the daemons that accept requests from workers. It maps each name to
+// the path of the daemon's socket, relative to the installation directory.
 func daemons() map[string]string {
 	return map[string]string{
 		"authd":        "queue/sockets/auth",

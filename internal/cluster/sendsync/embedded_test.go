@@ -32,8 +32,9 @@ func testudoWorker(t *testing.T, m *Master, name string) *Worker {
 
 var authd = []byte(`{"daemon_name": "authd", "message": {"function":"get"}}`)
 
-// An embedded daemon is called instead of its socket, for 4.7.5 and Testudo workers
-// alike. Answers that are too large for one frame arrive too.
+// A daemon that runs in the master's process is called directly, not through its
+// socket, for 4.7.5 and Testudo workers alike. Answers that are too large for one frame
+// arrive too.
 func TestEmbedded_Answers(t *testing.T) {
 	home := newHome(t)
 	startDaemon(t, home, "authd", func(context.Context, string) string { return "from the socket" })

@@ -36,7 +36,7 @@ func TestMaster_LimitsUnacknowledgedErrors(t *testing.T) {
 	}
 }
 
-// An oversized message is refused at once instead of waiting for a slot.
+// An oversized message is refused at once, without waiting for the busy daemon.
 func TestEmbedded_TooLongAtOnce(t *testing.T) {
 	busy := make(chan struct{}, embeddedParallel)
 	m, _ := master(newHome(t), withEmbedded(func(ctx context.Context, _ string, _ []byte) []byte {

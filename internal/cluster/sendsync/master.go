@@ -21,11 +21,11 @@ import (
 // MasterConfig configures a Master. A zero field gets the default named in its comment.
 type MasterConfig struct {
 	Home         string        // base directory of the daemons' sockets
-	Parallel     int           // requests that one daemon handles at once; 4
-	Waiting      int           // running and waiting requests of one worker to one daemon; 64
-	Failing      int           // error reports that one worker hasn't acknowledged; 1,024
-	AnswerTime   time.Duration // timeout of a request, including the wait for a slot; 1 min
-	MessageBytes int           // size limit of a request or an answer; 32 MiB
+	Parallel     int           // requests that one daemon handles at once; default 4
+	Waiting      int           // limit on one worker's open requests to one daemon; default 64
+	Failing      int           // limit on error reports that one worker hasn't acknowledged; default 1,024
+	AnswerTime   time.Duration // timeout of a request, including time in the queue; default 1 min
+	MessageBytes int           // size limit of a request or an answer; default 32 MiB
 	Log          *slog.Logger
 
 	// Embedded holds the daemons that run in this process, by name. They are called
@@ -41,9 +41,9 @@ type MasterConfig struct {
 // concurrently.
 type Embedded func(ctx context.Context, worker string, message []byte) []byte
 
-// Limits for embedded daemons: the requests handled at once, the running and waiting
-// requests of one worker, and the size of a request. The size is the same as on the
-// daemons' sockets.
+// Limits for daemons that run in this process: the number of requests handled at once,
+// the number of one worker's running and waiting requests, and the size of a request in
+// bytes. The size limit is the same as on the daemons' sockets.
 const (
 	embeddedParallel = 256
 	embeddedWaiting  = 1024
@@ -53,9 +53,9 @@ const (
 // maxDaemonName limits the name of an unknown daemon in errors and logs, in bytes.
 const maxDaemonName = 64
 
-// Master forwards the requests of workers to the daemons of its home. A daemon that
-// hangs delays only the requests for that daemon, and one worker's requests don't block
-// another's.
+// Master forwards the requests of workers to the daemons on the master node. A daemon
+// that hangs delays only the requests for that daemon, and one worker's requests don't
+// block another's.
 type Master struct {
 	cfg      MasterConfig
 	daemons  map[string]*daemon
@@ -84,7 +84,8 @@ func NewMaster(cfg MasterConfig) *Master {
 	return m
 }
 
-// newSlots returns a daemon's slots. One worker can take half of them.
+// newSlots returns the limiter for a daemon's concurrent requests. One worker can use
+// at most half of the slots.
 func newSlots(parallel int) *admit.Slots[*workerSession] {
 	return admit.NewSlots[*workerSession](admit.SlotsConfig{Total: parallel, PerClient: max(1, parallel/2)})
 }
@@ -181,7 +182,8 @@ func (c *workerSession) enter(d *daemon) (leave func(), err error) {
 	})
 }
 
-// ask waits for one of the daemon's slots and sends the message, all within AnswerTime.
+// ask waits until the daemon can take another request, sends the message and returns
+// the answer, all within AnswerTime.
 func (c *workerSession) ask(ctx context.Context, d *daemon, message []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.m.cfg.AnswerTime)
 	defer cancel()

@@ -91,8 +91,8 @@ func TestAsk_DaemonMisbehaves(t *testing.T) {
 	}
 }
 
-// A daemon that hangs doesn't delay requests to other daemons, and one worker can't
-// take all of its slots. Requests over the limit are refused at once.
+// A daemon that hangs doesn't delay requests to other daemons, and one worker can't use
+// all of a daemon's capacity. Requests over the limit are refused at once.
 func TestMaster_HangingDaemon(t *testing.T) {
 	home := newHome(t)
 	got, may := make(chan string, 9), make(chan struct{})
@@ -121,7 +121,7 @@ func TestMaster_HangingDaemon(t *testing.T) {
 		t.Errorf("%s, want busy", text)
 	}
 	second := ask(w2, 1)
-	<-got // w2 has its own share of the slots
+	<-got // w2's request runs although w1 has reached its limit
 	if answer, err := w1.Ask(t.Context(), "18", []byte(`{"daemon_name": "remoted", "message": "x"}`)); err != nil || string(answer) != "answer to x" {
 		t.Errorf("%q, %v of another daemon", answer, err)
 	}
@@ -133,9 +133,9 @@ func TestMaster_HangingDaemon(t *testing.T) {
 	}
 }
 
-// Both requests time out: one while it waits for the daemon, the other while it waits
-// for the slot. The second may get the slot at the last moment, so either error is
-// valid for it.
+// The daemon handles one request at a time and hangs. Both requests time out: the first
+// while it waits for the answer, the second while it waits for its turn. The second may
+// get its turn at the last moment, so either error is valid for it.
 func TestMaster_AnswerTime(t *testing.T) {
 	home := newHome(t)
 	got, may := make(chan string, 9), make(chan struct{})
@@ -249,8 +249,9 @@ func TestWorker_MasterRefusesOrIsSilent(t *testing.T) {
 	}
 }
 
-// Concurrent requests of one client get different ids. An unknown string id, or an
-// error in place of the id, fails only the request concerned.
+// Concurrent requests from one client are sent to the master under different names. If
+// the master's answer refers to an upload that doesn't exist, or is an error text, only
+// that request fails.
 func TestWorker_SeveralQuestions(t *testing.T) {
 	got := make(chan string, 9)
 	w, m := peerMaster(t, time.Minute, pairtest.ByHand(got, cmdAsk))

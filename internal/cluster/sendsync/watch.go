@@ -8,7 +8,8 @@ import (
 )
 
 // Watch sends requests through a Worker and records their failures since the last
-// success. It doesn't record a missing master, because the caller tracks that itself.
+// success. It doesn't record failures caused by a disconnected master, because the
+// caller tracks the connection itself.
 type Watch struct {
 	ask     func(ctx context.Context, client string, request []byte) ([]byte, error)
 	problem status.Tracker

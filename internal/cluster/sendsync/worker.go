@@ -22,8 +22,8 @@ const maxName = 64
 
 // WorkerConfig configures a Worker. A zero field gets the default named in its comment.
 type WorkerConfig struct {
-	Timeout time.Duration // timeout of a request; 2 min
-	Open    int           // limit on pending requests; 1024
+	Timeout time.Duration // timeout of a request; default 2 min
+	Open    int           // limit on pending requests; default 1024
 	Log     *slog.Logger
 }
 
@@ -83,8 +83,9 @@ func (w *Worker) PeerHas(feature string) bool {
 }
 
 // Ask sends a local client's request, {"daemon_name": …, "message": …}, to the master
-// and returns the daemon's answer. It returns fault 3023 if no master is connected or
-// the connection is lost. A failure that the master reports is a session.PlainError.
+// and returns the daemon's answer. It returns fault.NotConnected (3023) if no master is
+// connected or the connection is lost. A failure that the master reports is a
+// session.PlainError.
 func (w *Worker) Ask(ctx context.Context, client string, request []byte) ([]byte, error) {
 	s, id, reply, err := w.enter(client)
 	if err != nil {
@@ -156,7 +157,7 @@ func (w *Worker) deliver(client string, a answer) bool {
 }
 
 // handleAnswer handles cmdAnswer, whose payload is "CLIENT STRING_ID". The master has
-// uploaded the answer as that string.
+// already uploaded the answer, and STRING_ID identifies that upload.
 func (w *Worker) handleAnswer(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	client, id, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
@@ -166,7 +167,7 @@ func (w *Worker) handleAnswer(_ context.Context, s *session.Session, payload []b
 	a.data, a.err = s.TakeString(string(id))
 	switch {
 	case a.err == nil:
-	case strings.HasPrefix(string(id), "Error "): // a 4.7.5 master that failed to upload the string sends its error in place of the id
+	case strings.HasPrefix(string(id), "Error "): // if its upload failed, a 4.7.5 master sends the error in place of the ID
 		a.err = session.PlainError(id)
 	default:
 		a.err = fault.Wrap(fault.StringAbsent, nil, a.err)

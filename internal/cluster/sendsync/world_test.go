@@ -21,7 +21,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// newHome returns a home whose path is short enough for sockets.
+// newHome returns a temporary installation directory whose path is short enough for
+// Unix sockets.
 func newHome(t *testing.T) string {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -70,8 +71,8 @@ func deadDaemon(t *testing.T, home, name string) {
 
 func echo(_ context.Context, message string) string { return "answer to " + message }
 
-// hang returns a daemon handler that sends each message to got and answers once may is
-// closed.
+// hang returns a daemon handler that sends each message to got, and doesn't answer
+// until the channel "may" is closed.
 func hang(got chan<- string, may <-chan struct{}) func(context.Context, string) string {
 	return func(ctx context.Context, message string) string {
 		got <- message
