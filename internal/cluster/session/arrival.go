@@ -21,7 +21,7 @@ type Arrival struct {
 
 // Follow returns a reader of the first upload that the peer starts after announcing the
 // delivery. This is normally the delivery's package; to be sure, compare the paths of
-// the Arrival and the Upload. Follow fails if ctx ends or the delivery settles before
+// the Arrival and the Upload. Follow fails if ctx ends, or if the delivery ends before
 // an upload starts. Stop reading before you close the Upload.
 func (d *Delivery) Follow(ctx context.Context) (*Arrival, error) {
 	st := &d.session.uploads
@@ -42,7 +42,7 @@ func (d *Delivery) Follow(ctx context.Context) (*Arrival, error) {
 	}
 }
 
-// Path returns the file's path, relative to the home.
+// Path returns the file's path, relative to the installation directory.
 func (a *Arrival) Path() string { return a.u.path }
 
 // Read blocks until more bytes arrive. It returns io.EOF when the file is complete and

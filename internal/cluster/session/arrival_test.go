@@ -42,7 +42,7 @@ func TestFollow_ReadsWhatArrives(t *testing.T) {
 	got, found := make(chan received, 1), make(chan struct{})
 	fx := newFixture(t, Config{}).run(following(got, open(), found))
 	before := "/queue/cluster/w1/before.zip"
-	fx.p.OK("new_file", before) // started before the announcement, so not the package
+	fx.p.OK("new_file", before) // this upload starts before the announcement, so it isn't the package
 	task := fx.p.OK("syn_i_w_m", "")
 	path := "/queue/cluster/w1/a.zip"
 	fx.p.OK("new_file", path)

@@ -41,7 +41,7 @@ const introduce = "testudo"
 // (docs/protocol/extensions.md).
 type Capabilities struct {
 	Features []string `json:"features"`
-	Seed     string   `json:"seed,omitempty"` // this end's random input to the keys of sealed frames, in hex
+	Seed     string   `json:"seed,omitempty"` // this node's random seed for deriving the AES-GCM keys, in hex
 }
 
 func (c *Capabilities) has(feature string) bool { return slices.Contains(c.Features, feature) }
@@ -130,8 +130,8 @@ func handleCancel(_ context.Context, s *Session, payload []byte) (Reply, error) 
 	return OK("Request received correctly"), nil
 }
 
-// expire periodically drops abandoned strings, uploads and unanswered requests, until
-// ctx ends.
+// expire periodically drops abandoned transfers of long strings and files, and
+// unanswered requests, until ctx ends.
 func (s *Session) expire(ctx context.Context) {
 	every := min(s.cfg.Limits.StringAge, s.cfg.Limits.UploadAge, s.cfg.Limits.FrameTimeout) / 4
 	tick := time.NewTicker(max(every, time.Millisecond))

@@ -20,9 +20,10 @@ import (
 // package of the same kind.
 var ErrSuperseded = errors.New("superseded by a newer transfer")
 
-// Delivery is an incoming package that the peer has announced (docs/protocol/wire.md#bundles). For
-// each kind of package, a session has at most one active and one queued delivery. A new
-// announcement supersedes deliveries whose package has not arrived yet.
+// Delivery is an incoming package (an archive of files) that the peer has announced
+// (docs/protocol/wire.md#bundles). For each kind of package, a session has at most one
+// active and one queued delivery. A new announcement supersedes deliveries whose
+// package has not arrived yet.
 type Delivery struct {
 	session *Session
 	kind    string
@@ -45,9 +46,10 @@ type deliveries struct {
 // processes them in order.
 type deliveryQueue struct{ active, next *Delivery }
 
-// HandleDelivery registers the three commands of a package transfer: kind, kind_e and
-// kind_r. It calls receive once for each announcement, in order, in a task of the
-// session. It skips a queued delivery that a newer one has superseded.
+// HandleDelivery registers the three commands of a package transfer: kind announces it,
+// kind+"_e" ends it, and kind+"_r" reports its failure. It calls receive once for each
+// announcement, in order, in a task of the session. It skips a queued delivery that a
+// newer one has superseded.
 func (m *Mux) HandleDelivery(kind string, receive func(ctx context.Context, d *Delivery)) {
 	m.Handle(kind, func(_ context.Context, s *Session, _ []byte) (Reply, error) {
 		d, first := s.inbound.announce(s, kind)
@@ -99,7 +101,7 @@ func (d *Delivery) giveUp(ctx context.Context) (*Upload, error) {
 	late := fault.New(fault.ReceiveTimeout, nil)
 	u, err := d.claim(late)
 	if !errors.Is(err, late) {
-		return u, err // the delivery settled just before the timeout
+		return u, err // the delivery ended just before the timeout
 	}
 	payload := append([]byte(d.task+" "), late.JSON()...)
 	if _, err := d.session.RequestControl(ctx, "cancel_task", payload); err != nil {
@@ -130,11 +132,11 @@ func (d *Delivery) settleLocked(u *Upload, err error) {
 	}
 }
 
-// dropLocked ends a delivery and deletes its package if that is unclaimed.
+// dropLocked ends a delivery, and deletes its package unless Wait has returned it.
 func (d *Delivery) dropLocked(err error) {
 	d.settleLocked(nil, err)
 	if d.upload != nil {
-		_ = d.upload.Close() // the next start deletes leftovers
+		_ = d.upload.Close() // on failure, the file is deleted at the next start
 		d.upload = nil
 	}
 }
@@ -201,7 +203,8 @@ func (t *deliveries) waitingLocked(kind string) (waiting []*Delivery) {
 	return waiting
 }
 
-// arrive handles kind_e, which marks a package as complete. The payload is "TASK PATH".
+// arrive handles the command kind+"_e", which marks a package as complete. The payload
+// is "TASK PATH".
 func (t *deliveries) arrive(s *Session, kind string, payload []byte) (Reply, error) {
 	task, path, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
@@ -225,9 +228,9 @@ func (t *deliveries) arrive(s *Session, kind string, payload []byte) (Reply, err
 	return Reply{}, fault.New(fault.UnknownTask, string(task[:min(len(task), maxTask)]))
 }
 
-// fail handles kind_r, the peer's report of a failed transfer. The payload is a task id
-// or "None", a space, and the error as JSON. All waiting deliveries of this kind fail,
-// whichever task is named.
+// fail handles the command kind+"_r", the peer's report of a failed transfer. The
+// payload is a task id or "None", a space, and the error as JSON. All waiting
+// deliveries of this kind fail, whichever task is named.
 func (t *deliveries) fail(s *Session, kind string, payload []byte) (Reply, error) {
 	_, text, ok := bytes.Cut(payload, []byte{' '})
 	remote := &RemoteError{Command: kind, Fault: fault.Parse(text)}

@@ -45,7 +45,8 @@ func open() <-chan struct{} {
 	return c
 }
 
-// uploaded uploads a file and returns its path in the form that kind_e uses.
+// uploaded uploads a file and returns its path without the leading slash, as the
+// command that ends a package expects it.
 func uploaded(p *peertest.Peer, name, text string) string {
 	p.T.Helper()
 	path := "/queue/cluster/w1/" + name
@@ -147,7 +148,7 @@ func TestDelivery_TimesOut(t *testing.T) {
 	})
 }
 
-// A package that the handler never claims is deleted.
+// A package is deleted if its handler returns without calling Wait.
 func TestDelivery_NobodyWaits(t *testing.T) {
 	arrived := make(chan struct{})
 	fx := newFixture(t, Config{}).run(func(m *Mux) {
@@ -192,8 +193,8 @@ func TestDelivery_Superseded(t *testing.T) {
 	}
 }
 
-// While one delivery is processed, only the newest one stays queued. Those in between
-// never reach the handler.
+// While the handler is busy with one delivery, only the newest of the following ones
+// stays queued. The others never reach the handler.
 func TestDelivery_OneAfterTheOther(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		got, release := make(chan received, 10), make(chan struct{}, 10)

@@ -141,8 +141,8 @@ func TestRefuse_AnswersAndCloses(t *testing.T) {
 	})
 }
 
-// Our counters start far from the peer's, because a 4.7.5 node mistakes a request for a
-// reply if their counters are equal.
+// Our request counter starts far from the peer's, because a 4.7.5 node mistakes our
+// request for a reply if it has a pending request with the same counter.
 func TestWelcome_CountersStartApart(t *testing.T) {
 	fx := newFixture(t, Config{})
 	got := acceptHello(fx)
@@ -167,7 +167,7 @@ func TestWelcome_CountersStartApart(t *testing.T) {
 func TestSayHello(t *testing.T) {
 	for _, c := range []struct {
 		name, answer, text string
-		want               fault.Code // 0 if accepted
+		want               fault.Code // expected error code; 0 if the hello is accepted
 	}{
 		{"welcome", "ok", "Client w1 added", 0},
 		{"another text", "ok", "whatever", 0},

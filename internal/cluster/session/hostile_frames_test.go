@@ -1,7 +1,7 @@
 package session
 
-// These tests play a hostile or broken peer with frames, counters and tokens. Their
-// names give the row in docs/protocol/hostile-peers.md.
+// These tests play a hostile or broken peer that misuses frames, counters and
+// encryption. Their names give the row in docs/protocol/hostile-peers.md.
 
 import (
 	"bytes"
@@ -82,7 +82,7 @@ func TestHostile_Row02_DividedMessagesAreBounded(t *testing.T) {
 	})
 	t.Run("bytes", func(t *testing.T) {
 		fx := newFixture(t, Config{Limits: Limits{DividedBytes: 1000}}).run()
-		go func() { // the session stops reading
+		go func() { // in a goroutine, because Write blocks once the session stops reading
 			for {
 				if _, err := fx.p.Conn.Write(pieceOf(fx.p, 1, "dapi", strings.Repeat("x", 300))); err != nil {
 					return
@@ -242,7 +242,8 @@ func TestHostile_Row24_ExpiredNumbersAreForgotten(t *testing.T) {
 		if n := fx.waiting(); n != 0 {
 			t.Errorf("%d numbers kept", n)
 		}
-		// The peer may use an expired counter for a request.
+		// The peer may reuse the counter of one of our timed-out requests for a request
+		// of its own.
 		fx.p.Send(late[0], "echo", "x")
 		if f := fx.p.Next(); f.Counter != late[0] || string(f.Payload) != "x" {
 			t.Errorf("%d %q", f.Counter, f.Payload)

@@ -1,7 +1,7 @@
 package session
 
-// These tests play a hostile or broken peer with strings, files and packages. Their
-// names give the row in docs/protocol/hostile-peers.md.
+// These tests play a hostile or broken peer that misuses the transfer of long strings,
+// files and packages. Their names give the row in docs/protocol/hostile-peers.md.
 
 import (
 	"errors"
@@ -17,7 +17,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// plant creates a file in the home that the session must leave alone.
+// plant creates a file in the installation directory that the session must leave alone.
 func (fx *fixture) plant(name, text string) {
 	fx.t.Helper()
 	path := filepath.Join(fx.home, name)
@@ -72,7 +72,8 @@ func TestHostile_Row08_ExistingFilesAndLinksStay(t *testing.T) {
 	fx.wantFile("queue/cluster/w1/old.zip", "old")
 }
 
-// An upload directory that is a symbolic link out of the home is not followed.
+// An upload directory is not followed if it is a symbolic link that leads out of the
+// installation directory.
 func TestHostile_Row08_LinkedDirectory(t *testing.T) {
 	fx := newFixture(t, Config{})
 	elsewhere := t.TempDir()
@@ -125,7 +126,8 @@ func TestHostile_Row10_OpenUploadsAreBounded(t *testing.T) {
 			fx.p.OK("new_file", fmt.Sprintf("/queue/cluster/w1/%d.zip", i))
 		}
 		fx.p.Refused("new_file", "/queue/cluster/w1/more.zip", ErrTooMuch.Error())
-		// A complete but unclaimed upload is evicted.
+		// At the limit, a complete upload that no handler has taken is deleted to make
+		// room.
 		fx.p.OK("file_end", "/queue/cluster/w1/1.zip "+digest(""))
 		fx.p.OK("new_file", "/queue/cluster/w1/more.zip")
 		if n := len(fx.files()); n != 3 {
@@ -291,7 +293,7 @@ func TestHostile_Row32_LogIsNotFilled(t *testing.T) {
 		fx.p.Ask("new_str", fmt.Sprint("x", i))
 		fx.p.Ask("cancel_task", "None "+string(fault.New(fault.Unspecified, fmt.Sprint(i)).JSON()))
 	}
-	if n := strings.Count(fx.lines.String(), "\n"); n > 64+1 { // the bound of logging.Refusals
+	if n := strings.Count(fx.lines.String(), "\n"); n > 64+1 { // logging.Refusals logs at most this many lines
 		t.Errorf("%d lines", n)
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"testudo/internal/cluster/wire"
 )
 
-// input wraps the connection for the decoder and sets the deadline of each read. The
-// rest of a frame and the next piece of a divided message have deadlines; the wait for
-// a new message has none.
+// input wraps the connection for the decoder and sets the deadline of each read. A
+// deadline applies while a frame, or a message divided into several frames, is
+// incomplete. Waiting for a new message has no deadline.
 type input struct {
 	s   *Session
 	due time.Time // deadline of the frame being read; zero between frames
@@ -25,11 +25,11 @@ func (in *input) Read(p []byte) (int, error) {
 	due := in.due
 	if due.IsZero() {
 		if due = in.s.dec.DividedDeadline(); !due.IsZero() {
-			due = due.Add(time.Millisecond) // so that the message is past its age limit when the read times out
+			due = due.Add(time.Millisecond) // a little later, so that the message has expired when the read times out
 		}
 	}
 	if !due.Equal(in.set) {
-		_ = in.s.conn.SetReadDeadline(due) // if the connection is closed, Read fails
+		_ = in.s.conn.SetReadDeadline(due) // ignore the error: on a closed connection, Read fails too
 		in.set = due
 	}
 	n, err := in.s.conn.Read(p)
@@ -59,7 +59,7 @@ func (s *Session) read() error {
 		s.markHeard()
 		s.cfg.Metrics.Inc(framesTotal, "in")
 		if frame.Sealed {
-			s.sealing.ready.Store(true) // the peer sends sealed frames, so it can also open them
+			s.sealing.ready.Store(true) // the peer sends AES-GCM frames, so it can also decrypt ours
 		}
 		if IsReply(frame.Command) {
 			s.window.leave(frame.Counter)
@@ -142,7 +142,7 @@ func (s *Session) answer(frame wire.Frame, r route) {
 // respond sends a handler's reply to a request.
 func (s *Session) respond(command string, counter uint32, r route, reply Reply, err error) {
 	if errors.Is(err, ErrClosed) && s.ctx.Err() != nil {
-		return // the session ended during the request, which is not the request's failure
+		return // the session has ended; don't log that as a failed request
 	}
 	if err != nil {
 		s.logRefusal(command, r, err)

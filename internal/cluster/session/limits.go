@@ -10,27 +10,27 @@ import (
 // Limits bounds the memory, disk space and time that one peer can use. Zero fields get
 // the values of DefaultLimits.
 type Limits struct {
-	HelloTimeout time.Duration // from accept to a complete hello
+	HelloTimeout time.Duration // time from accepting the connection to a complete hello
 	HelloBytes   int           // size of the hello frame's payload on the wire
-	FrameTimeout time.Duration // for reading or writing one whole frame
+	FrameTimeout time.Duration // time to read or write one whole frame
 
-	FrameBytes      int           // payload of one frame on the wire
-	DividedMessages int           // divided messages open at once
-	DividedBytes    int64         // bytes of all open divided messages
-	DividedAge      time.Duration // age of an unfinished divided message
+	FrameBytes      int           // size of one frame's payload on the wire
+	DividedMessages int           // number of incomplete multi-frame messages
+	DividedBytes    int64         // total size of all incomplete multi-frame messages
+	DividedAge      time.Duration // time for a multi-frame message to arrive completely
 
-	Uploads     int           // files open or waiting to be claimed
+	Uploads     int           // number of uploaded files that are incomplete or not yet processed
 	UploadBytes int64         // size of one uploaded file
 	UploadAge   time.Duration // time an upload may stay without progress
 
-	Strings     int           // long strings open or waiting to be taken
+	Strings     int           // number of long strings that are incomplete or not yet processed
 	StringBytes int64         // total announced size of these strings
 	StringAge   time.Duration // time a string may stay without progress
 
-	QueueBytes int64 // for each of three queues: unsent requests, unsent replies, received requests
-	Requests   int   // queued received requests; we keep at most half as many of our own unanswered
+	QueueBytes int64 // size of each queue: unsent requests, unsent replies, received requests
+	Requests   int   // number of queued received requests; half that limits our unanswered ones
 
-	TokenAge time.Duration // largest clock difference in a token, and the window of replay detection; 0 disables both
+	TokenAge time.Duration // largest clock difference in a Fernet timestamp, and the window of replay detection; 0 disables both
 }
 
 // DefaultLimits returns limits that are far above the needs of the largest Wazuh

@@ -59,7 +59,7 @@ type route struct {
 	late    LateHandler // used instead of handle, if set
 	control bool
 	unknown bool
-	sealed  bool // accepted only in sealed frames
+	sealed  bool // the command is accepted only in sealed (AES-GCM) frames
 }
 
 // Mux maps commands to handlers, as http.ServeMux does for paths. Each session has its
@@ -89,7 +89,8 @@ func (m *Mux) HandleControl(command string, h Handler) {
 // HandleLate registers a handler that replies asynchronously.
 func (m *Mux) HandleLate(command string, h LateHandler) { m.add(command, route{late: h}) }
 
-// handleSealed registers a handler for a command that must arrive in a sealed frame.
+// handleSealed registers a handler for a command that must arrive in a sealed (AES-GCM)
+// frame.
 func (m *Mux) handleSealed(command string, h Handler) { m.add(command, route{handle: h, sealed: true}) }
 
 func (m *Mux) add(command string, r route) {

@@ -9,12 +9,13 @@ import (
 // lane is one queue of unsent frames.
 type lane struct {
 	frames chan []byte
-	budget *semaphore.Weighted // in bytes; nil for control frames, which are small
+	budget *semaphore.Weighted // limits the queued bytes; nil for control frames, which are small
 }
 
-// outbox holds the unsent frames of a session. Control frames leave first. Replies
-// have their own budget and overtake waiting requests. A request never overtakes a
-// reply, and a steady stream of replies can't hold it back.
+// outbox holds the unsent frames of a session. Control frames are sent first. Replies
+// have their own size limit, and are sent before requests that wait. The next request
+// waits only for the replies that are already queued, so a steady stream of replies
+// can't starve it.
 type outbox struct {
 	control, replies, requests lane
 

@@ -36,7 +36,8 @@ const (
 // ErrTask is returned when a peer answers an announcement with an invalid task id.
 var ErrTask = errors.New("invalid task id from the peer")
 
-// Sent holds the size and the duration of a file transfer, without its announcement.
+// Sent holds the size and the duration of a file transfer. The duration excludes the
+// request that announces the transfer.
 type Sent struct {
 	Bytes int64
 	Took  time.Duration
@@ -81,9 +82,10 @@ func (t *outgoingTransfers) cancel(task string, why *RemoteError) bool {
 	return ok
 }
 
-// SendPackage streams the output of write to the peer as a package of the given kind:
-// announcement, file, end (docs/protocol/wire.md#bundles). If the receiver cancels the transfer,
-// the error is a *CancelledError and Sent holds the number of bytes already sent.
+// SendPackage streams the output of write to the peer as a package of the given kind.
+// It announces the package, uploads it as a file, and then signals its end
+// (docs/protocol/wire.md#bundles). If the receiver cancels the transfer, the error is a
+// *CancelledError and Sent holds the number of bytes already sent.
 func (s *Session) SendPackage(ctx context.Context, kind string, write func(io.Writer) error) (Sent, error) {
 	answer, err := s.Request(ctx, kind, nil)
 	if err != nil {
@@ -120,8 +122,9 @@ func (s *Session) SendPackage(ctx context.Context, kind string, write func(io.Wr
 	return Sent{f.bytes, took}, err
 }
 
-// abandon makes the peer close and delete a partly sent file. A 4.7.5 node does that
-// only when it receives kind_e for a task that it has already dropped.
+// abandon makes the peer close and delete a partly sent file. It finishes the transfer
+// as usual, because a 4.7.5 node deletes the file only when it receives the end command
+// (kind+"_e") for a task that it has already dropped.
 func (s *Session) abandon(ctx context.Context, kind, task string, f *outgoing) {
 	if !f.created || f.announced || s.ctx.Err() != nil || ctx.Err() != nil {
 		return
@@ -139,8 +142,8 @@ func (s *Session) announceEnd(ctx context.Context, kind, task string, f *outgoin
 	return err
 }
 
-// ReportFailure sends kind_r. It tells the peer that sending our package, or processing
-// the peer's package, has failed.
+// ReportFailure sends the command kind+"_r". It tells the peer that sending our
+// package, or processing the peer's package, has failed.
 func (s *Session) ReportFailure(ctx context.Context, kind string, err error) {
 	s.reportFailure(ctx, kind, "None", err)
 }
@@ -163,20 +166,20 @@ func (s *Session) reportFailure(ctx context.Context, kind, task string, err erro
 type outgoing struct {
 	s        *Session
 	ctx      context.Context
-	path     string // as sent, with a leading slash
+	path     string // path as sent to the peer, with a leading slash
 	prefix   int
 	buf      []byte // payload being built: path, space, chunk
 	window   []*call
 	ahead    int // chunks that may be in flight when the next one is sent
 	timeouts int // chunks in a row that timed out
 	digest   hash.Hash
-	sealed   bool // the peer accepts sealed frames
+	sealed   bool // the peer accepts sealed (AES-GCM) frames
 	bytes    int64
 	started  time.Time
 
 	created   bool // new_file was sent and not refused
 	ended     bool // file_end was sent
-	announced bool // kind_e was sent
+	announced bool // the command that ends the package was sent
 }
 
 func (s *Session) newOutgoing(ctx context.Context) *outgoing {
@@ -233,7 +236,7 @@ func (f *outgoing) flush() error {
 	if err := f.settle(f.ctx, f.ahead); err != nil {
 		return err
 	}
-	if err := f.ctx.Err(); err != nil { // a reply and a cancellation may arrive together
+	if err := f.ctx.Err(); err != nil { // check again: the last reply may have arrived together with a cancellation
 		return err
 	}
 	c, err := f.s.startFrame(f.ctx, f.frame("file_upd", cmdSealedUpdate, f.buf), false)
@@ -291,8 +294,8 @@ func (f *outgoing) finish(ctx context.Context) error {
 	return nil
 }
 
-// frame builds a frame of this file. It uses the sealed command if the peer supports
-// it.
+// frame builds a frame for this file. If the peer supports sealed (AES-GCM) frames, it
+// uses the command named by sealed instead of command.
 func (f *outgoing) frame(command, sealed string, payload []byte) wire.Frame {
 	if f.sealed {
 		return wire.Frame{Command: sealed, Payload: payload, Sealed: true}

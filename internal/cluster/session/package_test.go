@@ -172,8 +172,8 @@ func TestSendPackage_AnnouncementFails(t *testing.T) {
 	}
 }
 
-// When the receiver cancels a transfer, the sender stops and sends file_end and kind_e.
-// That makes a 4.7.5 receiver delete the partial file.
+// When the receiver cancels a transfer, the sender stops sending data but still ends
+// the file and the package. That makes a 4.7.5 receiver delete the partial file.
 func TestSendPackage_Cancelled(t *testing.T) {
 	fx := newFixture(t, Config{}).run()
 	sent := sending(fx, strings.Repeat("x", 10*chunkBytes))
@@ -242,8 +242,8 @@ func TestSendPackage_ContentFails(t *testing.T) {
 	}
 }
 
-// If the receiver has lost the task, the sender returns that error and sends nothing
-// more.
+// If the receiver rejects the end of a package as an unknown task, the sender returns
+// that error and sends nothing more.
 func TestSendPackage_EndIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		fx := newFixture(t, Config{}).run()

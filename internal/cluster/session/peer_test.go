@@ -67,11 +67,11 @@ func (fx *fixture) run(register ...func(*Mux)) *fixture {
 // end waits for the session to end and returns the cause.
 func (fx *fixture) end() error {
 	err := <-fx.ended
-	fx.ended <- err // for the cleanup
+	fx.ended <- err // put it back: the cleanup reads it too
 	return err
 }
 
-// files lists all files below the home.
+// files lists all files in the session's installation directory.
 func (fx *fixture) files() (names []string) {
 	_ = filepath.WalkDir(fx.home, func(name string, e os.DirEntry, err error) error {
 		if err == nil && !e.IsDir() {

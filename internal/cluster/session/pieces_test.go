@@ -33,7 +33,8 @@ func TestPieces(t *testing.T) {
 	}
 }
 
-// A string uses exactly as much memory as its length, whatever the chunk size.
+// A received long string uses exactly as much memory as its length, whatever the size
+// of the chunks in which it arrives.
 func TestStrings_Memory(t *testing.T) {
 	const size = 4<<20 + 3
 	text := bytes.Repeat([]byte("abc"), size/3+1)[:size]

@@ -20,7 +20,7 @@ type RemoteError struct {
 
 func (e *RemoteError) Error() string { return e.Fault.Error() }
 
-// Unwrap returns the numbered error.
+// Unwrap returns the peer's error, with its Wazuh error code.
 func (e *RemoteError) Unwrap() error { return e.Fault }
 
 // Request sends a request and returns the payload of its reply. It returns a

@@ -327,7 +327,7 @@ func TestRequest_HalfOpenPeer(t *testing.T) {
 	})
 }
 
-// A late handler may reply out of order.
+// A handler registered with HandleLate may reply out of order.
 func TestHandleLate(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var waiting []func(Reply, error)

@@ -14,7 +14,8 @@ import (
 )
 
 // Between two Testudo nodes, files and long strings travel in sealed (AES-GCM) frames.
-// All other frames carry Fernet tokens (docs/protocol/extensions.md).
+// All other frames are encrypted with Fernet, as in Wazuh
+// (docs/protocol/extensions.md).
 const (
 	cmdSealedUpdate = "t_file_upd"
 	cmdSealedEnd    = "t_file_end"
@@ -26,7 +27,7 @@ const (
 type sealing struct {
 	seed   [wire.SeedSize]byte // our random seed, new for each session
 	stream atomic.Pointer[wire.Stream]
-	ready  atomic.Bool // the peer can open our sealed frames
+	ready  atomic.Bool // the peer can decrypt our sealed frames
 }
 
 func (s *sealing) init() { _, _ = rand.Read(s.seed[:]) } // never fails
@@ -44,9 +45,10 @@ func (s *Session) capabilities() Capabilities {
 	return c
 }
 
-// agree derives the keys of sealed frames from both seeds. The end that asked may seal
-// at once, because the reply proves that the peer has the keys. The end that replied
-// waits until it receives a sealed frame.
+// agree derives the keys for sealed (AES-GCM) frames from our seed and the peer's. The
+// node that sent the introduction (weAsked) may send sealed frames at once, because the
+// reply proves that the peer has the keys. The node that replied waits until it has
+// received a sealed frame.
 func (s *Session) agree(peer Capabilities, weAsked bool) error {
 	if s.cfg.Key == nil || !peer.has(FeatureSealed) {
 		return nil

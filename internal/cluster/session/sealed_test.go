@@ -88,7 +88,7 @@ func TestSealed_FilesBothWays(t *testing.T) {
 	if err := w.Introduce(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	// The master does not seal until it has received a sealed frame.
+	// The master doesn't send sealed (AES-GCM) frames until it has received one.
 	sendText(t, m, "one")
 	if got := <-arrived; got != "one with a digest" || wires[1].holds(cmdSealedUpdate) {
 		t.Errorf("%q, sealed before the worker was known to be prepared", got)
@@ -112,8 +112,8 @@ func TestSealed_FilesBothWays(t *testing.T) {
 	}
 }
 
-// sealedPeer negotiates sealed frames as the scripted peer, and returns its sending
-// stream.
+// sealedPeer makes the scripted peer negotiate sealed (AES-GCM) frames, and returns the
+// Stream that encrypts the peer's frames.
 func sealedPeer(t *testing.T, fx *fixture) *wire.Stream {
 	t.Helper()
 	seals, opens, err := peertest.NewKey(t, peertest.Key).Streams([wire.SeedSize]byte{}, fx.sealing.seed)
@@ -175,7 +175,8 @@ func TestSealed_Refused(t *testing.T) {
 	}
 }
 
-// An invalid seed is refused, and a second introduction does not change the keys.
+// An introduction with an invalid key seed is refused. After a valid one, a further
+// introduction does not change the keys.
 func TestSealed_Agreement(t *testing.T) {
 	fx := newFixture(t, Config{}).run()
 	fx.p.Refused(introduce, `{"features": ["sealed"], "seed": "00"}`, "seed")
@@ -212,7 +213,8 @@ func TestSealed_LongStrings(t *testing.T) {
 	}
 }
 
-// Without an introduction, strings travel as tokens and sealed commands are refused.
+// Until the nodes have exchanged their capabilities, long strings are encrypted with
+// Fernet, and the commands for sealed (AES-GCM) frames are refused.
 func TestSealed_NotBeforeItIsAgreed(t *testing.T) {
 	w, m, wires, _ := couple(t)
 	id, err := w.SendString(t.Context(), []byte("text"))

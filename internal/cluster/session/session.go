@@ -34,10 +34,10 @@ var (
 // Config configures a Session.
 type Config struct {
 	Key            *wire.Key
-	Tokens         *wire.TokenPolicy // shared by all connections of a node; if nil, each session makes one from Limits.TokenAge
+	Tokens         *wire.TokenPolicy // replay protection, shared by all connections; if nil, built from Limits.TokenAge
 	Limits         Limits
 	RequestTimeout time.Duration // default 20 s (docs/protocol/wire.md#requests-and-replies)
-	Home           confine.Dir   // uploads are stored below its queue/cluster; if nil, uploads are refused
+	Home           confine.Dir   // installation directory, for uploads in queue/cluster; nil refuses uploads
 	Log            *slog.Logger
 	Metrics        *status.Registry
 }
@@ -63,7 +63,7 @@ type Session struct {
 	window      window
 	outbox      outbox
 	unsent      gauge
-	inbox       chan request // bounded by inboxBudget as well
+	inbox       chan request // received requests; inboxBudget limits their total size
 	inboxBudget *semaphore.Weighted
 	strings     *Strings
 	uploads     uploadStore
@@ -125,7 +125,8 @@ func (s *Session) Establish(h Hello, mux *Mux, log *slog.Logger) {
 }
 
 // makeQueues allocates the queues at their first use, so that a connection without a
-// hello costs little memory. A request may come before Establish.
+// hello costs little memory. Sending a request calls it too, because that may happen
+// before Establish.
 func (s *Session) makeQueues() {
 	s.queuesOnce.Do(func() {
 		s.window.init(s.cfg.Limits)
@@ -162,8 +163,8 @@ func (s *Session) LastHeard() time.Time { return s.lastHeard.Load() }
 
 func (s *Session) markHeard() { s.lastHeard.Store(time.Now()) }
 
-// TokenLead returns how far the peer's clock is ahead of ours, by the token of its last
-// frame; 0 if that frame had none.
+// TokenLead returns how far the peer's clock is ahead of ours, judging by the Fernet
+// timestamp of its last frame. It returns 0 if that frame had no timestamp.
 func (s *Session) TokenLead() time.Duration { return s.dec.TokenLead() }
 
 // Done returns a channel that is closed when the session starts to shut down.

@@ -15,7 +15,8 @@ import (
 )
 
 var (
-	// ErrUnknownString is returned for a string id that this session does not have.
+	// ErrUnknownString is returned when an ID matches none of the long strings that the
+	// peer has sent in this session.
 	ErrUnknownString = errors.New("unknown string id")
 	// ErrIncomplete is returned when a command refers to a string or file that has not
 	// fully arrived.
@@ -38,9 +39,9 @@ type Strings struct {
 func NewStrings(limits Limits) *Strings { return &Strings{limits: limits.withDefaults()} }
 
 type longString struct {
-	size    int64 // as announced by the peer
+	size    int64 // total length that the peer announced
 	got     int64
-	pieces  Pieces // all but the last are full
+	pieces  Pieces // the bytes so far; every piece but the last is at full capacity
 	touched time.Time
 }
 
@@ -196,8 +197,8 @@ func (s *Session) SendString(ctx context.Context, pieces ...[]byte) (string, err
 	return string(id), nil
 }
 
-// sendChunks sends the bytes of a string. A Testudo peer gets several chunks in flight,
-// sealed if both ends support that.
+// sendChunks sends the content of a long string in chunks. A Testudo peer gets several
+// chunks in flight, encrypted with AES-GCM if both ends support that.
 func (s *Session) sendChunks(ctx context.Context, id string, data Pieces) error {
 	left := data.Len()
 	from := data.Reader()

@@ -63,7 +63,8 @@ func TestStrings_Refused(t *testing.T) {
 	}
 }
 
-// err_str removes a string by its size, because the peer never learned its id.
+// The command err_str identifies the long string to abandon by its size, because the
+// peer never learned its ID.
 func TestStrings_Abandoned(t *testing.T) {
 	fx := newFixture(t, Config{}).run()
 	begun, other := fx.p.OK("new_str", "5"), fx.p.OK("new_str", "6")

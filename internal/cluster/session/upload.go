@@ -41,10 +41,10 @@ var uploadName = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]{0,240}$`)
 type Upload struct {
 	file     *os.File
 	home     confine.Dir
-	path     string // relative to the home
+	path     string // relative to the installation directory
 	size     int64
 	digest   hash.Hash
-	sealed   bool   // the bytes arrive in sealed frames
+	sealed   bool   // the bytes arrive in sealed (AES-GCM) frames
 	number   uint64 // sequence number within the session
 	complete bool
 	dropped  bool // the upload failed or was discarded
@@ -57,7 +57,7 @@ func (u *Upload) Reader() io.Reader { return io.NewSectionReader(u.file, 0, u.si
 // Size returns the file's length in bytes.
 func (u *Upload) Size() int64 { return u.size }
 
-// Path returns the file's path, relative to the home.
+// Path returns the file's path, relative to the installation directory.
 func (u *Upload) Path() string { return u.path }
 
 // Close closes and removes the file.
@@ -65,7 +65,8 @@ func (u *Upload) Close() error {
 	return errors.Join(u.file.Close(), u.home.Remove(u.path))
 }
 
-// uploadStore holds a peer's incomplete and unclaimed uploads (docs/protocol/wire.md#files).
+// uploadStore holds a peer's uploads that are incomplete, or complete but not yet taken
+// by a handler (docs/protocol/wire.md#files).
 type uploadStore struct {
 	limits Limits
 	home   confine.Dir
@@ -80,7 +81,8 @@ type uploadStore struct {
 }
 
 // local converts a path from the peer, with or without a leading slash, into a path
-// relative to the home. It accepts only a plain file name in the peer's own directory.
+// relative to the installation directory. It accepts only a plain file name in the
+// peer's own directory.
 func (st *uploadStore) local(wirePath string) (string, error) {
 	p := strings.TrimPrefix(wirePath, "/")
 	dir, name := path.Split(p)
@@ -150,9 +152,9 @@ func (st *uploadStore) failed(doing string, err error) error {
 	return fmt.Errorf("%s in %s: %w", doing, st.dir, err)
 }
 
-// evictLocked deletes the oldest complete but unclaimed upload, and reports whether
-// there was one. A 4.7.5 node uploads its file even if the transfer was refused
-// (docs/protocol/wire.md#bundles).
+// evictLocked deletes the oldest complete upload that no handler has taken, and reports
+// whether there was one. Such uploads occur because a 4.7.5 node uploads its file even
+// if the transfer was refused (docs/protocol/wire.md#bundles).
 func (st *uploadStore) evictLocked() bool {
 	var oldest *Upload
 	for _, u := range st.files {
@@ -170,7 +172,7 @@ func (st *uploadStore) dropLocked(u *Upload) {
 	delete(st.files, u.path)
 	u.dropped = true
 	st.news.Notify()
-	_ = u.Close() // the next start deletes leftovers
+	_ = u.Close() // on failure, the file is deleted at the next start
 }
 
 func (st *uploadStore) find(wirePath string) (*Upload, error) {

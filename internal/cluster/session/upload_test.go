@@ -34,7 +34,7 @@ func TestUpload_WholeFile(t *testing.T) {
 	if got := fx.p.OK("file_end", upload+" "+digest(text)); got != "File received correctly" {
 		t.Errorf("file_end: %q", got)
 	}
-	u, err := fx.uploads.take(upload[1:]) // kind_e omits the leading slash
+	u, err := fx.uploads.take(upload[1:]) // the command that ends a package omits the leading slash
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +90,7 @@ func TestUpload_Refused(t *testing.T) {
 		{"file_end", "/queue/cluster/w1/other.zip " + digest(""), ErrUnknownUpload.Error()},
 		{"file_end", upload, "expected"},
 		{"file_end", upload + " " + strings.Repeat("0", 64), "File wasn't correctly received. Checksums aren't equal."},
-		{"file_upd", upload + " x", ErrUnknownUpload.Error()}, // the wrong digest removed it
+		{"file_upd", upload + " x", ErrUnknownUpload.Error()}, // the wrong digest above deleted the upload
 	} {
 		fx.p.Refused(c.command, c.payload, c.want)
 	}
@@ -148,7 +148,7 @@ func TestUpload_EndsWithTheSession(t *testing.T) {
 	}
 }
 
-// A session without a home refuses uploads.
+// A session without Config.Home refuses uploads.
 func TestUpload_WithoutAHome(t *testing.T) {
 	fx := newFixture(t, Config{})
 	fx.uploads.home = nil

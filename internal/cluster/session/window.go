@@ -11,21 +11,23 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// maxWindowBytes is the smallest queue_bytes that a peer can be configured with.
+// maxWindowBytes limits the total size of our unanswered requests. It equals the
+// smallest allowed value of the setting queue_bytes, so they fit into any peer's queue.
 const maxWindowBytes = 8 << 20
 
-// window bounds our unanswered requests, so that all of them fit into the peer's
-// inbox. The peer's reader then never waits for a handler, and always gets to our
-// replies. Without it, two peers with full queues would wait for each other.
+// window limits our unanswered requests, so that all of them fit into the peer's queue
+// of received requests. The peer then never has to stop reading, and so always receives
+// our replies. Without this limit, two peers with full queues would deadlock.
 //
-// A request stays in the window when its caller gives up: the peer still holds it.
+// A request still counts after its caller gives up, because it is still in the peer's
+// queue.
 type window struct {
-	size      int64 // bytes
-	minWeight int64 // least weight of a request; bounds their number
+	size      int64 // limit on the total size of unanswered requests, in bytes
+	minWeight int64 // each request counts as at least this many bytes, which limits their number
 	room      *semaphore.Weighted
 
 	mu   sync.Mutex
-	open map[uint32]unanswered // by counter
+	open map[uint32]unanswered // unanswered requests, by frame counter
 }
 
 type unanswered struct {
@@ -40,8 +42,8 @@ func (w *window) init(l Limits) {
 	w.open = make(map[uint32]unanswered)
 }
 
-// enterWindow waits until a request may be sent, at most for RequestTimeout. A
-// request larger than the window passes alone.
+// enterWindow waits, at most for RequestTimeout, until the limit on unanswered requests
+// allows another. A request larger than the limit is sent when no other is outstanding.
 func (s *Session) enterWindow(ctx context.Context, f wire.Frame) error {
 	w := &s.window
 	weight := min(max(int64(len(f.Payload)), w.minWeight), w.size)
@@ -60,7 +62,7 @@ func (s *Session) enterWindow(ctx context.Context, f wire.Frame) error {
 	return nil
 }
 
-// leave releases the share of a request that was answered or never sent.
+// leave stops counting a request that was answered or never sent.
 func (w *window) leave(counter uint32) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -70,7 +72,7 @@ func (w *window) leave(counter uint32) {
 	}
 }
 
-// expire releases the shares of requests sent before the given time, because a peer may
+// expire stops counting the requests sent before the given time, because a peer may
 // never answer them.
 func (w *window) expire(before time.Time) {
 	w.mu.Lock()

@@ -78,7 +78,7 @@ func TestSession_BothEndsFlood(t *testing.T) {
 	}
 }
 
-// Unanswered requests fill the window only until they expire.
+// Requests that the peer never answers block new requests only until they expire.
 func TestWindow_Unanswered(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		fx := newFixture(t, Config{Limits: Limits{Requests: 2}}).run()
@@ -97,7 +97,8 @@ func TestWindow_Unanswered(t *testing.T) {
 	})
 }
 
-// A master probes a worker as soon as a second connection claims its name.
+// A request may be sent before Establish. That happens on a master, which probes a
+// worker as soon as a second connection claims the worker's name.
 func TestRequest_BeforeEstablish(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		fx := newFixture(t, Config{})

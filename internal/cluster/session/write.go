@@ -28,9 +28,9 @@ func putBuffer(b []byte) {
 	}
 }
 
-// send encodes a frame and queues it in a lane, waiting for space if necessary. Tokens
-// are encrypted here; sealed frames are encrypted later, by the writer. send returns
-// ErrClosed if the session has ended.
+// send encodes a frame and adds it to the given queue, waiting for space if necessary.
+// Fernet frames are encrypted here; sealed (AES-GCM) frames are encrypted later, by the
+// writer goroutine. send returns ErrClosed if the session has ended.
 func (s *Session) send(ctx context.Context, f wire.Frame, to *lane) error {
 	var buf []byte
 	var err error
@@ -69,8 +69,8 @@ func (s *Session) acquire(ctx context.Context, budget *semaphore.Weighted, weigh
 	if budget.TryAcquire(weight) {
 		return nil
 	}
-	// The caller's context may outlive the session, and a closed session releases no
-	// budget.
+	// Stop waiting when the session ends: the caller's context may outlive it, and a
+	// closed session never frees space.
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(s.ctx, func() { cancel(ErrClosed) })()
@@ -80,7 +80,7 @@ func (s *Session) acquire(ctx context.Context, budget *semaphore.Weighted, weigh
 	return nil
 }
 
-// release returns the budget and the buffer of a frame that was written or dropped.
+// release frees the queue space and the buffer of a frame that was written or dropped.
 func (s *Session) release(buf []byte, from *lane) {
 	if from.budget != nil {
 		from.budget.Release(s.weight(buf))
@@ -90,7 +90,7 @@ func (s *Session) release(buf []byte, from *lane) {
 }
 
 // weight returns how much of Limits.QueueBytes a frame uses. A frame larger than the
-// limit uses all of it, and so passes alone.
+// limit counts as exactly the limit, so it can still be queued, but only on its own.
 func (s *Session) weight(buf []byte) int64 {
 	return min(int64(len(buf)), s.cfg.Limits.QueueBytes)
 }
@@ -161,8 +161,8 @@ func (b *batch) take() (buf []byte, frames int) {
 	return buf, frames
 }
 
-// sealedFrame encrypts buf in place if it is a sealed frame. Call it in the order of
-// sending.
+// sealedFrame encrypts buf in place if it is a sealed (AES-GCM) frame. Call it for
+// frames in the order in which they are sent.
 func (s *Session) sealedFrame(buf []byte) []byte {
 	if wire.AwaitsSeal(buf) {
 		s.sealing.stream.Load().Seal(buf)
@@ -193,7 +193,7 @@ func (s *Session) writeFrames(buf []byte, frames int) {
 type gauge struct {
 	mu      sync.Mutex // also keeps the metric's updates in order
 	metrics *status.Registry
-	queue   string // empty while not published
+	queue   string // the metric's label; empty while the metric isn't published
 	n       int
 }
 

@@ -28,13 +28,13 @@ func published(m *status.Registry, queue string) string {
 	return value
 }
 
-// If the peer stops reading, the queue fills up to its budget and further senders
-// block. The depth metric exists until the session ends.
+// If the peer stops reading, the send queue fills up to Limits.QueueBytes and further
+// senders block. The metric for the queue's depth exists until the session ends.
 func TestSend_QueueIsBounded(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		set := status.NewRegistry("testudo")
 		fx := newFixture(t, Config{Metrics: set, Limits: Limits{QueueBytes: 1 << 20}, RequestTimeout: time.Hour}).run()
-		const size = 200 << 10 // 273 KiB as a token: one frame is being written, three are queued
+		const size = 200 << 10 // 273 KiB when encrypted: one frame is being written, three are queued
 		var got []<-chan outcome[[]byte]
 		for range 10 {
 			got = append(got, ask(fx, "x", string(make([]byte, size))))
@@ -88,7 +88,7 @@ func TestSend_ControlOvertakes(t *testing.T) {
 	})
 }
 
-// A single frame larger than the budget passes alone.
+// A single frame larger than Limits.QueueBytes can still be sent.
 func TestSend_LargerThanTheBudget(t *testing.T) {
 	fx := newFixture(t, Config{Limits: Limits{QueueBytes: 1000}}).run()
 	got := ask(fx, "x", strings.Repeat("y", 100000))
@@ -117,7 +117,7 @@ func TestSend_RoomWhenTheSessionEnds(t *testing.T) {
 	})
 }
 
-// A cancelled sender releases its share of the budget.
+// A cancelled request leaves no space reserved in the send queue.
 func TestSend_RoomWhenTheCallerGivesUp(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		fx := newFixture(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run()
@@ -178,7 +178,7 @@ func TestInbox_IsBounded(t *testing.T) {
 	}
 }
 
-// Large replies don't use the control lane, which has no byte budget.
+// Large replies don't use the queue for control frames, which has no size limit.
 func TestAnswer_LargeEchoKeepsToTheBudget(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		fx := newFixture(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run()
