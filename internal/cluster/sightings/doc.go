@@ -1,5 +1,6 @@
 // Package sightings carries events from workers to the master, for rules that count
-// over the whole cluster (docs/correlation.md). A sighting is an opaque record here.
+// events across the whole cluster (docs/correlation.md). A "sighting" is the record of
+// one such event; this package treats it as opaque bytes.
 //
 // A worker sends one batch at a time and repeats it until the master confirms it. The
 // master recognises a repeated batch by its id, so no event counts twice.
@@ -12,7 +13,8 @@ import (
 )
 
 const (
-	// feature is offered by a master that counts events over the cluster.
+	// feature is the capability that a master offers if it counts events across the
+	// cluster.
 	feature = "sightings"
 	// command carries a batch to the master.
 	command = "t_sightings"
@@ -21,7 +23,8 @@ const (
 	// can measure its clock.
 	clockPeriod = time.Minute
 
-	// maxBatchBytes bounds the records of a batch, and so a single record.
+	// maxBatchBytes limits the total size of the records in a batch, and so also the
+	// size of a single record.
 	maxBatchBytes = 1 << 20
 	// maxBatchRecords bounds the number of records in a batch.
 	maxBatchRecords = 4096

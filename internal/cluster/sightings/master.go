@@ -10,8 +10,8 @@ import (
 	"testudo/internal/cluster/session"
 )
 
-// Counter counts the records of a node whose clock is behind ours by skew. If it
-// returns an error, it has counted none of them.
+// Counter counts a worker's event records. skew is how far the worker's clock is behind
+// ours. If it returns an error, it has counted none of them.
 type Counter func(records [][]byte, skew time.Duration) error
 
 // maxWorkers bounds the number of workers whose last batch id the master remembers.
@@ -22,7 +22,7 @@ type Master struct {
 	count Counter
 
 	mu        sync.Mutex
-	lastBatch map[string]uint64 // by the worker's name
+	lastBatch map[string]uint64 // ID of the last counted batch, by worker name
 }
 
 // NewMaster returns a Master that passes the records to count.
@@ -45,7 +45,7 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 			return
 		}
 		skew := clock.skew(b.sent)
-		started := s.Go(func(context.Context) { // counting may wait for the alerts' disk
+		started := s.Go(func(context.Context) { // in the background, because counting may block on writing alerts
 			err := m.take(s.Worker().Name, &b, skew)
 			busy.Store(false)
 			respond(session.OK("Thanks"), err)
@@ -75,10 +75,11 @@ func (m *Master) take(worker string, b *batch, skew time.Duration) error {
 	return nil
 }
 
-// peerClock estimates how far a worker's clock is behind ours. Each sample includes the
-// delay of its batch, so the smallest one of the last two periods counts.
+// peerClock estimates how far a worker's clock is behind ours. Each measurement also
+// includes the time that its batch took to arrive, so the estimate is the smallest
+// measurement in the current and the previous clockPeriod.
 type peerClock struct {
-	began             time.Time // of the current period
+	began             time.Time // start of the current period
 	current, previous time.Duration
 }
 

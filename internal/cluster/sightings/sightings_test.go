@@ -27,8 +27,8 @@ type pair struct {
 	skew    time.Duration
 }
 
-// newPair returns ends that aren't connected. The master calls before, if set, before
-// it counts a batch.
+// newPair returns a master and a worker that aren't connected yet. If the hook "before"
+// is set, the master calls it ahead of counting each batch.
 func newPair(t *testing.T, before func() error) *pair {
 	p := &pair{t: t, board: status.NewBoard()}
 	p.worker = NewWorker(p.board, slog.New(slog.DiscardHandler))
@@ -53,7 +53,9 @@ func (p *pair) connect() (worker *pairtest.End, stop func()) {
 	return worker, stop
 }
 
-// expect checks the counted records and a part of the worker's condition, "" for none.
+// expect checks the records that the master has counted, and that the worker's health
+// condition contains the given text. An empty text means that there must be no
+// condition.
 func (p *pair) expect(counted, condition string) {
 	p.t.Helper()
 	pairtest.Quiet(2 * retryTime)
@@ -130,7 +132,8 @@ func TestExchange_FullQueueDropsTheOldest(t *testing.T) {
 	})
 }
 
-// One late batch is a delay. If all batches are late, the worker's clock is behind.
+// The master treats a single batch with an old timestamp as a network delay. Only if
+// all batches have old timestamps does it conclude that the worker's clock is behind.
 func TestMaster_MeasuresSkew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, nil)

@@ -17,14 +17,16 @@ import (
 )
 
 const (
-	// maxQueueBytes bounds the records that wait for the master.
+	// maxQueueBytes limits the total size of the records that wait to be sent to the
+	// master.
 	maxQueueBytes = 16 << 20
 	// retryTime is the pause after a batch that the master didn't accept.
 	retryTime = time.Second
 	// gatherTime is how long an idle worker collects records before it sends them.
 	gatherTime = 10 * time.Millisecond
 
-	// notCounted is the condition of a worker whose events the master doesn't count.
+	// notCounted names the health condition that a worker raises while the master
+	// doesn't count its events.
 	notCounted = "cluster-correlation-incomplete"
 )
 
@@ -33,14 +35,14 @@ type Worker struct {
 	board    *status.Board
 	log      *slog.Logger
 	failures logging.Recurring
-	arrived  chan struct{} // capacity 1
+	arrived  chan struct{} // signals that a record was queued; capacity 1
 
-	unconfirmed batch // belongs to the current session; sessions don't overlap
+	unconfirmed batch // the batch being sent; needs no lock, as only one session runs at a time
 
 	mu       sync.Mutex
 	queue    [][]byte
 	bytes    int
-	reported bool // the condition is raised
+	reported bool // the health condition notCounted is raised
 
 	sent, dropped atomic.Uint64
 }
@@ -50,8 +52,9 @@ func NewWorker(board *status.Board, log *slog.Logger) *Worker {
 	return &Worker{board: board, log: log, arrived: make(chan struct{}, 1)}
 }
 
-// Send queues a copy of a record. It never waits, since a node has to analyse events
-// without its master too: a full queue drops its oldest records.
+// Send queues a copy of a record. It never blocks, because a worker must keep analysing
+// events while its master is away. If the queue is full, the oldest records are
+// dropped.
 func (w *Worker) Send(record []byte) {
 	if len(record) > maxBatchBytes {
 		w.dropped.Add(1)
@@ -90,8 +93,8 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 	}
 }
 
-// fill waits until there is a batch to send, or an empty one is due. It returns false
-// when ctx has ended.
+// fill waits until there is a batch of records to send, or until it is time to send an
+// empty batch for the clock measurement. It returns false when ctx has ended.
 func (w *Worker) fill(ctx context.Context) bool {
 	for ctx.Err() == nil {
 		if len(w.unconfirmed.records) == 0 {
@@ -111,7 +114,8 @@ func (w *Worker) fill(ctx context.Context) bool {
 	return false
 }
 
-// next takes a batch from the queue. It clears the condition once the queue is empty.
+// next takes a batch from the queue. It clears the health condition notCounted once the
+// queue is empty.
 func (w *Worker) next() batch {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -152,7 +156,8 @@ func (w *Worker) fail(reason, remedy string) {
 	w.report(reason, remedy)
 }
 
-// report raises the condition. The caller holds w.mu.
+// report raises the health condition notCounted and logs a warning. The caller holds
+// w.mu.
 func (w *Worker) report(reason, remedy string) {
 	text := "Cluster-wide frequency rules miss this node's events: " + reason + "."
 	w.reported = true
