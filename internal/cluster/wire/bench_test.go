@@ -70,7 +70,8 @@ func BenchmarkDecode(b *testing.B) {
 	})
 }
 
-// endless repeats one frame for ever, at most 256 KiB a read like a socket.
+// endless is a reader that repeats one frame for ever. Like a socket, it returns at
+// most 256 KiB per read.
 type endless struct {
 	frame []byte
 	at    int

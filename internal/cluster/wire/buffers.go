@@ -3,19 +3,19 @@ package wire
 import "sync"
 
 // Pooled buffers come in a few sizes, each four times the previous one. The two largest
-// hold the tokens of 256 KiB and 1 MiB. Larger buffers are not pooled, so a rare huge
-// message costs memory only while it is in use.
+// fit payloads of 256 KiB and 1 MiB after Fernet encryption. Larger buffers are not
+// pooled, so a rare huge message costs memory only while it is in use.
 const (
 	smallest  = 384
 	growth    = 4
 	numSizes  = 7    // the largest is 1.5 MiB
-	firstRead = 6144 // most bytes allocated for a frame before its payload arrives
+	firstRead = 6144 // maximum bytes allocated for a frame before its payload arrives
 )
 
 // Buffers is a pool of payload buffers. The zero value is ready to use. Any number of
 // decoders and senders may share it concurrently.
 type Buffers struct {
-	pools [numSizes]sync.Pool // of *[]byte, pools[i] of size smallest*growth^i
+	pools [numSizes]sync.Pool // pools[i] holds *[]byte with capacity smallest*growth^i
 }
 
 // Get returns an empty buffer with a capacity of at least n bytes.
@@ -33,8 +33,9 @@ func (b *Buffers) Get(n int) []byte {
 	return make([]byte, 0, n)
 }
 
-// Put returns a buffer to the pool; do not use it or any slice of it afterwards.
-// Buffers of other sizes are ignored, so any slice may be put, but only once.
+// Put returns a buffer to the pool; do not use it or any slice of it afterwards. Any
+// slice may be passed, but only once. It is ignored if its capacity isn't one of the
+// pooled sizes.
 func (b *Buffers) Put(buf []byte) {
 	size := smallest
 	for i := range b.pools {
@@ -47,9 +48,9 @@ func (b *Buffers) Put(buf []byte) {
 	}
 }
 
-// grown returns buf with spare capacity, for a payload of which n bytes are missing. It
-// grows by the bytes received, not by the announced length: to at most firstRead or
-// four times len(buf).
+// grown returns buf with spare capacity, for a payload of which n bytes are still
+// missing. So that a peer can't make us allocate memory just by announcing a length,
+// the new size is at most firstRead or four times the bytes received so far.
 func (b *Buffers) grown(buf []byte, n int) []byte {
 	if cap(buf) > len(buf) {
 		return buf

@@ -137,7 +137,7 @@ func (d *Decoder) endBetween(err error) error {
 		if err := d.open.tooOld(*d.limits.Load(), time.Now()); err != nil {
 			return d.end(err)
 		}
-		return err // not final
+		return err // not a final error: the caller may call Next again
 	case errors.Is(err, io.EOF) && d.open.count() > 0:
 		return d.end(io.ErrUnexpectedEOF)
 	case errors.Is(err, io.EOF):
@@ -181,7 +181,7 @@ func (d *Decoder) frame() (f Frame, whole bool, err error) {
 	}
 	size, reason := int64(len(buf)), ReasonToken
 	stream := d.sealed.Load()
-	sealed := h.sealed && stream != nil // ignore the flag unless sealing was negotiated
+	sealed := h.sealed && stream != nil // ignore the flag unless AES-GCM frames were negotiated
 	switch {
 	case sealed:
 		d.lead.Store(0)

@@ -95,7 +95,8 @@ func TestDecoder_OneByteAtATime(t *testing.T) {
 	}
 }
 
-// The decoder accepts the unusual divisions listed in docs/protocol/wire.md#divided-messages.
+// The decoder accepts the unusual ways of splitting a message into frames that are
+// listed in docs/protocol/wire.md#divided-messages.
 func TestDecoder_Divided(t *testing.T) {
 	k := newKey(t, exampleKey)
 	token := string(k.Seal(nil, []byte("whole")))
@@ -142,7 +143,8 @@ func TestDecoder_Divided(t *testing.T) {
 	}
 }
 
-// Rows 1 and 2 of docs/protocol/hostile-peers.md: announced and divided bytes are bounded.
+// The decoder limits the length that a frame may announce, and the number and size of
+// incomplete multi-frame messages (docs/protocol/hostile-peers.md, rows 1 and 2).
 func TestDecoder_Refuses(t *testing.T) {
 	k := newKey(t, exampleKey)
 	limits := Limits{FrameBytes: 200, DividedMessages: 2, DividedBytes: 300, DividedAge: time.Minute}
@@ -385,7 +387,8 @@ func TestDecoder_DividedAge(t *testing.T) {
 	})
 }
 
-// If the peer goes silent, the read deadline expires the divided message.
+// If the peer goes silent in the middle of a multi-frame message, the read deadline
+// makes the decoder refuse the message as too old.
 func TestDecoder_DividedAgeWhileIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, w := net.Pipe()

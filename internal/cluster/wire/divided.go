@@ -12,7 +12,7 @@ type divided struct {
 type part struct {
 	buf     []byte
 	since   time.Time
-	command string // of the first piece, to name the message in an error
+	command string // command of the first piece, to name the message in an error
 }
 
 func (d *divided) count() int { return len(d.parts) }

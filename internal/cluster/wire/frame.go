@@ -15,10 +15,11 @@ const (
 	Chunk = 5242880
 	// MaxName is the length of the longest command name in bytes.
 	MaxName = 11
-	// MaxFrame is the size of the longest frame payload: the token of Chunk bytes.
+	// MaxFrame is the size of the longest frame payload: Chunk bytes after Fernet
+	// encryption.
 	MaxFrame = 6990604
 
-	piece      = Chunk - HeaderSize // payload of one piece of a divided message
+	piece      = Chunk - HeaderSize // payload size of one frame of a divided message
 	flagDivide = 'd'
 	lengthAt   = 4
 	nameAt     = 8

@@ -84,7 +84,7 @@ func TestAppendFrame_Division(t *testing.T) {
 		name    string
 		clear   int
 		key     *Key
-		lengths []int // of the frames' payloads
+		lengths []int // expected payload length of each frame
 	}{
 		{"nothing, clear", 0, nil, []int{0}},
 		{"nothing, sealed", 0, k, []int{100}},

@@ -30,9 +30,10 @@ const (
 	minToken  = 100 // token length for an empty payload
 	tokenUnit = 4   // base64 text comes in padded groups of four
 
-	// Tokens are processed in steps that fit into the L1 cache. step is a multiple of 3
-	// (a base64 group) and of 16 (an AES block). firstStep is a multiple of 3, and of
-	// 16 after subtracting cipherAt. So no group or block spans two steps.
+	// A Fernet token is processed in steps that fit into the L1 cache. These are the
+	// steps' sizes in bytes, chosen so that no base64 group (3 bytes) or AES block (16
+	// bytes) spans two steps. step is a multiple of both. firstStep is a multiple of 3,
+	// and its ciphertext, which starts at cipherAt, is a multiple of 16.
 	step      = 48 * 256
 	firstStep = 9 + 48*255
 )
@@ -40,8 +41,8 @@ const (
 var (
 	// ErrKey is returned for a key that is not KeySize bytes long.
 	ErrKey = errors.New("the key must have exactly 32 bytes")
-	// ErrToken is returned for a payload that is not a valid token for this key: bad
-	// base64, too short, a wrong version or a wrong signature.
+	// ErrToken is returned for a payload that is not a valid Fernet token for this key:
+	// bad base64, too short, a wrong version or a wrong signature.
 	ErrToken = errors.New("payload is not a token of this key")
 )
 
@@ -49,8 +50,8 @@ var (
 // connections of a node share one. Printing or logging it never shows the secret.
 type Key struct {
 	text   *base64.Encoding
-	secret [KeySize]byte // input for deriving the keys of sealed frames
-	states sync.Pool     // of *state
+	secret [KeySize]byte // input for deriving the keys of sealed (AES-GCM) frames
+	states sync.Pool     // holds *state values
 }
 
 // state holds the ciphers and scratch space for one token. It is pooled because it is
@@ -66,8 +67,9 @@ type state struct {
 	raw [step]byte
 }
 
-// NewKey returns the Key for the configured text. The first half of its bytes signs,
-// and the second half encrypts. The only error is ErrKey.
+// NewKey returns the Key for the cluster key in the configuration. The first half of
+// text is the signing key, and the second half the encryption key. The only error is
+// ErrKey.
 func NewKey(text string) (*Key, error) {
 	if len(text) != KeySize {
 		return nil, ErrKey
@@ -93,7 +95,7 @@ func (k *Key) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "***") }
 // LogValue hides the key from logs.
 func (k *Key) LogValue() slog.Value { return slog.StringValue("***") }
 
-// SealedSize returns the token length for a plaintext of n bytes.
+// SealedSize returns the length of the Fernet token for a plaintext of n bytes.
 func SealedSize(n int) int {
 	raw := overhead + aes.BlockSize*(n/aes.BlockSize+1)
 	return (raw + 2) / 3 * tokenUnit
@@ -155,8 +157,8 @@ func (k *Key) sealEnd(dst, clear, raw []byte, s *state) []byte {
 	s.mac.Write(raw[at:])
 	s.mac.Write(s.end[:])
 
-	// Build the tail in a separate array, because a nearly full step has no space for
-	// it. The tail starts with the bytes that don't fill a base64 group.
+	// Build the end of the token in a separate array, because s.raw may be too full for
+	// it. It starts with the leftover bytes of raw that don't fill a base64 group.
 	var tail [2 + aes.BlockSize + sha256.Size]byte
 	cut := len(raw) / 3 * 3
 	end := append(tail[:0], raw[cut:]...)

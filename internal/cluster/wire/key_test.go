@@ -83,7 +83,8 @@ func TestKey_NeverPrinted(t *testing.T) {
 	}
 }
 
-// Round trips succeed for every length near a block or step boundary.
+// Encrypting and decrypting round-trips for every length near the boundary of an AES
+// block or of a processing step (see the constant step).
 func TestKey_OpensWhatItSeals(t *testing.T) {
 	k := newKey(t, exampleKey)
 	payload := make([]byte, 3*step)

@@ -8,9 +8,9 @@ import (
 // Limits bounds the memory that a peer can make a Decoder use (docs/protocol/hostile-peers.md).
 type Limits struct {
 	FrameBytes      int           // longest encoded payload of one frame; 0 or more than MaxFrame means MaxFrame
-	DividedMessages int           // divided messages open at once; 0 refuses every divided message
-	DividedBytes    int64         // total encoded size of all open divided messages
-	DividedAge      time.Duration // from a message's first piece to its last; 0 means no limit
+	DividedMessages int           // number of incomplete multi-frame messages; 0 refuses them all
+	DividedBytes    int64         // total encoded size of all incomplete multi-frame messages
+	DividedAge      time.Duration // time from a message's first frame to its last; 0 means no limit
 }
 
 // DefaultLimits returns the limits for a peer that has sent its hello.

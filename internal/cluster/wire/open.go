@@ -41,8 +41,8 @@ func rawSize(token []byte) (int, bool) {
 	if len(token) < minToken || len(token)%tokenUnit != 0 {
 		return 0, false
 	}
-	// The fast decoder accepts '/' for '_', and the standard one skips newlines.
-	// Neither is canonical.
+	// Refuse these characters here because they aren't canonical base64, yet decoders
+	// accept them: the fast one takes '/' for '_', and the standard one skips newlines.
 	for _, odd := range []byte{'/', '\n', '\r'} {
 		if bytes.IndexByte(token, odd) >= 0 {
 			return 0, false
@@ -92,7 +92,8 @@ func (k *Key) decrypt(s *state, clear, token []byte) {
 	}
 }
 
-// readStep decodes the next step of the token into s.raw and advances it.
+// readStep decodes the next part of the base64 token into s.raw, and removes that part
+// from *token.
 func (k *Key) readStep(s *state, token *[]byte, first bool) (n int, ok bool) {
 	width := step
 	if first {

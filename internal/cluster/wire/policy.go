@@ -9,9 +9,10 @@ import (
 )
 
 const (
-	// ReasonTokenAge is a token whose time is too far from now.
+	// ReasonTokenAge means that a Fernet token's timestamp is too far from the current
+	// time.
 	ReasonTokenAge = "token_age"
-	// ReasonTokenAgain is a replayed token.
+	// ReasonTokenAgain means that a Fernet token was replayed.
 	ReasonTokenAgain = "token_again"
 )
 
@@ -19,16 +20,17 @@ const (
 // replayed.
 var ErrTokenPolicy = errors.New("token is too old, too new or a repetition")
 
-// rememberedTokens bounds each of the two sets of a TokenPolicy.
+// rememberedTokens is the maximum size of each of a TokenPolicy's two sets of seen
+// tokens, fresh and stale.
 const rememberedTokens = 1 << 17
 
-// TokenPolicy refuses authentic tokens that are too old, too new or replayed
-// (docs/protocol/hostile-peers.md, row 21). The protocol does not protect against a man in the
-// middle; the policy only limits how long a recording is useful. The nodes' clocks must
-// agree within the age.
+// TokenPolicy refuses authentic Fernet tokens that are too old, too new or replayed
+// (docs/protocol/hostile-peers.md, row 21). The protocol does not protect against a man
+// in the middle; the policy only limits how long recorded traffic is useful to an
+// attacker. The nodes' clocks must not differ by more than the policy's age.
 //
-// All connections of a node share one policy, because a recording can be replayed on
-// another connection. It is safe for concurrent use.
+// All connections of a node share one policy, because traffic recorded on one
+// connection can be replayed on another. It is safe for concurrent use.
 type TokenPolicy struct {
 	age time.Duration
 
@@ -52,8 +54,8 @@ func NewTokenPolicy(age time.Duration) *TokenPolicy {
 // before the first Next.
 func (d *Decoder) SetTokenPolicy(p *TokenPolicy) { d.policy = p }
 
-// TokenLead returns how far the time in the last message's token was ahead of our clock;
-// 0 if the message had no token.
+// TokenLead returns how far the Fernet timestamp of the last message was ahead of our
+// clock, or 0 if the message had no timestamp.
 func (d *Decoder) TokenLead() time.Duration { return time.Duration(d.lead.Load()) }
 
 // openToken decrypts buf in place and applies the policy. On an error, reason is one of
@@ -67,7 +69,7 @@ func (d *Decoder) openToken(buf []byte) (clear []byte, reason string, err error)
 	if clear, err = d.key.Open(buf[:0], buf); err != nil {
 		return clear, ReasonToken, err
 	}
-	d.lead.Store(int64(time.Until(stamp.at.Add(time.Second / 2)))) // the timestamp is truncated to seconds
+	d.lead.Store(int64(time.Until(stamp.at.Add(time.Second / 2)))) // add half a second because the timestamp is truncated to seconds
 	if d.policy == nil {
 		return clear, "", nil
 	}
@@ -112,8 +114,8 @@ func (p *TokenPolicy) refuses(s stamp, now time.Time) string {
 	if fresh || stale {
 		return ReasonTokenAgain
 	}
-	// A token is acceptable from age before its timestamp until age after it, so
-	// remember it for twice the age.
+	// A token is accepted from p.age before its timestamp until p.age after it, so it
+	// must be remembered for twice p.age.
 	if now.Sub(p.since) > 2*p.age || len(p.fresh) >= rememberedTokens {
 		p.stale, p.fresh, p.since = p.fresh, make(map[[aes.BlockSize]byte]struct{}), now
 	}

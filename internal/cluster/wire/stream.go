@@ -11,14 +11,14 @@ import (
 	"slices"
 )
 
-// Between two Testudo nodes, file data travels in sealed frames instead of tokens
-// (docs/protocol/extensions.md). A sealed frame uses AES-128-GCM with the header as additional
-// data, and a separate key for each connection and direction. The nonce is the frame's
-// sequence number, so no frame can be replayed, dropped or reordered. Sealing takes a
-// tenth of the CPU time of a token and needs no base64.
+// Between two Testudo nodes, file data travels in "sealed" frames instead of Fernet
+// tokens (docs/protocol/extensions.md). A sealed frame uses AES-128-GCM with the header
+// as additional data, and a separate key for each connection and direction. The nonce
+// is the frame's sequence number, so no frame can be replayed, dropped or reordered.
+// Sealing takes a tenth of the CPU time of Fernet and needs no base64.
 //
-// The goroutine that writes the connection must seal, so that frames are numbered in
-// the order of sending.
+// Frames must be sealed by the goroutine that writes to the connection, so that they
+// are numbered in the order of sending.
 
 const (
 	// SeedSize is the length in bytes of the random seed that each end contributes to
@@ -27,7 +27,7 @@ const (
 
 	flagSealed = 's'
 	tagSize    = 16
-	sealedKey  = 16 // bytes: AES-128, as for tokens
+	sealedKey  = 16 // key length in bytes (AES-128, as in Fernet)
 )
 
 var (

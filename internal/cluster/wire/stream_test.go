@@ -109,7 +109,8 @@ func refused(t *testing.T, wire []byte, opens *Stream) {
 	}
 }
 
-// The sealed flag is ignored unless sealing was negotiated.
+// The header flag that marks an AES-GCM frame is ignored unless such frames were
+// negotiated.
 func TestStream_NotAgreed(t *testing.T) {
 	k, err := NewKey("0123456789abcdef0123456789ABCDEF")
 	if err != nil {
