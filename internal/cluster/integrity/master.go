@@ -120,7 +120,7 @@ type masterSession struct {
 // files (generation) and States.Epoch.
 type snapshotID struct{ generation, epoch uint64 }
 
-// Offer implements cluster.Exchange.
+// Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	c := &masterSession{m: m, s: s, changed: make(chan struct{}, 1)}
 	c.limit = sizeLimit{current: m.cfg.MaxZip, min: m.cfg.MinZip, max: m.cfg.MaxZip, tolerance: m.cfg.Tolerance, timeout: m.cfg.ReceiveTimeout}

@@ -105,7 +105,7 @@ type workerSession struct {
 	encodedFor *manifest.Manifest // the manifest in encoded
 }
 
-// Offer implements cluster.Exchange.
+// Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	c := &workerSession{w: w, s: s}
 	mux.Handle(cmdInStep, c.inStep)
