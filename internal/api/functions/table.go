@@ -11,8 +11,9 @@ import (
 	"testudo/internal/cluster/nodeinfo"
 )
 
-// Nodes is implemented by nodeinfo.Master and nodeinfo.Worker. Results and the filter
-// of GetHealth are JSON (docs/protocol/node-info.md); errors are *fault.Error.
+// Nodes provides information about the cluster's nodes. It is implemented by
+// nodeinfo.Master and nodeinfo.Worker. All byte slices are JSON
+// (docs/protocol/node-info.md), and errors are *fault.Error.
 type Nodes interface {
 	Names(ctx context.Context) ([]string, error)
 	List(ctx context.Context, filter nodeinfo.NodeFilter) (items []json.RawMessage, total int, err error)
@@ -30,7 +31,7 @@ type Deps struct {
 	Cluster string                 // name of the cluster
 	Role    string                 // this node's role: "master" or "worker"
 	Enabled bool                   // the cluster is configured and not disabled
-	Config  func() ([]byte, error) // Nodes provides information about the cluster's nodes. It is implemented by nodeinfo.Master and nodeinfo.Worker. All byte slices are JSON (docs/protocol/node-info.md), and errors are *fault.Error.
+	Config  func() ([]byte, error) // returns the <cluster> section as JSON
 	Nodes   Nodes
 
 	Parts []Part // further functions, from agentapi, managerapi and rulesetapi
