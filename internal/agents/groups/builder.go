@@ -21,7 +21,8 @@ const (
 	// debounce is the delay between a change notification and the scan, because one
 	// edit usually causes several notifications.
 	debounce = 100 * time.Millisecond
-	// keepUnneeded is how long the directory of an unused multigroup is kept.
+	// keepUnneeded is how long the directory of a multigroup (a combination of groups)
+	// is kept after its last agent has left.
 	keepUnneeded = time.Minute
 
 	condition = "groups-not-merged"
@@ -40,11 +41,12 @@ type Config struct {
 	Home   confine.Dir
 	Source Source
 	Reload time.Duration // time between scans; default 10 s
-	// Watch sends on changed when the directories may have changed, until ctx ends. If
-	// it is nil, only the periodic scans find changes.
+	// Watch must send a value on the channel whenever the group directories may have
+	// changed, until ctx ends. If it is nil, only the periodic scans find changes.
 	Watch func(ctx context.Context, changed chan<- struct{}) error
-	// Quiet reports whether Watch has seen no change since the given time. If so, scans
-	// skip the groups' files, for at most a minute. It may be nil.
+	// Quiet reports whether Watch has seen no change since the given time. While it
+	// returns true, scans don't reread the group directories, except once a minute. It
+	// may be nil.
 	Quiet   func(since time.Time) bool
 	Owner   Owner
 	Log     *slog.Logger
@@ -54,8 +56,10 @@ type Config struct {
 	// CheckConf returns an error if agents would reject an agent.conf. If it is nil,
 	// every agent.conf is merged unchecked.
 	CheckConf func(content []byte) error
-	// Released returns the version of a file that the master last released to its
-	// workers. path is relative to the home. It is required if CheckConf is set.
+	// Released returns the last version of a file that the master has accepted for
+	// distribution to its workers. It is used in place of a broken or missing
+	// agent.conf, and is required if CheckConf is set. path is relative to the
+	// installation directory.
 	Released func(path string) (content []byte, ok bool)
 }
 
@@ -64,26 +68,28 @@ type Builder struct {
 	cfg  Config
 	log  *slog.Logger
 	seed seed
-	// Copies of the constants of the same names, which tests shorten.
+	// These fields hold the constants of the same names, so that tests can shorten
+	// them.
 	settled, shrinkWait time.Duration
 
-	members atomic.Pointer[map[string][]string] // the groups of each multigroup, by hash
+	members atomic.Pointer[map[string][]string] // the groups of each multigroup, keyed by its hash
 
 	mu       sync.Mutex // held during a scan
 	trees    map[string]*tree
-	outputs  map[string]*output   // by path relative to the home
+	outputs  map[string]*output   // state of each merged.mg, keyed by its path relative to cfg.Home
 	ar       *file                // etc/shared/ar.conf
-	unneeded map[string]time.Time // by multigroup hash: when it was first found unused
-	unstable map[string]int       // by group or multigroup: consecutive scans disturbed by changing files
+	unneeded map[string]time.Time // when each unused multigroup (by hash) was first found unused
+	unstable map[string]int       // per group or multigroup: scans in a row during which its files changed
 
-	lastCleanScan time.Time // start of the last full scan if it left nothing to do, else zero
+	lastCleanScan time.Time // start of the last full scan; zero if that scan left work undone
 
-	downloaded map[string]bool // groups whose merged.mg is downloaded, according to files.yml
+	downloaded map[string]bool // groups whose merged.mg Wazuh downloads from a URL in files.yml
 
 	mergeFailures, sourceFailures, downloadFailures logging.Recurring
 }
 
-// NewBuilder returns a Builder. It adds no tag to its log lines.
+// NewBuilder returns a Builder. It uses cfg.Log as it is, without adding a component
+// tag.
 func NewBuilder(cfg Config) *Builder {
 	if cfg.Reload <= 0 {
 		cfg.Reload = 10 * time.Second
@@ -98,8 +104,8 @@ func NewBuilder(cfg Config) *Builder {
 	}
 }
 
-// Run scans the directories immediately, then every Reload and shortly after each
-// change notification. It returns nil when ctx ends.
+// Run scans the directories immediately, then at intervals of Config.Reload, and
+// shortly after each change notification. It returns nil when ctx ends.
 func (b *Builder) Run(ctx context.Context) error {
 	changed := make(chan struct{}, 1)
 	if b.cfg.Watch != nil {
@@ -114,7 +120,7 @@ func (b *Builder) Run(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	due := time.Now()
-	var rest time.Time // earliest scan after a notification; limits scanning to 10% of the time
+	var rest time.Time // notifications wait until then, so scans take at most 10% of the time
 	for {
 		select {
 		case <-ctx.Done():
@@ -170,9 +176,9 @@ func (b *Builder) round(ctx context.Context) (again bool) {
 
 // Result describes one Scan.
 type Result struct {
-	Groups, Multigroups int // found
-	Written             int // merged.mg files written
-	Removed             int // multigroup directories removed
+	Groups, Multigroups int // number of groups and multigroups found
+	Written             int // number of merged.mg files written
+	Removed             int // number of multigroup directories removed
 
 	postponed bool // some work was postponed to the next scan
 }
@@ -211,9 +217,9 @@ type scan struct {
 const (
 	// maxErrors limits the errors that one scan reports.
 	maxErrors = 8
-	// maxUnstableScans is how many consecutive scans may find files changing or
-	// vanishing before that counts as a failure. It is normal while many files are
-	// being saved.
+	// maxUnstableScans is how many scans in a row may find a group's files changing or
+	// vanishing before that is reported as a failure. A few such scans are normal while
+	// someone is saving many files.
 	maxUnstableScans = 5
 )
 

@@ -81,8 +81,8 @@ func TestBuilder_RepairsItsFiles(t *testing.T) {
 	}
 }
 
-// A file that changed just now is read again once it has settled, in case a second
-// change had the same size and timestamp.
+// A file that has just changed is read again a little later, in case a second change
+// left it with the same size and timestamp.
 func TestBuilder_ChangesTooFastForTheClock(t *testing.T) {
 	w := newFixture(t)
 	const name = "etc/shared/default/agent.conf"

@@ -10,13 +10,15 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// maxText bounds the files that are read into memory: agent.conf and files.yml. A larger
-// agent.conf is merged unchecked.
+// maxText is the size limit, in bytes, of the files that are read into memory:
+// agent.conf and files.yml. A larger agent.conf is merged unchecked.
 const maxText = 16 << 20
 
-// vetConf chooses the agent.conf that a group's agents get. If the file is broken, or
-// is missing but the master hasn't released its deletion, vetConf uses the version that
-// the master last released. The master reports both cases itself.
+// vetConf keeps a broken or accidentally deleted agent.conf from reaching a group's
+// agents. If the file is invalid or missing, it uses the last version that the master
+// accepted (Config.Released) instead. Once the master has accepted a deletion, there is
+// no such version. vetConf logs nothing, because the master already warns the operator
+// about both cases.
 func (s *scan) vetConf(group string, t *tree) error {
 	at, found := t.find(agentConf)
 	if s.cfg.CheckConf == nil || found && (t.files[at].vetted || t.files[at].stamp.size > maxText) {
@@ -38,7 +40,7 @@ func (s *scan) vetConf(group string, t *tree) error {
 		t.files = slices.Delete(t.files, at, at+1)
 	}
 	t.held, t.frozen = found || known, found && !known
-	if known { // without a stamp, so that the next scan vets the file again
+	if known { // leave the stamp empty, so that the next scan checks the file again
 		t.files = slices.Insert(t.files, at, file{name: agentConf, vetted: true, text: string(released)})
 	}
 	return nil

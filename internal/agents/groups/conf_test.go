@@ -11,7 +11,7 @@ import (
 const (
 	webConf     = sharedDir + "/web/agent.conf"
 	webMerged   = sharedDir + "/web/merged.mg"
-	multiMerged = multiDir + "/5288d400/merged.mg" // default,web
+	multiMerged = multiDir + "/5288d400/merged.mg" // 5288d400 is the hash of "default,web"
 )
 
 func TestBuilder_BrokenAgentConf(t *testing.T) {

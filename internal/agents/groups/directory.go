@@ -15,14 +15,14 @@ import (
 )
 
 // Names, permissions and limits of group files. The directories are relative to the
-// home.
+// installation directory.
 const (
 	sharedDir   = "etc/shared"
 	multiDir    = "var/multigroups"
 	mergedName  = "merged.mg"
 	arConf      = "ar.conf"
 	agentConf   = "agent.conf"
-	template    = "agent-template.conf" // in etc/shared; the agent.conf of new groups
+	template    = "agent-template.conf" // file in etc/shared that is copied as a new group's agent.conf
 	dirMode     = 0o770
 	fileMode    = 0o660
 	maxTemplate = 1 << 20
@@ -46,8 +46,8 @@ var (
 	ErrDefault = errors.New("the group \"default\" cannot be removed")
 )
 
-// Owner is the owner of new files and directories. atomicfile.Keep (-1) keeps the
-// process's own id.
+// Owner is the user and group that own new files and directories. An id of
+// atomicfile.Keep (-1) means that of the current process.
 type Owner struct{ UID, GID int }
 
 // CheckName returns ErrName or ErrReserved if a new group can't have this name.

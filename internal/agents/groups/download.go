@@ -11,12 +11,13 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// downloadsFile is the file in etc/shared that lists the group files that Wazuh's
-// daemons download.
+// downloadsFile is the file in etc/shared that tells Wazuh's daemons which group files
+// to download from a URL.
 const downloadsFile = "files.yml"
 
-// readDownloads finds the groups whose merged.mg is downloaded. If files.yml is broken,
-// no group is dropped from the list, because its agents would lose their configuration.
+// readDownloads updates s.downloaded, the set of groups whose merged.mg is downloaded
+// according to files.yml. If files.yml is broken, no group is removed from the set:
+// overwriting a downloaded merged.mg would cost the group's agents their configuration.
 func (s *scan) readDownloads() {
 	text, err := readText(s.shared, downloadsFile)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, openfile.ErrNotRegular) {
@@ -40,15 +41,15 @@ func (s *scan) readDownloads() {
 	if !strings.Contains(string(text), mergedName) {
 		return
 	}
-	for line := range strings.Lines(string(text)) { // there may be no earlier list, so treat every key as a group
+	for line := range strings.Lines(string(text)) { // s.downloaded may be empty, so assume that every YAML key names a group
 		key, _, _ := strings.Cut(line, ":")
 		s.downloaded[strings.Trim(key, " \t\r\n\"'")] = true
 	}
 }
 
-// isDownloaded reports whether the merged.mg of a group may have been downloaded. It
-// returns false for a file that this Builder wrote itself, which is kept up to date
-// until a download replaces it.
+// isDownloaded reports whether the merged.mg of a group may have been downloaded, and
+// so must not be overwritten. It returns false if this Builder wrote the current file;
+// the Builder then keeps it up to date until a download replaces it.
 func (s *scan) isDownloaded(group string) bool {
 	if !s.downloaded[group] {
 		return false

@@ -24,7 +24,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var keepOwner = Owner{atomicfile.Keep, atomicfile.Keep}
 
-// fixture is a temporary home with a Builder.
+// fixture is a temporary installation directory with a Builder.
 type fixture struct {
 	t      testing.TB
 	dir    string

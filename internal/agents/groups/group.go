@@ -72,8 +72,9 @@ func (s *scan) readGroup(name string) (*tree, error) {
 	return t, nil
 }
 
-// mergeGroup updates the merged.mg of a group, unless files are being deleted from the
-// group, or the existing file is frozen or downloaded.
+// mergeGroup updates the merged.mg of a group. It does nothing while files are being
+// deleted from the group. It also keeps an existing merged.mg that was downloaded, or
+// if the group has no usable agent.conf (tree.frozen).
 func (s *scan) mergeGroup(name string, t *tree) error {
 	_, err := s.shared.Lstat(name + "/" + mergedName)
 	present := err == nil
@@ -86,8 +87,8 @@ func (s *scan) mergeGroup(name string, t *tree) error {
 	return err
 }
 
-// maxQuietSkip is the longest time for which scans skip the groups' files because the
-// watcher reports no changes.
+// maxQuietSkip is how long scans may go without rereading the group directories while
+// the file watcher reports no changes.
 const maxQuietSkip = time.Minute
 
 // canSkipGroups reports whether the groups' files are known to be unchanged since the

@@ -11,14 +11,16 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// part is a piece of a member's content: literal text, optionally followed by a file.
+// part is a piece of one file's content in merged.mg: the literal text head, optionally
+// followed by the content of the file at path.
 type part struct {
 	head string
 	path string // relative to etc/shared; "" for no file
 	size int64
 }
 
-// member is one file in merged.mg. A multigroup's agent.conf has one part per group.
+// member is one file inside merged.mg. Most have a single part, but the agent.conf of a
+// combination of groups has one part per group.
 type member struct {
 	name  string
 	parts []part
@@ -137,7 +139,8 @@ func (p *plan) open(shared *os.Root) *stream {
 	return s
 }
 
-// stream reads the content of a planned merged.mg. The caller must close it.
+// stream is a reader that produces the merged.mg described by a plan. The caller must
+// close it.
 type stream struct {
 	shared    *os.Root
 	todo      []part // remaining parts; the first is being read
@@ -166,7 +169,8 @@ func (s *stream) Read(p []byte) (int, error) {
 	return 0, io.EOF
 }
 
-// readFile reads from the file of the current part. At its end it returns 0, nil.
+// readFile reads from the file of the current part. At the end of that file it returns
+// 0, nil instead of io.EOF.
 func (s *stream) readFile(p []byte) (int, error) {
 	name := s.todo[0].path
 	if s.file == nil {

@@ -13,8 +13,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// maxMultigroups limits the combinations of groups. It is enough for a million agents
-// that each have their own.
+// maxMultigroups limits the number of distinct combinations of groups. It is enough for
+// a million agents that each have a different combination.
 const maxMultigroups = 1_000_000
 
 var (
@@ -25,7 +25,7 @@ var (
 // multigroup is a combination of groups that at least one agent belongs to.
 type multigroup struct {
 	hash  string
-	names []string // in ascending priority
+	names []string // group names, from lowest to highest priority
 }
 
 // combinations fetches all combinations of two or more groups from the source. It skips
@@ -121,9 +121,10 @@ func (s *scan) makeMultiDir() error {
 	return makeDir(s.cfg.Home, multiDir, s.cfg.Owner)
 }
 
-// multigroup updates the merged.mg of one multigroup. It keeps an existing file if one
-// of the groups is frozen, missing or being deleted. In the last two cases the agents
-// will soon move to another multigroup.
+// multigroup updates the merged.mg of one combination of groups. It keeps an existing
+// file if one of the groups has no usable agent.conf (tree.frozen). It also keeps it if
+// one of the groups is missing or being deleted, because the agents will then soon move
+// to another combination.
 func (s *scan) multigroup(m multigroup) error {
 	dir := multiDir + "/" + m.hash
 	name := dir + "/" + mergedName
@@ -155,8 +156,9 @@ func (s *scan) multigroup(m multigroup) error {
 	return s.update(name, key, func() *plan { return multigroupPlan(m.hash, m.names, s.trees, s.ar) })
 }
 
-// removeUnneeded removes the directories of multigroups that have been unused for
-// keepUnneeded. It only touches directories that are named like a multigroup hash.
+// removeUnneeded removes the directories of multigroups that no agent has used for the
+// duration keepUnneeded. It only touches directories that are named like a multigroup
+// hash.
 func (s *scan) removeUnneeded(needed map[string][]string) error {
 	root, err := s.cfg.Home.OpenRoot(multiDir)
 	if err != nil {

@@ -17,17 +17,18 @@ type output struct {
 	key   uint64 // digest of the inputs it was built from
 	stamp stamp
 	sum   sum
-	known bool // stamp and sum are valid
+	known bool // true if the fields stamp and sum are valid
 }
 
-// sum is the MD5 of a merged.mg. Agents use it to identify their version.
+// sum is the MD5 of a merged.mg. Agents send it to say which version of the file they
+// have.
 type sum [md5.Size]byte
 
 func newSum() hash.Hash { return md5.New() } //nolint:gosec // the protocol requires MD5
 
-// update writes the merged.mg at name, relative to the home, if its content differs
-// from the plan. key is a digest of all inputs; while neither key nor the file changes,
-// nothing is read.
+// update rewrites a merged.mg if its content differs from the plan. name is the file's
+// path relative to the installation directory. key is a hash of all inputs: if neither
+// key nor the file has changed since the last call, update reads no files.
 func (s *scan) update(name string, key uint64, planned func() *plan) error {
 	o := s.outputs[name]
 	if o == nil {
@@ -70,7 +71,7 @@ func (s *scan) statOutput(name string, o *output) (present bool, err error) {
 		return false, nil
 	case err != nil:
 		return false, err
-	case !info.Mode().IsRegular(): // writing will replace a link, and fail on a directory
+	case !info.Mode().IsRegular(): // treat as absent: the write replaces a link, and fails on a directory
 		o.known = false
 		return false, nil
 	}
@@ -92,8 +93,8 @@ func (s *scan) sumOf(p *plan) (got sum, err error) {
 	return got, nil
 }
 
-// readSum stores the MD5 of the existing file in o. If the file changes meanwhile, the
-// next scan notices its new stamp.
+// readSum stores the MD5 of the existing file in o. If the file changes while it is
+// read, the next scan notices that from its metadata.
 func (s *scan) readSum(name string, o *output) error {
 	f, _, err := openfile.Regular(s.cfg.Home.OpenFile, name)
 	if err != nil {

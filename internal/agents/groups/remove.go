@@ -24,9 +24,10 @@ const (
 	randomSize    = 26 // length of rand.Text
 )
 
-// removedDirs lists where a directory is moved for deletion, in order of preference. In
-// etc only client.keys is synchronised. etc/shared is the fallback if etc is read-only
-// or on another file system.
+// removedDirs lists the directories into which a group's directory may be moved before
+// it is deleted, in order of preference. "etc" comes first because the cluster
+// synchronises nothing in it except client.keys. "etc/shared" is the fallback if "etc"
+// is read-only or on another file system.
 var removedDirs = [...]string{path.Dir(sharedDir), sharedDir}
 
 // Remove deletes the directory of a group and its contents, without following links. It

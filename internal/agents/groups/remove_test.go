@@ -44,8 +44,8 @@ func TestRemove(t *testing.T) {
 	}
 }
 
-// An interrupted removal leaves no partial group: List doesn't show the leftovers, and
-// they aren't synchronised if they could be moved to etc.
+// An interrupted removal leaves no partial group. List doesn't show the leftover files,
+// and if they were moved to etc, the cluster doesn't send them to other nodes.
 func TestRemove_Interrupted(t *testing.T) {
 	for _, another := range []bool{false, true} {
 		t.Run(fmt.Sprintf("etc on another file system %t", another), func(t *testing.T) {
@@ -120,7 +120,8 @@ func TestCleanRemoved_Others(t *testing.T) {
 	}
 }
 
-// leftovers returns the directories that removals have left, relative to the home.
+// leftovers returns the renamed directories that Remove has failed to delete, relative
+// to the installation directory.
 func (w *fixture) leftovers() (paths []string) {
 	w.t.Helper()
 	err := filepath.WalkDir(w.dir, func(p string, d fs.DirEntry, err error) error {

@@ -22,8 +22,8 @@ restart-wazuh0 - restart-wazuh.exe - 0
 `
 
 // WriteRestartCommands puts the restart commands at the top of etc/shared/ar.conf and
-// keeps the file's other lines. Every agent gets this file and refuses commands that it
-// doesn't list.
+// keeps the file's other lines. Every agent gets this file, and refuses any command
+// that isn't listed in it.
 func WriteRestartCommands(home confine.Dir, owner Owner) error {
 	name := path.Join(sharedDir, arConf)
 	old, err := fs.ReadFile(home.FS(), name)

@@ -5,13 +5,14 @@ import (
 	"time"
 )
 
-// shrinkWait is how long nothing is written into a group's directory after a file was
-// deleted from it. The whole directory may be being removed, and a new merged.mg would
-// make rm -r fail.
+// shrinkWait is how long the Builder avoids writing to a group's directory after a file
+// was deleted from it. Someone may be removing the whole directory, and a new merged.mg
+// would make their "rm -r" fail.
 const shrinkWait = 2 * time.Second
 
 // mustWait reports whether a group's directory must not be written to yet, because
-// files were deleted from it recently. present is whether its merged.mg exists.
+// files were deleted from it recently. t and before are its listings from this scan and
+// the previous one. present tells whether its merged.mg exists.
 func (s *scan) mustWait(t, before *tree, present bool) bool {
 	if before != nil {
 		t.writeAfter = before.writeAfter
@@ -27,7 +28,8 @@ func (s *scan) mustWait(t, before *tree, present bool) bool {
 	return true
 }
 
-// hasLostFiles reports whether any file of t is missing from later.
+// hasLostFiles reports whether any file of t is missing from a later listing of the
+// same directory.
 func (t *tree) hasLostFiles(later *tree) bool {
 	if len(later.files) < len(t.files) {
 		return true

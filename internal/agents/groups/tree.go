@@ -24,10 +24,11 @@ const (
 	// maxPath is the longest path of a file within its group, in bytes. Files with
 	// longer paths are left out of merged.mg.
 	maxPath = 200
-	// maxFiles bounds the files of one group.
+	// maxFiles is the maximum number of files in one group.
 	maxFiles = 100_000
-	// settled is how old a file's last change must be before its stamp is trusted. Two
-	// changes in quick succession can have the same timestamp.
+	// settled is how old a file's last change must be before its metadata is trusted to
+	// reveal further changes. Two changes in quick succession can have the same
+	// timestamp.
 	settled = 2 * time.Second
 )
 
@@ -51,13 +52,13 @@ func stampOf(info fs.FileInfo) stamp {
 type file struct {
 	name   string // path within the group
 	stamp  stamp
-	binary bool // left out of merged.mg: see isBinary
-	// settled is true if the last change is old enough to trust the stamp. A file that
-	// was read before it settled is read once more afterwards.
+	binary bool // true if the file is left out of merged.mg; see isBinary
+	// settled is true if the last change is old enough for the stamp to be trusted. A
+	// file that was read sooner after a change is read once more later.
 	settled bool
 
 	// The remaining fields are set only for agent.conf: see vetConf.
-	vetted bool // text goes into merged.mg, in place of the file on disk
+	vetted bool // if true, merged.mg gets the field text instead of the file on disk
 	text   string
 }
 
@@ -66,7 +67,7 @@ type tree struct {
 	files  []file
 	digest uint64 // hash of all entries in files
 	held   bool   // agent.conf is broken or missing
-	frozen bool   // held, with no good version to use instead: keep existing merged.mg files
+	frozen bool   // held, and no earlier good version exists: don't rewrite merged.mg
 
 	merged     bool      // the group's merged.mg existed at this scan
 	writeAfter time.Time // don't write before this time: see mustWait
@@ -83,7 +84,8 @@ func (t *tree) leavesOut(name string) bool {
 	return found && t.files[at].binary
 }
 
-// seed computes digests that are comparable within one Builder.
+// seed computes hashes. They can be compared only within one Builder, because each
+// Builder has its own random seed.
 type seed struct{ maphash.Seed }
 
 func (s seed) digest(words ...any) uint64 {
@@ -101,12 +103,12 @@ type walker struct {
 	group     string
 	root      *os.Root // the group's directory
 	before    map[string]file
-	settledBy time.Time // files last changed up to this time count as settled
+	settledBy time.Time // the stamp of a file last changed by this time can be trusted
 	tree      *tree
 }
 
-// readTree lists a group's directory. Files that are unchanged since the tree before,
-// which may be nil, aren't read again.
+// readTree lists a group's directory. The argument "before" is the previous listing, or
+// nil; files that haven't changed since then aren't read again.
 func readTree(shared *os.Root, group string, before *tree, until time.Time) (*tree, error) {
 	root, err := shared.OpenRoot(group)
 	if err != nil {
@@ -191,12 +193,13 @@ func fileOf(name string, info fs.FileInfo, until time.Time) file {
 // same reports whether f is unchanged since old was read.
 func (f *file) same(old file) bool { return f.stamp == old.stamp && f.settled == old.settled }
 
-// binaryWindow is the longest piece of a line that Wazuh examines at once.
+// binaryWindow is the size in bytes of the pieces in which Wazuh reads a long line.
 const binaryWindow = 64 << 10
 
-// isBinary reports whether Wazuh leaves a file out of merged.mg because a line contains
-// a NUL byte. Wazuh examines only the piece of a line that ends with the line feed, so
-// a NUL byte in an unterminated last line doesn't count.
+// isBinary reports whether Wazuh would leave a file out of merged.mg because a line
+// contains a NUL byte. Wazuh reads long lines in pieces and checks only a piece that
+// ends with a line feed. So a NUL byte doesn't count in the earlier pieces of a long
+// line, or in a last line without a line feed.
 func isBinary(root confine.Dir, name string) (bool, error) {
 	f, info, err := openfile.Regular(root.OpenFile, name)
 	if err != nil {

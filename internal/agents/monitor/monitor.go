@@ -1,9 +1,10 @@
-// Package monitor sends the analysis an event when the manager starts, when an agent
-// disconnects and when an agent is removed. If configured, it also removes agents that
-// have been disconnected for a long time.
+// Package monitor sends an event to the analysis engine when the manager starts, when
+// an agent disconnects and when an agent is removed. If configured, it also removes
+// agents that have been disconnected for a long time.
 //
-// Package census detects silent agents. Only a master or a single node reports them,
-// because a worker can't know whether an agent has moved to another node.
+// Package census detects the agents that have timed out. Only a master or a standalone
+// node sends events about them, because a worker can't know whether an agent has moved
+// to another node.
 package monitor
 
 import (
@@ -24,9 +25,9 @@ type Store interface {
 	Query(ctx context.Context, statement string, args []any, each func(*sqlitedb.Stmt) error) error
 }
 
-// Events passes events to the analysis.
+// Events passes events to the analysis engine.
 type Events interface {
-	// Submit blocks while the analysis is behind.
+	// Submit queues an event. It blocks while the analysis engine is overloaded.
 	Submit(ctx context.Context, event []byte) error
 }
 
@@ -38,8 +39,8 @@ type Config struct {
 	// Report enables the events about disconnected and removed agents
 	// (monitord.monitor_agents). It must be false on a worker.
 	Report bool
-	// AlertAfter is how long an agent must stay disconnected before it is reported
-	// (agents_disconnection_alert_time).
+	// AlertAfter is how long an agent must stay disconnected before an event is sent
+	// about it (agents_disconnection_alert_time).
 	AlertAfter time.Duration
 	// RemoveAfter is how long an agent must stay disconnected before it is removed
 	// (monitord.delete_old_agents). 0 means never.
@@ -50,13 +51,14 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// Monitor reports and removes disconnected agents.
+// Monitor sends events about disconnected agents, and removes those that stay
+// disconnected for too long.
 type Monitor struct {
 	c   Config
 	log *slog.Logger
 
 	mu     sync.Mutex
-	silent map[agent.ID]time.Time // when each disconnected agent is due to be reported
+	silent map[agent.ID]time.Time // when the event about each disconnected agent is due
 	names  map[agent.ID]listener.Peer
 
 	stepped   time.Duration // total of recent forward clock jumps; see noteStep
@@ -76,11 +78,11 @@ func New(c Config) *Monitor {
 	}
 }
 
-// maxSilent limits the number of agents waiting to be reported.
+// maxSilent limits the number of disconnected agents whose event hasn't been sent yet.
 const maxSilent = 1 << 20
 
-// Disconnected schedules a report for agents that have just become disconnected. It
-// doesn't block.
+// Disconnected schedules an event for each of the agents, which have just become
+// disconnected. It doesn't block.
 func (m *Monitor) Disconnected(ids []agent.ID) {
 	if !m.c.Report {
 		return
@@ -96,20 +98,22 @@ func (m *Monitor) Disconnected(ids []agent.ID) {
 }
 
 const (
-	// startDelay gives the analysis time to start.
+	// startDelay is how long the "Manager started" event is delayed, to give the
+	// analysis engine time to start.
 	startDelay = 10 * time.Second
-	// reportInterval is how often due reports are sent.
+	// reportInterval is how often the Monitor sends the events that have become due.
 	reportInterval = time.Second
 	// removeInterval is how often long-disconnected agents are removed.
 	removeInterval = time.Minute
 )
 
-// location is the location prefix of this package's events.
+// location is the start of this package's events after the queue number. It names
+// Wazuh's monitor daemon as their source.
 const location = "wazuh-monitord:ossec: "
 
 const managerStarted = "1:" + location + "Manager started."
 
-// Run reports and removes agents until ctx ends.
+// Run sends the events and removes long-disconnected agents until ctx ends.
 func (m *Monitor) Run(ctx context.Context) error {
 	start := time.NewTimer(startDelay)
 	defer start.Stop()
@@ -139,9 +143,9 @@ func (m *Monitor) Run(ctx context.Context) error {
 	}
 }
 
-// takeDue removes and returns the agents that are due to be reported. It also returns
-// the remaining agents whose names aren't cached yet; a name is needed to report an
-// agent that is removed in the meantime.
+// takeDue removes the agents whose event is due from m.silent and returns them. It also
+// returns the remaining agents whose names aren't cached yet. Names are cached early
+// because the event needs one even if the agent is removed in the meantime.
 func (m *Monitor) takeDue(now time.Time) (due, unnamed []agent.ID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

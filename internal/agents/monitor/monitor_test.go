@@ -129,8 +129,8 @@ func (s *brokenStore) Query(ctx context.Context, statement string, args []any, e
 	return s.Store.Query(ctx, statement, args, each)
 }
 
-// TestMonitor_DatabaseFails checks that no report is lost if the database fails while
-// one agent is due and another's name is being looked up.
+// TestMonitor_DatabaseFails checks that no event is lost if the database fails at a
+// moment when one agent's event is due and another agent's name is being looked up.
 func TestMonitor_DatabaseFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{Report: true, AlertAfter: 4 * time.Second})

@@ -13,9 +13,10 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// noteStep records a forward jump of the clock, which makes disconnected agents look
-// older than they are. The correction is dropped after RemoveAfter, when those agents
-// are due for removal anyway.
+// noteStep records a forward jump of the clock, which would make agents seem to have
+// been disconnected for longer than they have. removeOld corrects for the recorded
+// jumps. They are forgotten after RemoveAfter, when the affected agents are due for
+// removal anyway.
 func (m *Monitor) noteStep(now time.Time, step time.Duration) {
 	if step > time.Second {
 		m.stepped, m.steppedAt = m.stepped+step, now

@@ -16,10 +16,10 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// fileKeys edits client.keys directly, in a home without a running enrolment service.
+// fileKeys edits client.keys directly. It is used when no enrolment service is running.
 // The node later updates its database from the file.
 type fileKeys struct {
-	lock  *home.Hold // nil if a node without enrolment service holds the lock
+	lock  *home.Hold // nil if the lock is held by a node that doesn't enrol agents
 	root  confine.Dir
 	store *keystore.Store
 	host  string
@@ -30,9 +30,9 @@ type fileKeys struct {
 	err   error // result of store.Run; valid after tasks.Wait
 }
 
-// openFile opens the key store and takes the home's lock, so that no node starts
-// meanwhile. A running node without enrolment service only reads client.keys, so
-// openFile then proceeds without the lock.
+// openFile opens the key store and locks the installation directory, so that no node
+// starts meanwhile. If a node that doesn't enrol agents holds the lock, openFile
+// proceeds without it, because such a node only reads client.keys.
 func openFile(ctx context.Context, dir string, cfg *config.Config) (k *fileKeys, err error) {
 	k = &fileKeys{purge: cfg.Auth.Purge, end: func() {}}
 	defer func() {
@@ -96,8 +96,8 @@ func (k *fileKeys) close() error {
 
 // add registers an agent as a node does
 // (docs/protocol/enrolment-messages.md#order-of-checks), except that it ignores the
-// configured replacement rules: conflicting agents are replaced exactly if a.Replace is
-// set.
+// configured replacement rules. Conflicting agents are always replaced if a.Replace is
+// set, and never otherwise.
 func (k *fileKeys) add(ctx context.Context, a Addition) (agent.Key, error) {
 	if len(a.Groups) > 0 {
 		return agent.Key{}, ErrGroups

@@ -167,7 +167,8 @@ func TestFile_NodeStartedAsClusterDaemon(t *testing.T) {
 	addWhileLocked(t, dir, home.Daemon)
 }
 
-// addWhileLocked adds an agent while a node holds the home's lock.
+// addWhileLocked adds an agent while a node holds the lock on the installation
+// directory.
 func addWhileLocked(t *testing.T, dir, as string) {
 	t.Helper()
 	lock, err := home.LockAs(dir, as)

@@ -18,14 +18,15 @@ import (
 var (
 	// ErrNoService is returned when no process serves the enrolment socket.
 	ErrNoService = errors.New("no enrolment service is running")
-	// ErrWorker is returned by Open for the home of a worker.
+	// ErrWorker is returned by Open for a worker's installation directory.
 	ErrWorker = errors.New("agents get their keys from the master")
 	// ErrGroups is returned when groups are requested while no enrolment service is
 	// running. Groups are stored in the node's database, not in client.keys.
 	ErrGroups = errors.New("groups can only be assigned while the node is running")
 )
 
-// Origin names the way in which Keys makes its changes.
+// Origin tells how a Keys value makes its changes: through the enrolment socket or in
+// the file.
 type Origin string
 
 // The ways to change keys.
@@ -39,7 +40,7 @@ type Addition struct {
 	ID      string // "" for the next free id
 	Name    string
 	Address string       // "" for "any"
-	Key     agent.Secret // empty to generate one
+	Key     agent.Secret // the agent's secret; leave empty to have one generated
 	Groups  []string
 	Replace bool // remove agents with the same id, name or address
 }
@@ -51,16 +52,17 @@ type backend interface {
 	close() error
 }
 
-// Keys changes the keys of one home. It is safe for concurrent use.
+// Keys adds and removes the agent keys of one installation. It is safe for concurrent
+// use.
 type Keys struct {
 	home    string
 	origin  Origin
 	backend backend
 }
 
-// Open prepares to change the keys in a master's home. It uses the enrolment socket if
-// a process serves it, and client.keys otherwise. For a worker's home it returns
-// ErrWorker.
+// Open prepares to change the keys in a master's installation directory. It uses the
+// enrolment socket if a process serves it, and edits client.keys otherwise. For a
+// worker's directory it returns ErrWorker.
 func Open(ctx context.Context, dir string) (*Keys, error) {
 	cfg, problems := config.Load(config.LoadOptions{Home: dir})
 	switch {
@@ -90,7 +92,8 @@ func (k *Keys) Home() string { return k.home }
 // Origin returns the way in which k changes keys.
 func (k *Keys) Origin() Origin { return k.origin }
 
-// Close releases the key store and the home's lock, if k holds them.
+// Close releases the key store and the lock on the installation directory, if k holds
+// them.
 func (k *Keys) Close() error { return k.backend.close() }
 
 // Add registers an agent and returns its key.
@@ -117,8 +120,9 @@ func (k *Keys) Remove(ctx context.Context, id string, purge bool) error {
 // changes with one write.
 const parallel = 64
 
-// RemoveAll purges agents and returns how many it removed. It skips unknown ids.
-// progress, if not nil, is called after each removal, never concurrently.
+// RemoveAll deletes the agents' lines from client.keys and returns how many agents it
+// removed. It skips unknown ids. progress, if not nil, is called after each removal,
+// never concurrently.
 func (k *Keys) RemoveAll(ctx context.Context, ids []string, progress func(done, total int)) (int, error) {
 	var mu sync.Mutex
 	removed := 0
@@ -141,7 +145,8 @@ func (k *Keys) RemoveAll(ctx context.Context, ids []string, progress func(done, 
 	return removed, err
 }
 
-// each calls do concurrently for 0 to count-1 and stops at the first error.
+// each calls the function do concurrently for every index from 0 to count-1, and stops
+// at the first error.
 func (k *Keys) each(ctx context.Context, count int, do func(ctx context.Context, i int) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	var next atomic.Int64
@@ -169,7 +174,7 @@ type Outcome int
 const (
 	Added  Outcome = iota
 	Kept           // the agent already has this key
-	Failed         // the accompanying error gives the reason
+	Failed         // the error passed with this outcome gives the reason
 )
 
 // Import registers agents with their existing ids and keys. Afterwards it calls report
@@ -214,7 +219,8 @@ func (k *Keys) Import(ctx context.Context, list []agent.Key, replace bool, repor
 	return nil
 }
 
-// keyIndex finds the keys of agents by the spelling and by the number of their id.
+// keyIndex finds agents' keys by id, either as it is written ("007") or as a number
+// (7).
 type keyIndex struct {
 	byText map[string]agent.Key
 	byID   map[agent.ID]agent.Key
@@ -230,9 +236,9 @@ func (h keyIndex) add(k agent.Key) {
 	}
 }
 
-// spellingConflicts returns an error, by index, for each key in list whose id is
-// already in use with another spelling. "7" and "007" are the same agent in the
-// database.
+// spellingConflicts finds the keys in list whose id is already in use with another
+// spelling, such as "7" and "007", which the database treats as one agent. It returns
+// an error for each, keyed by its index in list.
 func (h keyIndex) spellingConflicts(list []agent.Key) map[int]error {
 	failed := map[int]error{}
 	for i, want := range list {

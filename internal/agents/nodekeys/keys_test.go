@@ -19,7 +19,8 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// newHome creates the home of a master or worker with the given client.keys.
+// newHome creates the installation directory of a master or worker, with the given
+// client.keys.
 func newHome(t *testing.T, role, keys string) string {
 	t.Helper()
 	dir := shortdir.New(t)
@@ -36,7 +37,7 @@ func newHome(t *testing.T, role, keys string) string {
 	return dir
 }
 
-// fakeRegistrar serves a home's enrolment socket and records the requests.
+// fakeRegistrar serves an enrolment socket and records the requests.
 type fakeRegistrar struct {
 	answer func(request string) string
 
@@ -187,7 +188,7 @@ func TestOpen_NodeThatDoesNotAnswerYet(t *testing.T) {
 	}
 }
 
-// withAuth enables enrolment in the home's ossec.conf.
+// withAuth enables enrolment in the ossec.conf of the installation directory dir.
 func withAuth(t *testing.T, dir string) {
 	t.Helper()
 	path := filepath.Join(dir, "etc/ossec.conf")

@@ -12,9 +12,9 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// Each calls take for every key in a home's client.keys, in file order and including
-// removed agents. It skips malformed lines and returns them in bad. A missing file
-// counts as empty.
+// Each calls take for every key in client.keys of the installation directory dir, in
+// file order and including removed agents. It skips malformed lines and returns them in
+// bad. A missing file counts as empty.
 func Each(dir string, take func(agent.Key)) (bad []agent.LineError, err error) {
 	file, err := os.Open(filepath.Join(dir, home.KeysPath))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -34,8 +34,8 @@ func Each(dir string, take func(agent.Key)) (bad []agent.LineError, err error) {
 var ErrUnknown = errors.New("there is no such agent")
 
 // Find returns the key of the agent with the given id, ignoring removed agents. It
-// prefers the exact spelling. Failing that, it accepts a single id that differs only in
-// leading zeros: 7 finds 007.
+// prefers an id that is spelled exactly the same. Otherwise it accepts an id that
+// differs only in leading zeros, so that 7 finds 007, provided that there is only one.
 func Find(dir, id string) (agent.Key, error) {
 	number, err := agent.ParseID(id)
 	if err != nil {
@@ -77,7 +77,8 @@ const (
 // ErrAmbiguous is returned by Lookup when several agents match.
 var ErrAmbiguous = errors.New("several agents match")
 
-// Lookup returns the key of the only agent whose id (see Find) or name is word.
+// Lookup returns the key of the agent whose id (see Find) or name equals word. It
+// returns ErrAmbiguous if several agents match.
 func Lookup(dir, word string, by By) (agent.Key, error) {
 	if by == ByID {
 		return Find(dir, word)

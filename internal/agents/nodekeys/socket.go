@@ -16,7 +16,8 @@ import (
 // socketTimeout bounds one request.
 const socketTimeout = time.Minute
 
-// socketKeys changes keys through the enrolment socket of a home.
+// socketKeys changes keys through the enrolment socket in the installation directory
+// home.
 type socketKeys struct{ home string }
 
 // ping returns ErrNoService if no process serves the socket.
@@ -51,7 +52,7 @@ func (s socketKeys) explain(err error) error {
 func (s socketKeys) add(ctx context.Context, a Addition) (agent.Key, error) {
 	answer, err := s.ask(ctx, enrolment.Message{Function: enrolment.FunctionAdd, Arguments: enrolment.Arguments{
 		Name: a.Name, IP: a.Address, ID: a.ID, Key: a.Key, Groups: a.Groups,
-		Force: &enrolment.Force{Enabled: a.Replace}, // without conditions that would protect the old agent
+		Force: &enrolment.Force{Enabled: a.Replace}, // set no conditions, so that Replace always removes the old agent
 	}})
 	if err != nil {
 		return agent.Key{}, err

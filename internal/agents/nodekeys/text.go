@@ -22,13 +22,13 @@ func Text(k agent.Key) string {
 	return base64.StdEncoding.EncodeToString([]byte(k.Line()))
 }
 
-// importLine bounds a line of Import's input. It fits the longest line of client.keys
-// in base64.
+// importLine is the length limit of a line of Import's input, in bytes. It is enough
+// for the longest line of client.keys encoded in base64.
 const importLine = 8 << 10
 
-// Import reads one key per line, either in the form of Text or as in client.keys. It
-// skips empty lines and lines that start with '#'. Errors give the line number but
-// never the content, which may be secret.
+// Import reads one key per line, either in base64 as Text returns it or in the format
+// of client.keys. It skips empty lines and lines that start with '#'. Errors give the
+// line number but never the content, which may be secret.
 func Import(r io.Reader, take func(agent.Key)) error {
 	number := 0
 	for line, err := range textfile.Lines(r, importLine) {

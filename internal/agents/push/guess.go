@@ -7,8 +7,9 @@ import (
 	"testudo/internal/agents/groups"
 )
 
-// Guess returns the groups whose merged.mg has the given sum. It tries single groups
-// first, then the group combinations that this node has cached.
+// Guess infers an agent's groups from the MD5 sum of its merged.mg. It compares the sum
+// with that of each single group's file, and then with the cached sums of combinations
+// of groups.
 func (p *Pusher) Guess(sum string) (names []string, ok bool) {
 	all, err := groups.List(p.c.Home)
 	if err != nil {

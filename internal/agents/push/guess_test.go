@@ -29,7 +29,7 @@ func TestGuess(t *testing.T) {
 	}
 	defer home.Close()
 	p := New(Config{Home: home})
-	if _, ok := p.Sum("default,web"); !ok { // caches the combination, as an agent in both groups would
+	if _, ok := p.Sum("default,web"); !ok { // cache the sum, as a keep-alive from an agent in both groups would
 		t.Fatal("the multigroup has no sum")
 	}
 	for text, want := range map[string][]string{"#web\n": {"web"}, "#both\n": {"default", "web"}, "#other\n": nil} {

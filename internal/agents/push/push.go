@@ -26,8 +26,8 @@ import (
 
 // Line sends messages to agents. listener.Listener implements it.
 type Line interface {
-	// Reply sends a message over the connection that to describes. It returns
-	// listener.ErrQueueFull if the agent's send queue is full.
+	// Reply sends a message to an agent, over the connection described by the Peer. It
+	// returns listener.ErrQueueFull if the agent's send queue is full.
 	Reply(to listener.Peer, message []byte) error
 }
 
@@ -35,9 +35,9 @@ type Line interface {
 type Config struct {
 	Home         confine.Dir
 	Interval     time.Duration // how often the files are checked for changes; default 1 s
-	Parallel     int           // pushes actively sending at a time; default 64
-	MaxOpen      int           // pushes in progress, including those waiting for a slow agent; default 1024
-	MaxQueued    int           // queued pushes; default 65,536. Further agents are served after their next keep-alive
+	Parallel     int           // maximum number of pushes actively sending at a time; default 64
+	MaxOpen      int           // limit on started pushes, including those stalled by slow agents; default 1024
+	MaxQueued    int           // queue size; default 65,536. If it is full, an agent waits for its next keep-alive
 	StallTimeout time.Duration // abort a push if the agent accepts nothing for this long; default 30 s
 	Counts       *traffic.Counts
 	Log          *slog.Logger
@@ -59,7 +59,7 @@ type Pusher struct {
 	sent, failed atomic.Uint64
 }
 
-// job is one push.
+// job is one push: the transfer of a merged.mg to one agent.
 type job struct {
 	to     listener.Peer
 	groups string
@@ -164,8 +164,8 @@ func (p *Pusher) dispatch(ctx context.Context, senders *sync.WaitGroup) {
 	}
 }
 
-// yield sleeps for d and releases the caller's slot meanwhile, so that another push can
-// run. It returns false if ctx ends.
+// yield sleeps for d. Meanwhile it releases the caller's slot in p.slots, so that
+// another push can run. It returns false if ctx ends.
 func (p *Pusher) yield(ctx context.Context, d time.Duration) bool {
 	<-p.slots
 	defer func() { p.slots <- struct{}{} }()

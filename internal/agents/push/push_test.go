@@ -59,8 +59,8 @@ func (l *fakeLine) set(id string, err error) {
 	l.errs[id] = err
 }
 
-// start runs a Pusher on a temporary home with the given files, keyed by path. Call it
-// inside a synctest bubble.
+// start runs a Pusher on a temporary installation directory with the given files, keyed
+// by path. Call it inside a synctest bubble.
 func start(t *testing.T, files map[string]string, change ...func(*Config)) (*Pusher, *fakeLine, string) {
 	t.Helper()
 	home := t.TempDir()
@@ -146,8 +146,8 @@ func TestSum(t *testing.T) {
 	})
 }
 
-// TestPush_Recorded checks that files are split into the same messages as by a real
-// manager.
+// TestPush_Recorded checks that a file is split into the same messages that a Wazuh
+// manager sent in a recording.
 func TestPush_Recorded(t *testing.T) {
 	for _, name := range []string{"tcp-start-000", "group-change-000", "shared-files-000", "udp-start-000", "agent-3.13-000"} {
 		t.Run(name, func(t *testing.T) {

@@ -26,7 +26,7 @@ type sumCache struct {
 	log  *slog.Logger
 
 	mu      sync.RWMutex
-	files   map[string]cachedSum // by comma-separated list of groups
+	files   map[string]cachedSum // keyed by the comma-separated list of groups
 	failing logging.Recurring
 }
 
@@ -57,7 +57,8 @@ func mergedPath(text string) (string, error) {
 	return path.Join("etc/shared", text, "merged.mg"), nil
 }
 
-// get returns the sum of the groups' file, hashing it on a cache miss.
+// get returns the MD5 of the merged.mg for text, a comma-separated list of groups. It
+// hashes the file on a cache miss.
 func (s *sumCache) get(text string) (sum string, ok bool) {
 	s.mu.RLock()
 	known, ok := s.files[text]
@@ -74,8 +75,8 @@ func (s *sumCache) get(text string) (sum string, ok bool) {
 	return sum, true
 }
 
-// open opens the groups' file and returns it with its sum. It hashes the file only if
-// it has changed.
+// open opens the merged.mg for text, a comma-separated list of groups, and returns it
+// with its MD5. It hashes the file only if it has changed.
 func (s *sumCache) open(text string) (file *os.File, sum string, err error) {
 	name, err := mergedPath(text)
 	if err != nil {

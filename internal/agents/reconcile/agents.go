@@ -38,11 +38,13 @@ func (r *Reconciler) addToFingerprint(s *fingerprint, id agent.ID, name string) 
 	s.sum += maphash.Comparable(r.seed, identity{id, name})
 }
 
-// mismatches maps each agent that lacks a row or a key to the time this was first seen.
+// mismatches maps agent ids to the time at which the agent was first found in only one
+// of client.keys and the database.
 type mismatches map[agent.ID]time.Time
 
-// due replaces the set with ids, keeping the times already recorded, and returns the
-// ids that have been in it for at least grace.
+// due makes ids the new set of mismatched agents. Those that were mismatched already
+// keep their recorded time. It returns the ids that have been mismatched for at least
+// grace.
 func (a *mismatches) due(now time.Time, grace time.Duration, ids []agent.ID) (due []agent.ID) {
 	next := make(mismatches, len(ids))
 	for _, id := range ids {
@@ -59,7 +61,8 @@ func (a *mismatches) due(now time.Time, grace time.Duration, ids []agent.ID) (du
 	return due
 }
 
-// reconcileAgents compares client.keys with the agents' rows.
+// reconcileAgents compares client.keys with the agents in the database, and updates the
+// database to match.
 func (r *Reconciler) reconcileAgents(ctx context.Context, result *Result) error {
 	if quiet, err := r.nothingNew(ctx); quiet || err != nil {
 		return err
@@ -111,8 +114,8 @@ func (r *Reconciler) keysChanged() bool {
 	return !filetree.Unchanged(info, r.file.info)
 }
 
-// nothingNew reports whether client.keys and the rows are both unchanged since they
-// last matched. It doesn't read the file.
+// nothingNew reports whether client.keys and the database agreed at the last comparison
+// and neither has changed since. It checks only the file's metadata, not its content.
 func (r *Reconciler) nothingNew(ctx context.Context) (bool, error) {
 	if !r.lastMatch.valid {
 		return false, nil
@@ -135,7 +138,7 @@ func (r *Reconciler) nothingNew(ctx context.Context) (bool, error) {
 
 // apply inserts, renames and deletes rows to match client.keys.
 func (r *Reconciler) apply(ctx context.Context, diff *keyDiff, known agentRows, result *Result) error {
-	missing := slices.Sorted(maps.Keys(diff.missing)) // id order writes neighbouring rows together
+	missing := slices.Sorted(maps.Keys(diff.missing)) // sorted, so that neighbouring rows are written together
 	var extra []agent.ID
 	for i := range known {
 		if !known[i].hasKey {
@@ -189,11 +192,12 @@ func (r *Reconciler) insert(ctx context.Context, diff *keyDiff, ids []agent.ID) 
 	})
 }
 
-// maxErrors limits the errors that each reports individually.
+// maxErrors is how many errors the function each returns individually; further ones are
+// only counted.
 const maxErrors = 3
 
-// each calls do for every id, several at a time, and returns the ids for which it
-// succeeded. A failure doesn't stop the other calls.
+// each calls the function do for every id, several at a time, and returns the ids for
+// which it succeeded. A failure doesn't stop the other calls.
 func each(ctx context.Context, ids []agent.ID, do func(id agent.ID) error) (done []agent.ID, err error) {
 	var group errgroup.Group
 	group.SetLimit(parallel)
@@ -250,7 +254,8 @@ func (r *Reconciler) remove(ctx context.Context, id agent.ID, name string, used 
 		errs = append(errs, r.cfg.Removed(ctx, id))
 	}
 	errs = append(errs, r.cfg.Home.Remove(path.Join("queue/rids", id.String())))
-	// Keep the directory if a new agent has the same name.
+	// The diff directory is named after the agent, so keep it if another agent has that
+	// name.
 	if dir, ok := agent.DiffDir(name); ok && !used {
 		errs = append(errs, r.cfg.Home.RemoveAll(dir))
 	}

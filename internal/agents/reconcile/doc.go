@@ -1,16 +1,17 @@
 // Package reconcile keeps the agent database in step with the node's files
-// (docs/agents.md#the-database-follows-the-files). Exactly the agents in
-// etc/client.keys have a row, the group table lists the directories in etc/shared, and
-// agent 0 describes this node.
+// (docs/agents.md#the-database-follows-the-files). The agent table has a row for each
+// agent in etc/client.keys and for no other, the group table lists the directories in
+// etc/shared, and the row of agent 0 describes this node.
 //
 // It periodically compares the database with the files and fixes the differences.
 // Change notifications only make it compare sooner.
 //
-// Rows follow the files immediately, with one exception. On a master, the registrar
-// removes an agent's key and then deletes the row itself. After its first comparison, a
-// master therefore deletes an agent only when it has been without a key for Grace.
+// The database follows the files immediately, with one exception. On a master, the
+// enrolment service removes an agent's key and then deletes the row itself. To leave it
+// time for that, a master deletes an agent only when it has been without a key for the
+// duration [Grace], except in the first comparison.
 //
 // Deleting a row also deletes the agent's data for good. If client.keys looks damaged
 // (missing, empty, truncated, or lacking more than half of the agents), deletions are
-// therefore held back; see holdTime.
+// therefore delayed; see holdTime.
 package reconcile

@@ -134,7 +134,7 @@ func (s *fakeDatabase) agents() string {
 	return strings.Join(words, " ")
 }
 
-// fixture is a temporary home with a fake database and a Reconciler.
+// fixture is a temporary installation directory with a fake database and a Reconciler.
 type fixture struct {
 	t     testing.TB
 	dir   string

@@ -85,7 +85,8 @@ func TestGroups_NotRemovedWithoutTheDefault(t *testing.T) {
 	})
 }
 
-// While removals are held back, the log doesn't claim that the database is in step.
+// While the removal of groups is delayed, the log must not claim that updating the
+// database works again.
 func TestGroups_HeldAreNotInStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, false)
@@ -211,7 +212,7 @@ func TestReady_WaitsForTheRowsOfGroups(t *testing.T) {
 		t.Errorf("ready, or no error (%v), while the database is away", err)
 	}
 	w.db.down = false
-	w.mkdir("web") // arrives from the master after the comparison
+	w.mkdir("web") // as if it arrived from the master after the comparison
 	if w.Ready() {
 		t.Error("ready without the row of a group")
 	}

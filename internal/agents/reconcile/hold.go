@@ -14,12 +14,14 @@ const (
 	condAgents = "agents-removal-held"
 	condGroups = "groups-removal-held"
 
-	// A mass removal affects more than half of the rows, and more than this many.
+	// A removal counts as a mass removal if it affects more than half of the agents or
+	// groups, and also more than this number of them.
 	manyAgents = 10
 	manyGroups = 20
 
-	// escalateAfter is how long removals may be held back before the warning becomes an
-	// error. It exceeds Grace, which a master waits in any case.
+	// escalateAfter is how long removals may be delayed before the warning about them
+	// becomes an error. It is longer than Grace, because a master delays every removal
+	// by Grace anyway.
 	escalateAfter = Grace + Grace/2
 
 	holdShort = 5 * time.Minute
@@ -27,15 +29,17 @@ const (
 	never     = time.Duration(-1)
 )
 
-// holdTime returns how long agents must have been missing from client.keys before they
-// are deleted, or never if they must be kept while the file is in this state. remove is
-// the number of agents without a key, out of known.
+// holdTime protects agents from being deleted because of a damaged client.keys. It
+// returns how long agents must have been missing from the file before they are deleted.
+// It returns the constant "never" if none may be deleted while the file is in state d.
+// remove is the number of agents without a key, and known is the number of agents in
+// the database.
 //
 // A worker needs less protection than a master. The master doesn't distribute a file
-// that has suddenly lost its agents unless the operator confirms it, and the next
-// integrity check repairs a worker's damaged copy within seconds. On a master nothing
-// else checks the file. Regular removals there delete the row too, so many rows without
-// a key mean an accident or a manual edit.
+// that has suddenly lost its agents unless the operator confirms it, and the next file
+// synchronisation repairs a worker's damaged copy within seconds. On a master nothing
+// else checks the file. A regular removal there also deletes the agent's row, so many
+// rows without a key mean an accident or a manual edit.
 func holdTime(d damage, master bool, remove, known int) time.Duration {
 	var wait time.Duration
 	switch {
@@ -61,11 +65,12 @@ func (d damage) String() string {
 	return [...]string{"has lost more than half of the agents", "has malformed lines or is truncated", "holds no agent", "is missing", "is unreadable"}[d]
 }
 
-// release returns the agents in gone that may be deleted now. If it holds others back,
-// it logs that and raises a health condition.
+// release returns those agents in gone, the agents without a key, that may be deleted
+// now. If the deletion of others must wait (see holdTime), it logs that and raises a
+// health condition.
 func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time) (released []agent.ID) {
 	wait := holdTime(d, r.cfg.Master, len(gone), known)
-	longest := time.Duration(0) // longest time that a held agent has been without a key
+	longest := time.Duration(0) // longest time that any agent we keep has been without a key
 	for _, id := range gone {
 		since := now.Sub(r.extra[id])
 		if wait != never && since >= wait {
@@ -88,8 +93,8 @@ func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time
 	// Start with a warning: the file may be under repair, or a mass removal may have
 	// deleted the keys but not yet the rows.
 	severity, level, line := status.Warning, slog.LevelWarn, "Delaying the removal of agents that are missing from client.keys."
-	// An empty file on a worker stays a warning. Otherwise removing all agents would
-	// fail the health checks of all workers.
+	// If the file is empty on a worker, never escalate to an error. Otherwise
+	// deliberately removing all agents would fail the health checks of all workers.
 	if longest >= escalateAfter && (r.cfg.Master || d != empty) {
 		severity, level, line = status.Critical, slog.LevelError, "Still delaying the removal of agents that are missing from client.keys; restore the file if this is a mistake."
 	}
@@ -100,8 +105,10 @@ func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time
 	return released
 }
 
-// holdGroups reports whether the removal of groups must be held back. That is the case
-// while the default group has no directory, and for holdShort in a mass removal.
+// holdGroups reports whether the removal of groups must be delayed, because their
+// directories may be missing by accident. It is delayed as long as the default group
+// has no directory. A mass removal is delayed until the list of directories has been
+// unchanged for holdShort.
 func (r *Reconciler) holdGroups(directories, remove []string, known int) bool {
 	var why string
 	stable := r.groupDirs.observe(directories, time.Now())

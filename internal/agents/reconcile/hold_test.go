@@ -11,7 +11,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Held-back removals start as a warning and become an error only if they persist.
+// Delayed removals are logged as a warning at first, and as an error only if the delay
+// persists.
 func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 	for _, tc := range []struct {
 		name   string

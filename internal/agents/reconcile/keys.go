@@ -31,8 +31,8 @@ type damage int
 
 const (
 	intact     damage = iota
-	broken            // more malformed lines than at the last match, or a partial last line
-	empty             // no agents
+	broken            // last line is cut off, or the number of malformed lines has grown
+	empty             // the file lists no agents
 	absent            // the file doesn't exist
 	unreadable        // see agent.ErrKeysUnreadable
 )
@@ -59,14 +59,14 @@ func (l agentRows) find(id agent.ID) *agentRow {
 // keyDiff holds the differences between client.keys and the database.
 type keyDiff struct {
 	missing  map[agent.ID]agent.Key // keys without a row
-	renamed  map[agent.ID]string    // new names of agents whose row has another name
-	all      fingerprint            // covers all agents but removed ones and agent 0
+	renamed  map[agent.ID]string    // new names of agents whose name differs in the database
+	all      fingerprint            // checksum of the agents in the file, except removed ones and agent 0
 	damage   damage
 	badLines []agent.LineError
 }
 
-// readKeys compares client.keys with known and sets hasKey in the rows that have a key.
-// A missing file counts as having no keys.
+// readKeys compares client.keys with known, the agents in the database, and sets hasKey
+// for those that are in the file. A missing file counts as having no keys.
 func (r *Reconciler) readKeys(known agentRows) (diff *keyDiff, info fs.FileInfo, err error) {
 	diff = &keyDiff{missing: map[agent.ID]agent.Key{}, renamed: map[agent.ID]string{}, damage: absent}
 	f, info, err := home.OpenKeys(r.cfg.Home)
@@ -118,7 +118,8 @@ func (r *keyDiff) add(known agentRows, k agent.Key) bool {
 	return true
 }
 
-// inUse reports which of names belong to an agent that has a key.
+// inUse reports, for each of the given names, whether an agent in client.keys has that
+// name.
 func (r *keyDiff) inUse(known agentRows, names map[string]bool) map[string]bool {
 	used := map[string]bool{}
 	for i := range known {

@@ -20,8 +20,9 @@ type Agents interface {
 	// EachAgent calls f for every agent, including agent 0.
 	EachAgent(ctx context.Context, f func(id agent.ID, name string)) error
 	// AddAgent inserts the row of a new agent without groups. added is the enrolment
-	// time in Unix seconds, or 0 if unknown. AddAgent is called concurrently. A later
-	// insertion of the same agent by the registrar must still succeed.
+	// time in Unix seconds, or 0 if unknown. AddAgent is called concurrently. The
+	// enrolment service may insert the same agent a moment later, and that must still
+	// succeed.
 	AddAgent(ctx context.Context, key agent.Key, added int64) error
 	RenameAgent(ctx context.Context, id agent.ID, name string) error
 	DeleteAgent(ctx context.Context, id agent.ID) error
@@ -48,7 +49,8 @@ const (
 	Grace = time.Minute
 	// debounce is the delay between a change notification and the comparison.
 	debounce = 50 * time.Millisecond
-	// maxCooldown limits how long a slow comparison can delay the next one.
+	// maxCooldown limits the pause after a slow comparison, during which change
+	// notifications don't start another one.
 	maxCooldown = 5 * time.Second
 	// retryDelay is the time until the next attempt after a failure.
 	retryDelay = 5 * time.Second
@@ -67,8 +69,8 @@ type Config struct {
 	Groups   Groups
 	Self     Self
 	Every    time.Duration // time between full comparisons; default 1 min
-	// Watch sends on changed when a file may have changed, until ctx ends. If it is
-	// nil, only the periodic comparisons find changes.
+	// Watch must send a value on the channel whenever a file may have changed, until
+	// ctx ends. If it is nil, only the periodic comparisons find changes.
 	Watch func(ctx context.Context, changed chan<- struct{}) error
 	// Replaced receives a value when the database has been replaced, which triggers a
 	// full comparison. It may be nil.
@@ -90,14 +92,14 @@ type Reconciler struct {
 	log  *slog.Logger
 	seed maphash.Seed
 
-	mu         sync.Mutex  // held during a Round
+	mu         sync.Mutex  // held during a comparison
 	selfDone   bool        // agent 0 is up to date
 	started    bool        // agents have been compared at least once
 	file       keysFile    // client.keys at the last comparison
-	lastMatch  fingerprint // the agents when keys and rows last matched
-	badBefore  int         // malformed lines when keys and rows last matched
-	missing    mismatches  // agents without a row
-	extra      mismatches  // agents without a key
+	lastMatch  fingerprint // checksum of the agents when client.keys and the database last agreed
+	badBefore  int         // number of malformed lines when client.keys and the database last agreed
+	missing    mismatches  // agents in client.keys but not in the database
+	extra      mismatches  // agents in the database but not in client.keys
 	groupDirs  stability   // how long the group directories have been unchanged
 	groupsDone bool        // the last comparison of groups succeeded
 
@@ -117,8 +119,9 @@ func New(cfg Config) *Reconciler {
 	return &Reconciler{cfg: cfg, log: cfg.Log, seed: maphash.MakeSeed()}
 }
 
-// Run compares immediately, then at the interval Config.Every, shortly after each
-// change notification, and when the database is replaced. It returns nil when ctx ends.
+// Run compares the database with the files and updates it: immediately, then at
+// intervals of Config.Every, shortly after each change notification, and when the
+// database is replaced. It returns nil when ctx ends.
 func (r *Reconciler) Run(ctx context.Context) error {
 	changed := make(chan struct{}, 1)
 	if r.cfg.Watch != nil {
@@ -134,7 +137,7 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	defer timer.Stop()
 	full := time.Now() // time of the next full comparison
 	due := full
-	var rest time.Time // earliest round after a notification; limits comparing to 10% of the time
+	var rest time.Time // notifications wait until then, so comparing takes about 10% of the time
 	for {
 		select {
 		case <-ctx.Done():
@@ -163,8 +166,9 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	}
 }
 
-// next runs a full comparison if the time full has come, and otherwise compares only
-// the files that have changed. It returns the time of the next full comparison.
+// next runs one comparison and returns the time at which the next full one is due. The
+// argument "full" is the due time so far. If it hasn't been reached, only the files
+// that have changed are compared.
 func (r *Reconciler) next(ctx context.Context, full time.Time) time.Time {
 	hinted := time.Now().Before(full)
 	result, err := r.round(ctx, hinted)
@@ -179,7 +183,7 @@ func (r *Reconciler) next(ctx context.Context, full time.Time) time.Time {
 	return now.Add(r.cfg.Every)
 }
 
-// logRound logs the outcome of a round.
+// logRound logs the outcome of a comparison.
 func (r *Reconciler) logRound(ctx context.Context, hinted bool, result Result, err error) {
 	if result != (Result{}) {
 		r.log.Info("Updated the agent database from client.keys and the group directories.", slog.Int("agents_added", result.AgentsAdded),
@@ -201,9 +205,10 @@ type Result struct {
 	GroupsAdded, GroupsRemoved                int
 }
 
-// Ready reports whether, since the start, the group table has matched the directories
-// and the agents have been compared with client.keys. On a worker, call it only after
-// the master's files have arrived.
+// Ready reports whether the database has caught up with the files at least once since
+// the start. That means that the group table has matched the directories, and the
+// agents have been compared with client.keys. On a worker, call it only after the
+// master's files have arrived.
 func (r *Reconciler) Ready() bool {
 	if r.ready.Load() {
 		return true
@@ -218,13 +223,15 @@ func (r *Reconciler) Ready() bool {
 	return r.ready.Load()
 }
 
-// Round runs one full comparison of agent 0, groups and agents. A failure in one part
-// doesn't stop the others; the error joins the failures.
+// Round runs one full comparison and updates the database: the node's own row (agent
+// 0), the groups and the agents. A failure in one part doesn't stop the others; the
+// error joins the failures.
 func (r *Reconciler) Round(ctx context.Context) (Result, error) { return r.round(ctx, false) }
 
-// round runs one comparison. If hinted is true, it was triggered by a notification and
-// skips the parts whose files haven't changed: notifications cover all synchronised
-// files, and reading all agents is slow.
+// round runs one comparison. hinted means that a change notification triggered it, and
+// makes it skip the groups or agents if their files haven't changed. That saves time,
+// because a notification can be about any file that the cluster synchronises, and
+// reading all agents is slow.
 func (r *Reconciler) round(ctx context.Context, hinted bool) (Result, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// A master waits for Grace before it deletes a row without a key, since the registrar
-// normally does that. It inserts new rows at once, since workers may report the agent
-// soon.
+// A master waits for Grace before it deletes an agent that has no key, since the
+// enrolment service normally deletes the row itself. It inserts new agents at once,
+// since workers may soon send data about them.
 func TestMaster_WaitsForGrace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, true)
@@ -30,7 +30,7 @@ func TestMaster_WaitsForGrace(t *testing.T) {
 				t.Errorf("changed within the grace period: %+v", got)
 			}
 		}
-		delete(w.db.names, 4) // the registrar deletes the row
+		delete(w.db.names, 4) // as the enrolment service would
 		w.db.names[5] = "left over"
 		w.round()
 		time.Sleep(Grace - time.Second)
@@ -76,7 +76,7 @@ func TestAccidents(t *testing.T) {
 		name    string
 		master  bool
 		damage  func(w *fixture)
-		holds   time.Duration // 0 for indefinitely
+		holds   time.Duration // how long deletions are delayed; 0 means indefinitely
 		becomes int
 	}{
 		{"emptied on a worker", false, func(w *fixture) { w.put("etc/client.keys", "") }, holdLong, 0},
@@ -150,8 +150,8 @@ func TestRemoval_BesideABrokenLine(t *testing.T) {
 	})
 }
 
-// The hold depends on how long each agent has been without a key. Further changes to
-// the file don't restart it.
+// The delay before a deletion is counted from when each agent lost its key. Further
+// changes to the file don't restart it.
 func TestAccidents_FileThatKeepsChanging(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, false)

@@ -43,7 +43,7 @@ func (r *Reconciler) updateSelf(ctx context.Context) error {
 	return nil
 }
 
-// forgetSelf makes the next round write the row of agent 0 again.
+// forgetSelf makes the next comparison write the node's own row (agent 0) again.
 func (r *Reconciler) forgetSelf() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
