@@ -24,7 +24,8 @@ func (db *DB) QuickCheck(ctx context.Context) error {
 	return nil
 }
 
-// checkStructure runs the pragma check, which is "quick_check" or "integrity_check".
+// checkStructure runs the pragma named by check, "quick_check" or "integrity_check",
+// and returns ErrDamaged if it finds a problem.
 func checkStructure(c *Conn, check string) error {
 	return SelectOnce(c, "PRAGMA "+check+"(1)", func(s *Stmt) error {
 		if finding := s.ColumnText(0); finding != "ok" {

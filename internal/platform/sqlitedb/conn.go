@@ -33,8 +33,8 @@ func ExecAll(c *Conn, statements ...string) error {
 	return nil
 }
 
-// Select is like Exec, but calls each for every row. If each returns an error, Select
-// stops and returns it. The Stmt is only valid during the call.
+// Select is like Exec, but calls the function each for every row. If each returns an
+// error, Select stops and returns it. The Stmt is only valid during the call.
 func Select(c *Conn, query string, each func(*Stmt) error, args ...any) error {
 	return sqlitex.Execute(c, query, &sqlitex.ExecOptions{Args: args, ResultFunc: each})
 }
@@ -77,7 +77,7 @@ func AppendColumn(dst []byte, s *Stmt, col int) []byte {
 	dst = slices.Grow(dst, typicalTextSize)
 	room := dst[len(dst):cap(dst)]
 	n := s.ColumnBytes(col, room)
-	if n == len(room) { // possibly truncated; asking for the length only now is faster
+	if n == len(room) { // may be truncated; checking the length only in this case is faster
 		n = s.ColumnLen(col)
 		dst = slices.Grow(dst, n)
 		s.ColumnBytes(col, dst[len(dst):len(dst)+n])
@@ -117,12 +117,13 @@ func pragmaInt(c *Conn, name string) (int64, error) {
 	return v, nil
 }
 
-// harden applies the settings that all connections share. They keep a database written
-// by another program from running functions or corrupting itself through its schema.
+// harden applies the settings that all connections share. They protect against a
+// malicious or damaged file from another program: its schema can't call unsafe
+// functions, and corruption is detected early.
 //
 // It doesn't enable SQLite's defensive mode, because Conn.SetDefensive (v1.4.2) passes
 // one argument where SQLite expects two, and SQLite then writes through a stray
-// pointer. For untrusted statements, Guard forbids the same operations.
+// pointer. For untrusted statements, Guard forbids what defensive mode would.
 func harden(c *Conn, cacheKiB int) error {
 	for _, p := range [][2]string{
 		{"trusted_schema", "OFF"},

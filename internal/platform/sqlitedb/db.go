@@ -15,7 +15,7 @@ import (
 // DB is an open database. It is safe for concurrent use.
 type DB struct {
 	o         Options
-	immutable bool // open the file as immutable, without its log; set before the DB is shared
+	immutable bool // open readers with SQLite's immutable=1; set only while opening
 
 	// closing is cancelled when Close begins, which interrupts all reads and writes.
 	closing context.Context
@@ -24,8 +24,8 @@ type DB struct {
 	err     error // result of Close
 
 	writer  chan *Conn  // holds the write connection while it is idle
-	level   Synchronous // current setting of the write connection; guarded by holding it
-	readers chan *Conn  // one slot per reader; nil means not opened yet
+	level   Synchronous // the write connection's durability; only its holder may access this
+	readers chan *Conn  // pool of read connections; a nil entry hasn't been opened yet
 
 	protector atomic.Pointer[protector] // nil unless Protect was called
 	watching  sync.WaitGroup
@@ -135,8 +135,9 @@ func (db *DB) WriteSync(ctx context.Context, level Synchronous, fn func(*Conn) e
 	return db.WriteThen(ctx, level, fn, func(*Conn) {})
 }
 
-// WriteThen is like WriteSync, but calls committed after the commit, before any other
-// write or Protection.Refill can run. committed may use its connection, but not the DB.
+// WriteThen is like WriteSync, but also calls the function committed after a successful
+// commit, before any other write or Protection.Refill can run. That function may use
+// the connection passed to it, but must not call the DB's methods.
 func (db *DB) WriteThen(ctx context.Context, level Synchronous, fn func(*Conn) error, committed func(*Conn)) error {
 	return db.withWriter(ctx, func(ctx context.Context, c *Conn) error {
 		if level != db.level {
@@ -209,7 +210,8 @@ func (db *DB) scope(ctx context.Context) (context.Context, func()) {
 	}
 }
 
-// transact runs fn in a transaction that starts with the statement begin.
+// transact runs fn in a transaction. The argument begin is the SQL statement that
+// starts it.
 func (db *DB) transact(ctx context.Context, c *Conn, begin string, fn func(*Conn) error) (err error) {
 	if err := db.begin(ctx, c, begin); err != nil {
 		return err
@@ -234,8 +236,8 @@ func (db *DB) transact(ctx context.Context, c *Conn, begin string, fn func(*Conn
 	return nil
 }
 
-// begin starts a transaction. Connections wait for locks until interrupted, so
-// BusyTimeout is implemented as an interrupt that covers only this statement.
+// begin starts a transaction. Our connections wait for a lock indefinitely unless they
+// are interrupted, so begin enforces BusyTimeout by interrupting this one statement.
 func (db *DB) begin(ctx context.Context, c *Conn, begin string) error {
 	wait, cancel := context.WithTimeoutCause(ctx, db.o.BusyTimeout, ErrBusy)
 	defer cancel()

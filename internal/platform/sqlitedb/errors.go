@@ -32,8 +32,8 @@ var (
 	// fs.ErrPermission.
 	ErrReadOnly = fmt.Errorf("database cannot be written: %w", fs.ErrPermission)
 
-	// ErrVanished is returned while the files of a protected database are gone and
-	// can't be rebuilt.
+	// ErrVanished is returned while the files of a database are gone and [DB.Protect]
+	// can't rebuild them.
 	ErrVanished = errors.New("database file is gone and can't be rebuilt")
 
 	// ErrClosed is returned by operations on a closed database.

@@ -24,7 +24,7 @@ const (
 	intact      tampering = ""
 	deleted     tampering = "deleted"
 	replaced    tampering = "replaced"    // the path now names a different file
-	overwritten tampering = "overwritten" // changed in place, which open descriptors see too
+	overwritten tampering = "overwritten" // changed in place, so our open connections see the change too
 )
 
 // fileState is the last known metadata of a file. inode is 0 if the file didn't exist.
@@ -55,8 +55,9 @@ type fileSet struct {
 	states   [3]fileState
 	position logPosition
 
-	// index is the open -shm file, or nil. Close it only after the connections, because
-	// closing it drops their POSIX locks.
+	// index is the open -shm file, or nil. Close it only after the database
+	// connections, because closing any descriptor of a file drops all of the process's
+	// POSIX locks on it.
 	index *os.File
 }
 
@@ -71,7 +72,7 @@ func statFiles(path string) *fileSet {
 
 func (s *fileSet) close() {
 	if s.hasLog() {
-		_ = s.index.Close() // opened read-only
+		_ = s.index.Close() // ignore the error: the file was opened read-only
 	}
 }
 
@@ -90,9 +91,10 @@ func (s *fileSet) hasLog() bool { return s.index != nil }
 // detectTampering compares the recorded states with the files on disk. found is false
 // if all files are intact.
 //
-// In WAL mode, commits by other SQLite programs only append to the log. Their
-// checkpoints look like tampering until advance has recorded them. In rollback journal
-// mode their commits change the main file, so such changes are ignored.
+// Other SQLite programs may legitimately write to the database. In WAL mode their
+// commits only append to the log, which isn't reported. Their checkpoints are reported
+// as tampering until the method advance has recorded them. In rollback journal mode
+// their commits change the main file, so only deletion and replacement are reported.
 func (s *fileSet) detectTampering() (changes [3]tampering, found bool) {
 	for i, was := range s.states {
 		if was.inode == 0 {
@@ -118,24 +120,26 @@ func anyMoved(changes [3]tampering) bool {
 	return slices.Contains(changes[:], deleted) || slices.Contains(changes[:], replaced)
 }
 
-// afterWrite returns the set updated for a write that this process has just made.
+// afterWrite returns the file states to expect after a write that this process has just
+// made.
 func (s *fileSet) afterWrite(logPages int) *fileSet {
 	if !s.hasLog() {
 		return s
 	}
 	now := s.readPosition()
-	// Any change of salt is a restart: after waiting for another program's checkpoint,
-	// our write may have chosen a random one.
+	// Treat any change of the salt as a restart of the log. A restart normally
+	// increments it, but our write may have picked a random salt if it had to wait for
+	// another program's checkpoint.
 	restarted := now.salt != s.position.salt
-	// A full log triggers a checkpoint, which leaves no trace in the index if it fails
-	// halfway.
+	// Also assume a checkpoint if the log is full. That triggers one, and if it fails
+	// halfway it changes the main file without a trace in the -shm file.
 	checkpointed := restarted || now.checkpointedSince(s.position) || int(now.frames) >= logPages
 	return s.advance(now, restarted, checkpointed)
 }
 
-// advance returns the set at a later log position. It accepts only the file changes
-// that a log restart or a checkpoint explains; detectTampering still reports any
-// others.
+// advance returns the file states to expect once the write-ahead log has reached a
+// later position. It takes over only those changes on disk that a log restart or a
+// checkpoint explains, so that detectTampering still reports any others.
 func (s *fileSet) advance(to logPosition, restarted, checkpointed bool) *fileSet {
 	if to.rewoundSince(s.position) {
 		return s
@@ -155,7 +159,7 @@ func (s *fileSet) advance(to logPosition, restarted, checkpointed bool) *fileSet
 	} else {
 		accept(walFile, min(s.states[walFile].size, walKeepBytes))
 	}
-	if next.states[walFile].size > s.states[walFile].size { // the index grows only when the log does
+	if next.states[walFile].size > s.states[walFile].size { // the -shm file grows only when the log does
 		accept(shmFile, s.states[shmFile].size)
 	}
 	return &next

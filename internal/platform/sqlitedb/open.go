@@ -46,16 +46,17 @@ func open(ctx context.Context, o Options) (*DB, error) {
 	}
 	c, err := db.openWriter(ctx)
 	if err != nil {
-		db.stop() // there is no connection to close yet
+		db.stop() // not db.Close, which would wait for a write connection
 		return nil, err
 	}
 	db.writer <- c
 	return db, nil
 }
 
-// prepareFile creates the file, if allowed, with the mode that SQLite later copies to
-// the -wal and -shm files. It never opens an existing file, because closing any
-// descriptor would drop the POSIX locks of all this process's connections to it.
+// prepareFile creates the file unless o.Existing is set. It gives it o.Mode, which
+// SQLite later copies to the -wal and -shm files. It never opens an existing file,
+// because closing any descriptor of a file drops all of this process's POSIX locks on
+// it.
 func prepareFile(o Options) error {
 	if !o.Existing {
 		f, err := os.OpenFile(o.Path, os.O_RDWR|os.O_CREATE|os.O_EXCL, o.Mode)
@@ -112,7 +113,7 @@ func (db *DB) setUpWriter(ctx context.Context, c *Conn) error {
 	if err := db.checkOwner(c); err != nil {
 		return classify(wait, err)
 	}
-	// Use ctx, since a migration may take longer than BusyTimeout.
+	// Use ctx instead of wait, since a migration may take longer than BusyTimeout.
 	schema := sqlitemigration.Schema{Migrations: db.o.Migrations, AppID: db.o.AppID}
 	if err := sqlitemigration.Migrate(ctx, c, schema); err != nil {
 		return classify(ctx, err)

@@ -145,7 +145,7 @@ func TestOpen_BrokenMigrationLeavesTheOldSchema(t *testing.T) {
 		t.Fatal("opened", db.Close())
 	}
 	o.Existing = true
-	db = mustOpen(t, o) // still version 1
+	db = mustOpen(t, o) // succeeds only if the schema is still at version 1
 	err = db.Read(t.Context(), func(c *Conn) error { return Exec(c, `SELECT * FROM half`) })
 	if err == nil {
 		t.Error("a failed migration wasn't rolled back")

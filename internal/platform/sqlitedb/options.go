@@ -85,9 +85,9 @@ type Options struct {
 	// BusyTimeout is how long a write waits for another process. 0 means 5 s.
 	BusyTimeout time.Duration
 
-	// Existing forbids creating and migrating the database: the file must exist and
-	// have run exactly these migrations. Set it to open a database that another process
-	// owns.
+	// Existing forbids creating and migrating the database: the file must exist, and
+	// exactly the scripts in Migrations must have been applied to it. Set it to open a
+	// database that another process owns.
 	Existing bool
 
 	// ReadOnly implies Existing and makes Write fail with ErrReadOnly.

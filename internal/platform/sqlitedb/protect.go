@@ -23,17 +23,18 @@ const checkInterval = 250 * time.Millisecond
 // Protection configures [DB.Protect].
 type Protection struct {
 	Log    *slog.Logger
-	Health *status.Board // receives a condition while a rebuild fails; may be nil
+	Health *status.Board // gets a health condition while rebuilding fails; may be nil
 
-	// Refill is called when data may have been lost because a file was overwritten in
-	// place. It should restore that data in the new database at path, which isn't in
-	// use yet. The file is a valid but possibly outdated copy, or missing if nothing
-	// could be saved. Reads and writes wait meanwhile.
+	// Refill is called during a rebuild if data may have been lost because a file was
+	// overwritten in place. It should restore that data in the new database at path,
+	// which isn't in use yet. That file is a valid but possibly outdated copy; it
+	// doesn't exist if nothing could be saved. Reads and writes wait until Refill
+	// returns.
 	Refill func(ctx context.Context, path string) error
 }
 
-// protector holds the state of Protect. All fields except files are guarded by holding
-// the write connection.
+// protector holds the state of Protect. Only the goroutine that holds the write
+// connection may access its fields, except for files.
 type protector struct {
 	Protection
 	files atomic.Pointer[fileSet]
@@ -42,7 +43,7 @@ type protector struct {
 	failing  logging.Recurring
 	failure  error
 	failedAt time.Time
-	lossy    bool // the failed rebuild found overwritten content
+	lossy    bool // the last, failed rebuild found that data may have been lost
 }
 
 // Protect lets the database survive when another program deletes, replaces or
@@ -69,7 +70,7 @@ func (db *DB) Protect(ctx context.Context, o Protection) error {
 
 // adopt records the files that the write connection c has open.
 func (p *protector) adopt(path string, c *Conn) error {
-	if _, err := pragmaInt(c, "schema_version"); err != nil { // the first read creates the log
+	if _, err := pragmaInt(c, "schema_version"); err != nil { // read once, so that SQLite creates the -wal and -shm files
 		return err
 	}
 	mode, err := selectStrings(c, "PRAGMA journal_mode")
@@ -92,9 +93,9 @@ func (p *protector) adopt(path string, c *Conn) error {
 		files.position = files.readPosition()
 	}
 	if files.hasLog() && files.states[mainFile].size < writerCacheKiB<<10 {
-		// Load the database into SQLite's page cache, which keeps the data if the file
-		// is overwritten.
-		_ = checkStructure(c, "quick_check") // any corruption is reported when the page is used
+		// Read the whole database into SQLite's page cache, so that the data can be
+		// rescued if the file is overwritten.
+		_ = checkStructure(c, "quick_check") // ignore the error: a later query will report any corruption
 	}
 	p.files.Store(files)
 	return nil
@@ -108,7 +109,7 @@ func (db *DB) watch() {
 		case <-db.closing.Done():
 			return
 		case <-tick.C:
-			_ = db.checkFiles(db.closing) // repair logs errors
+			_ = db.checkFiles(db.closing) // ignore the error: db.repair has logged it
 		}
 	}
 }

@@ -31,8 +31,8 @@ func (l logLines) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// protected opens a protected database with one row in the main file and one in the
-// write-ahead log.
+// protected opens a database and calls Protect on it. The database has one row in the
+// main file and one in the write-ahead log.
 func protected(t *testing.T, board *status.Board) (*DB, logLines) {
 	t.Helper()
 	o := testOptions(t)
@@ -148,8 +148,9 @@ func TestProtect_CheckpointOfAnotherProgram(t *testing.T) {
 	}
 }
 
-// TestProtect_LogRewound checks that restoring a recent copy with cp -a is detected,
-// although the file sizes and the main file's mtime don't change.
+// TestProtect_LogRewound checks that Protect notices when someone restores a recent
+// copy of the files with "cp -a". That changes neither the file sizes nor the main
+// file's mtime.
 func TestProtect_LogRewound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, log := protected(t, nil)

@@ -15,8 +15,9 @@ import (
 // dirMode is the mode of a recreated database directory.
 const dirMode = 0o770
 
-// rebuild is one attempt to replace tampered files with a copy made through the write
-// connection. A deleted file remains readable while that connection is open.
+// rebuild is one attempt to replace deleted or overwritten database files. It copies
+// the data out through the write connection, which can still read a deleted file as
+// long as it stays open.
 type rebuild struct {
 	db      *DB
 	p       *protector
@@ -24,16 +25,17 @@ type rebuild struct {
 	path    string // path of the main file
 
 	lossy bool   // the copy may be missing data
-	aside string // where the other program's file was moved, if anywhere
+	aside string // new path of the file that another program put there; "" if none
 }
 
-// run rebuilds the files, closes old and returns a write connection to the new files.
-// After an error, old is still open.
+// run rebuilds the files, closes the write connection old, and returns a write
+// connection to the new files. After an error, old is still open.
 func (r *rebuild) run(ctx context.Context, old *Conn) (*Conn, error) {
 	r.lossy = r.lossy || slices.Contains(r.changes[:], overwritten)
 	if r.changes[shmFile] == overwritten {
-		// Restore the file's size, since accessing a mapping beyond the end of its file
-		// kills the process. SQLite recovers a zeroed index from the log.
+		// Restore the size of the -shm file. It is memory-mapped, and accessing a
+		// mapping beyond the end of its file kills the process. SQLite rebuilds the
+		// zeroed content from the write-ahead log.
 		shm := r.p.files.Load().states[shmFile]
 		if err := os.Truncate(shm.path, shm.size); err != nil {
 			return nil, err
@@ -67,11 +69,11 @@ func (r *rebuild) run(ctx context.Context, old *Conn) (*Conn, error) {
 	if err := r.p.adopt(r.db.o.Path, fresh); err != nil {
 		return nil, errors.Join(err, fresh.Close())
 	}
-	// Closing is safe: SQLite notices that the old file has moved and doesn't touch the
-	// new log.
+	// Closing the old connections is safe: SQLite notices that their file has moved,
+	// and doesn't touch the new write-ahead log.
 	for _, c := range append([]*Conn{old}, readers...) {
 		if c != nil {
-			_ = c.Close() // the copy already has all their data
+			_ = c.Close() // ignore the error: the copy already has all their data
 		}
 	}
 	clear(readers)
@@ -148,12 +150,13 @@ func verifyCopy(path string) error {
 	return checkStructure(c, "integrity_check")
 }
 
-// install moves the copy into place. It first removes a log that doesn't match the
-// copy, so that SQLite can't apply that log after a crash.
+// install moves the copy into place. If the existing write-ahead log doesn't belong to
+// the copy, install removes it first, so that SQLite can't apply it to the copy after a
+// crash.
 func (r *rebuild) install(copied string) error {
 	r.changes, _ = r.p.files.Load().detectTampering() // a file may have appeared during the copy
 	aside := r.path + ".overwritten"
-	if slices.Contains(r.changes[:], replaced) { // may be the user's only copy, so use a unique name
+	if slices.Contains(r.changes[:], replaced) { // the new file may be the user's only copy, so keep it under a unique name
 		aside = r.path + time.Now().UTC().Format(".replaced-20060102T150405.000Z")
 	}
 	var err error

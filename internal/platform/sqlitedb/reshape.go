@@ -10,15 +10,16 @@ import (
 // oldPrefix is prepended to the names of the old tables while Reshape runs.
 const oldPrefix = "before_upgrade_"
 
-// Conversion returns the SQL expression that computes a new column, given as
-// "table.column", from a row of the old table, whose columns are old. Returning ""
-// selects the old column of the same name, or the default value if there is none.
+// Conversion returns the SQL expression that computes a column of the new schema from a
+// row of the old table. column is "table.column", and old lists the old table's
+// columns. Returning "" selects the old column of the same name, or the default value
+// if there is none.
 type Conversion func(column string, old []string) string
 
-// Reshape converts a database with any earlier schema to the schema that statements
-// create, and copies the rows over. It returns the number of rows dropped for violating
-// a new constraint. Tables that aren't in the new schema are kept, without their
-// indexes and triggers. Call it in a transaction, with Options.NoForeignKeys set.
+// Reshape converts a database with any earlier schema to a new schema, given as CREATE
+// statements, and copies the rows over. It returns the number of rows dropped for
+// violating a new constraint. Tables that aren't in the new schema are kept, without
+// their indexes and triggers. Call it in a transaction, with Options.NoForeignKeys set.
 func Reshape(c *Conn, statements []string, convert Conversion) (dropped int, err error) {
 	// Without this, renaming a table would also rewrite the references and views that
 	// name it.

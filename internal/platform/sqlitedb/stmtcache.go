@@ -80,7 +80,8 @@ func (r *StmtCache) prune() {
 	}
 }
 
-// drop frees the prepared statement for query. A query that doesn't compile has none.
+// drop frees the prepared statement for query. It does nothing if the query is invalid,
+// since no statement was cached then.
 func drop(c *Conn, query string) {
 	if s, err := c.Prepare(query); err == nil {
 		_ = s.Finalize() //nolint:misspell // the library's spelling; the error is that of its last run

@@ -15,8 +15,9 @@ const (
 	checkpointLockOffset = 121
 )
 
-// maxRestarts is the most log restarts expected between two checks. A salt that differs
-// by more belongs to an earlier or unrelated log.
+// maxRestarts is how often the write-ahead log can plausibly restart between two checks
+// of the files. Each restart increments the log's salt, so a salt that differs by more
+// than this belongs to an earlier or unrelated log.
 const maxRestarts = 1 << 16
 
 // logPosition is a position in the write-ahead log, as shared by all processes.
@@ -26,8 +27,8 @@ type logPosition struct {
 	backfilled uint32 // frames that checkpoints have copied into the main file
 }
 
-// readPosition returns the current position, or the recorded one if the index is
-// unreadable.
+// readPosition reads the current log position from the -shm file. It returns s.position
+// if that file is unreadable.
 func (s *fileSet) readPosition() logPosition {
 	var head [backfilledOffset + 4]byte
 	if _, err := s.index.ReadAt(head[:], 0); err != nil {
@@ -40,7 +41,8 @@ func (s *fileSet) readPosition() logPosition {
 	}
 }
 
-// rewoundSince reports whether commits have vanished from the log.
+// rewoundSince reports whether commits have vanished from the write-ahead log since the
+// earlier position.
 func (p logPosition) rewoundSince(was logPosition) bool {
 	return p.salt == was.salt && p.frames < was.frames
 }
@@ -54,14 +56,14 @@ func (p logPosition) checkpointedSince(was logPosition) bool {
 	switch p.salt - was.salt {
 	case 0:
 		return p.backfilled > was.backfilled
-	case 1: // a log restarts only after all its frames were copied
+	case 1: // one restart, which happens only after a complete checkpoint
 		return p.backfilled > 0 || was.backfilled < was.frames
 	}
 	return p.restartedSince(was)
 }
 
-// checkpointRunning reports whether another process holds the checkpoint lock of the
-// index.
+// checkpointRunning reports whether another process holds the checkpoint lock in the
+// -shm file.
 func checkpointRunning(index *os.File) bool {
 	lock := unix.Flock_t{Type: unix.F_WRLCK, Start: checkpointLockOffset, Len: 1}
 	return unix.FcntlFlock(index.Fd(), unix.F_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
