@@ -19,7 +19,7 @@ type AnalysisStatus struct {
 
 	stats     service.Statistics
 	ruleset   service.RulesetState
-	sightings map[string]uint64 // events sent to the master or dropped; nil unless we correlate via it
+	sightings map[string]uint64 // counts of events forwarded for cluster-wide correlation; may be nil
 }
 
 // EventStatus holds the counters of the embedded analysis service since it started.

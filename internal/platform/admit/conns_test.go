@@ -16,7 +16,7 @@ func TestConns_Property(t *testing.T) {
 		reported := 0
 		table := Conns[int]{OnLen: func(n int) { reported = n }}
 		usable := map[int]bool{} // all open connections; false once evicted
-		var idle []int           // oldest first
+		var idle []int           // idle connections, oldest first
 		dropIdle := func(c int) { idle = slices.DeleteFunc(idle, func(x int) bool { return x == c }) }
 		for range rapid.IntRange(1, 80).Draw(r, "steps") {
 			c := rapid.IntRange(1, 6).Draw(r, "conn")

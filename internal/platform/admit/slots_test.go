@@ -13,8 +13,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// For any sequence of requests, releases and cancellations, the limits hold, no request
-// waits that could run, and no state is left at the end.
+// For any sequence of requests, releases and cancellations, the limits are respected,
+// no request waits while it could run, and no state is left at the end.
 func TestSlots_Property(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		q := NewSlots[string](SlotsConfig{
@@ -172,7 +172,7 @@ func TestSlots_MaxWait(t *testing.T) {
 	})
 }
 
-// A request that is cancelled just as it gets a slot passes the slot on.
+// If a request is cancelled just as it gets a slot, the slot goes to the next request.
 func TestSlots_CancelAfterGrant(t *testing.T) {
 	q := NewSlots[int](SlotsConfig{Total: 1, PerClient: 1})
 	release, err := q.Acquire(t.Context(), 1, "")

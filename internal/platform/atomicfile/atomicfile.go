@@ -17,13 +17,14 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Keep is a UID or GID that preserves the owner or group of the replaced file, if the
-// process is permitted to. Otherwise the file belongs to the process.
+// Keep, given as Options.UID or Options.GID, preserves the owner or group of the file
+// being replaced. If the process isn't permitted to do that, the new file belongs to
+// the process.
 const Keep = -1
 
 // Options sets the mode, owner and durability of a file.
 type Options struct {
-	Mode     fs.FileMode // permission bits, regardless of the umask; 0 keeps the old file's, or 0600 for a new file
+	Mode     fs.FileMode // not affected by the umask; 0 keeps the old mode, or 0600 if new
 	UID, GID int         // owner and group, or Keep
 	Sync     bool        // sync the file and its directory before returning
 }
@@ -121,7 +122,8 @@ func create(root confine.Dir, name string) (file *os.File, temporary string, err
 const (
 	prefix = "."
 	suffix = ".tmp~"
-	// randomSize is the number of random characters in a temporary name: 60 bits.
+	// randomSize is the number of random characters in a temporary name. They provide
+	// 60 bits of randomness.
 	randomSize = 12
 	maxName    = 255
 )
@@ -136,9 +138,9 @@ func temporaryName(base string) string {
 	return prefix + base + "." + rand.Text()[:randomSize] + suffix
 }
 
-// IsTemporary reports whether base, the last element of a path, has the form of this
-// package's temporary files. Callers use it to skip or remove files that a crash has
-// left.
+// IsTemporary reports whether the file name base (without a directory) looks like one
+// of this package's temporary files. Callers use it to skip or remove files left behind
+// by a crash.
 func IsTemporary(base string) bool {
 	inner, ok := strings.CutSuffix(base, suffix)
 	if !ok || !strings.HasPrefix(inner, prefix) || len(inner) < len(prefix)+1+randomSize {

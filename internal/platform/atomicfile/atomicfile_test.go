@@ -158,7 +158,8 @@ func TestWriteFrom_FailureLeavesNoTrace(t *testing.T) {
 	}
 }
 
-// A repeated failure has the same text, without the random temporary name.
+// The same failure always gives the same error text, because the random temporary name
+// is left out.
 func TestWrite_FailuresAreAlike(t *testing.T) {
 	root, _ := openRoot(t)
 	want := "write file no/f: no such file or directory"

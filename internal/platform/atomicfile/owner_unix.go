@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// chown sets the owner and group from o. It ignores a failure to preserve them for
-// Keep, but returns a failure to set an explicit ID.
+// chown sets the file's owner and group as o specifies. Failing to set an explicit ID
+// is an error, but failing to preserve the old one (Keep) is ignored.
 func chown(file *os.File, old fs.FileInfo, o Options) error {
 	info, err := file.Stat()
 	if err != nil {
@@ -38,8 +38,8 @@ func chown(file *os.File, old fs.FileInfo, o Options) error {
 	return file.Chown(uid, gid)
 }
 
-// chownArg returns wanted if it is asked for and differs from now. Otherwise it returns
-// -1, which Chown ignores.
+// chownArg returns the ID to pass to Chown: wanted, if asked is set and wanted differs
+// from the current ID now. Otherwise it returns -1, which means no change.
 func chownArg(asked bool, wanted, now uint32) int {
 	if !asked || wanted == now {
 		return -1

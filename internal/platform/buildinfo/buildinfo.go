@@ -11,14 +11,15 @@ import (
 // devel is the version of a binary that was not built from a tagged module.
 const devel = "devel"
 
-// release is the version of a package; packaging/build sets it through the linker.
+// release is the version of a packaged build. packaging/build sets it with a linker
+// flag.
 var release string
 
 // Info describes a build. Unknown fields are empty.
 type Info struct {
 	Version  string `json:"version"`            // "v1.2.0", or "devel"
 	Revision string `json:"revision,omitempty"` // first 12 characters of the commit hash
-	Time     string `json:"time,omitempty"`     // of the commit, in RFC 3339
+	Time     string `json:"time,omitempty"`     // time of the commit, in RFC 3339 format
 	Modified bool   `json:"modified,omitempty"` // the working tree had uncommitted changes
 	Go       string `json:"go"`                 // version of the Go tool
 }

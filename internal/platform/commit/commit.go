@@ -1,9 +1,9 @@
-// Package commit implements the queue of a group commit. Many goroutines submit
+// Package commit implements a queue for group commits. Many goroutines submit
 // operations and wait. One writer goroutine takes them in batches, so that they share
-// the cost of a transaction or a sync.
+// the cost of a transaction or an fsync.
 //
-// A caller that gives up is never left in doubt: either its operation will not run, or
-// the writer has started it and the caller waits for the result.
+// A caller whose context ends always knows the outcome: either its operation will never
+// run, or the writer has already started it and the caller waits for the result.
 package commit
 
 import (
@@ -25,7 +25,8 @@ type Ticket struct {
 	done  chan struct{} // closed by Finish; nil if the operation was not submitted
 }
 
-// The states of a Ticket. It leaves waiting at most once.
+// The states of a Ticket. It moves from waiting to one of the other two, and then never
+// changes again.
 const (
 	waiting int32 = iota
 	started
@@ -42,8 +43,9 @@ func (t *Ticket) Start() bool { return t.state.CompareAndSwap(waiting, started) 
 // IsStarted reports whether the writer has claimed the operation.
 func (t *Ticket) IsStarted() bool { return t.state.Load() == started }
 
-// Finish lets the caller of the operation return. The writer calls it once, after it has
-// stored the result. For an operation that the writer made itself it does nothing.
+// Finish wakes the caller that submitted the operation. The writer calls it once, after
+// it has stored the result. It does nothing for an operation that the writer created
+// itself instead of receiving it from Submit.
 func (t *Ticket) Finish() {
 	if t.done != nil {
 		close(t.done)
@@ -63,9 +65,9 @@ type Queue[T Op] struct {
 	ended     chan struct{} // closed when the writer has returned or can no longer start
 }
 
-// New returns a queue in which size operations can wait. Submit returns errClosed once
-// the queue is closed. If the queue is full, Submit returns errFull, or waits for space
-// if errFull is nil.
+// New returns a queue with room for size waiting operations. Submit returns errClosed
+// once the queue is closed. If the queue is full, Submit returns errFull, or waits for
+// space if errFull is nil.
 func New[T Op](size int, errClosed, errFull error) *Queue[T] {
 	return &Queue[T]{
 		ops: make(chan T, size), errClosed: errClosed, errFull: errFull,
@@ -126,9 +128,10 @@ func (q *Queue[T]) enqueue(ctx context.Context, op T) error {
 // Len returns the number of operations in the queue, including abandoned ones.
 func (q *Queue[T]) Len() int { return len(q.ops) }
 
-// Run calls writer and returns its error. writer receives from Ops until Closing is
-// closed or it has its own reason to stop, and finishes every operation that it starts.
-// After it returns, waiting and later operations fail as they do after Close.
+// Run calls writer and returns its error. writer must receive operations from
+// [Queue.Ops] until [Queue.Closing] is closed or it has its own reason to stop, and
+// must finish every operation that it starts. After it returns, queued and later
+// operations fail as they do after Close.
 //
 // A queue has only one writer. A second Run returns an error, and a Run after Close
 // returns nil; neither calls writer.
@@ -149,14 +152,14 @@ func (q *Queue[T]) Ops() <-chan T { return q.ops }
 // Closing returns a channel that Close closes to stop the writer.
 func (q *Queue[T]) Closing() <-chan struct{} { return q.closing }
 
-// Fill appends the waiting operations to batch, up to a length of the queue's size. It
-// yields the processor for as long as that brings more operations, so that callers that
-// are about to submit join the same batch. Only the writer may call Fill.
+// Fill appends the waiting operations to batch, until batch is as long as the queue's
+// capacity. It keeps yielding the processor as long as more operations arrive, so that
+// callers that are about to submit join the same batch. Only the writer may call Fill.
 func (q *Queue[T]) Fill(batch []T) []T {
 	for {
 		before := len(batch)
 		runtime.Gosched()
-		for len(batch) < cap(q.ops) && len(q.ops) > 0 { // only the writer receives
+		for len(batch) < cap(q.ops) && len(q.ops) > 0 { // can't block: the writer is the only receiver
 			batch = append(batch, <-q.ops)
 		}
 		if len(batch) == before || len(batch) >= cap(q.ops) {
@@ -165,8 +168,9 @@ func (q *Queue[T]) Fill(batch []T) []T {
 	}
 }
 
-// Close stops the writer and waits until it has returned. Operations that it has not
-// started fail, and so do all later ones. Close may be called without Run, and again.
+// Close stops the writer and waits until it has returned. Operations that the writer
+// hasn't started fail, and so do all later ones. Close may be called more than once,
+// and even if Run was never called.
 func (q *Queue[T]) Close() {
 	q.closeOnce.Do(func() { close(q.closing) })
 	if !q.claimed.Swap(true) {

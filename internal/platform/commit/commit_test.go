@@ -19,7 +19,8 @@ type testOp struct {
 	ran bool
 }
 
-// submit submits a new operation in the background and waits until that blocks.
+// submit submits a new operation in a goroutine, and waits until that goroutine blocks
+// or ends.
 func submit(ctx context.Context, q *Queue[*testOp]) <-chan error {
 	result := make(chan error, 1)
 	go func() { result <- q.Submit(ctx, new(testOp)) }()
@@ -109,8 +110,8 @@ func TestRun_OnlyOnce(t *testing.T) {
 	})
 }
 
-// While callers give up and the queue closes, Submit returns nil for exactly the
-// operations that ran.
+// Even when callers cancel and the queue closes concurrently, Submit returns nil for
+// exactly those operations that ran.
 func TestSubmit_ResultMatchesEffect(t *testing.T) {
 	q := New[*testOp](8, errClosed, nil)
 	var ran, succeeded atomic.Int64
@@ -137,7 +138,7 @@ func TestSubmit_ResultMatchesEffect(t *testing.T) {
 		all.Go(func() {
 			for i, err := 0, error(nil); !errors.Is(err, errClosed); i++ {
 				ctx, cancel := context.WithCancel(t.Context())
-				if i%2 == 1 { // the other half always succeeds, which bounds the test
+				if i%2 == 1 { // cancel only half, so that enough succeed to end the test
 					all.Go(cancel)
 				}
 				op := new(testOp)

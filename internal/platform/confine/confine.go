@@ -1,8 +1,9 @@
-// Package confine restricts file names to a directory, as os.Root does, but lets an
-// operator move parts of that directory to another disk.
+// Package confine restricts file access to one directory tree, as os.Root does, but
+// lets an operator move parts of that tree to another disk.
 //
-// The first two elements of a name, such as "queue" or "etc/shared", may be symbolic
-// links to anywhere. Deeper elements, which peers and users may choose, can't escape.
+// The first two elements of a path, such as "queue" or "etc/shared", may be symbolic
+// links to anywhere. Deeper elements, which peers and users may choose, can't lead
+// outside the tree.
 package confine
 
 import (
@@ -10,8 +11,8 @@ import (
 	"os"
 )
 
-// Dir is a directory that names can't escape from. Its methods are a subset of those of
-// *os.Root, which implements Dir.
+// Dir gives access to the files below one directory and rejects paths that lead outside
+// it. Its methods are a subset of those of *os.Root, which implements Dir.
 type Dir interface {
 	Name() string
 	FS() fs.FS

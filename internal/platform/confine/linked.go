@@ -11,18 +11,20 @@ import (
 	"syscall"
 )
 
-// linkDepth is the number of leading elements of a name that may be links to anywhere.
+// linkDepth is the number of leading path elements that may be symbolic links to
+// anywhere.
 const linkDepth = 2
 
-// linked is a Dir that follows the operator's links. It resolves them in each call, so
-// a subdirectory may be moved while the Dir is open.
+// linked is a Dir that follows symbolic links in the first linkDepth path elements. It
+// resolves them on each call, so a subdirectory may be moved while the Dir is open.
 type linked struct {
 	root      *os.Root
-	path      string // absolute
-	errEscape error  // os.Root's error for a name that escapes
+	path      string // absolute path of root
+	errEscape error  // the error that os.Root returns for a path that leads outside it
 }
 
-// Open opens a directory whose first two levels may hold links to other places.
+// Open opens dir as a Dir. Entries in its first two levels may be symbolic links to
+// other places.
 func Open(dir string) (Dir, error) {
 	path, err := filepath.Abs(dir)
 	if err != nil {
@@ -32,12 +34,12 @@ func Open(dir string) (Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, escape := root.Lstat("..") // package os doesn't export this error
+	_, escape := root.Lstat("..") // provoke the escape error, which package os doesn't export
 	return &linked{root: root, path: path, errEscape: errors.Unwrap(escape)}, nil
 }
 
-// get runs op in the directory. If name escapes through a link at an allowed level, get
-// runs op again in the link's target.
+// get runs op on name within d. If name leads outside d through a symbolic link in its
+// first linkDepth elements, get runs op again with the link's target as the root.
 func get[T any](d *linked, name string, op func(*os.Root, string) (T, error)) (T, error) {
 	result, err := op(d.root, name)
 	if !errors.Is(err, d.errEscape) || !fs.ValidPath(name) {
@@ -65,14 +67,15 @@ func get[T any](d *linked, name string, op func(*os.Root, string) (T, error)) (T
 	return result, err
 }
 
-// do is get for an operation without a result.
+// do is like get, for an operation that returns only an error.
 func (d *linked) do(name string, op func(*os.Root, string) error) error {
 	_, err := get(d, name, func(root *os.Root, name string) (struct{}, error) { return struct{}{}, op(root, name) })
 	return err
 }
 
-// openTarget resolves a link and returns a root and the name of rest within it. An
-// empty rest means the link's target itself.
+// openTarget resolves a symbolic link. rest is the part of the path that follows the
+// link, and is empty for the link's target itself. openTarget returns an open root and
+// the path to use within it.
 func openTarget(link string, info fs.FileInfo, rest string) (root *os.Root, within string, err error) {
 	target, err := filepath.EvalSymlinks(link)
 	if err != nil {
@@ -84,7 +87,8 @@ func openTarget(link string, info fs.FileInfo, rest string) (root *os.Root, with
 	if err != nil {
 		return nil, "", err
 	}
-	// The service account must not be able to point root at another user's files.
+	// When running as root, don't follow an unprivileged user's link to files that
+	// someone else owns. It could be an attempt to gain access to them.
 	if os.Geteuid() == 0 && owner(info) != 0 && owner(info) != owner(targetInfo) {
 		return nil, "", fmt.Errorf("%w: the link %s and its target have different owners; if you made the link, run: chown -h root %[2]s",
 			fs.ErrPermission, link)

@@ -15,7 +15,7 @@ type Number [4]int64
 // Compare returns -1, 0 or 1 if n is below, equal to or above other.
 func (n Number) Compare(other Number) int { return slices.Compare(n[:], other[:]) }
 
-// Parse reads a text that is a dotted number and nothing else.
+// Parse parses a dotted number. It returns false if text contains anything else.
 func Parse(text string) (Number, bool) {
 	n, rest := cut(text)
 	return n, text != "" && rest == ""

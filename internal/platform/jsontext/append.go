@@ -46,7 +46,7 @@ func AppendASCII[T Text](dst []byte, s T) []byte {
 		if s = s[n:]; len(s) == 0 {
 			return append(dst, '"')
 		}
-		if s[0] == '"' { // by far the most common escape in JSON nested in a string
+		if s[0] == '"' { // fast path: the most common escape when JSON is nested in a string
 			dst, s = append(dst, '\\', '"'), s[1:]
 			continue
 		}
@@ -83,7 +83,7 @@ func AppendFloat(dst []byte, f float64) []byte {
 	switch {
 	case math.IsInf(f, 0) || math.IsNaN(f):
 		return append(dst, "null"...)
-	case f != 0 && f == math.Trunc(f) && math.Abs(f) < 1e15: // the same digits, faster; -0 keeps its sign
+	case f != 0 && f == math.Trunc(f) && math.Abs(f) < 1e15: // fast path for integers; 0 is excluded so that -0 keeps its sign
 		return strconv.AppendInt(dst, int64(f), 10)
 	}
 	start := len(dst)

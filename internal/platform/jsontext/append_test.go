@@ -56,7 +56,8 @@ func TestAppendArray(t *testing.T) {
 	}
 }
 
-// TestPlainPrefix_EveryByteAtEveryOffset covers both the word loop and the byte loop.
+// TestPlainPrefix_EveryByteAtEveryOffset covers both the loop that tests eight bytes at
+// a time and the handling of the remaining bytes.
 func TestPlainPrefix_EveryByteAtEveryOffset(t *testing.T) {
 	const length = 19
 	for _, filler := range []byte{' ', '#', ']', '~'} {

@@ -43,8 +43,8 @@ func (s *Scanner[T]) Number() T {
 	return rest[:n]
 }
 
-// numberRun returns the length of the run of number characters that comes next, or 0 if
-// the run has no digit.
+// numberRun returns the number of upcoming bytes that can occur in a number (digits,
+// signs, '.', 'e' and 'E'), or 0 if none of them is a digit. It consumes nothing.
 func (s *Scanner[T]) numberRun() int {
 	n, hasDigit := 0, false
 	for ; s.pos+n < len(s.text) || s.fill(); n++ {
@@ -117,6 +117,6 @@ func Int32(number string) int32 {
 	if n, err := strconv.ParseInt(number, 10, 32); err == nil {
 		return int32(n)
 	}
-	f, _ := strconv.ParseFloat(number, 64) // infinite if out of range
+	f, _ := strconv.ParseFloat(number, 64) // ignore the error: f is infinite if out of range, and gets clamped
 	return int32(min(max(f, math.MinInt32), math.MaxInt32))
 }

@@ -5,8 +5,9 @@ import (
 	"encoding/json"
 )
 
-// Object builds a JSON object for encoding/json whose members keep the order in which
-// they were added. Use a struct instead if all names are known. The zero value is empty.
+// Object is a JSON object that encoding/json encodes with its members in the order in
+// which they were added. Use a struct instead if all names are known in advance. The
+// zero value is empty.
 type Object struct {
 	members []member
 }
@@ -19,7 +20,8 @@ type member struct {
 // Add appends a member. The value is encoded by encoding/json.
 func (o *Object) Add(name string, value any) { o.members = append(o.members, member{name, value}) }
 
-// MarshalJSON writes the members in their order. It leaves <, > and & as they are.
+// MarshalJSON encodes the members in the order in which they were added. It doesn't
+// escape <, > and &.
 func (o *Object) MarshalJSON() ([]byte, error) {
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)

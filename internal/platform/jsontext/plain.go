@@ -28,8 +28,9 @@ func IsPlainASCII[T Text](s T) bool { return asciiPrefix(s) == len(s) }
 // PlainPrefix returns the number of bytes in s before the first quote, backslash or
 // control character.
 //
-// It tests eight bytes at a time. Masking with &^ w drops the marks of non-ASCII bytes,
-// and the lowest remaining mark is the first match.
+// It tests eight bytes at a time with [markSpecial], which sets the high bit of each
+// such byte. "&^ w" clears that bit again for non-ASCII bytes, so the lowest high bit
+// that remains belongs to the first match.
 func PlainPrefix[T Text](s T) int {
 	i := 0
 	for ; i+8 <= len(s); i += 8 {
@@ -50,8 +51,8 @@ func PlainPrefix[T Text](s T) int {
 	return i
 }
 
-// asciiPrefix is like PlainPrefix, but also stops at DEL and all higher bytes. Those
-// have their high bit set either in w or, for DEL, in w + ones.
+// asciiPrefix is like PlainPrefix, but also stops at DEL and at non-ASCII bytes. A
+// non-ASCII byte has its high bit set in w, and DEL has it set in w + ones.
 func asciiPrefix[T Text](s T) int {
 	i := 0
 	for ; i+8 <= len(s); i += 8 {
@@ -70,9 +71,10 @@ func asciiPrefix[T Text](s T) int {
 	return i
 }
 
-// markSpecial tests eight bytes at once. In each ASCII byte of w that is special, it sets
-// the high bit. A borrow can also mark another byte, but only above a true match. The
-// marks of non-ASCII bytes and all other bits are meaningless.
+// markSpecial tests the eight bytes of w at once, and sets the high bit of each that is
+// a quote, a backslash or a control character. Only the lowest such bit is reliable,
+// because a borrow in the subtraction can also set it in higher bytes. The result is
+// meaningless for non-ASCII bytes and in all other bits.
 func markSpecial(w uint64) uint64 {
 	return (w - ones*' ') | ((w ^ ones*'"') - ones) | ((w ^ ones*'\\') - ones)
 }

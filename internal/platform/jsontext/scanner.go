@@ -8,9 +8,10 @@ type Dialect uint8
 const (
 	// Strict accepts what encoding/json accepts.
 	Strict Dialect = iota
-	// Shallow is Strict, except that it leaves the inside of a token to the code that
-	// decodes it. A number is any run of digits, signs, points and exponent letters that
-	// contains a digit, and RawString and Skip don't check escapes.
+	// Shallow is like Strict, but doesn't validate the inside of a token; that is left
+	// to the code that decodes it. Any run of digits, signs, points and exponent
+	// letters counts as a number if it contains a digit. RawString and Skip don't check
+	// escapes.
 	Shallow
 	// Lenient accepts the extensions of the C library cJSON: a leading byte order mark,
 	// control characters as white space and inside strings, and numbers such as 01, 1.
@@ -21,7 +22,7 @@ const (
 // SyntaxError describes invalid input. Its text follows Python's JSONDecodeError.
 type SyntaxError struct {
 	Want   string // what was expected, such as "a value"
-	Offset int    // in bytes from the start of the input
+	Offset int    // position of the error, in bytes from the start of the input
 }
 
 func (e *SyntaxError) Error() string { return fmt.Sprintf("Expecting %s: char %d", e.Want, e.Offset) }
@@ -44,14 +45,14 @@ type Scanner[T Text] struct {
 	text    T
 	pos     int
 	dialect Dialect
-	first   bool // no comma precedes the next element
+	first   bool // the next element is the first of its object or array
 	failed  bool
 	syntax  SyntaxError // held by value, so that rejecting input allocates nothing
 	err     error       // an error other than a syntax error
 
 	// For streams only; see NewStream.
 	refill    func(unread T) (T, error)
-	discarded int // bytes of the stream before text
+	discarded int // number of stream bytes that were consumed before text
 }
 
 // NewScanner returns a scanner at the start of text.
@@ -183,7 +184,7 @@ func (s *Scanner[T]) More(closing byte) bool {
 	case s.take(','):
 		return true
 	case s.take(closing) || s.accept(closing):
-	case s.accept(','): // after white space
+	case s.accept(','): // a comma that follows white space
 		return true
 	case closing == '}':
 		s.Expected("',' or '}'")

@@ -13,7 +13,8 @@ import (
 )
 
 func TestScanner_Dialects(t *testing.T) {
-	// Each value lists the initials of the dialects that accept the key.
+	// The map goes from an input to the dialects that accept it: S for Strict, H for
+	// Shallow and L for Lenient.
 	for text, want := range map[string]string{
 		` {"a" : [1, -0.5E+3, true, false, null, "\u00e4\ud800", {}]} `: "SHL",
 
@@ -144,8 +145,9 @@ func decode[T Text](s *Scanner[T], decodeString func() T) any {
 	return json.Number(literal)
 }
 
-// FuzzScanner checks that Strict accepts the same input as encoding/json, and that every
-// dialect, in-place decoding and streams all decode valid input as encoding/json does.
+// FuzzScanner checks that Strict accepts the same input as encoding/json. It also
+// checks that valid input decodes as it does with encoding/json: in every dialect, in
+// place, and from a stream.
 func FuzzScanner(f *testing.F) {
 	for _, seed := range []string{
 		`[{"id":1,"name" :"a\u00e4\ud83d\ude00\n","x":[1,{"y":null}],"code":-1.5e3}]`, `[true,false,0,-0.0E-1]`, `01`, `1.`, `1e+`,
@@ -154,7 +156,7 @@ func FuzzScanner(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		const maxDepth = 10_000 // the limit of encoding/json
+		const maxDepth = 10_000 // encoding/json's nesting limit
 		if len(text) > maxDepth {
 			return
 		}

@@ -20,7 +20,7 @@ const (
 // scanner fails with ErrTokenTooLong.
 func NewStream(r io.Reader, maxToken int) Scanner[[]byte] {
 	buf := make([]byte, 0, min(maxToken, streamBuffer))
-	var err error // held back until the data that came with it has been scanned
+	var err error // read error, returned only after the data read with it is scanned
 	return Scanner[[]byte]{refill: func(unread []byte) ([]byte, error) {
 		if len(unread) > maxToken {
 			return unread, ErrTokenTooLong

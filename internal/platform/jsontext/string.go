@@ -63,7 +63,7 @@ func (s *Scanner[T]) AppendString(dst []byte) []byte {
 	return s.appendContent(dst)
 }
 
-// appendContent is AppendString after the opening quote.
+// appendContent is like AppendString, but starts after the opening quote.
 func (s *Scanner[T]) appendContent(dst []byte) []byte {
 	for {
 		var rest T
@@ -128,8 +128,8 @@ func unescape[T Text](dst []byte, text T, stopAtControl bool) (out []byte, rest 
 }
 
 // unescapeSimple decodes plain bytes and two-character escapes into dst, until it meets
-// anything else or dst is full. A loop without calls is much faster; see BenchmarkDecode
-// in package chunks.
+// anything else or dst is full. It is separate from unescape because a loop without
+// function calls is much faster; see BenchmarkDecode in package chunks.
 func unescapeSimple[T Text](dst []byte, text T) (read, written int) {
 	for ; uint(read) < uint(len(text)) && uint(written) < uint(len(dst)); read, written = read+1, written+1 {
 		if c := text[read]; !special[c] {
@@ -144,8 +144,8 @@ func unescapeSimple[T Text](dst []byte, text T) (read, written int) {
 	return read, written
 }
 
-// isEscape reports whether text, a backslash and at least one more byte, starts with a
-// valid escape.
+// isEscape reports whether text starts with a valid escape. text must begin with a
+// backslash and have at least two bytes.
 func isEscape[T Text](text T) bool { return unescaped[text[1]] != 0 || codeUnit(text) >= 0 }
 
 // escapedRune decodes the \uXXXX escape or surrogate pair at the start of text. The size

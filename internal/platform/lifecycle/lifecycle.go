@@ -12,8 +12,7 @@ import (
 )
 
 var (
-	// ErrEnded is returned when a task ended without an error before it was
-	// asked to.
+	// ErrEnded is returned when a task returns nil before it was asked to stop.
 	ErrEnded = errors.New("ended before it was asked to")
 	// ErrUsed is returned when a group is run a second time.
 	ErrUsed = errors.New("the group has been run already")
@@ -25,11 +24,11 @@ const slowStop = 5 * time.Second
 // Option changes how a task is treated.
 type Option int
 
-// OptionalEnd lets a task end without an error while the others go on.
+// OptionalEnd allows a task to return nil early without stopping the other tasks.
 const OptionalEnd Option = 1
 
-// Group is an ordered set of tasks. Add all of them, then Run once; it is not
-// safe for concurrent use.
+// Group is an ordered set of tasks. Add all tasks first, then call Run once. A Group is
+// not safe for concurrent use.
 type Group struct {
 	log   *slog.Logger
 	tasks []*task
@@ -43,7 +42,7 @@ type task struct {
 
 	stop context.CancelFunc
 	done chan struct{} // closed when run has returned
-	err  error         // its result, valid once done is closed
+	err  error         // the result of run, valid once done is closed
 }
 
 // New returns an empty group. It logs tasks that end early or stop slowly, unless log
@@ -124,8 +123,8 @@ func (g *Group) wait(ctx context.Context, early <-chan *task, running int) (caus
 	return nil, nil
 }
 
-// stopAll stops the tasks in reverse order and joins their errors, except that of
-// cause.
+// stopAll stops the tasks in reverse order and joins their errors. It omits the error
+// of cause, the task that ended early, which the caller already has.
 func (g *Group) stopAll(started []*task, cause *task) error {
 	var errs []error
 	for _, t := range slices.Backward(started) {
@@ -138,7 +137,8 @@ func (g *Group) stopAll(started []*task, cause *task) error {
 	return errors.Join(errs...)
 }
 
-// await waits for the task without a limit, and logs a warning every slowStop.
+// await waits for the task to stop, however long that takes, and logs a warning every
+// slowStop.
 func (g *Group) await(t *task) {
 	start := time.Now()
 	ticker := time.NewTicker(slowStop)
@@ -156,7 +156,7 @@ func (g *Group) await(t *task) {
 
 // TaskError is the error of one task of a group.
 type TaskError struct {
-	Name string // as given to Add
+	Name string // the name that was passed to Group.Add
 	Err  error
 }
 

@@ -29,8 +29,8 @@ func (d *diary) note(s string) {
 	d.notes = append(d.notes, s)
 }
 
-// task returns a task that runs until it is stopped, and then needs the given time to
-// return err.
+// task returns a task that runs until it is asked to stop, then sleeps for the duration
+// stopping and returns err.
 func (d *diary) task(name string, stopping time.Duration, err error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		<-ctx.Done()

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// tagValue and taskValue mark the two attributes that are printed in brackets. Distinct
-// types keep an ordinary attribute named "tag" or "task" from being mistaken for them.
+// tagValue and taskValue are the types of the two attributes that are printed in square
+// brackets. Having their own types keeps an ordinary attribute named "tag" or "task"
+// from being mistaken for them.
 type (
 	tagValue  string
 	taskValue string

@@ -71,7 +71,8 @@ func TestHandler_TextLine(t *testing.T) {
 	}
 }
 
-// A peer's text must not be able to start a line, hide one or close a bracket.
+// A peer's text must not be able to forge a log line, hide one, or end a bracketed
+// field early.
 func TestHandler_PreventsLogInjection(t *testing.T) {
 	const evil = "x] y\n2026/11/22 11:29:01 INFO: [Master] [Main] all well\r\x1b[2K\u202e\u2028\xff\x00"
 	for _, json := range []bool{false, true} {
@@ -227,8 +228,8 @@ func TestQuote(t *testing.T) {
 	}
 }
 
-// An attribute value must be escaped only once, and truncated at the same length as by
-// Quote.
+// An attribute value must be escaped only once, and Cut must truncate it at the same
+// length as Quote does.
 func TestCut(t *testing.T) {
 	for in, want := range map[string]string{
 		"w1": ` from=w1`, "a\nb": ` from="a\nb"`, `a\b`: ` from="a\\b"`,

@@ -38,7 +38,7 @@ func Level(debug int) slog.Level {
 // Options configures a Log.
 type Options struct {
 	Path   string         // the log file; empty for none
-	Stderr bool           // copy every line to standard error, not only lines that the file rejects
+	Stderr bool           // copy every line to stderr, not only when writing to the file fails
 	JSON   bool           // write one JSON object per line instead of text
 	Level  *slog.LevelVar // minimum level, which may change at any time; nil means info
 
@@ -185,16 +185,16 @@ func openFile(o Options) (file *os.File, boundary time.Time, err error) {
 	if statErr == nil && before.Mode().IsRegular() && before.Size() > 0 && before.ModTime().Before(last) {
 		last = before.ModTime()
 	}
-	// A symbolic link or device at this path is deliberate, so leave its mode and owner
-	// alone.
+	// If the path is a symbolic link or a device, the operator set that up on purpose,
+	// so leave its mode and owner alone.
 	if statErr != nil || before.Mode().IsRegular() {
 		setOwnership(file, 0o660, o)
 	}
 	return file, midnightAfter(last), nil
 }
 
-// setOwnership sets the file's mode and owner and ignores errors. A log that belongs to
-// another user in our group is still writable.
+// setOwnership sets the file's mode and owner. It ignores errors, because a log that
+// belongs to another user in our group can't be changed but is still writable.
 func setOwnership(file *os.File, mode os.FileMode, o Options) {
 	_ = file.Chmod(mode)
 	if o.UID >= 0 || o.GID >= 0 {
@@ -208,7 +208,7 @@ func midnightAfter(t time.Time) time.Time {
 	return time.Date(y, m, d+1, 0, 0, 0, 0, time.Local)
 }
 
-// writer serialises the lines of a handler from NewHandler.
+// writer is the output of a handler from NewHandler. It writes one line at a time.
 type writer struct {
 	mu sync.Mutex
 	w  io.Writer

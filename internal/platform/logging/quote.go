@@ -6,12 +6,12 @@ import (
 	"unicode/utf8"
 )
 
-// Limits on the parts of a line. Longer text is truncated and ends with "…". For
-// messages and values the number of omitted bytes follows.
+// Length limits for the parts of a log line. Longer text is truncated and ends with
+// "…". A truncated message or attribute value also shows how many bytes were omitted.
 const (
-	maxMessage = 64 << 10 // bytes
-	maxValue   = 8 << 10  // bytes
-	maxQuoted  = 256      // characters
+	maxMessage = 64 << 10 // bytes in a message
+	maxValue   = 8 << 10  // bytes in an attribute value
+	maxQuoted  = 256      // characters in a tag, a task or a peer's text
 )
 
 // Quote makes a peer's text safe to include in a log message. It uses Go escapes for
@@ -62,8 +62,9 @@ func appendQuoted(dst []byte, s string, limit int, special string) []byte {
 	return dst
 }
 
-// appendRune appends r, escaped unless it is printable. first is r's first byte, which
-// is escaped on its own if it is invalid UTF-8.
+// appendRune appends r, escaped unless it is printable. size and first are the length
+// and first byte of its encoding. For invalid UTF-8 it appends first as a hexadecimal
+// escape.
 func appendRune(dst []byte, r rune, size int, first byte) []byte {
 	switch {
 	case r == utf8.RuneError && size == 1:

@@ -29,8 +29,9 @@ type repetition struct {
 	count int       // occurrences since the message was last logged
 }
 
-// Fail records a failure and logs it if it is new or due again. Failures are identified
-// by msg alone, so details that vary belong in attrs.
+// Fail records a failure. It logs the failure if it is new or was last logged at least
+// ten minutes ago. Failures are identified by msg alone, so details that vary belong in
+// attrs.
 func (r *Recurring) Fail(log *slog.Logger, level slog.Level, msg string, attrs ...slog.Attr) {
 	repeated, since, due := r.note(msg, time.Now())
 	if !due {

@@ -14,10 +14,10 @@ const (
 	maxRefusals = 64
 )
 
-// Refusals logs peers' errors without letting them flood the log. It logs each distinct
-// line immediately, and then every ten minutes with a count. It tracks at most 64
-// distinct lines in that time; further lines share one counter. The zero value is ready
-// to use, and it is safe for concurrent use.
+// Refusals logs the errors that peers cause, without letting them flood the log. It
+// logs each distinct line immediately, and then every ten minutes with a count. It
+// tracks at most 64 distinct lines at a time; further lines share one counter. The zero
+// value is ready to use, and it is safe for concurrent use.
 type Refusals struct {
 	mu       sync.Mutex
 	lines    map[string]*refusal

@@ -22,8 +22,8 @@ import (
 const (
 	// retryRotation is the delay before a failed rotation is retried.
 	retryRotation = time.Minute
-	// longestWait bounds each sleep until midnight, because the wall clock may be
-	// changed.
+	// longestWait is the longest that Run sleeps before it checks the time again. It
+	// doesn't sleep straight until midnight, because the wall clock may be changed.
 	longestWait = time.Minute
 	dayFormat   = "2006-01-02"
 )
@@ -110,8 +110,9 @@ func (l *Log) moveAsideLocked() error {
 	return nil
 }
 
-// rotatedName returns an unused name next to the log, NAME.YYYY-MM-DD.NNN. It sorts
-// after the day's other uncompressed files, so that lines stay in order.
+// rotatedName returns an unused name of the form NAME.YYYY-MM-DD.NNN in the log's
+// directory. The name sorts after that day's other uncompressed files, so that lines
+// stay in order in the archive.
 func (l *Log) rotatedName(day time.Time) (string, error) {
 	waiting, err := l.rotatedFiles()
 	if err != nil {

@@ -217,7 +217,7 @@ func TestLog_NewlineAfterPartialWrite(t *testing.T) {
 	if _, err := l.file.WriteString("2026/11/22 11:2"); err != nil {
 		t.Fatal(err)
 	}
-	l.torn = true // as after a partial write to a full disk
+	l.torn = true // simulate a partial write to a full disk
 	l.Logger().Info("whole")
 	lines := strings.Split(read(t, filepath.Join(dir, "cluster.log")), "\n")
 	if len(lines) != 3 || !anyLine.MatchString(lines[1]) {

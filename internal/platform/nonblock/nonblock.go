@@ -1,9 +1,9 @@
 // Package nonblock reads and writes non-blocking descriptors with raw system calls,
 // which bypass Go's scheduler.
 //
-// An ordinary system call wakes the runtime's monitor thread if the process was idle,
-// in case the call blocks. A node that wakes for each small message spends a sixth of
-// its time on that.
+// If the process was idle, an ordinary system call wakes the runtime's monitor thread
+// (sysmon) in case the call blocks. A node that is idle between small messages spends a
+// sixth of its CPU time on those wake-ups.
 package nonblock
 
 import (

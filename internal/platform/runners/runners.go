@@ -17,8 +17,8 @@ type Pool struct {
 	all     sync.WaitGroup
 }
 
-// New returns a Pool that keeps at most idle goroutines for reuse. They exit when life
-// ends.
+// New returns a Pool. The parameter idle is the maximum number of idle goroutines that
+// it keeps for reuse. They exit when the context life ends.
 func New(life context.Context, idle int) *Pool {
 	return &Pool{life: life, next: make(chan func()), maxIdle: int32(idle)}
 }
@@ -32,7 +32,8 @@ func (r *Pool) Go(f func()) {
 	}
 }
 
-// work runs f, and then further functions until the pool has enough idle goroutines.
+// work runs f and then waits for further functions. It exits if the pool already has
+// its maximum of idle goroutines, or when the pool's context ends.
 func (r *Pool) work(f func()) {
 	for {
 		f()

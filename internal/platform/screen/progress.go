@@ -10,9 +10,9 @@ import (
 const (
 	// drawEvery is the shortest time between redraws of the bar on a terminal.
 	drawEvery = 100 * time.Millisecond
-	// printEvery is the time between progress lines without a terminal.
+	// printEvery is the time between progress lines if the output isn't a terminal.
 	printEvery = 3 * time.Second
-	// barWidth is the number of cells of the bar itself.
+	// barWidth is the width of the bar in characters, without its text.
 	barWidth = 28
 )
 
@@ -77,8 +77,9 @@ func (p *Progress) show(change func()) {
 	p.screen.Linef("%s: %s", p.what, p.state(now))
 }
 
-// Done removes the bar and prints a line with the amount and the duration. Without a
-// terminal it prints that line only if the task was long enough for progress lines.
+// Done removes the bar and prints a line with the amount and the duration. If the
+// output isn't a terminal, it prints that line only if the task took at least
+// printEvery.
 func (p *Progress) Done() {
 	if p == nil {
 		return

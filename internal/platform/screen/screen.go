@@ -22,12 +22,12 @@ const plainWidth = 80
 type Screen struct {
 	terminal bool
 	width    func() int
-	rows     func() int // of the window; nil or 0 if unknown
+	rows     func() int // returns the window's height, or 0 if unknown; may be nil
 
 	mu    sync.Mutex
 	w     io.Writer
 	live  string // the live region at the bottom, as last drawn
-	lines int    // its height in rows
+	lines int    // height of live, in rows
 }
 
 // New returns a Screen for w. It uses terminal features if w is a terminal and TERM is
@@ -75,8 +75,9 @@ func (s *Screen) Linef(format string, args ...any) {
 	s.lines = s.height(s.live)
 }
 
-// Live draws text at the bottom, in place of what Live drew before. Lines longer
-// than Width take several rows. Without a terminal nothing is drawn.
+// Live draws text in the "live region" at the bottom of the output, replacing what it
+// drew there before. Lines longer than Width take several rows. It draws nothing if the
+// output isn't a terminal.
 func (s *Screen) Live(text string) {
 	if !s.terminal {
 		return
@@ -93,10 +94,11 @@ func (s *Screen) Live(text string) {
 	s.live, s.lines = text, s.height(text)
 }
 
-// clipped is the last line of a live region that is higher than the window.
+// clipped replaces the end of a live region that is taller than the window.
 const clipped = "Enlarge the window to see the rest.\n"
 
-// clip shortens a region to the window, because rows that scroll out can't be erased.
+// clip truncates text to the window's height, because rows that have scrolled out of
+// view can't be erased on the next redraw.
 func (s *Screen) clip(text string) string {
 	if s.rows == nil || s.rows() <= 0 || s.height(text) < s.rows() {
 		return text
@@ -148,8 +150,8 @@ func (s *Screen) write(text string) {
 	_, _ = io.WriteString(s.w, text)
 }
 
-// clean replaces control characters with '?', because names and reasons come from other
-// machines and must not control the terminal.
+// clean replaces control characters with '?'. The text may come from other machines,
+// which must not be able to send escape sequences to the terminal.
 func clean(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '\n' || unicode.IsPrint(r) {

@@ -16,8 +16,9 @@ type Column struct {
 }
 
 const (
-	padding = 2 // blanks around a cell
-	// narrowest is the width below which cells aren't wrapped. An IPv4 address fits.
+	padding = 2 // total number of spaces around a cell
+	// narrowest is the minimum width to which a column is narrowed by wrapping its
+	// cells. An IPv4 address fits in it.
 	narrowest = 15
 )
 
@@ -28,12 +29,14 @@ type column struct {
 	width int
 }
 
-// Table lays rows out under their titles. The result ends with a line break.
+// Table formats rows as a table with column titles. The result ends with a line break.
 //
-// With a width of 0, each row is one complete line, and the columns move closer together
-// if the table then fits 80 columns. Otherwise Table takes these steps until no line is
-// longer: it wraps titles, leaves out optional columns and says so,
-// wraps the widest cells, and moves the last columns to a second table. It never cuts a cell.
+// If width is 0, each row is one line, however long. The columns are moved closer
+// together if that makes the table fit in 80 characters.
+//
+// Otherwise Table takes these steps, in order, until no line is longer than width: it
+// wraps the titles, omits optional columns (and adds a note), wraps the widest cells,
+// and moves the last columns to a second table. It never truncates a cell.
 func Table(columns []Column, rows [][]string, width int) string {
 	all := make([]column, len(columns))
 	for i, c := range columns {
@@ -80,7 +83,8 @@ func fit(columns []column, width int) string {
 	return fit(columns[:n], width) + "\n" + fit(slices.Concat(columns[:1], columns[n:]), width)
 }
 
-// narrow returns the columns with the widest ones reduced until all fit, if possible.
+// narrow returns a copy of columns in which the widest are narrowed until the table
+// fits in width, as far as that is possible.
 func narrow(columns []column, width int) []column {
 	columns = slices.Clone(columns)
 	for limit := width; limit >= narrowest && lineWidth(columns) > width; limit-- {
@@ -105,7 +109,8 @@ func widest(texts ...string) (width int) {
 	return width
 }
 
-// wrap breaks a text into lines: at a blank, else after punctuation, else anywhere.
+// wrap breaks s into lines of at most width characters. It prefers to break at a space,
+// then after punctuation, and otherwise breaks anywhere.
 func wrap(s string, width int) string {
 	var b strings.Builder
 	for len(s) > width && widest(s) > width {
@@ -130,7 +135,8 @@ func wrap(s string, width int) string {
 	return b.String() + s
 }
 
-// render writes each cell between a blank and the margin.
+// render draws the table. Each cell has one space on its left and the string margin on
+// its right.
 func render(columns []column, margin string) string {
 	t := table.NewWriter()
 	style := table.StyleLight

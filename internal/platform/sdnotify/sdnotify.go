@@ -13,7 +13,7 @@ import (
 // ErrAddress is returned when NOTIFY_SOCKET names no Unix socket.
 var ErrAddress = errors.New("NOTIFY_SOCKET is neither an absolute path nor an abstract name")
 
-// timeout bounds the wait for a service manager that does not read.
+// timeout limits how long a notification may block if systemd isn't reading its socket.
 const timeout = time.Second
 
 // Ready reports that the service has started.

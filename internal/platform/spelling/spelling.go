@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// maxSuggestions is the number of names that Closest returns at most.
+// maxSuggestions is the maximum number of names that Closest returns.
 const maxSuggestions = 3
 
 // Closest returns the known names that are nearest to word, in alphabetical order. It
@@ -15,7 +15,7 @@ const maxSuggestions = 3
 func Closest(word string, known []string) []string {
 	word = strings.ToLower(word)
 	allowed := min((len(word)+1)/3, 2)
-	best := allowed + 1 // the rank of a name that only begins with word
+	best := allowed + 1 // a name that merely has word as a prefix ranks worst
 	var found []string
 	for _, name := range known {
 		lower := strings.ToLower(name)
@@ -33,11 +33,11 @@ func Closest(word string, known []string) []string {
 	return found[:min(len(found), maxSuggestions)]
 }
 
-// Suggest returns "; did you mean NAME?" for the end of an error message, or "" if
-// no known name is near word.
+// Suggest returns "; did you mean NAME?" to append to an error message, or "" if no
+// known name is similar to word.
 func Suggest(word string, known []string) string { return Question(Closest(word, known)) }
 
-// Question returns "; did you mean A or B?", or "" without names.
+// Question returns "; did you mean A or B?", or "" if names is empty.
 func Question(names []string) string {
 	if len(names) == 0 {
 		return ""
@@ -45,8 +45,9 @@ func Question(names []string) string {
 	return "; did you mean " + strings.Join(names, " or ") + "?"
 }
 
-// Distance counts the bytes to insert, delete, replace or swap with a neighbour to
-// turn a into b. It returns limit+1 for every distance above limit.
+// Distance returns the edit distance between a and b: the number of bytes to insert,
+// delete, replace or swap with a neighbour. It returns limit+1 for any distance above
+// limit.
 func Distance(a, b string, limit int) int {
 	for a != "" && b != "" && a[0] == b[0] {
 		a, b = a[1:], b[1:]

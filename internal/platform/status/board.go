@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Severity is the importance of a condition.
+// Severity says how serious a [Condition] is.
 type Severity int
 
 const (
@@ -48,7 +48,8 @@ func (s *Severity) UnmarshalJSON(data []byte) error {
 	return fmt.Errorf("read severity: unknown value %q", word)
 }
 
-// maxConditions bounds a Board, because the name of a condition may come from a peer.
+// maxConditions is the maximum number of conditions on a Board. The limit is needed
+// because a condition's name may come from a peer.
 const maxConditions = 256
 
 // Condition is a named problem that needs an operator's attention.
@@ -70,8 +71,8 @@ func (list Conditions) Measure(m Samples) {
 	}
 }
 
-// Board holds the current conditions of one node. It is safe for concurrent use. A nil
-// *Board discards all conditions.
+// Board holds a node's current health problems, each as a [Condition]. It is safe for
+// concurrent use. A nil *Board discards all conditions.
 type Board struct {
 	mu         sync.Mutex
 	conditions map[string]Condition
@@ -82,9 +83,9 @@ func NewBoard() *Board {
 	return &Board{conditions: make(map[string]Condition)}
 }
 
-// Raise adds a condition, or updates it and keeps its Since. A full board (256
-// conditions) ignores new warnings, and drops its newest warning to make room for a
-// critical condition.
+// Raise adds a condition. If one with this name exists, Raise updates it but keeps its
+// Since time. A full board (256 conditions) ignores new warnings, and drops its newest
+// warning to make room for a critical condition.
 func (b *Board) Raise(name string, severity Severity, detail, remedy string) {
 	if b == nil {
 		return
@@ -100,8 +101,8 @@ func (b *Board) Raise(name string, severity Severity, detail, remedy string) {
 	b.conditions[name] = Condition{Name: name, Detail: detail, Remedy: remedy, Severity: severity, Since: since}
 }
 
-// makeRoomLocked drops the newest warning if severity is critical, and reports whether
-// it did.
+// makeRoomLocked makes room for a new condition of the given severity, and reports
+// whether it did. It drops the newest warning, but only for a critical condition.
 func (b *Board) makeRoomLocked(severity Severity) bool {
 	if severity < Critical {
 		return false

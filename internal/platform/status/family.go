@@ -8,7 +8,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// overflowValue replaces the values of a label beyond its bound.
+// overflowValue is recorded in place of a new label value once the label has its
+// maximum number of distinct values.
 const overflowValue = "other"
 
 type labelValues [maxLabels]string
@@ -19,11 +20,12 @@ type family struct {
 	vec    *prometheus.MetricVec
 
 	mu     sync.RWMutex
-	values [maxLabels]map[string]bool // of each label, without overflowValue
+	values [maxLabels]map[string]bool // the distinct values of each label, excluding overflowValue
 	series map[labelValues]prometheus.Metric
 }
 
-// newFamily creates the family with the series that exist from the start.
+// newFamily creates the family for m, including the series that are exported before
+// anything is recorded.
 func newFamily(namespace string, m *metric) *family {
 	f := &family{labels: m.labels, series: make(map[labelValues]prometheus.Metric)}
 	names := make([]string, len(m.labels))

@@ -23,7 +23,7 @@ func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-		_, _ = io.WriteString(w, index) // the client may have disconnected
+		_, _ = io.WriteString(w, index) // ignore the error: the client may have disconnected
 	})
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		r := s.report()
@@ -76,5 +76,5 @@ func (s *Server) writeJSON(w http.ResponseWriter, v any, good bool) {
 	if !good {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}
-	_, _ = w.Write(append(body, '\n')) // the client may have disconnected
+	_, _ = w.Write(append(body, '\n')) // ignore the error: the client may have disconnected
 }

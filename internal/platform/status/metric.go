@@ -3,9 +3,10 @@ package status
 import "github.com/prometheus/client_golang/prometheus"
 
 const (
-	// maxLabels is the number of labels that a declared metric can have.
+	// maxLabels is the maximum number of labels of a declared metric.
 	maxLabels = 2
-	// defaultMaxValues is the number of values that a label can have unless Label.Max sets it.
+	// defaultMaxValues is the maximum number of distinct values of a label, unless
+	// [Label.Max] changes it.
 	defaultMaxValues = 64
 )
 
@@ -64,23 +65,25 @@ func (s *MetricSet) add(m *metric) *metric {
 	return m
 }
 
-// Label declares a label of a metric. A label has a bounded number of values, so that no peer
-// can make a Registry grow; further values are recorded as "other".
+// Label declares a label of a metric. The number of its distinct values is limited, so
+// that a peer can't make a Registry grow without bound. Further values are recorded as
+// "other".
 type Label struct {
 	name      string
 	initial   []string
 	maxValues int
 }
 
-// By returns a label with at most 64 values. If it is a metric's only label, the series of
-// the initial values exist from the start.
+// By returns a label with at most 64 distinct values. If it is a metric's only label, a
+// series for each of the initial values is exported before anything is recorded.
 func By(name string, initial ...string) Label { return Label{name, initial, defaultMaxValues} }
 
-// Max returns l with room for n values.
+// Max returns a copy of l that allows up to n distinct values.
 func (l Label) Max(n int) Label {
 	l.maxValues = n
 	return l
 }
 
-// QueueDepth is shared by all components that have a queue, each under a name of its own.
+// QueueDepth is the gauge for queue lengths. All components share it, each with its own
+// value of the "queue" label.
 var QueueDepth = new(MetricSet).Gauge("queue_depth", "Items waiting in a queue.", By("queue").Max(1024))

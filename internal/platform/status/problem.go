@@ -27,7 +27,7 @@ type Tracker struct {
 	problem Problem
 }
 
-// Record records the result of one attempt. A nil err ends the problem.
+// Record records the result of one attempt. A nil err clears the problem.
 func (t *Tracker) Record(err error) {
 	if err == nil {
 		t.Clear()
@@ -48,7 +48,7 @@ func (t *Tracker) Fail(text, remedy string, err error) {
 	p.Last, p.Text, p.Remedy, p.Err = now, text, remedy, err
 }
 
-// Clear ends the problem.
+// Clear forgets all recorded failures.
 func (t *Tracker) Clear() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

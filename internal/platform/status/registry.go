@@ -10,12 +10,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// Registry holds the values of metrics and the published components. It is safe for
-// concurrent use. A nil *Registry discards everything that is recorded in it.
+// Registry holds the values of metrics, and the components that were added with
+// [Publish]. It is safe for concurrent use. A nil *Registry discards everything that is
+// recorded in it.
 type Registry struct {
 	namespace string
 	gatherer  *prometheus.Registry
-	families  sync.Map // *metric to *family
+	families  sync.Map // maps *metric to *family
 
 	mu         sync.Mutex // guards components and additions to families
 	components []component
@@ -30,8 +31,9 @@ func NewRegistry(namespace string) *Registry {
 	return r
 }
 
-// Declare makes the metrics of the sets appear with the value zero. Otherwise a metric appears
-// when it is first recorded. It panics if two metrics have the same name.
+// Declare exports the metrics of the given sets with the value zero. An undeclared
+// metric appears only when it is first recorded. Declare panics if two metrics have the
+// same name.
 func (r *Registry) Declare(sets ...*MetricSet) {
 	for _, set := range sets {
 		for _, m := range set.metrics {
@@ -55,7 +57,8 @@ func (r *Registry) family(m *metric) *family {
 	return f.(*family)
 }
 
-// series returns a series of m, as the type that its handle guarantees.
+// series returns the series of m that has the given label values. T must match the kind
+// of m; the types Counter, Gauge and Histogram ensure that.
 func series[T any](r *Registry, m *metric, labels []string) T {
 	return r.family(m).get(labels).(T)
 }
@@ -91,8 +94,8 @@ func (r *Registry) Observe(h Histogram, d time.Duration) {
 	}
 }
 
-// Delete removes the series of a gauge whose first label has the value, which makes room for
-// another value.
+// Delete removes every series of g whose first label equals value. That frees one of
+// the label's limited number of values.
 func (r *Registry) Delete(g Gauge, value string) {
 	if r != nil {
 		r.family(g.metric).delete(value)

@@ -22,13 +22,14 @@ const (
 // /readyz for supervisors, and /status for tools. It is read-only and has no authentication.
 // All fields are optional.
 type Server struct {
-	Registry *Registry   // answers /metrics and /status
-	Board    *Board      // the conditions in /healthz and /readyz
+	Registry *Registry   // source of /metrics and /status
+	Board    *Board      // source of the conditions in /healthz and /readyz
 	Ready    func() bool // nil means always ready
 	Log      *slog.Logger
 }
 
-// Listen opens a TCP address of the form HOST:PORT for Serve.
+// Listen opens a TCP listener on an address of the form HOST:PORT, to be passed to
+// Serve.
 func (s *Server) Listen(ctx context.Context, address string) (net.Listener, error) {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 	if err != nil {

@@ -10,16 +10,16 @@ import (
 
 type component struct {
 	name string
-	typ  reflect.Type // of its snapshots
+	typ  reflect.Type // the type that read returns
 	read func() any
 }
 
-// Publish adds a component to r. snapshot returns the component's current state; it is called
-// on demand, possibly from several goroutines at once.
+// Publish adds a component to r. snapshot returns the component's current state; it is
+// called on demand, possibly from several goroutines at once.
 //
-// In the JSON of r the snapshot is the member called name. If name is empty, the snapshot must
-// be an object, and its members become members of r's. A snapshot that encodes as null is
-// left out.
+// When r is encoded as JSON, the snapshot appears under the key name. If name is empty,
+// the snapshot must be an object, and its fields are merged into the top-level object.
+// A snapshot that encodes as null is left out.
 func Publish[T any](r *Registry, name string, snapshot func() T) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -32,11 +32,12 @@ func (r *Registry) published() []component {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.components // only ever appended to
+	return r.components // safe to share: the slice is only ever appended to
 }
 
-// Snapshots returns the current snapshots whose type implements the interface I, in the order
-// of publication. It doesn't read the other components.
+// Snapshots returns the current snapshot of each component whose snapshot type
+// implements the interface I, in the order in which they were published. It doesn't
+// read the other components.
 func Snapshots[I any](r *Registry) (snapshots []I) {
 	for _, c := range r.published() {
 		if !c.typ.Implements(reflect.TypeFor[I]()) {
@@ -72,14 +73,15 @@ func (r *Registry) MarshalJSON() ([]byte, error) {
 	return append(object, '}'), nil
 }
 
-// Measurer is a snapshot that has metrics. They are read at each scrape, so a component that
-// counts anyway pays nothing extra for them.
+// Measurer is implemented by a snapshot that provides metrics. They are read at each
+// scrape, so a component that already keeps its own counters has no extra cost on its
+// hot path.
 type Measurer interface {
 	Measure(Samples)
 }
 
-// Samples receives the metrics of a snapshot. Its methods take labels as pairs of name and
-// value; the caller must bound the number of values.
+// Samples receives the metrics of a snapshot. Its methods take labels as alternating
+// names and values. The caller must limit the number of distinct label values.
 type Samples struct {
 	namespace string
 	out       chan<- prometheus.Metric
@@ -90,7 +92,7 @@ func (s Samples) Gauge(name, help string, value float64, labels ...string) {
 	s.add(prometheus.GaugeValue, name, help, value, labels)
 }
 
-// Counter reports a total since the start.
+// Counter reports a cumulative total.
 func (s Samples) Counter(name, help string, value float64, labels ...string) {
 	s.add(prometheus.CounterValue, name, help, value, labels)
 }
@@ -113,7 +115,8 @@ func (s Samples) add(kind prometheus.ValueType, name, help string, value float64
 // snapshotCollector passes the metrics of snapshots to Prometheus.
 type snapshotCollector struct{ r *Registry }
 
-// Describe implements prometheus.Collector. The metrics aren't known in advance.
+// Describe implements prometheus.Collector. It describes nothing, because the metrics
+// aren't known in advance.
 func (snapshotCollector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.

@@ -1,7 +1,7 @@
 // Package steady stores readings of the monotonic clock in single integers.
 //
-// time.Time.UnixNano drops the monotonic reading. A timeout measured from such a number
-// expires at once, or hours late, when the system clock is set.
+// The obvious way, time.Time.UnixNano, drops the monotonic reading. If the system clock
+// is then changed, a timeout measured from that number expires at once or hours late.
 package steady
 
 import (
@@ -19,7 +19,8 @@ func Seconds() int32 { return int32(time.Since(origin) / time.Second) }
 // Time is a time that can be stored and loaded atomically. The zero value is unset.
 type Time struct{ sinceOrigin atomic.Int64 }
 
-// Store keeps a time that derives from time.Now.
+// Store stores at, which must be derived from time.Now so that it has a monotonic
+// reading.
 func (t *Time) Store(at time.Time) { t.sinceOrigin.Store(int64(at.Sub(origin))) }
 
 // Load returns the stored time, or the zero time. Use it for comparisons, not for
@@ -31,6 +32,6 @@ func (t *Time) Load() time.Time {
 	return time.Time{}
 }
 
-// Step returns how far the wall clock was set forward between two results of time.Now.
-// It is negative if the clock was set back.
+// Step returns how far the wall clock jumped between two results of time.Now, not
+// counting the time that really elapsed. It is negative if the clock was set back.
 func Step(from, to time.Time) time.Duration { return to.Round(0).Sub(from.Round(0)) - to.Sub(from) }

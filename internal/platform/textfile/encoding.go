@@ -16,7 +16,8 @@ type wideEncoding struct {
 	codec encoding.Encoding
 }
 
-// wideEncodings has UTF-32 first: the mark of UTF-32LE begins with that of UTF-16LE.
+// wideEncodings lists the encodings to try, in order. UTF-32 comes first, because the
+// byte-order mark of UTF-32LE begins with that of UTF-16LE.
 var wideEncodings = []*wideEncoding{
 	{"UTF-32LE", "\xff\xfe\x00\x00", 0, utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM)},
 	{"UTF-32BE", "\x00\x00\xfe\xff", 3, utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM)},
@@ -24,11 +25,12 @@ var wideEncodings = []*wideEncoding{
 	{"UTF-16BE", "\xfe\xff", 1, unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)},
 }
 
-// sampleSize is the number of bytes from which the form of a text is detected.
+// sampleSize is the number of leading bytes that are examined to detect a text's
+// encoding and line ends.
 const sampleSize = 64 << 10
 
-// detect returns the encoding of a text that begins with data; nil for UTF-8 and
-// legacy code pages.
+// detect returns the encoding of a text that begins with data. It returns nil for UTF-8
+// and legacy code pages.
 func detect(data []byte) *wideEncoding {
 	for _, e := range wideEncodings {
 		if bytes.HasPrefix(data, []byte(e.mark)) {
@@ -47,9 +49,11 @@ func detect(data []byte) *wideEncoding {
 	return nil
 }
 
-// fits returns whether a sample without a byte-order mark is in this encoding:
-// no code unit is zero, an eighth of them is ASCII, and the first line feed is a
-// code unit. The last test fails for UTF-8 to which UTF-16 was appended.
+// fits reports whether a sample without a byte-order mark appears to be in this
+// encoding. It requires that no code unit is zero and that at least an eighth of the
+// units are ASCII characters. It also rejects a sample in which a single-byte line feed
+// comes before the first two such units, which is the case for a UTF-8 file with UTF-16
+// appended.
 func (e *wideEncoding) fits(sample []byte) bool {
 	size := len(e.mark)
 	units, ascii := len(sample)/size, 0
@@ -70,8 +74,8 @@ func (e *wideEncoding) fits(sample []byte) bool {
 // decode returns data as UTF-8. For damaged data, ok is false and the text ends
 // at the damage.
 func (e *wideEncoding) decode(data []byte) (text []byte, ok bool) {
-	// The decoders replace invalid input with U+FFFD, so detect it by encoding the
-	// result again.
+	// The decoders silently replace invalid input with U+FFFD. To detect that, encode
+	// the result again and compare.
 	text, err := e.codec.NewDecoder().Bytes(data)
 	if err != nil {
 		return nil, false
@@ -83,8 +87,8 @@ func (e *wideEncoding) decode(data []byte) (text []byte, ok bool) {
 	return text, !endsInNarrowLine(data)
 }
 
-// endsInNarrowLine returns whether a line of ASCII was appended to wide text, as
-// "echo >>" does. Such a line would decode to Chinese characters.
+// endsInNarrowLine reports whether a line of plain ASCII was appended to UTF-16 or
+// UTF-32 text, as "echo >>" does. Such a line would decode to Chinese characters.
 func endsInNarrowLine(data []byte) bool {
 	const shortest = 3
 	line, ok := bytes.CutSuffix(data, []byte("\n"))

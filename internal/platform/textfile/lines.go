@@ -9,12 +9,12 @@ import (
 	"strings"
 )
 
-// Lines yields the lines of a stream as they arrive, without line ends and
-// byte-order marks. Lines longer than limit bytes are cut to that length. A read
-// error ends the sequence.
+// Lines yields the lines of a stream as they arrive, without line ends and byte-order
+// marks. Lines longer than limit bytes are cut to that length. A read error ends the
+// sequence.
 //
-// It is meant for logs, so it refuses nothing: damaged UTF-16 becomes U+FFFD, and
-// a CR inside a line stays unless the beginning of the stream has no LF.
+// It is meant for logs, so it accepts any input: damaged UTF-16 becomes U+FFFD. A lone
+// CR counts as a line end only if the beginning of the stream contains no LF.
 func Lines(r io.Reader, limit int) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		in, end, err := openStream(r)
@@ -49,11 +49,12 @@ func openStream(r io.Reader) (in *bufio.Reader, end byte, err error) {
 	return in, '\n', err
 }
 
-// peekLine waits for an LF, a full buffer or the end, and returns the buffered bytes.
+// peekLine blocks until in has buffered an LF, its buffer is full or the stream ends.
+// It returns the buffered bytes without consuming them.
 func peekLine(in *bufio.Reader) ([]byte, error) {
 	for {
 		_, err := in.Peek(in.Buffered() + 1)
-		sample, _ := in.Peek(in.Buffered()) // buffered bytes can't fail
+		sample, _ := in.Peek(in.Buffered()) // peeking at bytes that are already buffered can't fail
 		if errors.Is(err, io.EOF) || errors.Is(err, bufio.ErrBufferFull) {
 			return sample, nil
 		}
@@ -63,7 +64,8 @@ func peekLine(in *bufio.Reader) ([]byte, error) {
 	}
 }
 
-// readLine reads through the next end byte and returns the first limit bytes.
+// readLine reads up to and including the next occurrence of the byte end. It returns at
+// most the first limit bytes and discards the rest.
 func readLine(in *bufio.Reader, end byte, limit int) (line []byte, err error) {
 	for {
 		part, err := in.ReadSlice(end)

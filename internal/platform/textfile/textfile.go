@@ -19,7 +19,7 @@ const (
 
 // Error says why a file isn't readable text, and what to do.
 type Error struct {
-	Line  int // from 1
+	Line  int // line number, starting at 1
 	Cause string
 }
 
@@ -45,10 +45,12 @@ func Clean(data []byte) (string, error) {
 	return UnixLines(text), nil
 }
 
-// Decode converts UTF-16 and UTF-32 to UTF-8 and removes byte-order marks, also
-// from the lines at which files were joined. It keeps line ends and the bytes of
-// legacy code pages. The error is an *Error, for NUL bytes and for damaged UTF-16
-// or UTF-32. The form is valid even then, and so is a text with NUL bytes.
+// Decode converts UTF-16 and UTF-32 to UTF-8 and removes byte-order marks. That
+// includes marks at the start of later lines, which appear when files are concatenated.
+// It keeps line ends and the bytes of legacy code pages.
+//
+// It returns an *Error for NUL bytes and for damaged UTF-16 or UTF-32. form is valid in
+// both cases, and text is still returned in the case of NUL bytes.
 func Decode(data []byte) (text string, form Form, err error) {
 	if wide := detect(data); wide != nil {
 		form.Wide = wide.name
@@ -68,7 +70,8 @@ func Decode(data []byte) (text string, form Form, err error) {
 	return unmarked, form, err
 }
 
-// lineEnds includes CR CR LF, the result of converting a file to CRLF twice.
+// lineEnds converts line ends to LF. It includes CR CR LF, which results from
+// converting a file to CRLF twice.
 var lineEnds = strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n")
 
 // UnixLines returns the text with "\n" in place of CRLF and CR.
@@ -93,13 +96,13 @@ func IndexLegacy(text string) int {
 	}
 }
 
-// HasHiddenSpace returns whether a text has a no-break or zero-width space. Both
-// come along when text is copied from a web page.
+// HasHiddenSpace reports whether text contains a no-break or zero-width space. These
+// often slip in when text is copied from a web page.
 func HasHiddenSpace(text string) bool {
 	return strings.Contains(text, "\u00a0") || strings.Contains(text, "\u200b")
 }
 
-// LineAt returns the number of the line, from 1, that holds the byte at index.
+// LineAt returns the 1-based number of the line that contains the byte at index.
 func LineAt(text string, index int) int { return strings.Count(UnixLines(text[:index]), "\n") + 1 }
 
 // FirstLine returns the first line of data, decoded as Decode does and without its

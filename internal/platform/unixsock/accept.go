@@ -12,9 +12,10 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// Each calls each for every accepted connection, on the calling goroutine. It returns
-// nil when the listener is closed after ctx has ended, or else the listener's error. It
-// backs off and retries when descriptors or memory run out.
+// Each accepts connections and passes each one to the function each, on the calling
+// goroutine. It returns nil if the listener is closed after ctx has ended, and
+// otherwise the listener's error. It backs off and retries when file descriptors or
+// memory run out.
 func (l *Listener) Each(ctx context.Context, log *slog.Logger, each func(*net.UnixConn)) error {
 	pause := time.Duration(0)
 	for {

@@ -27,8 +27,8 @@ func IsUnserved(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ENOTDIR)
 }
 
-// Ask sends one length-prefixed request on a new connection and returns the reply. It is
-// the client of all daemons that take one request per connection.
+// Ask sends one length-prefixed request on a new connection and returns the reply. Use
+// it for daemons that accept only one request per connection.
 func Ask(ctx context.Context, path string, limits Limits, request []byte) ([]byte, error) {
 	c, err := Dial(ctx, path, LengthPrefix(), limits)
 	if err != nil {
@@ -47,7 +47,8 @@ func Probe(ctx context.Context, path string) error {
 	return c.Close()
 }
 
-// PeerAt returns the process that serves a socket. It sends nothing.
+// PeerAt returns the credentials of the process that serves a socket. It connects but
+// sends nothing.
 func PeerAt(ctx context.Context, path string) (Credentials, error) {
 	c, err := Dial(ctx, path, LengthPrefix(), Limits{})
 	if err != nil {

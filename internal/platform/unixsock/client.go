@@ -27,7 +27,7 @@ type Client struct {
 	conn   *net.UnixConn
 	limits Limits
 
-	turn        chan struct{} // holds a token while no call is running
+	turn        chan struct{} // a lock that can be waited for in a select; full while unlocked
 	r           *reader
 	out         *sender
 	hasDeadline bool // a read deadline is set
@@ -36,8 +36,9 @@ type Client struct {
 	closed  chan struct{}
 }
 
-// Dial connects to the socket at path. The limits are named for a server, so here
-// Limits.Message limits replies and Limits.Reply limits requests.
+// Dial connects to the socket at path. The fields of Limits are named from a server's
+// point of view, so for a client Limits.Message limits the replies and Limits.Reply
+// limits the requests.
 func Dial(ctx context.Context, path string, framing Framing, limits Limits) (*Client, error) {
 	if len(path) > maxPath {
 		return nil, fmt.Errorf("connect to socket %s: %w: %d bytes, limit %d", path, ErrPathTooLong, len(path), maxPath)
@@ -60,7 +61,7 @@ func Dial(ctx context.Context, path string, framing Framing, limits Limits) (*Cl
 	return c, nil
 }
 
-// Peer returns the process that serves the socket.
+// Peer returns the credentials of the process that serves the socket.
 func (c *Client) Peer() (Credentials, error) { return PeerOf(c.conn) }
 
 // Call sends a request and returns a copy of the reply. ctx limits the whole call, and
@@ -103,8 +104,8 @@ func (c *Client) exchange(ctx context.Context, request []byte) ([]byte, error) {
 			return nil, err
 		}
 	}
-	// Close the connection if the call is cancelled, or the next call would read this
-	// call's reply.
+	// Close the connection if the call is cancelled. Otherwise the next call would read
+	// this call's reply.
 	unhook := context.AfterFunc(ctx, func() { c.Close() })
 	defer unhook()
 	if err := c.out.send(request); err != nil {
@@ -115,7 +116,7 @@ func (c *Client) exchange(ctx context.Context, request []byte) ([]byte, error) {
 	}
 	reply, err := c.r.next(func() {
 		c.hasDeadline = true
-		_ = c.conn.SetReadDeadline(deadlineAfter(c.limits.Read)) // if this fails, so does the next read
+		_ = c.conn.SetReadDeadline(deadlineAfter(c.limits.Read)) // ignore the error: the next read will fail too
 	})
 	switch {
 	case err == nil:

@@ -56,7 +56,7 @@ func (c *Conn) Peer() (Credentials, error) { return c.peer() }
 
 func (c *Conn) askPeer() (Credentials, error) { return PeerOf(c.net) }
 
-// PeerOf returns the process at the other end of a connection.
+// PeerOf returns the credentials of the process at the other end of a connection.
 func PeerOf(conn *net.UnixConn) (Credentials, error) {
 	raw, err := conn.SyscallConn()
 	if err != nil {
@@ -73,8 +73,8 @@ func PeerOf(conn *net.UnixConn) (Credentials, error) {
 	return who, nil
 }
 
-// readWithin sets the read deadline to d from now; 0 clears it. After stop it returns
-// ErrClosed.
+// readWithin sets the read deadline to d from now, or clears it if d is 0. It returns
+// ErrClosed if [Conn.stop] has been called.
 func (c *Conn) readWithin(d time.Duration) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// maxUnread bounds the replaced sockets that wait for a stalled reader.
+// maxUnread is the maximum number of old sockets that are kept after a Renew because
+// their datagrams haven't been read yet.
 const maxUnread = 8
 
 var errUnread = errors.New("too many replaced sockets still have unread datagrams")
@@ -18,7 +19,7 @@ var errUnread = errors.New("too many replaced sockets still have unread datagram
 // Datagrams is a datagram socket with a name in the file system. It implements Named.
 type Datagrams struct {
 	socketFile
-	sockets []*net.UnixConn // the last one is bound to the path; the others were replaced but may hold unread datagrams
+	sockets []*net.UnixConn // the last is current; earlier ones may still hold unread datagrams
 }
 
 // ListenDatagrams makes a datagram socket at path, in the same way as Listen.
@@ -30,8 +31,8 @@ func ListenDatagrams(path string, mode fs.FileMode, uid, gid int) (*Datagrams, e
 	return d, nil
 }
 
-// Renew implements Named. Connected senders get an error and have to connect again.
-// The datagrams that they have sent are still read.
+// Renew implements Named. Senders that are connected to the old socket get an error and
+// have to reconnect. Datagrams that they have already sent are still delivered.
 func (d *Datagrams) Renew() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -47,21 +48,23 @@ func (d *Datagrams) Renew() error {
 	return nil
 }
 
-// retire makes sends to the newest socket fail and wakes its reader. d.mu is held.
+// retire makes sends to the newest socket fail and wakes its reader. The caller must
+// hold d.mu.
 func (d *Datagrams) retire() {
 	if len(d.sockets) > 0 {
-		// Both fail only on a closed socket.
+		// CloseRead and SetReadDeadline fail only on a closed socket.
 		socket := d.sockets[len(d.sockets)-1]
 		_ = socket.CloseRead()
 		_ = socket.SetReadDeadline(time.Unix(1, 0))
 	}
 }
 
-// Serve calls read with the socket, and again after each Renew, until ctx ends or read
-// fails. Then it closes d.
+// Serve calls read with the current socket, and again with the new socket after each
+// Renew, until ctx ends or read fails. Then it closes d.
 //
-// A read that fails with os.ErrDeadlineExceeded means that the socket accepts no more
-// datagrams. The function should then read the remaining ones and return nil.
+// If reading from the socket fails with os.ErrDeadlineExceeded, the socket has been
+// retired and accepts no more datagrams. read should then drain the remaining ones and
+// return nil.
 func (d *Datagrams) Serve(ctx context.Context, read func(*net.UnixConn) error) (err error) {
 	defer func() { err = errors.Join(err, d.Close()) }()
 	defer context.AfterFunc(ctx, func() {
@@ -78,8 +81,8 @@ func (d *Datagrams) Serve(ctx context.Context, read func(*net.UnixConn) error) (
 	return nil
 }
 
-// next closes the drained socket done and returns the next socket, or nil if there is
-// none.
+// next closes done, a socket that has been drained, and returns the next socket to
+// read, or nil if there is none.
 func (d *Datagrams) next(done *net.UnixConn) *net.UnixConn {
 	d.mu.Lock()
 	defer d.mu.Unlock()

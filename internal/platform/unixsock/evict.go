@@ -10,7 +10,8 @@ import (
 const evictTimeout = 100 * time.Millisecond
 
 // makeRoom closes the connection that has been idle longest, so that idle connections
-// can't shut out new clients. It reports whether that freed a place.
+// can't lock out new clients. It reports whether there is now room for another
+// connection.
 func (s *Server) makeRoom(socket string) bool {
 	c := s.evictIdle(time.Now())
 	about := []slog.Attr{slog.String("socket", socket), slog.Int("limit", s.limits.Connections)}
@@ -33,8 +34,8 @@ func (s *Server) makeRoom(socket string) bool {
 	}
 }
 
-// evictIdle picks the connection that has been idle longest, at least for
-// Limits.Silent. It returns nil if there is none.
+// evictIdle picks the connection that has been idle longest, provided that it has been
+// idle for at least Limits.Silent. It returns nil if there is none.
 func (s *Server) evictIdle(now time.Time) *Conn {
 	c, _ := s.conns.Evict(func(_ *Conn, since time.Time) bool { return now.Sub(since) >= s.limits.Silent })
 	return c

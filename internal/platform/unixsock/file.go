@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// maxPath is the longest path of a socket: 107 bytes on Linux.
+// maxPath is the maximum length of a socket path: 107 bytes on Linux.
 const maxPath = len(syscall.RawSockaddrUnix{}.Path) - 1
 
 // probeTimeout limits the dial that checks whether a process serves an existing socket
@@ -26,13 +26,13 @@ const probeTimeout = time.Second
 // Named is a socket with a name in the file system. Other processes can delete or
 // replace that file.
 type Named interface {
-	// Path returns the name.
+	// Path returns the path of the socket file.
 	Path() string
-	// Check returns nil if the name leads to this socket or the socket is closed. It
-	// returns ErrVanished if no process listens there, and ErrInUse or ErrForeign if
-	// another process has taken the name.
+	// Check returns nil if the path still refers to this socket, or if the socket is
+	// closed. It returns ErrVanished if no process listens there, and ErrInUse or
+	// ErrForeign if another process has taken the path.
 	Check() error
-	// Renew binds the name again, even if another process has taken it.
+	// Renew binds a new socket to the path, even if another process has taken it.
 	Renew() error
 }
 
@@ -43,12 +43,12 @@ type socketFile struct {
 	mode     fs.FileMode
 	uid, gid int
 
-	mu       sync.Mutex // also guards the socket that embeds this
+	mu       sync.Mutex // also guards the fields of the struct that embeds socketFile
 	id       fs.FileInfo
 	released bool
 }
 
-// Path returns the name of the socket.
+// Path returns the path of the socket file.
 func (f *socketFile) Path() string { return f.path }
 
 // Check implements Named.
@@ -91,8 +91,8 @@ func claim(socket Named) error {
 	return nil
 }
 
-// bind makes a socket under a temporary name, and renames it once it has its mode and
-// owner. f.mu is held.
+// bind creates a socket under a temporary name, sets its mode and owner, and then
+// renames it to f.path. The caller must hold f.mu.
 func bind[S io.Closer](f *socketFile, listen func(network string, at *net.UnixAddr) (S, error)) (none S, err error) {
 	switch {
 	case f.released:
@@ -147,8 +147,9 @@ func install(tmp, path string, mode fs.FileMode, uid, gid int) (id fs.FileInfo, 
 	return id, os.Rename(tmp, path)
 }
 
-// CheckPath returns the error that listening at path would give because the path is too
-// long or already taken. network is "unix" or "unixgram".
+// CheckPath checks whether a socket could be created at path. It returns the error that
+// Listen would return if the path is too long or already taken. network is "unix" or
+// "unixgram".
 func CheckPath(path, network string) error {
 	if len(path) > maxPath {
 		return fmt.Errorf("%w: %d bytes, limit %d", ErrPathTooLong, len(path), maxPath)
@@ -192,8 +193,8 @@ func checkFree(path, network string) error {
 	return fmt.Errorf("check whether a process listens there: %w", err)
 }
 
-// ownerOf returns ", " and the name of the file's owner for an error message, or "" if
-// the owner is unknown.
+// ownerOf returns the name of the file's owner, prefixed with ", " for use in an error
+// message. It returns "" if the owner is unknown.
 func ownerOf(info fs.FileInfo) string {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {

@@ -14,8 +14,8 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// If a stale socket of root blocks another user, the error names the file, its owner
-// and the remedy.
+// If a stale socket owned by root keeps another user from listening, the error names
+// the file, its owner and the remedy.
 func TestListen_SocketOfAnotherAccount(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root: the owner of a socket")

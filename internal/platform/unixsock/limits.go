@@ -30,11 +30,11 @@ var (
 // Limits bounds the memory and time that a peer can use. A zero field gets its value
 // from DefaultLimits.
 type Limits struct {
-	Message     int           // bytes of a received body
-	Reply       int           // bytes of a sent body
-	Connections int           // open connections; at the limit a new one replaces an idle one or is closed
+	Message     int           // maximum size of a received message body, in bytes
+	Reply       int           // maximum size of a sent message body, in bytes
+	Connections int           // maximum open connections; a further one evicts an idle one or is refused
 	Silent      time.Duration // minimum idle time before a connection can be evicted for a new one
-	Keep        int           // bytes of buffer a connection may keep between messages
+	Keep        int           // maximum buffer size, in bytes, that is kept between messages
 	Idle        time.Duration // timeout between messages; 0 means none
 	Read        time.Duration // timeout from the first byte of a message to its last
 	Write       time.Duration // timeout for sending a message

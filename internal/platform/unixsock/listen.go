@@ -16,7 +16,8 @@ type Listener struct {
 
 // Listen creates a socket at path. The file appears with its mode and owner already
 // set; a negative uid or gid is left unchanged. Listen replaces a stale socket file. It
-// returns ErrInUse if a process listens there, and ErrForeign if it may not check that.
+// returns ErrInUse if a process listens there, and ErrForeign if it lacks the
+// permission to find out.
 func Listen(path string, mode fs.FileMode, uid, gid int) (*Listener, error) {
 	l := &Listener{socketFile: socketFile{path: path, network: "unix", mode: mode, uid: uid, gid: gid}}
 	if err := claim(l); err != nil {
@@ -47,7 +48,8 @@ func (l *Listener) current() *net.UnixListener {
 	return l.socket
 }
 
-// AcceptUnix waits for the next connection, also across a Renew.
+// AcceptUnix waits for the next connection. If Renew replaces the socket meanwhile, it
+// keeps waiting on the new one.
 func (l *Listener) AcceptUnix() (*net.UnixConn, error) {
 	for {
 		socket := l.current()

@@ -5,7 +5,7 @@ import (
 	"io"
 )
 
-// firstBuffer is the size of a connection's buffer at its first message.
+// firstBuffer is the initial size of a connection's read buffer, in bytes.
 const firstBuffer = 1 << 10
 
 // reader splits a stream into messages. Its buffer grows only as data arrives, so a
@@ -24,8 +24,8 @@ type reader struct {
 func (r *reader) pending() bool { return r.end > r.start }
 
 // next returns the body of the next message, including the header if Framing.Append is
-// nil. The slice is valid until the next call. next calls began once if it has to wait
-// for the rest of a partly received message.
+// nil. The slice is valid until the next call. If next has to wait for the rest of a
+// partly received message, it first calls the function began, once.
 //
 // The error is io.EOF if the stream ends between messages, ErrCut if it ends inside
 // one, ErrTooLong, or the stream's own error.
@@ -91,8 +91,9 @@ func (r *reader) fill(size int) error {
 	return io.EOF
 }
 
-// grow makes space after the buffered data. It moves the data to the front or into a
-// buffer of twice its length, but allocates no more than a message of size bytes needs.
+// grow makes room after the buffered data, by moving the data to the front of the
+// buffer or into a new buffer of twice its length. It doesn't allocate more than the
+// current message needs, whose length is size.
 func (r *reader) grow(size int) {
 	have := r.buf[r.start:r.end]
 	want := max(2*len(have), firstBuffer)

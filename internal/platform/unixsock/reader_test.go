@@ -71,8 +71,8 @@ func FuzzReader(f *testing.F) {
 	})
 }
 
-// splitMessage is the reference for reader: it splits the first message off a complete
-// buffer.
+// splitMessage is a simple reference implementation of reader: it splits the first
+// message off a buffer that holds the whole stream.
 func splitMessage(b []byte, limit uint32) (message, rest []byte, err error) {
 	if len(b) == 0 {
 		return nil, nil, io.EOF

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// maxCopied is the size up to which a message is copied after its header, so that one
-// plain write sends both.
+// maxCopied is the size, in bytes, up to which a message is copied into one buffer with
+// its header, so that a single write sends both.
 const maxCopied = 4 << 10
 
 // sender writes messages to a connection, one at a time. It first tries a non-blocking
@@ -22,7 +22,7 @@ type sender struct {
 	timeout time.Duration // timeout for sending a message
 
 	buf     []byte
-	data    []byte // the data for attempt to write
+	data    []byte // input of the attempt callback
 	sent    int
 	failed  error
 	attempt func(fd uintptr) bool

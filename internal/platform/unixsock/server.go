@@ -29,7 +29,7 @@ type Server struct {
 	log     *slog.Logger
 	stats   counters
 	full    logging.Recurring
-	conns   admit.Conns[*Conn] // a connection is idle between two messages
+	conns   admit.Conns[*Conn] // open connections; they count as idle between two messages
 }
 
 // Stats holds a server's counters since NewServer.
@@ -101,7 +101,8 @@ func (s *Server) Serve(ctx context.Context, ln *Listener, handler Handler) error
 	return errors.Join(err, closed)
 }
 
-// accept calls each for every connection within the limit, until ctx ends or ln fails.
+// accept passes each new connection to the function each, until ctx ends or ln fails.
+// It closes connections for which there is no room.
 func (s *Server) accept(ctx context.Context, ln *Listener, each func(*Conn)) error {
 	var number uint64
 	limit := s.limits.Connections
@@ -112,7 +113,7 @@ func (s *Server) accept(ctx context.Context, ln *Listener, each func(*Conn)) err
 			nc.Close()
 			return
 		}
-		if s.conns.Len() <= limit/2 { // wait for half the limit, so that the log doesn't flap
+		if s.conns.Len() <= limit/2 { // log recovery only at half the limit, so that the log doesn't flap
 			s.full.Recovered(s.log, "Accepting connections again.", slog.String("socket", ln.Path()))
 		}
 		number++
@@ -153,7 +154,7 @@ func (s *Server) serve(ctx context.Context, c *Conn, handler Handler) {
 	}
 }
 
-// errIdle is a timeout between two messages.
+// errIdle reports that the idle timeout expired between two messages.
 var errIdle = errors.New("idle timeout")
 
 func (s *Server) receive(c *Conn, r *reader) ([]byte, error) {
@@ -166,7 +167,7 @@ func (s *Server) receive(c *Conn, r *reader) ([]byte, error) {
 	request, err := r.next(func() {
 		began = true
 		s.conns.MarkBusy(c)
-		_ = c.readWithin(s.limits.Read) // if this fails, so does the next read
+		_ = c.readWithin(s.limits.Read) // ignore the error: the next read will fail too
 	})
 	if err != nil && !began && errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil, errIdle

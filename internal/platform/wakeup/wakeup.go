@@ -3,8 +3,9 @@
 // on a channel, so they can select on a context or a timer as well.
 package wakeup
 
-// Notify wakes the one receiver of c, which must have a capacity of 1. If the receiver is
-// busy, it finds the wake-up later. Several pending wake-ups merge into one.
+// Notify wakes the one goroutine that receives from c, which must have a capacity of 1.
+// If that goroutine is busy, the wake-up stays pending. Several pending wake-ups merge
+// into one.
 func Notify(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -16,12 +17,14 @@ func Notify(c chan<- struct{}) {
 // to use.
 //
 // Broadcast has no lock of its own. Call its methods while holding the lock that guards
-// the state: then no change can fall between a check of the state and the call of Next.
+// the state. That way a waiter can't miss a change between checking the state and
+// calling Next.
 type Broadcast struct {
 	next chan struct{} // nil while no goroutine waits
 }
 
-// Next returns a channel that the next Notify closes. Unlock before receiving from it.
+// Next returns a channel that the next call to Notify closes. Release the lock that
+// guards the state before receiving from the channel.
 func (b *Broadcast) Next() <-chan struct{} {
 	if b.next == nil {
 		b.next = make(chan struct{})
