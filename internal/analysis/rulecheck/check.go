@@ -21,8 +21,8 @@ type Options struct {
 // checker is the state of Check.
 type checker struct {
 	Options
-	files    []*file       // decoder files, then rule files, in the order of loading
-	rules    []*definition // in the order of loading, including skipped rules
+	files    []*file       // the decoder files and then the rule files, in load order
+	rules    []*definition // all rules in load order, including skipped ones
 	decoders []*decoder
 	shapes   map[patternKey]*shape
 	findings []*Finding
@@ -65,8 +65,9 @@ func (c *checker) report(name Name, at Place, format string, args ...any) *Findi
 	return f
 }
 
-// result sets the rule or decoder of each finding, sorts the findings, and drops
-// silenced and duplicate ones.
+// result returns the final findings. It records which rule or decoder each one is
+// about, drops duplicates and those silenced by a testudo:ignore comment, and sorts the
+// rest.
 func (c *checker) result() []*Finding {
 	var kept []*Finding
 	for _, f := range c.findings {

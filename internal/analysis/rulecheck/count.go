@@ -41,8 +41,8 @@ func (t *tree) checkThreshold(e *entry) {
 	}
 }
 
-// checkKey reports a frequency rule that groups events more narrowly or more broadly
-// than it appears to.
+// checkKey checks which events a frequency rule counts together. It reports a rule that
+// groups them more narrowly or more broadly than its XML suggests.
 func (t *tree) checkKey(e *entry) {
 	c, d := e.Counts, e.source
 	switch {
@@ -94,7 +94,8 @@ func (t *tree) checkCountedRule(e *entry) {
 	case counted.isRemembered():
 		t.checkLeaks(e, counted)
 	case slices.ContainsFunc(counted.children, func(child *entry) bool { return child.Ignore > 0 && child.Counts == nil }):
-		// During such a child's ignore time, its events are stored for the parent.
+		// Not a mistake: while a child rule is paused by its "ignore" attribute, its
+		// events are stored for the parent, so the count can still be reached.
 	case counted.Level == 0 || counted.NoAlert:
 		t.report(countsLevelZero, at, never+"and events of a rule with level 0 or noalert aren't remembered.", e.ID, counted).
 			advise("Give rule %d level 1 or more, without noalert. <options>no_log</options> keeps it out of the alerts.", counted.ID).causedBy(counted.place())
@@ -107,9 +108,9 @@ func (t *tree) checkCountedRule(e *entry) {
 	}
 }
 
-// checkLeaks reports children of the counted rule whose events are missing from the
-// count. It assumes that level 0 exceptions and children in the counting rule's own
-// file are intentional.
+// checkLeaks reports events that the frequency rule e misses because they match a child
+// of the counted rule. Two kinds of children are assumed to be intentional: those with
+// level 0 or noalert, and those in the same file as e.
 func (t *tree) checkLeaks(e, counted *entry) {
 	leaks := slices.DeleteFunc(slices.Clone(counted.children), func(child *entry) bool {
 		return child.File == e.File || child.Counts != nil || child.Level == 0 || child.NoAlert
@@ -161,7 +162,7 @@ func (t *tree) checkCountedGroup(e *entry) {
 	}
 }
 
-// countersByID returns the places of the rules that name e in if_matched_sid.
+// countersByID returns the positions of the rules whose <if_matched_sid> names e.
 func (t *tree) countersByID(e *entry) (places []Place) {
 	for _, by := range e.CountedBy {
 		if by.Counts.SID != 0 {
@@ -171,7 +172,8 @@ func (t *tree) countersByID(e *entry) (places []Place) {
 	return places
 }
 
-// checkRivals reports a sibling that counts the same events and always fires first.
+// checkRivals reports a frequency rule that can't fire because a sibling rule counts
+// the same events and always fires first.
 func (t *tree) checkRivals(e *entry) {
 	if e.parents == nil || e.Level == 0 {
 		return
@@ -185,9 +187,10 @@ func (t *tree) checkRivals(e *entry) {
 		if !rival.countsAllOf(e) {
 			continue
 		}
-		// A rule that fires restarts the counts of its own and lower levels. A rule
-		// with frequency 2 fires on every event after the first, so those events are
-		// never counted.
+		// The rival can block e in two ways. First, when a rule fires, it restarts the
+		// counts of all rules of the same or a lower level. Second, a rule with
+		// frequency 2 fires on every event after the first, so e never gets to count
+		// those events.
 		restarts := rival.Level >= e.Level && (rival.Frequency < e.Frequency || rival.Frequency == e.Frequency && isEarlier)
 		takesAll := rival.Frequency == 2 && e.Frequency > 2 && rival.Ignore == 0 && !slices.Contains(e.counted, rival)
 		if restarts || takesAll {

@@ -12,16 +12,17 @@ import (
 type decoder struct {
 	*definition
 	parent                   string
-	program, prematch, regex *shape // nil if missing or broken
+	program, prematch, regex *shape // compiled patterns; nil if missing or invalid
 	order                    []string
 	children                 []*decoder
 
-	// lastParent is the last top-level decoder with the parent's name. That is the
-	// parent under which the child has the fewest earlier siblings.
+	// lastParent is the last top-level decoder whose name matches <parent>; several can
+	// share a name. Under this parent, the fewest siblings come before the child.
 	lastParent *decoder
 }
 
-// newDecoder reads a definition and adds it to the children of its parents.
+// newDecoder builds a decoder from its XML definition and registers it as a child of
+// each top-level decoder that its <parent> names.
 func (c *checker) newDecoder(from *definition) *decoder {
 	d := &decoder{definition: from, parent: from.text("parent")}
 	for _, p := range d.patterns() {
@@ -89,16 +90,16 @@ func (d *decoder) losesTo(earlier *decoder) bool {
 		(d.prematch.implies(earlier.prematch) || d.prematch.beginsWithMatchOf(earlier.prematch))
 }
 
-// checkChildren checks the order of a decoder's children. The first child that matches
-// is used. If a later child has the same name, the very next child also runs, whatever
-// its name.
+// checkChildren checks the order of a decoder's children. The engine uses the first
+// child that matches. If any later child has the same name as that one, the engine also
+// runs the child directly after it, whatever its name.
 func (c *checker) checkChildren(top *decoder) {
 	children := slices.DeleteFunc(slices.Clone(top.children), func(d *decoder) bool { return d.file.refused })
 	if len(children) > 0 && top.has("regex", "plugin_decoder") {
 		c.report(noEffect, top.place("regex", "plugin_decoder"), "Decoder %s extracts no fields by itself, because it has children, such as %s at %s.", top.name, children[0].name, children[0].place()).
 			advise("Repeat the extraction in a last child without <prematch>.").causedBy(children[0].place())
 	}
-	var heads []*decoder // children that start a chain; only these are tested for a match
+	var heads []*decoder // children that the engine tests for a match; the rest only continue one
 	continued := false
 	for i, d := range children {
 		if !continued {

@@ -19,7 +19,8 @@ func (c *checker) checkElements(d *definition) {
 	c.checkAgents(d)
 }
 
-// checkValues reports values that the loader interprets differently from how they read.
+// checkValues reports values that look as if they meant one thing, but that the loader
+// reads as another.
 func (c *checker) checkValues(d *definition) {
 	for name, digits := range map[string]int{"timeframe": 5, "ignore": 6, "maxsize": 4} {
 		if value := attribute(d.Element, name); len(value) > digits && strings.Trim(value, "0123456789") == "" {
@@ -75,9 +76,9 @@ func (c *checker) checkIgnored(d *definition) {
 	}
 }
 
-// checkJoined reports repeated elements, which look like "and" or "or" but are
-// concatenated. It allows a long pattern to be split at a space or at punctuation,
-// which is common.
+// checkJoined reports an element that is repeated within a rule. Authors expect "and"
+// or "or", but the loader concatenates the texts. Splitting a long pattern at a space
+// or at punctuation is common and isn't reported.
 func (c *checker) checkJoined(d *definition) {
 	before := make(map[string]string)
 	for _, e := range d.Children {

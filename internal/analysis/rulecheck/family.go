@@ -12,14 +12,14 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// family describes the fields and types that events with one decoded_as name can have.
-// It covers a top-level decoder and all its children.
+// family describes the fields and types that events can have if they match a given
+// <decoded_as> name. It combines a top-level decoder and all its children.
 type family struct {
 	types     []string
 	static    map[rule.Subject]bool
-	dynamic   map[string]bool // by name in lower case
+	dynamic   map[string]bool // set of dynamic field names, in lower case
 	names     map[string]bool // names of all fields, as written
-	hasPlugin bool            // a plugin can produce any field or type
+	hasPlugin bool            // a decoder uses a plugin, which can produce any field or type
 }
 
 // families returns the family for each decoder name that an event can have, except for
@@ -62,8 +62,8 @@ func (f *family) add(d *decoder) {
 	}
 }
 
-// lacks reports whether the family's events never have the subject. It returns false
-// for a nil (unknown) family.
+// lacks reports whether the family's decoders never extract the field s, which is
+// called name. It returns false for a nil (unknown) family.
 func (f *family) lacks(s rule.Subject, name string) bool {
 	switch {
 	case f == nil || f.hasPlugin:
@@ -76,8 +76,8 @@ func (f *family) lacks(s rule.Subject, name string) bool {
 	return s < rule.Subject(event.FieldCount) && !f.static[s]
 }
 
-// isStaticOnly reports whether a subject refers to a dynamic field whose name events
-// have only as a static field.
+// isStaticOnly reports whether a rule looks up s as a dynamic field although events
+// only have a static field of that name.
 func (f *family) isStaticOnly(s rule.Subject, name string) bool {
 	_, isStatic := event.FieldByName(name)
 	return s >= rule.FirstDynamic && isStatic && name != "system_name" && (f == nil || !f.dynamic[name])

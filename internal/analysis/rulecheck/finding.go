@@ -10,7 +10,7 @@ import (
 // in comments that silence a finding.
 type Name string
 
-// Errors: a file, rule, decoder or pattern can't work.
+// Findings that are errors: a file, rule, decoder or pattern can't work.
 const (
 	loadError          Name = "load-error"
 	skippedRule        Name = "skipped-rule"
@@ -29,7 +29,7 @@ const (
 	frequencyLevelZero Name = "frequency-level-zero"
 )
 
-// Warnings: the ruleset works, but probably not as intended.
+// Findings that are warnings: the ruleset works, but probably not as intended.
 const (
 	loadWarning        Name = "load-warning"
 	missingFrequency   Name = "missing-frequency"

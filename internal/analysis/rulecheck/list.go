@@ -10,8 +10,8 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// checkAddressList reports the first key in CIDR notation in a list that some rule uses
-// for address lookups.
+// checkAddressList reports the first key of a list that is in CIDR notation, which
+// lists don't support. It only checks lists in which a rule looks up addresses.
 func (c *checker) checkAddressList(list ruleset.File) {
 	looksUp := func(e *rulexml.Element) bool {
 		return strings.TrimSuffix(e.Text, ".cdb") == list.Name && strings.Contains(strings.ToLower(attribute(e, "lookup")), "address")
@@ -20,7 +20,7 @@ func (c *checker) checkAddressList(list ruleset.File) {
 	if user == nil {
 		return
 	}
-	text, _, _ := textfile.Decode(list.Text) // load reports the errors
+	text, _, _ := textfile.Decode(list.Text) // ignore the error: checker.load reports it
 	for i, line := range strings.Split(textfile.UnixLines(text), "\n") {
 		key, _, _ := strings.Cut(line, ":")
 		if quoted, ok := strings.CutPrefix(line, `"`); ok {

@@ -11,9 +11,9 @@ import (
 	"testudo/internal/analysis/ruleset"
 )
 
-// load compiles the ruleset and reports the loaders' problems. A loader stops at the first
-// broken file, so load leaves that file out and tries again. It returns nil if a node
-// would refuse the ruleset.
+// load compiles the ruleset and turns the compiler's errors and warnings into findings.
+// Compiling stops at the first broken file, so load leaves that file out and tries
+// again. It returns nil if a node would refuse the ruleset.
 func (c *checker) load(source ruleset.Source) *ruleset.Ruleset {
 	for complete := true; ; complete = false {
 		loaded, problems, err := source.Compile()
@@ -61,8 +61,9 @@ func splitMessage(text string) (code, value string) {
 	return parts[1], parts[2]
 }
 
-// inRefusedFile reports whether a rejected file contains text. A name that is unknown
-// only because its file was rejected isn't a separate mistake.
+// inRefusedFile reports whether any file that failed to load contains text. Callers use
+// it to suppress follow-up errors: a name may be unknown only because the file that
+// defines it was rejected.
 func (c *checker) inRefusedFile(text string) bool {
 	return slices.ContainsFunc(c.files, func(f *file) bool { return f.refused && strings.Contains(f.text, text) })
 }
@@ -141,7 +142,7 @@ func (c *checker) reportWarning(p *ruleset.Problem) {
 		c.report(loadError, at, "%s", p.Text).advise("Make the file readable.").Fatal = true
 	case code == "1103":
 		c.report(loadWarning, at, "%s", p.Text).advise("Create the file, or remove it from <ruleset> in ossec.conf.")
-	case code == "7619", strings.Contains(p.Text, "same_agent"): // already reported through 7617 and by checkAgents
+	case code == "7619", strings.Contains(p.Text, "same_agent"): // reported elsewhere: 7619 along with warning 7617, same_agent by checkAgents
 	case code == "7612" && c.firstRule(id) != nil:
 		original := c.firstRule(id).place()
 		c.report(duplicateID, at, "Rule %d is skipped: its id is already used at %s.", id, original).
@@ -183,7 +184,7 @@ func (c *checker) reportMissingRule(name Name, d *definition, at Place, id int) 
 		c.report(name, at, "Rule %d depends on itself.", id).advise("Name another rule.")
 	case slices.Index(c.rules, other) > slices.Index(c.rules, d):
 		c.report(name, at, needs+"which is defined at %s and loads later.", d.id, id, other.place()).advise("%s", loadAfter(d, other))
-	case !c.inRefusedFile(""): // with any file rejected, the other rule may be skipped only because of it
+	case !c.inRefusedFile(""): // only if all files loaded: a rejected file could be why the rule is skipped
 		c.report(name, at, needs+"which is skipped.", d.id, id).advise("Correct rule %d at %s first.", id, other.place())
 	}
 }

@@ -14,9 +14,9 @@ import (
 // pattern is a pattern as written in a rule or decoder.
 type pattern struct {
 	patternKey
-	element string // name in lower case
+	element string // name of the XML element, in lower case
 	at      Place
-	plain   bool // <action> without a type, which is compared for equality
+	plain   bool // set for <action> without a type, which is compared as plain text
 }
 
 // defaultLanguage returns an element's default pattern language, or false if the
@@ -134,8 +134,9 @@ func (c *checker) checkCharacters(p *pattern) {
 	}
 }
 
-// foreignSyntax matches, for each language, constructs from richer pattern languages
-// that it treats as literal text. Group 1 is the construct.
+// foreignSyntax finds, for each pattern language, syntax that belongs to a richer
+// language and that this one treats as literal text. Capture group 1 is the offending
+// syntax.
 var foreignSyntax = map[match.Language]*regexp.Regexp{
 	match.OSMatch: regexp.MustCompile(`(\\[dwsSp.][+*]|\d\\\.\d|\\\.(?:com|org|exe|php)\b|\.[*+]|\(\?i\)|` + classSyntax + `|\([\w -]+(?:\|[\w -]+)+\)|\\[\[\]()])`),
 	match.OSRegex: regexp.MustCompile(`^(?:\\.|[^\\])*?(\.[*+]|\(\?[i:=!]|` + classSyntax + `|\\[dwsS.]\{\d+,?\d*\}|\\[ds]\?|\\\.[*+]\?\)|\)[*?])`),

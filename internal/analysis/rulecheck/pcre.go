@@ -22,7 +22,8 @@ func parsePCRE(text string) *syntax.Regexp {
 	return tree
 }
 
-// maxOutlines bounds the combinations of alternatives in one pattern.
+// maxOutlines limits how many outlines (see [shape]) the alternatives of one pattern
+// are expanded into.
 const maxOutlines = 64
 
 // outlinePCRE returns the outlines (see shape) of a syntax tree and records its case
@@ -43,7 +44,7 @@ func (s *shape) outlinePCRE(re *syntax.Regexp) []string {
 			folds := re.Flags&syntax.FoldCase != 0
 			s.foldsCase, s.caseSensitive = s.foldsCase || folds, s.caseSensitive || !folds
 		}
-		return []string{strings.ReplaceAll(string(re.Rune), "\n", gap)} // $ also matches before a line feed
+		return []string{strings.ReplaceAll(string(re.Rune), "\n", gap)} // treat \n as a gap, because $ can also match before it
 	case syntax.OpCapture, syntax.OpAlternate:
 		var all []string
 		for _, sub := range re.Sub {
@@ -60,7 +61,8 @@ func (s *shape) outlinePCRE(re *syntax.Regexp) []string {
 	return []string{gap}
 }
 
-// combine returns every concatenation of a head with a tail.
+// combine returns every concatenation of one of heads with one of tails. If there would
+// be more than maxOutlines, it uses a single gap as the tail.
 func combine(heads, tails []string) []string {
 	if len(heads)*len(tails) > maxOutlines {
 		tails = []string{gap}
@@ -70,7 +72,7 @@ func combine(heads, tails []string) []string {
 		for _, tail := range tails {
 			if strings.Trim(head, marks) == "" && strings.HasPrefix(tail, textStart) && head != "" ||
 				strings.HasSuffix(head, textEnd) && tail != "" {
-				tail = gap + tail // keep repeated or adjacent anchors from looking like fixed text
+				tail = gap + tail // keep a redundant anchor, as in ^^, from looking like fixed text
 			}
 			all = append(all, head+tail)
 		}
@@ -78,7 +80,8 @@ func combine(heads, tails []string) []string {
 	return all
 }
 
-// lookAround matches look-around and escapes such as back-references, which Go's parser
+// lookAround matches the start of a look-around group, or any backslash escape.
+// isExponential uses it to replace look-arounds and back-references, which Go's parser
 // rejects.
 var lookAround = regexp.MustCompile(`\(\?\\?<?[=!]|\\.`)
 
@@ -98,8 +101,9 @@ func isExponential(text string) bool {
 }
 
 // repeatsAmbiguously reports whether re has a repeated group that can match the same
-// text in either one or two iterations. That is only costly if something after the
-// group can fail, which followed indicates.
+// text in either one or two iterations. Such a group only causes backtracking if a
+// later part of the pattern can fail. The parameter followed says whether such a part
+// comes after re.
 func repeatsAmbiguously(re *syntax.Regexp, followed bool) bool {
 	endless := re.Op == syntax.OpStar || re.Op == syntax.OpPlus || re.Op == syntax.OpRepeat && re.Max < 0
 	if endless && followed && re.Sub[0].Op == syntax.OpCapture {

@@ -25,8 +25,8 @@ func (t *tree) checkParents(e *entry) {
 	}
 }
 
-// checkGroupParents reports an if_group that matches one group exactly and another
-// group as a substring.
+// checkGroupParents reports an <if_group> that selects unintended parents: besides the
+// group that it names, it matches part of another group's name.
 func (t *tree) checkGroupParents(e *entry, pattern string) {
 	isNamed := func(group string) bool { return slices.Contains(strings.Split(pattern, "|"), group) }
 	isMeant := func(p *entry) bool { return slices.ContainsFunc(rule.SplitGroups(p.Groups), isNamed) }
@@ -56,7 +56,8 @@ func (t *tree) checkCost(e *entry) {
 	}
 }
 
-// checkDescription reports a $(field) that no decoder above the rule extracts.
+// checkDescription reports a $(field) in a rule's description that is always empty,
+// because the decoder of the rule's events doesn't extract that field.
 func (t *tree) checkDescription(e *entry) {
 	for _, part := range e.Parts {
 		if part.Text != "" || !e.reached {

@@ -23,8 +23,8 @@ func (p path) decoder() string {
 	return ""
 }
 
-// checkReach reports the rules that can't match at any of their nodes. It doesn't
-// report their descendants as well.
+// checkReach reports the rules that can't match anywhere in the rule tree (a rule with
+// several parents appears several times). It doesn't also report their descendants.
 func (t *tree) checkReach() {
 	for _, root := range t.loaded.Roots {
 		t.visit([]*rule.Node{root}, path{category: root.Rule.Category})
@@ -36,10 +36,10 @@ func (t *tree) checkReach() {
 	}
 }
 
-// visit examines siblings and their descendants. It returns the sibling that matches
-// every event on the path, or nil.
+// visit works out which of the sibling rules and their descendants can match. It
+// returns the first sibling that matches every event that gets this far, or nil.
 func (t *tree) visit(siblings []*rule.Node, above path) *entry {
-	var takers []*entry // earlier siblings that end the search whenever their conditions hold
+	var takers []*entry // earlier siblings; if one matches an event, later ones aren't tried
 	for _, n := range siblings {
 		e := t.entries[n.Rule.Index]
 		here := path{e, above.category, slices.Concat(above.claims, e.claims)}
@@ -126,8 +126,8 @@ func (t *tree) reportContradiction(own claim, other *entry) {
 		advise("Choose another parent, or correct the condition.").causedBy(other.place())
 }
 
-// decoderObstacle is findObstacle for decoded_as: it checks that events of a category
-// can have the decoder name.
+// decoderObstacle checks a <decoded_as> condition: events of the category must be able
+// to have that decoder name. Its result is like that of findObstacle.
 func (t *tree) decoderObstacle(e *entry, name, category string) func() {
 	at := e.source.place("decoded_as")
 	if f := t.families[name]; f != nil {
@@ -149,8 +149,8 @@ func (t *tree) decoderObstacle(e *entry, name, category string) func() {
 	}
 }
 
-// fieldObstacle is findObstacle for a field: it checks that events on the path can have
-// the field.
+// fieldObstacle checks a condition on a field: events that reach the rule must be able
+// to have that field. Its result is like that of findObstacle.
 func (t *tree) fieldObstacle(e *entry, s rule.Subject, here path) func() {
 	name, decoder := t.loaded.SubjectName(s), here.decoder()
 	f := t.families[decoder]

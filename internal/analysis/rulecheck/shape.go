@@ -16,10 +16,13 @@ const (
 	marks     = gap + textStart + textEnd
 )
 
-// shape approximates the set of texts that a pattern matches by a list of outlines. An
-// outline is the literal text of one alternative, with markers for anchors and a gap
-// for every other construct. Every matching text fits one of the outlines. An outline
-// without a gap is exact: every text that fits it matches.
+// shape is a simplified form of a pattern that can be compared with others. It has one
+// outline for each alternative of the pattern. An outline keeps the literal text, has
+// markers for the anchors, and replaces every other construct with a gap (a wildcard).
+// For example, ^a\d+b becomes textStart, "a", gap, "b".
+//
+// Every text that matches the pattern also fits one of the outlines. The reverse is
+// true only for an outline without a gap.
 type shape struct {
 	pattern       *match.Pattern // nil for a comparison with plain text
 	outlines      []string
@@ -98,7 +101,7 @@ func (k patternKey) alternatives() (all []string) {
 // outline returns the outline of an alternative of OS_Match or OS_Regex.
 func outline(language match.Language, text string) string {
 	if language == match.OSRegex && text == "$" {
-		return gap // unlike in the other languages, a lone $ doesn't match every text
+		return gap // in OS_Regex, unlike the other languages, "$" doesn't match every text
 	}
 	var o strings.Builder
 	for i := 0; i < len(text); i++ {
@@ -114,8 +117,9 @@ func outline(language match.Language, text string) string {
 		case c == '\\':
 			o.WriteString(gap)
 			i++
-			// Skip a quantifier, or a final letter, which OS_Regex doesn't always
-			// require after a class.
+			// Make the next character part of the gap if it is a quantifier, or if it
+			// is the last of the pattern: OS_Regex doesn't always require a final
+			// character after a class.
 			if rest := strings.TrimSuffix(text[i+1:], "$"); rest != "" && rest[0] != '\\' && (len(rest) == 1 || rest[0] == '+' || rest[0] == '*') {
 				i++
 			}
@@ -147,8 +151,9 @@ func (s *shape) implies(other *shape) bool {
 	return true
 }
 
-// beginsWithMatchOf reports whether every text of s starts with a literal prefix that
-// the OS_Regex other matches, regardless of what follows.
+// beginsWithMatchOf reports whether other is an OS_Regex pattern that matches every
+// text that s matches. It decides this from the literal prefixes of s alone: other must
+// match each prefix, whatever follows it.
 func (s *shape) beginsWithMatchOf(other *shape) bool {
 	if other.pattern.Language() != match.OSRegex || strings.Contains(other.pattern.String(), "$") {
 		return false
@@ -189,8 +194,8 @@ func prefix(outline string) string {
 	return fixed
 }
 
-// lacksPartOf reports whether outline a is one exact text that lacks some literal part
-// of outline b.
+// lacksPartOf reports whether outline a stands for exactly one text, and that text is
+// missing a literal part that outline b requires.
 func lacksPartOf(a, b string) bool {
 	return strings.HasSuffix(prefix(a), textEnd) &&
 		slices.ContainsFunc(strings.Split(b, gap), func(part string) bool { return !strings.Contains(a, part) })

@@ -9,8 +9,9 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// TestShape_AgreesWithMatchers checks implies and excludes for pairs of random patterns
-// against real matching of all short texts.
+// TestShape_AgreesWithMatchers checks that implies and excludes are never wrong. It
+// takes pairs of random patterns and compares their answers with the results of running
+// both patterns on all short texts.
 func TestShape_AgreesWithMatchers(t *testing.T) {
 	texts := []string{""}
 	for i := 0; len(texts[i]) < 5; i++ {
@@ -20,7 +21,7 @@ func TestShape_AgreesWithMatchers(t *testing.T) {
 	}
 	tokens := strings.Fields(`a a a b b A 1 ^ ^ $ $ | \d \w+ \d* \.+ (a) (a|b1) (?i) . ? + !`)
 	random := rand.New(rand.NewPCG(1, 2))
-	matches := make(map[*shape]*big.Int) // a bit for each text
+	matches := make(map[*shape]*big.Int) // bit i is set if the pattern matches texts[i]
 	for len(matches) < 600 {
 		key := patternKey{language: match.Language(random.IntN(3))}
 		for range 1 + random.IntN(5) {

@@ -15,9 +15,9 @@ import (
 // file is a decoder or rule file as written.
 type file struct {
 	name        string
-	text        string         // without comments; line numbers are unchanged
-	definitions []*definition  // none if the XML is broken
-	variables   map[string]int // lines of <var>, by name in lower case
+	text        string         // the content without comments; line numbers are unchanged
+	definitions []*definition  // empty if the XML is malformed
+	variables   map[string]int // line number of each <var>, keyed by its lower-case name
 	refused     bool
 }
 
@@ -25,9 +25,9 @@ type file struct {
 type definition struct {
 	*rulexml.Element
 	file     *file
-	id       int    // for a rule
-	groups   string // for a rule: name of the enclosing <group>
-	name     string // for a decoder
+	id       int    // rule id (rules only)
+	groups   string // name attribute of the enclosing <group> (rules only)
+	name     string // decoder name (decoders only)
 	silenced []Name
 }
 
@@ -36,7 +36,7 @@ func (c *checker) parse(source *ruleset.Source) {
 	for _, from := range slices.Concat(source.Decoders, source.Rules) {
 		f := &file{name: from.Name}
 		c.files = append(c.files, f)
-		roots, _ := rulexml.Parse(from.Name, from.Text) // load reports the errors
+		roots, _ := rulexml.Parse(from.Name, from.Text) // ignore errors: checker.load reports them
 		for _, root := range roots {
 			c.addRoot(f, root)
 		}
@@ -156,8 +156,8 @@ func (d *definition) text(name string) string {
 	return text.String()
 }
 
-// place returns the place of the first element with one of the names, or else that of
-// the definition.
+// place returns the file and line of the first child element that has one of the names.
+// If there is none, it returns those of the definition itself.
 func (d *definition) place(names ...string) Place {
 	if found := d.all(names...); found != nil {
 		return d.at(found[0])

@@ -63,7 +63,7 @@ type trap struct {
 	name            Name
 	about           string
 	decoders, rules string
-	intent          string // a ruletest case for the behaviour that the author intended
+	intent          string // test case in ruletest format: what the rule's author meant to happen
 	options         Options
 }
 

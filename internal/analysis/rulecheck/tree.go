@@ -11,7 +11,7 @@ import (
 type tree struct {
 	*checker
 	loaded   *rule.Tree
-	entries  []*entry // by rule.Rule.Index
+	entries  []*entry // all loaded rules, indexed by rule.Rule.Index
 	families map[string]*family
 }
 
@@ -24,16 +24,16 @@ type entry struct {
 	counted []*entry // the rules whose events it counts
 
 	// Set by checkReach.
-	children []*entry // only children that can match
-	decoders []string // names required by decoded_as at its nodes; "" means any decoder
-	reached  bool     // it can match at some node
-	wins     bool     // it can fire: at some node, no child matches all its events
-	obstacle func()   // reports why it can't match at its least constrained node; nil if only an ancestor is at fault
-	depth    int      // number of conditions on the path to that node
-	taker    *entry   // a sibling or child that matches all its events instead
+	children []*entry // child rules, without those that can never match
+	decoders []string // decoder names that its events can have; "" means any decoder
+	reached  bool     // the rule can match in at least one position in the tree
+	wins     bool     // the rule can fire: in some position, no child takes all its events
+	obstacle func()   // reports why the rule can't match; nil if only an ancestor is at fault
+	depth    int      // conditions on the path that obstacle describes; the fewest are preferred
+	taker    *entry   // a sibling or child that fires for all of this rule's events instead
 }
 
-// claim is a condition in a form that can be compared with others.
+// claim is a rule's condition in a form that can be compared with other conditions.
 type claim struct {
 	*rule.Condition
 	shape *shape // nil unless the condition is a pattern or an equality test
@@ -124,14 +124,15 @@ func (k claim) excludes(other claim) bool {
 	return k.shape.excludes(other.shape)
 }
 
-// isSameTest reports whether two claims without a shape are the same test, ignoring
-// negation. Tests with side effects never count as the same.
+// isSameTest reports whether two conditions that aren't patterns test the same thing,
+// ignoring negation. Tests with side effects never count as the same.
 func (k claim) isSameTest(other claim) bool {
 	return k.Test == other.Test && k.Test < rule.Diff &&
 		k.Text == other.Text && k.Size == other.Size && k.Lookup == other.Lookup && k.Pattern == other.Pattern
 }
 
-// follows reports whether the known claims imply all conditions of e.
+// follows reports whether all conditions of rule e must hold if the conditions in known
+// do.
 func (e *entry) follows(known []claim) bool {
 	for _, needed := range e.claims {
 		if !slices.ContainsFunc(known, func(k claim) bool { return k.implies(needed) }) {

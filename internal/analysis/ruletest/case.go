@@ -23,20 +23,20 @@ type Case struct {
 
 	logs     []log
 	expected []expectation
-	original bool // written in Wazuh 4.7.5's test format, so it runs like a logtest session
-	inverted bool // "log N fail": at least one expectation must fail
+	original bool // the case is in Wazuh 4.7.5's test format and runs like a logtest session
+	inverted bool // written as "log N fail": passes only if an expectation isn't met
 }
 
 // log is one log line of a case, with its source, time and repeat count.
 type log struct {
 	text, location string
-	agent          string // "" for the node itself
+	agent          string // agent id; "" for the manager itself
 	agentName      string
 	at             time.Time
 	count          int
 }
 
-// message returns the log as a queue socket message.
+// message formats the log as a message for the analysis queue socket.
 func (l *log) message() string {
 	location := l.location
 	if l.agent != "" {
@@ -52,10 +52,10 @@ const none = "none"
 type expectation struct {
 	line   int
 	key    string // rule, level, decoder, group, description or field
-	field  string // name of the field
+	field  string // field name, if key is "field"
 	value  string
 	negate bool
-	empty  bool // the value after the = is empty
+	empty  bool // nothing follows the "=" in the test file
 }
 
 func (x *expectation) String() string {

@@ -19,10 +19,11 @@ type Mistake struct {
 	Text string `json:"text"`
 }
 
-// maxRepeat bounds the value of repeat.
+// maxRepeat is the largest value allowed for the "repeat" key.
 const maxRepeat = 100_000
 
-// firstLog holds the default settings of each case. Its date is a Wednesday.
+// firstLog holds the default location, time and repeat count with which each case
+// starts. The date is a Wednesday.
 var firstLog = log{location: "/var/log/test", at: time.Date(2025, time.January, 1, 12, 0, 0, 0, time.UTC), count: 1}
 
 // Parse returns the cases of a test file. It leaves out sections that have mistakes.
@@ -48,7 +49,7 @@ type parser struct {
 	file     string
 	cases    []Case
 	mistakes []Mistake
-	section  *section // nil before the first one
+	section  *section // the current section; nil before the first one
 }
 
 // section is a [section] being parsed. It yields one case or, in Wazuh's format, one
@@ -58,7 +59,7 @@ type section struct {
 	cases   []Case
 	last    int // index of the case that got the last log
 	next    log // settings for the next log
-	pending int // line of a setting that no log has followed yet, 0 if none
+	pending int // line number of a setting still waiting for a log to apply to; 0 if none
 	broken  bool
 }
 
@@ -190,7 +191,8 @@ func (l *log) set(key, value string) error {
 	return nil
 }
 
-// advanceTo moves the clock forward to the next "23:30" or "Sat 23:30".
+// advanceTo moves the log's time forward to the next occurrence of value, which has the
+// form "23:30" or "Sat 23:30".
 func (l *log) advanceTo(value string) error {
 	const week = 7 * 24 * time.Hour
 	for at := l.at; at.Sub(l.at) <= week; at = at.Truncate(time.Minute).Add(time.Minute) {

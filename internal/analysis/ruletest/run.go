@@ -62,7 +62,7 @@ func ReadFiles(paths []string) (cases []Case, mistakes []Mistake) {
 }
 
 // Run runs each case with its own engine and returns the results in the same order. The
-// Home in o must be empty.
+// option o.Home must be empty.
 func Run(ctx context.Context, rules *ruleset.Ruleset, o engine.Options, cases []Case) ([]Result, error) {
 	results := make([]Result, len(cases))
 	var group errgroup.Group

@@ -13,9 +13,9 @@ import (
 // errNoDatabase is returned if Config.Database is nil.
 var errNoDatabase = errors.New("there is no agent database")
 
-// activeAgents returns, in ascending order, the ids greater than last of the agents
-// connected to this node. It returns at most limit ids; -1 means no limit. The result
-// more reports whether further ids follow.
+// activeAgents returns one page of the ids of the agents connected to this node, in
+// ascending order. The page starts after the id last and has at most limit ids; -1
+// means no limit. more reports whether further ids follow.
 func (s *Service) activeAgents(ctx context.Context, last, limit int) (ids []int, more bool, err error) {
 	if s.c.Database == nil {
 		return nil, false, errNoDatabase
@@ -63,7 +63,7 @@ func (s *Service) countsAgents() bool {
 }
 
 func (s *Service) forgetGone(ctx context.Context) error {
-	before := time.Now().Add(-forgetTime) // newer agents may not be in the database yet
+	before := time.Now().Add(-forgetTime) // spare newer agents: the database may not list them yet
 	active := map[int]bool{}
 	for last, more := 0, true; more; {
 		ids, due, err := s.activeAgents(ctx, last, -1)

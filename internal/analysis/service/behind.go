@@ -12,14 +12,14 @@ import (
 const analysisBehind = "analysis-behind"
 
 const (
-	// examineTime is the interval between two checks.
+	// examineTime is the interval between two checks of whether the analysis keeps up.
 	examineTime = time.Minute
-	// A check counts as bad if senders were blocked for at least muchWaiting in the
-	// interval, and as good if for less than littleWaiting.
+	// A check is bad if senders were blocked for at least muchWaiting during the
+	// interval. It is good if they were blocked for less than littleWaiting.
 	muchWaiting   = examineTime / 10
 	littleWaiting = examineTime / 60
-	// checksToChange is the number of bad checks that raise the condition, and of good
-	// checks that clear it.
+	// checksToChange is the number of bad checks needed to raise analysisBehind, and
+	// the number of good checks needed to clear it.
 	checksToChange = 2
 )
 
@@ -41,9 +41,10 @@ func (s *Service) watch(ctx context.Context) error {
 	}
 }
 
-// examine evaluates one interval and raises or clears the condition. It takes and
-// returns a score that bad checks raise up to checksToChange and good checks lower to
-// 0.
+// examine evaluates one interval. Its arguments say how long senders were blocked
+// (waited) and how long the EPS limit delayed events (limited). It returns the updated
+// score: a bad check adds 1 and a good check subtracts 1. The analysisBehind condition
+// is raised when the score reaches checksToChange, and cleared at 0.
 func (s *Service) examine(score int, waited, limited time.Duration) int {
 	switch {
 	case waited >= muchWaiting:

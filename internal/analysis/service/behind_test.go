@@ -11,11 +11,12 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// The condition is raised after two bad minutes and cleared after two good ones.
+// The analysisBehind condition is raised after two minutes in which senders were
+// blocked a lot, and cleared after two in which they hardly were.
 func TestWatch_AnalysisBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &Service{c: Config{Settings: &config.Analysis{}, Health: status.NewBoard()}}
-		go func() { _ = s.watch(t.Context()) }() // always nil
+		go func() { _ = s.watch(t.Context()) }() // watch always returns nil
 		for minute, step := range []struct {
 			waited time.Duration
 			behind bool

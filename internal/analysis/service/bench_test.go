@@ -81,7 +81,8 @@ func BenchmarkLoadRuleset(b *testing.B) {
 	b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N), "cpu-ns/op")
 }
 
-// realConfig returns the configuration of a home with Wazuh's stock ruleset.
+// realConfig creates an installation directory with Wazuh's stock ruleset and returns
+// its configuration.
 func realConfig(t testing.TB) Config {
 	home := newHome(t)
 	for to, from := range map[string]string{"ruleset/decoders": "decoders", "ruleset/rules": "rules", "etc/lists": "lists"} {

@@ -17,9 +17,9 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// version returns a decoder, a list and rules that work only together: the decoder's
-// field name and the list's value both contain n. If files of different versions are
-// combined, the alerts say "mixed".
+// version returns version n of a decoder, a list and a rule file. The three work only
+// together, because the decoder's field name and the list's value both contain n. If
+// files of different versions are combined, the alerts say "mixed".
 func version(n int) map[string]string {
 	return map[string]string{
 		"ruleset/decoders/0001-test.xml": strings.Replace(testDecoders, "<order>user", fmt.Sprintf("<order>v%d", n), 1),
@@ -171,8 +171,8 @@ func TestLoader_FilesThatNeverSettle(t *testing.T) {
 	}
 }
 
-// A file that the node could never read doesn't stop it from switching from the saved
-// ruleset to repaired files.
+// A node that starts from its saved ruleset switches back to the rule files once they
+// are repaired, even if there is one file that it has never been able to read.
 func TestLoader_LeavesSavedRuleset(t *testing.T) {
 	c := newConfig(newHome(t))
 	if err := os.Mkdir(filepath.Join(c.Home, "ruleset/rules/old.xml"), 0o750); err != nil {

@@ -31,9 +31,10 @@ func (c *clusterCounter) use(correlator *engine.Correlator, out *output.Worker) 
 	c.correlator, c.output = correlator, out
 }
 
-// CountSightings counts the records that a node passed to Config.Share and writes any
-// resulting alerts. The skew is how far that node's clock is behind ours. It requires
-// Config.CountsCluster.
+// CountSightings feeds events from one node to the cluster-wide frequency rules and
+// writes any resulting alerts. Each record describes an event, as that node passed it
+// to Config.Share. skew is how far that node's clock is behind ours.
+// Config.CountsCluster must be set.
 func (s *Service) CountSightings(records [][]byte, skew time.Duration) error {
 	c := &s.cluster
 	c.mu.Lock()
@@ -53,7 +54,7 @@ func (s *Service) CountSightings(records [][]byte, skew time.Duration) error {
 // count counts one record. The caller holds c.mu.
 func (c *clusterCounter) count(record []byte, skew time.Duration) (err error) {
 	defer func() {
-		if v := recover(); v != nil { // without this, the worker node would resend the record after every restart
+		if v := recover(); v != nil { // a crash would repeat: the worker node resends the record after our restart
 			c.output.Cut()
 			err = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
 		}
@@ -71,7 +72,8 @@ func (c *clusterCounter) count(record []byte, skew time.Duration) (err error) {
 	return nil
 }
 
-// countOwn counts a record from the master's own workers.
+// countOwn passes an event analysed on the master itself to the cluster-wide frequency
+// rules.
 func (s *Service) countOwn(record []byte) {
-	_ = s.CountSightings([][]byte{record}, 0) // can't fail: the counter outlives the workers
+	_ = s.CountSightings([][]byte{record}, 0) // can't fail: s.cluster is stopped only after the analysis workers
 }

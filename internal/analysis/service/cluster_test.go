@@ -22,7 +22,8 @@ func newCountingConfig(t testing.TB) Config {
 	return c
 }
 
-// sightingOf returns the record that a node shares for an event.
+// sightingOf analyses message and returns the record that a worker node would send to
+// the master for cluster-wide counting.
 func sightingOf(t testing.TB, message string) (record []byte) {
 	t.Helper()
 	c := newCountingConfig(t)
@@ -56,7 +57,8 @@ func TestCountSightings(t *testing.T) {
 	}
 }
 
-// FuzzCountSightings checks that no record of a peer makes the master panic.
+// FuzzCountSightings checks that the master doesn't panic, whatever record another node
+// sends.
 func FuzzCountSightings(f *testing.F) {
 	f.Add(sightingOf(f, userEvent+"root"))
 	c := newCountingConfig(f)

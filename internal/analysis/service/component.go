@@ -35,7 +35,7 @@ const (
 	fromMonitor
 	fromRemote
 	fromSyslog
-	fromHostInfo // reported among fromOthers
+	fromHostInfo // the statistics add this to fromOthers
 	componentCount
 )
 

@@ -31,7 +31,8 @@ var controlTexts = [...]string{
 	"Unrecognized or not configured section", "Invalid agents parameter", "Error getting agents from DB", "Empty last id", "Too many agents",
 }
 
-// maxAsked is the number of agents at which a request is rejected as too large.
+// maxAsked limits the agents in one "getagentsstats" request. A list of this many or
+// more is rejected as too large.
 const maxAsked = 75
 
 // serveControl answers requests on the control socket until ctx ends.
@@ -101,8 +102,8 @@ func (s *Service) answer(ctx context.Context, request []byte) (code int, data an
 	return controlUnknownCommand, nil
 }
 
-// agentsStats answers getagentsstats, either for a list of agents or for one page of
-// the connected agents after last_id.
+// agentsStats answers the "getagentsstats" command, either for a list of agents or for
+// one page of the connected agents, starting after the id "last_id".
 func (s *Service) agentsStats(ctx context.Context, parameters map[string]any) (code int, data any) {
 	switch agents := parameters["agents"].(type) {
 	case []any:

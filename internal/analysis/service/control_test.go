@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// ask sends a request to a socket of the home and returns the answer.
+// ask sends a request to the named socket in home/queue/sockets and returns the answer.
 func ask(t testing.TB, home, socket, request string) string {
 	t.Helper()
 	limits := unixsock.DefaultLimits()
@@ -36,8 +36,8 @@ var (
 	count  = regexp.MustCompile(`(_written|_received|_decoded|_processed|_dispatched)='\d+'`)
 )
 
-// recordedConfig returns the settings of the recorded daemon: Wazuh's default
-// ossec.conf with all archives enabled.
+// recordedConfig returns the settings that Wazuh had when its replies were recorded:
+// the default ossec.conf with all archives enabled.
 func recordedConfig(home string) Config {
 	c := newConfig(home)
 	c.Settings.LogAlertLevel, c.Settings.EmailAlertLevel = 3, 12
@@ -58,7 +58,7 @@ func TestControl_Recorded(t *testing.T) {
 		}
 		t.Run(l.Name, func(t *testing.T) {
 			got, want := ask(t, home, "analysis", l.Request), string(l.Answer)
-			if l.Name == "getstats" || l.Name == "agents" { // counters and times differ
+			if l.Name == "getstats" || l.Name == "agents" { // mask the numbers: counters and times vary between runs
 				got, want = number.ReplaceAllString(got, ":N"), number.ReplaceAllString(want, ":N")
 			}
 			if diff := cmp.Diff(want, got); diff != "" {

@@ -14,7 +14,7 @@ type counts struct {
 	decoded   [componentCount]uint64
 	received  uint64
 	bytes     uint64
-	processed uint64 // seen by the rules
+	processed uint64 // events that were matched against the rules
 	refused   uint64 // malformed messages
 	alerts    uint64
 	archives  uint64
@@ -50,7 +50,7 @@ type counter struct {
 	total  counts
 	agents map[string]*agentCounts
 
-	undecoded [componentCount]uint64 // module events for which there is no decoder
+	undecoded [componentCount]uint64 // number of module events that had no decoder, per component
 }
 
 // outcome records how an event was handled, for the counters.

@@ -20,7 +20,7 @@ type batch struct {
 }
 
 type message struct {
-	end      int   // offset in batch.text
+	end      int   // offset in batch.text at which the message ends
 	received int64 // arrival time in Unix nanoseconds
 }
 
@@ -36,22 +36,23 @@ type inbox struct {
 	limit   int // maximum number of messages; 0 until open is called
 	filling batch
 	closed  bool
-	idle    bool              // the worker is waiting on arrived
-	arrived chan struct{}     // capacity 1
-	full    chan struct{}     // capacity 1; signals that a sender is blocked
+	idle    bool              // the worker is blocked on the arrived channel
+	arrived chan struct{}     // wakes the idle worker; capacity 1
+	full    chan struct{}     // tells the worker that a sender is blocked; capacity 1
 	room    wakeup.Broadcast  // notified when the worker takes a batch
-	blocked *status.Stopwatch // runs while a sender is blocked
+	blocked *status.Stopwatch // measures how long senders are blocked
 }
 
-// gatherTime is how long a woken worker waits for more messages to arrive. Waking it
-// for every few messages would cost as much as analysing them.
+// gatherTime is how long a worker waits after waking up, so that more messages can
+// arrive. Waking it for every few messages would cost as much as analysing them.
 const gatherTime = time.Millisecond
 
 func newInbox(blocked *status.Stopwatch) *inbox {
 	return &inbox{arrived: make(chan struct{}, 1), full: make(chan struct{}, 1), blocked: blocked}
 }
 
-// open starts admitting up to limit messages. Until then, senders block.
+// open sets the inbox's capacity to limit messages. Senders block until it has been
+// called.
 func (in *inbox) open(limit int) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -66,8 +67,8 @@ func (in *inbox) add(ctx context.Context, text []byte, received time.Time) error
 	return err
 }
 
-// put is add without waking the worker; the caller must wake it or do its work. It
-// blocks while the inbox is full.
+// put copies a message into the inbox without waking the worker. The caller must either
+// wake the worker or process the message itself. put blocks while the inbox is full.
 func (in *inbox) put(ctx context.Context, text []byte, received time.Time) error {
 	in.mu.Lock()
 	defer in.mu.Unlock()

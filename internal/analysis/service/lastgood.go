@@ -37,9 +37,10 @@ func (l *loader) faults(c *candidate) (faults []*ruleset.Problem) {
 	return faults
 }
 
-// losesRules reports whether an unreadable file used to be readable, typically before
-// it was saved by another user. Such a file makes the ruleset broken. A file that the
-// node could never read is just skipped, as in Wazuh.
+// losesRules reports whether a file that is unreadable used to be readable, for example
+// before another user saved it. Skipping that file would silently drop rules, so the
+// ruleset counts as broken. A file that the node could never read is just skipped, as
+// in Wazuh.
 func (l *loader) losesRules(unread *ruleset.Problem) bool {
 	if l.warned != nil {
 		return !l.warned[unread.Error()]
@@ -74,8 +75,8 @@ func (l *loader) fallBack(faults []*ruleset.Problem) *ruleset.Ruleset {
 // has changed.
 func (l *loader) refuse(faults []*ruleset.Problem) {
 	state := *l.state.Load()
-	// A warning keeps /healthz at 200: a load balancer must not drop a node that is
-	// still analysing events.
+	// Raise only a warning, so that /healthz keeps returning 200: a load balancer must
+	// not drop a node that is still analysing events.
 	severity, effect := status.Warning, "The changed ruleset is broken, so the last good one stays in use: "
 	remedy := "Correct the file (on the master, if this node is a worker). The node then reloads it automatically."
 	if state.Rules == 0 {
@@ -96,7 +97,8 @@ func (l *loader) refuse(faults []*ruleset.Problem) {
 	l.state.Store(&state)
 }
 
-// accept makes a ruleset the last good one, and logs its new warnings.
+// accept records c as the last good ruleset, and logs those of its warnings that
+// haven't been logged before.
 func (l *loader) accept(c *candidate) {
 	warned := make(map[string]bool, len(c.problems))
 	for _, p := range c.problems {

@@ -9,18 +9,19 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// limiter implements <limits><eps> with a sliding window. A window of timeframe seconds
-// has maximum*timeframe credits, and each event uses one.
+// limiter enforces the events-per-second limit (<limits><eps> in ossec.conf) with a
+// sliding window. A window of timeframe seconds has maximum*timeframe credits, and each
+// event uses one.
 type limiter struct {
 	mu       sync.Mutex
 	credits  int
 	used     []int            // credits taken in each second of the window; the current one is last
 	refilled wakeup.Broadcast // notified when credits are returned
-	held     status.Stopwatch // runs while a worker waits for credits
+	held     status.Stopwatch // measures how long workers wait for credits
 }
 
-// newLimiter returns a limiter. For a maximum of 0 it returns nil, which is a valid
-// limiter without a limit.
+// newLimiter returns a limiter. If maximum is 0 it returns nil; a nil limiter can be
+// used and never blocks.
 func newLimiter(maximum, timeframe int) *limiter {
 	if maximum == 0 {
 		return nil
@@ -79,7 +80,8 @@ func (l *limiter) run(ctx context.Context) error {
 	}
 }
 
-// advance moves the window by one second and returns that second's credits to the pool.
+// advance moves the window by one second. The credits used in the second that leaves
+// the window become available again.
 func (l *limiter) advance() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Two events a second over three seconds give six credits. A credit is returned three
-// seconds after it was used.
+// A limit of two events a second with a three-second window gives six credits. Each
+// credit becomes available again three seconds after it was used.
 func TestLimiter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLimiter(2, 3)

@@ -49,7 +49,8 @@ func (a attackNames) Technique(id string) (string, []alert.Tactic, bool) {
 	return known[0], []alert.Tactic{{Name: known[1]}}, ok
 }
 
-// liveHome recreates the home directory of the recording and loads its ossec.conf.
+// liveHome recreates the installation directory that Wazuh had during the recording,
+// and loads its ossec.conf.
 func liveHome(t *testing.T) Config {
 	t.Helper()
 	c := realConfig(t)
@@ -73,8 +74,8 @@ func liveHome(t *testing.T) Config {
 	return c
 }
 
-// Sending the recorded log lines to the queue socket of a service with the recorded
-// settings reproduces Wazuh's output files.
+// The service writes the same output files as Wazuh did when it gets the recorded log
+// lines on its queue socket and has the recorded settings.
 func TestService_LiveRecording(t *testing.T) {
 	c := liveHome(t)
 	lines, known := recording.Lines[liveLine](t, "golden/analysis/live.jsonl"), answers{}
@@ -97,9 +98,10 @@ func TestService_LiveRecording(t *testing.T) {
 	want := map[string]string{}
 	for _, l := range lines {
 		if l.Message == "" || kinds[l.Message[0]].isModule {
-			continue // needs Config.Modules
+			continue // skip module messages: this test sets no Config.Modules
 		}
-		// The recording has U+FFFD in place of each invalid UTF-8 byte.
+		// Restore the invalid UTF-8 bytes that were sent; the recording stores them as
+		// "ÿþ".
 		if _, err := conn.Write([]byte(strings.ReplaceAll(l.Message, "ÿþ", "\xff\xfe"))); err != nil {
 			t.Fatal(err)
 		}
@@ -133,7 +135,8 @@ func joined(t *testing.T, objects []json.RawMessage) string {
 	return b.String()
 }
 
-// arrival matches an arrival time, and the alert's position if one follows.
+// arrival matches timestamps and alert ids (a time plus the alert's offset in the log
+// file).
 var arrival = regexp.MustCompile(`(?m)"timestamp":"20[^"]*"|"id":"\d{10}\.\d+"|Alert \d{10}\.\d+|^20\d\d [A-Z][a-z][a-z] \d\d \d\d:\d\d:\d\d`)
 
 // timeless masks the parts that differ between runs: times, positions and the host

@@ -32,7 +32,7 @@ type loader struct {
 	changed chan struct{} // signalled by Config.Watch
 
 	settings  ruleset.Settings
-	confStamp ruleset.FileStamp // state of ossec.conf when settings was read
+	confStamp ruleset.FileStamp // state of ossec.conf when the settings above were read from it
 
 	seen          files     // state of the files at the last poll
 	seenAt        time.Time // when that state was first seen
@@ -41,7 +41,7 @@ type loader struct {
 
 	broken       string          // the logged reason why the files can't be loaded; "" if they can
 	warned       map[string]bool // warnings about the ruleset in use; nil until the files have loaded once
-	unsaved      *ruleset.Source // source of the ruleset in use, until it has been saved
+	unsaved      *ruleset.Source // source of the ruleset in use; nil once it has been saved to disk
 	saveFailures logging.Recurring
 	state        atomic.Pointer[RulesetState]
 }
@@ -118,8 +118,8 @@ func (l *loader) poll() (rules *ruleset.Ruleset, changing bool) {
 	case l.tried != nil && now.equal(*l.tried):
 		l.changingSince = time.Time{}
 		return nil, false
-	// Check Replacing after taking the stamp: a replacement that starts later changes
-	// the stamp, which compile detects.
+	// Replacing must be called after l.stamp. If files start being replaced after this
+	// call, they no longer match the stamp, and compile notices that.
 	case !settled, l.c.Replacing != nil && l.c.Replacing():
 		return nil, true
 	case !now.conf.Equal(l.confStamp):
@@ -156,8 +156,8 @@ func (l *loader) observe(now files) (settled bool) {
 	return l.seenAt.Sub(l.changingSince) >= maxSettling
 }
 
-// compile reads and compiles the ruleset. It returns nil if, after reading, the files
-// no longer match now.
+// compile reads and compiles the ruleset. It returns nil if the files have changed
+// since the given snapshot was taken.
 func (l *loader) compile(now files) *candidate {
 	c := &candidate{}
 	c.source, c.err = ruleset.Read(l.c.Home, l.settings)

@@ -57,15 +57,16 @@ func TestLogtest_Recorded(t *testing.T) {
 	}
 }
 
-// techniques knows only technique T1, which has tactic TA1.
+// techniques is a fake MITRE database. Its only technique is T1, which belongs to
+// tactic TA1.
 type techniques struct{}
 
 func (techniques) Technique(id string) (string, []alert.Tactic, bool) {
 	return "One", []alert.Tactic{{ID: "TA1", Name: "First"}}, id == "T1"
 }
 
-// The logtest socket decides "alert" by the level alone, shows an empty program name,
-// and warns about unknown MITRE ids.
+// In a logtest reply, the "alert" flag depends only on the rule's level, an empty
+// program name is shown, and unknown MITRE ids cause a warning.
 func TestLogtest_Output(t *testing.T) {
 	home := newHome(t)
 	rules := `<group name="syslog,">

@@ -18,20 +18,20 @@ const memoryFull = "correlation-memory-full"
 // calmTime is how long memoryFull stays raised after the last eviction.
 const calmTime = 10 * time.Minute
 
-// memoryBytes returns the size limit of each frequency rule memory. It is at least 1
-// KiB for each event that <memory_size> asks for.
+// memoryBytes returns the size limit of each store in which frequency rules keep
+// earlier events. It allows at least 1 KiB for each event that <memory_size> asks for.
 func (s *Service) memoryBytes() int64 {
 	return max(s.c.MemoryBytes, int64(s.c.Settings.MemorySize)<<10)
 }
 
-// watchMemory raises a health condition whenever a frequency rule memory evicts events,
-// until ctx ends.
+// watchMemory raises a health condition whenever frequency rules run out of memory and
+// have to evict events. It runs until ctx ends.
 func (s *Service) watchMemory(ctx context.Context) error {
 	ticks := time.NewTicker(time.Second)
 	defer ticks.Stop()
 	var failures logging.Recurring
 	var calm <-chan time.Time
-	reported := make(map[int]uint64) // evictions reported so far, by memory
+	reported := make(map[int]uint64) // evictions reported so far, by index in MemoryUsage
 	for {
 		select {
 		case <-ctx.Done():

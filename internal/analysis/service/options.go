@@ -14,7 +14,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// engineOptions returns the engine options common to the node and logtest sessions.
+// engineOptions returns the engine options that the live analysis and logtest sessions
+// have in common.
 func (s *Service) engineOptions() engine.Options {
 	a := s.c.Settings
 	return engine.Options{
@@ -73,7 +74,8 @@ func (s *Service) serveTests(ctx context.Context) error {
 	return server.Serve(ctx, s.tests)
 }
 
-// testSettings returns the current settings in ossec.conf for a new logtest session.
+// testSettings returns the settings for a new logtest session. It reads ossec.conf
+// again, so that the session sees the latest changes.
 func (s *Service) testSettings() (logtest.Settings, error) {
 	a := s.c.Settings
 	if s.c.Reload != nil {

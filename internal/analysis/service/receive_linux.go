@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// datagramLimit returns the queue length of new datagram sockets, or 0 if it is
-// unknown.
+// datagramLimit returns how many datagrams the kernel queues on a new Unix socket, or 0
+// if that is unknown.
 func datagramLimit() int {
 	text, err := os.ReadFile("/proc/sys/net/unix/max_dgram_qlen")
 	if err != nil {
@@ -36,7 +36,7 @@ type receiver struct {
 	read     func(fd uintptr) bool // r.readOnce, bound once to avoid allocations
 }
 
-// multiHeader is struct mmsghdr.
+// multiHeader mirrors the kernel's struct mmsghdr, which recvmmsg fills in.
 type multiHeader struct {
 	header syscall.Msghdr
 	size   uint32
@@ -65,7 +65,7 @@ func newReceiver(conn *net.UnixConn) (*receiver, error) {
 func (r *receiver) receive(wait bool) ([][]byte, error) {
 	r.wait = wait
 	read := r.conn.Read
-	if !wait { // Control works even after the read deadline has passed
+	if !wait { // use Control, because unlike Read it works after the read deadline
 		read = func(f func(fd uintptr) bool) error { return r.conn.Control(func(fd uintptr) { f(fd) }) }
 	}
 	if err := read(r.read); err != nil {
@@ -82,7 +82,8 @@ func (r *receiver) receive(wait bool) ([][]byte, error) {
 }
 
 // readOnce calls recvmmsg. It returns false if the caller must wait for datagrams. The
-// call can't block, so it bypasses the scheduler, as package nonblock does.
+// call can't block, so it uses RawSyscall6 to avoid the overhead of notifying the Go
+// scheduler.
 func (r *receiver) readOnce(fd uintptr) bool {
 	for {
 		n, _, errno := syscall.RawSyscall6(unix.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&r.headers[0])), batchSize, syscall.MSG_DONTWAIT, 0, 0) //nolint:gosec // the kernel fills the headers

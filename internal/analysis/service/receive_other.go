@@ -8,7 +8,8 @@ import (
 	"syscall"
 )
 
-// datagramLimit returns 0, because other systems limit a socket's queue in bytes.
+// datagramLimit returns 0 (unknown): outside Linux, a socket's queue is limited in
+// bytes, not in datagrams.
 func datagramLimit() int { return 0 }
 
 // receiver reads one datagram per call.

@@ -29,13 +29,14 @@ func (s *Service) use(rules *ruleset.Ruleset) {
 		if w.busy.TryLock() { // update idle workers now, so that the old ruleset can be freed
 			w.engine.Update()
 			w.busy.Unlock()
-			w.inbox.wake() // a sender that couldn't get the lock meanwhile relies on the worker
+			w.inbox.wake() // messages may have arrived while we held the lock; have the worker take them
 		}
 	}
 	s.output.Renderer().ForgetRules()
 }
 
-// RulesetSettings converts the settings from ossec.conf for ruleset.Load.
+// RulesetSettings converts the settings from ossec.conf into the form that ruleset.Load
+// takes.
 func RulesetSettings(a *config.Analysis) ruleset.Settings {
 	dirs := func(from []config.RulesetDir) []ruleset.Dir {
 		to := make([]ruleset.Dir, len(from))

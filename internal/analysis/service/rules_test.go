@@ -24,7 +24,7 @@ const testRuleFile = "ruleset/rules/0001-test.xml"
 // broken is a rule file with an error in its second line.
 const broken = "<group name=\"a,\">\n<rule id=\"x\""
 
-// writeFile replaces a file in a home atomically, by writing a temporary file and
+// writeFile atomically replaces the file home/name, by writing a temporary file and
 // renaming it.
 func writeFile(t testing.TB, home, name, text string) {
 	t.Helper()
@@ -66,7 +66,7 @@ type follower struct {
 	*Service
 	t    *testing.T
 	c    Config
-	log  bytes.Buffer // read only after the service has stopped
+	log  bytes.Buffer // the service's log; don't read it until the service has stopped
 	hint chan struct{}
 }
 
@@ -154,7 +154,7 @@ func TestService_ChangedRules(t *testing.T) {
 	}
 }
 
-// newLoaderOf returns a loader that has loaded the small ruleset.
+// newLoaderOf returns a loader that has already loaded the ruleset of c.
 func newLoaderOf(t *testing.T, c *Config) *loader {
 	t.Helper()
 	l := newLoader(c, slog.New(slog.DiscardHandler))

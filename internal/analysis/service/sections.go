@@ -142,7 +142,8 @@ func commandsSection(a *config.Analysis) any {
 	return commands
 }
 
-// responseLocations maps active response locations to their names in getconfig.
+// responseLocations maps each <location> of an active response to the name shown in the
+// "getconfig" reply.
 var responseLocations = map[string]string{
 	"local": "REMOTE_AGENT", "defined-agent": "SPECIFIC_AGENT", "all": "ALL_AGENTS", "server": "AS_ONLY",
 }

@@ -37,12 +37,12 @@ type Config struct {
 	Settings *config.Analysis
 	Cluster  *alert.Cluster // shown in alerts; nil if there is no cluster or it is hidden
 	NodeName string         // used to ask the database for this node's agents
-	UID, GID int            // owner of sockets and files; -1 keeps the process's
+	UID, GID int            // owner of new sockets and files; -1 means the process's own user or group
 
 	Database   Database         // for looking up connected agents; may be nil
-	Labels     output.Labels    // nil: no agent has labels
-	Techniques alert.Techniques // nil: alerts show MITRE ids without names
-	Modules    Modules          // nil: only log lines are decoded
+	Labels     output.Labels    // source of agent labels; if nil, no agent has any
+	Techniques alert.Techniques // MITRE technique names; if nil, alerts show only the ids
+	Modules    Modules          // decoder for module messages; if nil, only log lines are decoded
 	Health     *status.Board    // may be nil
 	Metrics    *status.Registry // may be nil
 	Log        *slog.Logger     // nil disables logging
@@ -50,23 +50,25 @@ type Config struct {
 	// MemoryBytes limits the memory that each worker uses to remember events for
 	// frequency rules.
 	MemoryBytes int64
-	// Share sends a record to the master's CountSightings without blocking. It must not
-	// retain the record. It is nil on the master, and if cluster-wide counting is off.
+	// Share sends a record of an event to the master, which passes it to
+	// [Service.CountSightings] for the cluster-wide frequency rules. Share must not
+	// block or retain the record. It is nil on the master, and also if cluster-wide
+	// counting is off.
 	Share func(record []byte)
 	// CountsCluster makes this node count the events of all nodes for cluster-wide
 	// rules.
 	CountsCluster bool
 
-	// Watch signals changed whenever the ruleset files may have changed, until ctx
-	// ends. If it is nil, changes are found by polling within 5 seconds.
+	// Watch sends on the given channel whenever the ruleset files may have changed,
+	// until ctx ends. If Watch is nil, changes are found by polling within 5 seconds.
 	Watch func(ctx context.Context, changed chan<- struct{}) error
 	// Replacing reports whether several ruleset files are in the middle of being
 	// replaced, so that some are new and others still old. It may be nil.
 	Replacing func() bool
 
-	// ConfFile is the path of ossec.conf, or "" to ignore changes to it. Reload reads
-	// it again, after a change and for each new logtest session. If Reload is nil,
-	// sessions use Settings.
+	// ConfFile is the path of ossec.conf, or "" to ignore changes to that file. Reload
+	// reads the file again; it is called after each change and for each new logtest
+	// session. If Reload is nil, sessions use Settings.
 	ConfFile string
 	Reload   func() (*config.Analysis, error)
 }
@@ -83,13 +85,13 @@ type Modules interface {
 	Decode(ctx context.Context, e *event.Event) bool
 }
 
-// Service is the analysis of a node.
+// Service analyses the events that a node receives.
 type Service struct {
 	c         Config
 	log       *slog.Logger
 	loader    *loader
 	rules     atomic.Pointer[ruleset.Ruleset]
-	host      string // full name of this machine
+	host      string // host name of this machine, including any domain
 	shortHost string
 	started   time.Time
 
@@ -103,13 +105,13 @@ type Service struct {
 	engine  *engine.Engine
 	output  *output.Output
 	queue   *unixsock.Datagrams // receives events
-	control *unixsock.Listener  // answers getstats and getconfig
+	control *unixsock.Listener  // answers the "getstats" and "getconfig" commands
 	tests   *unixsock.Listener  // logtest socket; nil if it is disabled
 
-	listening atomic.Bool // the three socket fields have been set
+	listening atomic.Bool // set once queue, control and tests may be read
 	ready     chan struct{}
 	running   atomic.Bool
-	behind    status.Stopwatch // runs while senders wait for workers, or workers wait for log files
+	behind    status.Stopwatch // measures how long senders wait for workers, or workers for log files
 }
 
 // Ready returns a channel that is closed once the sockets exist.

@@ -29,7 +29,7 @@ const (
 </group>`
 )
 
-// newHome makes a home with the small ruleset.
+// newHome creates a temporary installation directory with testDecoders and testRules.
 func newHome(t testing.TB) string {
 	t.Helper()
 	home := shortdir.New(t)
@@ -62,7 +62,7 @@ func start(t testing.TB, c Config) (s *Service, stop func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.loader.quiet = 0 // tests replace one file at a time
+	s.loader.quiet = 0 // no need to wait for files to settle: tests replace one at a time
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- s.Run(ctx) }()
@@ -86,7 +86,7 @@ func start(t testing.TB, c Config) (s *Service, stop func()) {
 	return s, stop
 }
 
-// dial connects to a socket of the home.
+// dial connects to the named socket in home/queue/sockets.
 func dial(t testing.TB, network, home, name string) net.Conn {
 	t.Helper()
 	conn, err := net.Dial(network, filepath.Join(home, "queue/sockets", name))
@@ -111,7 +111,7 @@ func readLines(t testing.TB, home, name string) []string {
 func TestService_NothingIsLost(t *testing.T) {
 	home := newHome(t)
 	c := newConfig(home)
-	c.Settings.Options.Queues.Event = 128 // so that senders have to wait
+	c.Settings.Options.Queues.Event = 128 // a small queue, so that senders have to wait
 	s, stop := start(t, c)
 	conn := dial(t, "unixgram", home, "queue")
 	const agents, each = 5, 2000

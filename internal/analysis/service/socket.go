@@ -12,14 +12,15 @@ import (
 // maxMessage is the maximum size of a datagram in bytes.
 const maxMessage = 64 << 10
 
-// fewDatagrams is the socket queue length below which context switches between sender
-// and reader halve the throughput.
+// fewDatagrams is the smallest socket queue length that performs well. With a shorter
+// queue, context switches between sender and reader halve the throughput.
 const fewDatagrams = 128
 
 // batchSize is the maximum number of datagrams read by one system call.
 const batchSize = 32
 
-// busyTime is how long the socket counts as busy after a read of batchSize datagrams.
+// busyTime is how long the socket is considered busy after a read has returned a full
+// batch (batchSize datagrams).
 const busyTime = 100 * time.Millisecond
 
 // serveQueue reads messages from the queue socket until ctx ends, and then drains it.
@@ -30,8 +31,8 @@ func (s *Service) serveQueue(ctx context.Context) error {
 	return s.queue.Serve(ctx, func(socket *net.UnixConn) error { return s.readQueue(ctx, socket) })
 }
 
-// readQueue reads messages until the socket's read deadline is set to stop it, and then
-// drains the socket.
+// readQueue reads messages until the socket's read deadline passes, which is the signal
+// to stop. It then reads whatever is still queued in the socket.
 func (s *Service) readQueue(ctx context.Context, socket *net.UnixConn) error {
 	r, err := newReceiver(socket)
 	if err != nil {
@@ -70,10 +71,11 @@ func (s *Service) readQueue(ctx context.Context, socket *net.UnixConn) error {
 // receive passes messages to the workers. It blocks while they are behind, which in
 // turn blocks the socket's senders.
 //
-// If a worker is idle, receive analyses its log lines directly, because that is cheaper
-// than waking it for the few datagrams that the kernel queues. It leaves the work to
-// the workers if that could block (module messages may query a database, and the EPS
-// limit may apply), or if the socket is busy and all processors are needed.
+// If a worker is idle, receive analyses that worker's messages itself, which is cheaper
+// than waking it for a few datagrams. It doesn't take this shortcut if:
+//   - the analysis could block, because there is an EPS limit or a module message
+//     (which may query a database);
+//   - the socket is busy, so that all processors are needed.
 func (s *Service) receive(ctx context.Context, messages [][]byte, busy bool) error {
 	now, help := time.Now(), s.limit == nil && !busy
 	for _, m := range messages {

@@ -13,7 +13,7 @@ import (
 // sockets.
 const notStarted = "analysis-not-started"
 
-// retryStart is the time between two attempts to open them.
+// retryStart is the time between two attempts to open the files and sockets.
 const retryStart = 5 * time.Second
 
 // waitForFiles opens the files and sockets. If that fails, for instance on a full disk

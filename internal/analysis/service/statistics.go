@@ -11,11 +11,11 @@ type Statistics struct {
 	Running bool // the service is analysing events
 	Rules   int
 
-	Received  uint64            // events
+	Received  uint64            // number of events received
 	Bytes     uint64            // total size of all messages
 	Malformed uint64            // messages that couldn't be parsed
-	Analysed  uint64            // events that the rules saw
-	Undecoded map[string]uint64 // by module: events without a decoder, which are only archived
+	Analysed  uint64            // events that were matched against the rules
+	Undecoded map[string]uint64 // events that had no decoder and were only archived, per module name
 	Files     journal.Stats
 
 	Waiting int           // events that no worker has taken yet
@@ -23,8 +23,8 @@ type Statistics struct {
 	Limited time.Duration // time during which the EPS limit held workers back
 
 	MemoryBytes int64   // size of the events stored for frequency rules
-	MemoryUsed  float64 // usage of the fullest memory, from 0 to 1
-	Evicted     uint64  // events dropped early because a memory was full
+	MemoryUsed  float64 // how full the fullest event store of frequency rules is, from 0 to 1
+	Evicted     uint64  // stored events that were dropped early for lack of memory
 }
 
 // moduleNames names the agent modules whose messages Config.Modules decodes.

@@ -75,8 +75,8 @@ type written struct {
 	Stats    *uint64 `json:"stats,omitempty"` // omitted in per-agent statistics
 }
 
-// queue describes one of Wazuh's internal queues. Testudo reports all waiting events
-// under "others".
+// queue describes one of Wazuh's internal queues in the statistics. Testudo doesn't
+// have these queues, and reports all its waiting events under "others".
 type queue struct {
 	Size  int     `json:"size"`
 	Usage float64 `json:"usage"`
@@ -116,7 +116,7 @@ type statMetrics struct {
 	} `json:"queues"`
 }
 
-// stats answers getstats.
+// stats returns the reply to the "getstats" command.
 func (s *Service) stats() any {
 	total := s.totals()
 	var m statMetrics
@@ -124,8 +124,8 @@ func (s *Service) stats() any {
 	m.Events.Processed, m.Events.Received = total.processed, &total.received
 	m.Events.Breakdown.Decoded = newBreakdown(&total.decoded, false)
 	journal := s.output.Journal().Stats()
-	// The journal doesn't track components, so report dropped events as log lines,
-	// which most are.
+	// We don't know which component a dropped event came from. Report them all under
+	// logcollector's "others", since most events are plain log lines.
 	m.Events.Breakdown.Dropped = newBreakdown(&[componentCount]uint64{fromOthers: dropped(&journal)}, false)
 	m.Events.Written = written{
 		Alerts: journal.Alerts, Archives: journal.Archives, Firewall: journal.Firewall, FTS: new(uint64), Stats: new(uint64),
@@ -144,9 +144,9 @@ func (s *Service) stats() any {
 	}{s.started.Unix(), time.Now().Unix(), daemonName, m}
 }
 
-// dropped returns the number of events missing from log files that couldn't be written
-// for too long, the only case in which events are lost. An event missing from several
-// files counts once, so this is the maximum over the files.
+// dropped returns the number of lost events. Events are lost only when a log file stays
+// unwritable for too long. An event that is missing from several files should count
+// once, so the result is the maximum over the files, not the sum.
 func dropped(s *journal.Stats) uint64 {
 	return max(s.DroppedAlerts, s.DroppedArchives, s.DroppedFirewall)
 }
@@ -169,8 +169,8 @@ type agentStats struct {
 	} `json:"metrics"`
 }
 
-// agentStats answers getagentsstats for these agents. Agents without events are
-// left out.
+// agentStats returns the reply to the "getagentsstats" command for the given agents.
+// Agents without events are left out.
 func (s *Service) agentStats(ids []int) any {
 	agents := []agentStats{}
 	for _, id := range ids {

@@ -36,7 +36,8 @@ func workerOf[Text string | []byte](agent Text, workers int) int {
 	return int(hash % uint32(workers))
 }
 
-// agentOf returns the agent's id in a message, "000" for this node.
+// agentOf extracts the agent id from a message. It returns "000" (this node) if the
+// message has none.
 func agentOf[Text string | []byte](message Text) Text {
 	if len(message) > 3 && message[2] == '[' {
 		for i := 3; i < len(message); i++ {
@@ -61,7 +62,7 @@ func (w *worker) run(ctx context.Context) {
 // help analyses the waiting messages on the caller's goroutine, unless the worker is
 // already busy. For a few messages that is cheaper than waking the worker.
 func (w *worker) help(ctx context.Context) {
-	if w.busy.TryLock() { // otherwise the busy worker takes them next
+	if w.busy.TryLock() { // if the worker is busy, it will get to these messages itself
 		w.next(ctx) // one batch is enough: later messages wake the worker
 		w.output.Flush()
 		w.busy.Unlock()
@@ -81,8 +82,8 @@ func (w *worker) next(ctx context.Context) bool {
 	if !w.inbox.take(&w.batch) {
 		return false
 	}
-	// Copy the text, because the batch's buffer is reused and strings of events may be
-	// retained.
+	// Copy the text: the batch's buffer is reused, but events may keep substrings of
+	// their messages.
 	text, start, messages := string(w.batch.text), 0, w.batch.messages
 	for len(messages) > 0 {
 		allowed := w.service.limit.take(ctx, len(messages), w.output.Flush)
@@ -98,7 +99,7 @@ func (w *worker) next(ctx context.Context) bool {
 
 func (w *worker) analyse(ctx context.Context, message string, received time.Time) {
 	defer func() {
-		if v := recover(); v != nil { // a bug of ours; lose only this event
+		if v := recover(); v != nil { // a panic is a bug, but it should cost only this one event
 			w.output.Cut()
 			w.counter.refuse(len(message))
 			w.service.refusals.Fail(w.service.log, slog.LevelError, "Analysing an event caused a panic; the event is skipped.",

@@ -14,8 +14,9 @@ import (
 	"testudo/internal/analysis/rulexml"
 )
 
-// addDraft adds and selects a file that isn't installed, at the position in the load
-// order that a node would give it.
+// addDraft adds a draft (a rule or decoder file that isn't installed) to the ruleset
+// and selects it. The draft gets the position in the load order that it would have once
+// installed.
 func (w *Workspace) addDraft(path string) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -37,8 +38,9 @@ func (w *Workspace) addDraft(path string) error {
 	return nil
 }
 
-// withoutNamesake removes the installed file with the same base name as a draft. The
-// draft inherits that file's tests unless it has its own.
+// withoutNamesake removes from files the installed file that has the same base name as
+// the draft. The removed file's tests then apply to the draft, unless the draft has
+// tests of its own.
 func (w *Workspace) withoutNamesake(files []ruleset.File, draft string) []ruleset.File {
 	for i, f := range slices.Backward(files) {
 		if filepath.Base(f.Name) != filepath.Base(draft) || w.selected[f.Name] {
@@ -55,8 +57,8 @@ func (w *Workspace) withoutNamesake(files []ruleset.File, draft string) []rulese
 	return files
 }
 
-// list returns the ruleset's list with the same base name as path, or nil. If there are
-// several, it prefers the one that is the same file.
+// list returns the lookup list in the ruleset that has the same base name as path, or
+// nil. If there are several, it prefers the one whose full path matches.
 func (w *Workspace) list(path string) (found *ruleset.File) {
 	for i, f := range w.Source.Lists {
 		if filepath.Base(f.Name) == filepath.Base(path) && (found == nil || resolve(ruleset.InHome(w.home, f.Name)) == resolve(path)) {
@@ -66,8 +68,9 @@ func (w *Workspace) list(path string) (found *ruleset.File) {
 	return found
 }
 
-// isUnusedLocalDecoder reports whether f is decoder.LocalFile and has no decoders. Such
-// a file must be left out, because the loader rejects it under any other path.
+// isUnusedLocalDecoder reports whether f is decoder.LocalFile and contains no decoders.
+// Such a file must be left out: the workspace changes the files' paths, and the loader
+// accepts an empty decoder file only under that exact path.
 func isUnusedLocalDecoder(f ruleset.File) bool {
 	if f.Name != decoder.LocalFile || f.Err != nil {
 		return false

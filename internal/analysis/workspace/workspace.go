@@ -24,18 +24,19 @@ const (
 // Workspace is a ruleset and a selection of its files. Rule, decoder and test files
 // are named by paths that can be opened from the working directory.
 type Workspace struct {
-	Source *ruleset.Source // including the drafts
+	Source *ruleset.Source // the ruleset, including draft files
 	Tests  []string        // all test files, selected or not
 
 	home     string
-	dirs     []string          // the rule and decoder directories of the settings, resolved
+	dirs     []string          // the configured rule and decoder directories, with symlinks resolved
 	names    map[string]string // maps resolved paths to the names in Source and Tests
-	selected map[string]bool   // by name; nil if no paths were given
+	selected map[string]bool   // set of selected file names; nil if Open was given no paths
 }
 
-// Open reads the ruleset of a home and selects the given files, or all files below the
-// given directories. A rule or decoder file that the home doesn't load is a draft: it
-// is added to the ruleset, replacing any installed file with the same base name.
+// Open reads the ruleset that is installed in the directory home and selects the files
+// in paths; a directory stands for all files below it. A selected rule or decoder file
+// that isn't part of the installed ruleset is a draft: it is added, and replaces any
+// installed file with the same base name.
 func Open(home string, s ruleset.Settings, paths []string) (*Workspace, error) {
 	source, err := ruleset.Read(home, s)
 	if err != nil {
@@ -67,7 +68,7 @@ func Open(home string, s ruleset.Settings, paths []string) (*Workspace, error) {
 }
 
 // Selected reports whether a file is selected. If Open was given no paths, all files
-// are selected except the installation's own, below ruleset/.
+// are selected except the stock files below ruleset/.
 func (w *Workspace) Selected(name string) bool {
 	if w.selected != nil {
 		return w.selected[name]

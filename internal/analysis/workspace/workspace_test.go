@@ -27,8 +27,8 @@ func TestOpen(t *testing.T) {
 		DecoderDirs: []ruleset.Dir{{Path: "etc/decoders"}}, RuleDirs: []ruleset.Dir{{Path: "ruleset"}, {Path: "own"}},
 		RuleExcludes: []string{"off.xml"}, Lists: []string{"etc/keys"},
 	}
-	// Each result lists decoders, lists, rules and tests in order; * marks the selected
-	// files.
+	// Each expected result lists the decoder, list, rule and test files, in that order;
+	// * marks the selected ones.
 	for paths, want := range map[string]string{
 		"":              "*etc/keys ruleset/1.xml *own/3.xml ruleset/1.ini *own/3.ini",
 		"link":          "etc/keys ruleset/1.xml *own/3.xml ruleset/1.ini *own/3.ini",
