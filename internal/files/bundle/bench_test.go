@@ -109,7 +109,7 @@ func BenchmarkSpool(b *testing.B) {
 	}
 }
 
-// BenchmarkSpoolToPackage writes packages from files that are already in the spool.
+// BenchmarkSpoolToPackage writes bundles from files that are already in the spool.
 func BenchmarkSpoolToPackage(b *testing.B) {
 	for _, c := range benchCases {
 		files, digests := benchFiles(c.n, c.size, c.random)

@@ -1,14 +1,15 @@
-// Package bundle writes and reads the package in which synchronised files are
-// transferred (docs/protocol/integrity-exchange.md#bundles). It also caches compressed
-// files for several receivers.
+// Package bundle writes and reads bundles, the archives in which the master sends
+// synchronised files to workers (docs/protocol/integrity-exchange.md#bundles). Error
+// messages call a bundle a "package". The files in a bundle are its members. A [Spool]
+// caches compressed files so that several bundles can share them.
 //
-//	package = member ( "|@@//@@|" member )*
-//	member  = PATH "|//@@//|" ZLIB(content)
+//	bundle = member ( "|@@//@@|" member )*
+//	member = PATH "|//@@//|" ZLIB(content)
 //
-// Wazuh splits a package at every "|@@//@@|", even inside compressed data, and then
+// Wazuh splits a bundle at every "|@@//@@|", even inside compressed data, and then
 // can't read any of it. The compressed data written here never contains that separator;
 // see packer.go. The reader here parses the structure, so it accepts the separator
 // inside compressed data.
 //
-// Memory use doesn't grow with the size of a file or a package.
+// Memory use doesn't grow with the size of a file or a bundle.
 package bundle

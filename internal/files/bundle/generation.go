@@ -11,13 +11,13 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// currentLocked returns the generation to append to. It starts a new one if the last is
-// full.
+// currentLocked returns the spool file (generation) to append to. It starts a new one
+// if the last is full.
 func (s *Spool) currentLocked() (*generation, error) {
 	if n := len(s.gens); n > 0 && s.gens[n-1].cost < s.max/generations {
 		return s.gens[n-1], nil
 	}
-	if err := s.root.MkdirAll(s.dir, spoolDirMode); err != nil { // a clean-up job may have deleted it
+	if err := s.root.MkdirAll(s.dir, spoolDirMode); err != nil { // recreate the directory in case a clean-up job has deleted it
 		return nil, err
 	}
 	s.numbered++
@@ -32,7 +32,8 @@ func (s *Spool) currentLocked() (*generation, error) {
 	return g, nil
 }
 
-// insertLocked adds e to the index, unless its generation has been dropped meanwhile.
+// insertLocked adds e to the index, unless the spool file that holds its data has been
+// dropped in the meantime.
 func (s *Spool) insertLocked(d manifest.Digest, e *entry) {
 	g := e.gen
 	if g.dropped {
@@ -44,11 +45,11 @@ func (s *Spool) insertLocked(d manifest.Digest, e *entry) {
 	s.shrinkLocked()
 }
 
-// shrinkLocked drops the oldest generations while the spool is over its limit. It never
-// drops the current one.
+// shrinkLocked drops the oldest spool files while the spool is over its size limit. It
+// never drops the file that is being appended to.
 func (s *Spool) shrinkLocked() {
 	for len(s.gens) > 1 && s.costLocked() > s.max {
-		// OpenSpool removes any file that can't be removed now.
+		// Ignore the error: the next OpenSpool deletes leftover files.
 		_ = s.dropOldestLocked()
 	}
 }
@@ -60,11 +61,11 @@ func (s *Spool) costLocked() (cost int64) {
 	return cost
 }
 
-// forgetAllLocked drops all generations to free disk space. Compressing files again is
+// forgetAllLocked empties the spool to free disk space. Compressing files again is
 // better than not being able to send them.
 func (s *Spool) forgetAllLocked() {
 	for len(s.gens) > 0 {
-		// OpenSpool removes any file that can't be removed now.
+		// Ignore the error: the next OpenSpool deletes leftover files.
 		_ = s.dropOldestLocked()
 	}
 }
@@ -74,7 +75,8 @@ func isFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
-// dropOldestLocked forgets the oldest generation and removes its file.
+// dropOldestLocked deletes the oldest spool file and removes its entries from the
+// index.
 func (s *Spool) dropOldestLocked() error {
 	g := s.gens[0]
 	s.gens = append(s.gens[:0:0], s.gens[1:]...)
@@ -91,12 +93,12 @@ func (s *Spool) dropOldestLocked() error {
 	return err
 }
 
-// releaseLocked ends one use of g. It closes the file of a dropped generation after the
-// last use.
+// releaseLocked decrements the number of users of g. If g has been dropped and this was
+// the last user, it closes the file.
 func (s *Spool) releaseLocked(g *generation) {
 	g.users--
 	if g.dropped && g.users == 0 {
-		_ = g.file.Close() // the content is no longer needed
+		_ = g.file.Close() // ignore the error: the content isn't needed any more
 	}
 }
 
@@ -105,7 +107,7 @@ func (s *Spool) releaseLocked(g *generation) {
 type SpoolError struct{ Err error }
 
 func (e *SpoolError) Error() string {
-	if p, ok := errors.AsType[*fs.PathError](e.Err); ok { // the spool file's name doesn't help an operator
+	if p, ok := errors.AsType[*fs.PathError](e.Err); ok { // leave out the spool file's name, which doesn't help an operator
 		return "writing to the spool: " + p.Err.Error()
 	}
 	return "writing to the spool: " + e.Err.Error()
@@ -114,8 +116,9 @@ func (e *SpoolError) Error() string {
 // Unwrap returns the underlying error.
 func (e *SpoolError) Unwrap() error { return e.Err }
 
-// appender appends one entry to a generation, concurrently with other appenders. Each
-// Write reserves its range under the lock and then writes without it.
+// appender appends one compressed file to a spool file. Several appenders can share the
+// spool file: each Write reserves a byte range under the lock and then fills it without
+// the lock.
 type appender struct {
 	spool   *Spool
 	gen     *generation

@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Each package in a recording of Wazuh nodes contains the files that were recorded for
-// it.
+// Read unpacks each bundle in the recorded traffic between Wazuh nodes to the same
+// files that the recording lists for it.
 func TestRecordings(t *testing.T) {
 	packages := make(map[string][]byte)
 	type message struct {
@@ -68,7 +68,7 @@ func TestRecordings(t *testing.T) {
 	}
 }
 
-// cutAndInflate is a Python script that splits and inflates a package in the way that
+// cutAndInflate is a Python script that splits and inflates a bundle in the way that
 // Wazuh does.
 const cutAndInflate = `
 import sys, json, zlib, base64

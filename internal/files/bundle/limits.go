@@ -2,16 +2,16 @@ package bundle
 
 import "fmt"
 
-// Limits bounds the size of a package that Read accepts (docs/protocol/hostile-peers.md). A field
+// Limits bounds the size of a bundle that Read accepts (docs/protocol/hostile-peers.md). A field
 // that is not positive takes its value from DefaultLimits.
 type Limits struct {
-	Members     int   // per package, including the metadata
-	PathBytes   int   // per path
-	MemberBytes int64 // per member, uncompressed
-	TotalBytes  int64 // per package, uncompressed
+	Members     int   // maximum number of files in a bundle, including the metadata file
+	PathBytes   int   // maximum length of a path
+	MemberBytes int64 // maximum uncompressed size of one file
+	TotalBytes  int64 // maximum uncompressed size of all files together
 }
 
-// DefaultLimits returns limits that are far above the size of normal packages.
+// DefaultLimits returns limits that are far above the size of normal bundles.
 func DefaultLimits() Limits {
 	return Limits{Members: 1_000_001, PathBytes: 4096, MemberBytes: 16 << 30, TotalBytes: 16 << 30}
 }
@@ -33,7 +33,7 @@ func positive[N int | int64](n, otherwise N) N {
 	return otherwise
 }
 
-// A LimitError reports which limit a package exceeds.
+// A LimitError reports which limit a bundle exceeds.
 type LimitError struct {
 	What  string // "members", "bytes of a path", "bytes of a member" or "bytes in all"
 	Limit int64

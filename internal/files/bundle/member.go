@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// MetadataName is the path of the member that describes the others. Writer puts it
-// last, but receivers accept it in any position.
+// MetadataName is the path of the metadata file, which describes the other files in a
+// bundle. Writer puts it last, but receivers accept it in any position.
 const MetadataName = "files_metadata.json"
 
 const (
@@ -24,28 +24,29 @@ var (
 	// ErrPath is returned for a member path that is not clean and relative, is not
 	// UTF-8, or contains a separator.
 	ErrPath = errors.New("invalid member path")
-	// ErrMalformed is returned for a package that is empty or truncated, or has a
+	// ErrMalformed is returned for a bundle that is empty or truncated, or has a
 	// member without a path or with an invalid zlib stream.
 	ErrMalformed = errors.New("malformed package")
 	// ErrDuplicate is returned when two members have the same path.
 	ErrDuplicate = errors.New("duplicate member path")
 )
 
-// MemberSize returns the bytes that a member counts towards the package limit
-// (docs/protocol/integrity-exchange.md#size-limit): its path, both separators and its
-// compressed size, packed.
+// MemberSize returns how many bytes a file counts towards the size limit of a bundle
+// (docs/protocol/integrity-exchange.md#size-limit): the length of its path, both
+// separators, and its compressed size (the parameter packed).
 func MemberSize(path string, packed int64) int64 {
 	return int64(len(path)) + 2*int64(separatorSize) + packed
 }
 
 // CheckPath returns ErrPath if path is not valid for a member. Such a path would make
-// the whole package unreadable.
+// the whole bundle unreadable.
 func CheckPath(path string) error {
 	if !fs.ValidPath(path) || path == "." || strings.ContainsRune(path, 0) {
 		return fmt.Errorf("%w: %q", ErrPath, path)
 	}
-	// A receiver splits at the first separator it finds. A false one could start in the
-	// path and end in the real separator.
+	// Check the path together with the separator that follows it. The end of the path
+	// and the start of that separator could combine into an earlier separator, and a
+	// receiver would split there.
 	whole := path + pathSeparator
 	if strings.Index(whole, pathSeparator) != len(path) || strings.Contains(whole, fileSeparator) {
 		return fmt.Errorf("%w, it contains a separator: %q", ErrPath, path)

@@ -17,8 +17,8 @@ const (
 	// segment is the number of uncompressed bytes that are compressed, checked and
 	// written at a time.
 	segment = 128 << 10
-	// maxSkip limits the consecutive segments that are stored without trying to
-	// compress them.
+	// maxSkip is the maximum number of consecutive segments that are written
+	// uncompressed without trying to compress them.
 	maxSkip = 64
 
 	maxStored = 65535 // maximum size of a stored deflate block
@@ -30,33 +30,34 @@ const (
 // It compresses the content segment by segment, with a sync flush after each to end on
 // a byte boundary. It searches the output, including the last bytes of the previous
 // segment, for the separator. If it finds one, it writes the segment as stored
-// (uncompressed) blocks instead, and ends a block in the middle of each separator in
-// the content.
+// (uncompressed) deflate blocks instead. Wherever the content itself contains the
+// separator, it starts a new block in the middle of it.
 //
-// That leaves no separator. A match can't span the header of a stored block, because
-// the header's first byte is 0 or 1 and no separator contains such a byte. A match
-// can't span the end of the stream either: the last block is empty (01 00 00 ff ff) and
-// only four checksum bytes follow, but a false match that ends in the real separator
-// needs seven.
+// This leaves no separator in the output:
+//   - A separator can't span the header of a stored block, because the header's first
+//     byte is 0 or 1 and the separator contains no such byte.
+//   - The end of the stream can't combine with the real separator that follows it. That
+//     would take seven matching bytes, but the stream ends with an empty block (01 00
+//     00 ff ff) and only four checksum bytes.
 //
-// The compressor is unaffected by the substitution, because its back-references count
-// bytes of content, not of output.
+// Replacing a segment's output doesn't disturb the compressor, because its
+// back-references count bytes of content, not of output.
 //
 // After an incompressible segment the packer stores some segments without trying to
 // compress them, which is several times faster (BenchmarkPack).
 type packer struct {
 	level   int
-	deflate *flate.Writer // nil at level 0
-	stale   bool          // deflate has missed earlier bytes and must be reset
+	deflate *flate.Writer // the compressor; nil at level 0
+	stale   bool          // the compressor didn't see the preceding bytes, so it needs a reset
 
 	w      io.Writer
 	sum    hash.Hash32
 	tee    io.Writer // gets a copy of the uncompressed bytes; may be nil
 	seg    []byte    // uncompressed bytes of the current segment
 	out    bytes.Buffer
-	tail   []byte // the last bytes written, one fewer than a separator has
+	tail   []byte // the last separatorSize-1 bytes written to w
 	skip   int    // segments left to store without trying to compress
-	misses int    // consecutive attempts that didn't shrink their segment
+	misses int    // number of consecutive segments that compression didn't shrink
 
 	packed int64
 }
@@ -80,7 +81,8 @@ func newPacker(level int) *packer {
 	return p
 }
 
-// start begins a new stream to w. If tee is not nil, it gets the uncompressed bytes.
+// start begins a new stream that is written to w. The second writer, if not nil, gets a
+// copy of the uncompressed bytes.
 func (p *packer) start(w, also io.Writer) {
 	p.w, p.tee, p.stale = w, also, true
 	p.seg, p.tail = p.seg[:0], p.tail[:0]
@@ -202,8 +204,9 @@ func (p *packer) encode(last bool) error {
 	return nil
 }
 
-// updateSkip sets how many segments to store without trying, given this segment's
-// compressed size. The number doubles with each incompressible segment.
+// updateSkip decides how many of the next segments to write without trying to compress
+// them. size is the compressed size of the current segment. The number doubles with
+// each incompressible segment in a row.
 func (p *packer) updateSkip(size int) {
 	if size < len(p.seg)-len(p.seg)/32 {
 		p.misses = 0
@@ -213,8 +216,8 @@ func (p *packer) updateSkip(size int) {
 	p.misses = min(p.misses+1, 16)
 }
 
-// hasSeparator reports whether the file separator occurs in out, or spans the written
-// bytes and out.
+// hasSeparator reports whether the file separator occurs in p.out, or starts in the
+// bytes already written and ends in p.out.
 func (p *packer) hasSeparator() bool {
 	out := p.out.Bytes()
 	if bytes.Contains(out, []byte(fileSeparator)) {
@@ -226,7 +229,8 @@ func (p *packer) hasSeparator() bool {
 	return bytes.Contains(border[:n], []byte(fileSeparator))
 }
 
-// store truncates out to the length at and appends the segment as stored blocks.
+// store replaces the contents of p.out from offset at onwards with the current segment,
+// encoded as stored (uncompressed) deflate blocks.
 func (p *packer) store(at int, last bool) {
 	p.out.Truncate(at)
 	const half = separatorSize / 2

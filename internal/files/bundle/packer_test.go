@@ -45,8 +45,9 @@ func joined(parts ...any) []byte {
 	return b
 }
 
-// adversarial returns contents whose plain compression would contain the separator
-// (docs/protocol/integrity-exchange.md#separators-in-compressed-data), and related edge cases.
+// adversarial returns file contents for which ordinary zlib output would contain the
+// separator (docs/protocol/integrity-exchange.md#separators-in-compressed-data), and
+// related edge cases.
 func adversarial() map[string][]byte {
 	border := noise(3 * segment)
 	copy(border[segment-4:], fileSeparator)
@@ -99,8 +100,8 @@ func pack(t testing.TB, level int, content io.Reader) []byte {
 	return out.Bytes()
 }
 
-// checkPacked checks that packed is a zlib stream of content, and that no file
-// separator occurs in it or across its end.
+// checkPacked checks that packed is a zlib stream of content. It also checks that when
+// a file separator is appended, that one is the first that a reader finds.
 func checkPacked(t testing.TB, packed, content []byte) {
 	t.Helper()
 	if i := bytes.Index(joined(packed, fileSeparator), []byte(fileSeparator)); i != len(packed) {

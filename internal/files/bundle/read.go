@@ -11,15 +11,16 @@ import (
 	"github.com/klauspost/compress/zlib"
 )
 
-// readBuffer is the size of the buffer for reading a package, in bytes.
+// readBuffer is the size of the buffer for reading a bundle, in bytes.
 const readBuffer = 64 << 10
 
-// Read reads a package from r and calls each for every member, in order. each must not
-// use content after it returns. It need not read all of it: Read consumes the rest to
-// verify the member. An error from each stops Read and is returned wrapped.
+// Read reads a bundle from r and calls the callback for every file in it, in order. The
+// callback must not use content after it returns. It need not read all of the content:
+// Read consumes the rest to verify it. An error from the callback stops Read and is
+// returned wrapped.
 //
-// Paths are clean, relative and unique, but otherwise unchecked. each should decide
-// whether a path is allowed before it reads the content.
+// Paths are clean, relative and unique, but otherwise unchecked. The callback should
+// decide whether a path is allowed before it reads the content.
 //
 // Read may also return ErrMalformed, ErrPath, ErrDuplicate, a *LimitError, or an error
 // from ctx or r.
@@ -46,7 +47,7 @@ func Read(ctx context.Context, r io.Reader, l Limits, each func(path string, con
 	return nil
 }
 
-// source wraps the reader of a package and remembers its error, to distinguish I/O
+// source wraps the reader of a bundle and remembers its error, to distinguish I/O
 // errors from malformed data.
 type source struct {
 	ctx context.Context
@@ -76,8 +77,8 @@ type parser struct {
 	buf    []byte
 }
 
-// malformed wraps why in ErrMalformed. If the source has failed, it returns that error
-// instead.
+// malformed returns an ErrMalformed with the given cause. If the underlying reader has
+// failed, it returns that I/O error instead.
 func (p *parser) malformed(why error) error {
 	if p.source.err != nil {
 		return p.source.err
@@ -120,7 +121,8 @@ func (p *parser) path() (string, error) {
 	return path, nil
 }
 
-// member calls each with one member's content and discards the unread rest.
+// member passes the content of one file to the callback, and then discards whatever the
+// callback didn't read.
 func (p *parser) member(path string, each func(string, io.Reader) error) error {
 	c := &content{p: p, left: p.limits.MemberBytes}
 	if err := p.inflate(); err != nil {
@@ -131,7 +133,7 @@ func (p *parser) member(path string, each func(string, io.Reader) error) error {
 		_, err = io.Copy(io.Discard, c)
 	}
 	if c.err != nil && !errors.Is(c.err, io.EOF) && !errors.Is(err, c.err) {
-		err = c.err // each has ignored or replaced the read error
+		err = c.err // report the read error even if the callback ignored or replaced it
 	}
 	if c.err == nil {
 		c.err = errStale

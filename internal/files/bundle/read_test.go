@@ -37,7 +37,7 @@ func deflated(content string) string {
 
 func member(path, content string) string { return path + pathSeparator + deflated(content) }
 
-// written returns a package of the files. The last file is the metadata.
+// written returns a bundle of the files. The last file is the metadata.
 func written(t testing.TB, level int, files []file) []byte {
 	t.Helper()
 	var b bytes.Buffer
@@ -57,7 +57,7 @@ func written(t testing.TB, level int, files []file) []byte {
 	return b.Bytes()
 }
 
-// example is the package shown in docs/protocol/integrity-exchange.md#format.
+// example is the bundle shown in docs/protocol/integrity-exchange.md#format.
 const example = "6574632f72756c65732f612e786d6c" + "7c2f2f40402f2f7c" +
 	"7801b3492fca2f2dd0b7e30200103102e1" + "7c40402f2f40407c" +
 	"66696c65735f6d657461646174612e6a736f6e" + "7c2f2f40402f2f7c" +
@@ -115,7 +115,7 @@ func TestRead_WhatWriterWrites(t *testing.T) {
 	}
 }
 
-// cutAsOriginal reads a package as Wazuh does: it splits at every file separator, then
+// cutAsOriginal reads a bundle as Wazuh does: it splits at every file separator, then
 // each part at its first path separator (docs/protocol/integrity-exchange.md#reading).
 func cutAsOriginal(t testing.TB, b []byte) (files []file) {
 	t.Helper()
@@ -185,7 +185,8 @@ func TestRead_Tolerates(t *testing.T) {
 	}
 }
 
-// Read refuses malformed packages and paths that escape (row 14 of docs/protocol/hostile-peers.md).
+// Read refuses malformed bundles and paths that lead outside the target directory (row
+// 14 of docs/protocol/hostile-peers.md).
 func TestRead_Refuses(t *testing.T) {
 	whole := member("a", strings.Repeat("content", 100))
 	for _, c := range []struct {

@@ -16,11 +16,11 @@ import (
 
 const (
 	generations   = 4    // approximate number of files in a full spool
-	entryCost     = 1024 // minimum bytes charged per entry, for its memory
+	entryCost     = 1024 // an entry counts as at least this many bytes, to limit the index's memory
 	copyBuffer    = 64 << 10
 	spoolPrefix   = "packed-"
 	spoolSuffix   = ".spool"
-	spoolFileMode = 0o600 // the spool contains agents' keys
+	spoolFileMode = 0o600 // private, because the spool contains agents' keys
 	spoolDirMode  = 0o770
 )
 
@@ -43,11 +43,11 @@ type Spool struct {
 	root    confine.Dir
 	dir     string
 	max     int64
-	packers sync.Pool // of *packState
-	buffers sync.Pool // of *[copyBuffer]byte
+	packers sync.Pool // reusable *packState values
+	buffers sync.Pool // reusable *[copyBuffer]byte values
 
 	mu       sync.Mutex
-	gens     []*generation // the last is the current one
+	gens     []*generation // the spool files, oldest first; new data goes into the last
 	entries  map[manifest.Digest]*entry
 	flights  map[manifest.Digest]*flight
 	numbered int
@@ -59,13 +59,13 @@ type generation struct {
 	file    *os.File
 	name    string
 	size    int64 // bytes written or reserved
-	cost    int64 // size, with each entry counted as at least entryCost
-	users   int   // entries being read or written
+	cost    int64 // size for the spool's limit: each entry counts as at least entryCost
+	users   int   // number of entries that are being read or written
 	dropped bool
 	digests []manifest.Digest
 }
 
-// entry locates one compressed file. It is immutable.
+// entry records where a compressed file is stored in the spool. It is immutable.
 type entry struct {
 	gen     *generation
 	extents []extent
@@ -87,9 +87,10 @@ type packState struct {
 }
 
 // OpenSpool opens an empty spool in dir. It creates dir if necessary and removes the
-// files of an earlier spool. maxBytes limits the total size, not counting files that
-// are being compressed or read. A single larger file stays until the next one is added.
-// level is as for NewWriter.
+// files of an earlier spool. level is the compression level, as for NewWriter.
+//
+// maxBytes limits the total size, not counting files that are being compressed or read.
+// A single file that exceeds the limit is kept until the next file is added.
 func OpenSpool(root confine.Dir, dir string, maxBytes int64, level int) (*Spool, error) {
 	s := &Spool{
 		root:    root,
@@ -178,7 +179,8 @@ func (s *Spool) Get(ctx context.Context, d manifest.Digest, open func() (io.Read
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
-		// If only the other caller's context has ended, try again.
+		// Another caller did the compressing. Return its error, unless it was merely
+		// cancelled: then go round again and take over.
 		if f.err != nil && !errors.Is(f.err, context.Canceled) && !errors.Is(f.err, context.DeadlineExceeded) {
 			return nil, f.err
 		}
@@ -188,8 +190,8 @@ func (s *Spool) Get(ctx context.Context, d manifest.Digest, open func() (io.Read
 	}
 }
 
-// leadLocked compresses the content for this and all concurrent callers. It unlocks
-// s.mu.
+// leadLocked compresses the content on behalf of all concurrent callers of Get that
+// want digest d. It returns with s.mu unlocked.
 func (s *Spool) leadLocked(ctx context.Context, d manifest.Digest, open func() (io.ReadCloser, error)) (*Packed, error) {
 	defer s.mu.Unlock()
 	f := &flight{done: make(chan struct{})}
@@ -209,8 +211,8 @@ func (s *Spool) leadLocked(ctx context.Context, d manifest.Digest, open func() (
 	return &Packed{spool: s, entry: e}, nil
 }
 
-// packLocked compresses the content into the current generation, and counts the new
-// entry as a user of it. It releases s.mu while it compresses.
+// packLocked compresses the content into the current spool file. On success that file's
+// user count has been incremented for the caller. It releases s.mu while it compresses.
 func (s *Spool) packLocked(ctx context.Context, d manifest.Digest, open func() (io.ReadCloser, error)) (*entry, error) {
 	if s.closed {
 		return nil, ErrSpoolClosed

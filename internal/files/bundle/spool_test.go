@@ -151,7 +151,7 @@ func TestSpool_CompressesInParallel(t *testing.T) {
 	}
 	_ = w.Close()
 	if p = <-done; p != nil {
-		checkContent(t, p, slow) // stored in two extents
+		checkContent(t, p, slow) // stored in two pieces, with the other file between them
 		p.Release()
 	}
 }
@@ -253,7 +253,7 @@ func TestSpool_BoundedBytes(t *testing.T) {
 	if len(s.entries) > 12 {
 		t.Errorf("%d entries remembered", len(s.entries))
 	}
-	checkContent(t, kept, first) // readable although its generation was dropped
+	checkContent(t, kept, first) // still readable although its spool file has been dropped
 	kept.Release()
 	kept.Release()
 	if _, err := kept.WriteTo(io.Discard); !errors.Is(err, ErrReleased) {
@@ -264,7 +264,8 @@ func TestSpool_BoundedBytes(t *testing.T) {
 	}
 }
 
-// entryCost also limits the number of tiny files.
+// The size limit also bounds the number of tiny files, because each counts as at least
+// entryCost bytes.
 func TestSpool_BoundedEntries(t *testing.T) {
 	s, _ := openSpool(t, 100*entryCost)
 	for i := range 1000 {
@@ -275,7 +276,7 @@ func TestSpool_BoundedEntries(t *testing.T) {
 	}
 }
 
-// On a full disk the spool drops its cached files and then compresses the file.
+// If the disk is full, the spool deletes its cached files and tries again.
 func TestSpool_FullDisk(t *testing.T) {
 	full, err := os.OpenFile("/dev/full", os.O_RDWR, 0)
 	if err != nil {

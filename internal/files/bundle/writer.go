@@ -15,8 +15,8 @@ const writeBuffer = 64 << 10
 // ErrWriterClosed is returned when a member is added to a closed Writer.
 var ErrWriterClosed = errors.New("package is closed")
 
-// A Writer writes a package. It is not safe for concurrent use. After an error the
-// package is unusable and every further call returns the same error. The exceptions are
+// A Writer writes a bundle. It is not safe for concurrent use. After an error the
+// bundle is unusable and every further call returns the same error. The exceptions are
 // ErrPath and ErrDuplicate, which are detected before anything is written.
 type Writer struct {
 	w      *bufio.Writer
@@ -47,8 +47,8 @@ func (w *Writer) AddPacked(path string, p *Packed) error {
 	})
 }
 
-// Close calls metadata to write the last member and flushes the package. It does not
-// close the underlying writer.
+// Close adds the metadata file, whose content the function metadata writes, and flushes
+// the bundle. It does not close the underlying writer.
 func (w *Writer) Close(metadata func(io.Writer) error) error {
 	err := w.add(MetadataName, func() error {
 		return w.pack(func(p *packer) error { return metadata(p) })
@@ -82,7 +82,7 @@ func (w *Writer) add(path string, content func() error) error {
 	}
 	w.paths[path] = struct{}{}
 	for _, s := range []string{separator, path, pathSeparator} {
-		// bufio remembers an error and returns it from the next write.
+		// Ignore the error: bufio remembers it and returns it from the next write.
 		_, _ = w.w.WriteString(s)
 	}
 	if err := content(); err != nil {

@@ -7,8 +7,9 @@ import (
 	"os"
 )
 
-// placeAcross places files whose stage is on another file system. It copies them beside
-// their destinations, syncs each file system once, and renames them. An error ends the
+// placeAcross installs staged files whose destination is on another file system, where
+// a plain rename fails. It copies them to temporary files in their destination
+// directories, syncs each file system once, and renames the copies. An error ends the
 // whole Apply and leaves no temporary file.
 func (a *applier) placeAcross(list []placement) error {
 	if len(list) == 0 {
@@ -39,7 +40,7 @@ func (a *applier) placeAcross(list []placement) error {
 	}
 	for _, p := range ready {
 		if err != nil {
-			_ = a.removeCopy(p) // CleanTemporary tries again at the next start
+			_ = a.removeCopy(p) // if this fails, CleanTemporary removes the copy at the next start
 		} else if err := a.install(p); err != nil {
 			a.problem(p.class, p.entry.Path, errors.Join(err, a.removeCopy(p)))
 		}
@@ -47,8 +48,9 @@ func (a *applier) placeAcross(list []placement) error {
 	return err
 }
 
-// copyBeside moves a staged file to a temporary name beside its destination and updates
-// p. It adds one open directory for each file system to devices, for the sync.
+// copyBeside moves a staged file to a temporary file in its destination directory, and
+// updates p. It also makes sure that devices has an open directory on that file system,
+// which the caller needs to sync it.
 func (a *applier) copyBeside(p *placement, devices map[uint64]*os.File) error {
 	parent, err := a.openParent(p.item, p.entry.Path, true)
 	if err != nil {
@@ -77,7 +79,7 @@ func (a *applier) copyBeside(p *placement, devices map[uint64]*os.File) error {
 		}
 		devices[p.stamp.dev] = dir
 	}
-	// Free the space for the next copies.
+	// Delete the staged original to free disk space for the next copies.
 	return a.stage.remove(p.member)
 }
 

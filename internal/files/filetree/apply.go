@@ -52,7 +52,7 @@ func (s *Stage) Apply(ctx context.Context, d manifest.Difference) (Applied, erro
 		itemDirs: map[string]*os.Root{}, emptied: map[string]manifest.Item{},
 	}
 	defer a.close()
-	defer s.tree.markChanged() // Watch reports these changes only later
+	defer s.tree.markChanged() // record the change at once; Watch would notice it only later
 	if err := a.run(d); err != nil {
 		return a.done, fmt.Errorf("applying a difference: %w", err)
 	}
@@ -67,11 +67,11 @@ type applier struct {
 	done  Applied
 
 	extra   []manifest.Entry
-	handled []bool         // by index in extra: already removed or refused
-	extraAt map[string]int // index in extra by path; built on first use
+	handled []bool         // handled[i] is set once extra[i] has been removed or refused
+	extraAt map[string]int // maps a path to its index in extra; built on first use
 
-	itemDirs   map[string]*os.Root // by item key
-	parent     *dirHandle          // the directory used last, or nil
+	itemDirs   map[string]*os.Root // open top directories, by manifest.Item.Key
+	parent     *dirHandle          // the most recently used parent directory, kept open; or nil
 	parentPath string
 	emptied    map[string]manifest.Item // directories from which files were removed
 }
@@ -82,8 +82,9 @@ type placement struct {
 	class  string
 	item   manifest.Item
 	member *member
-	// temporary is the name of a copy beside the destination, or "" while the file is in
-	// the stage. stamp is the stamp of that copy or of the staged file.
+	// temporary is the name of a temporary copy in the destination directory, or ""
+	// while the file is still in the stage. stamp is the metadata (inode, size, times)
+	// of that copy or of the staged file.
 	temporary string
 	stamp     stamp
 }
@@ -113,7 +114,8 @@ func (a *applier) run(d manifest.Difference) error {
 	return nil
 }
 
-// stopped returns the error of ctx, or nil once a file has been placed or removed.
+// stopped returns ctx.Err(), but only until the first file has been changed. After that
+// it returns nil, so that cancellation can't leave the update half done.
 func (a *applier) stopped() error {
 	if a.done.Created+a.done.Updated+a.done.Removed > 0 {
 		return nil
@@ -125,8 +127,8 @@ func (a *applier) problem(class, path string, err error) {
 	a.done.Problems = append(a.done.Problems, Problem{Path: path, Class: class, Err: err})
 }
 
-// verify returns the entries that are allowed and staged with the right digest. It
-// records a problem for each other entry.
+// verify returns the entries that may be installed: their path is synchronised and
+// their staged content has the right digest. It records a problem for each other entry.
 func (a *applier) verify(class string, entries []manifest.Entry) []placement {
 	list := make([]placement, 0, len(entries))
 	for i := range entries {
@@ -152,8 +154,8 @@ func (a *applier) verify(class string, entries []manifest.Entry) []placement {
 	return list
 }
 
-// verifyExtra refuses extra entries that are outside the synchronised directories or
-// are also to be written.
+// verifyExtra checks the files that are to be deleted. It refuses those outside the
+// synchronised directories, and those that the same difference also writes.
 func (a *applier) verifyExtra() {
 	for i := range a.extra {
 		e := &a.extra[i]
@@ -205,7 +207,7 @@ func (a *applier) place(list []placement) error {
 	return a.placeAcross(across)
 }
 
-// install renames a durable file to its destination.
+// install renames a file that is already synced to disk to its destination.
 func (a *applier) install(p placement) error {
 	err := a.rename(p)
 	if isErrno(err, unix.EISDIR, unix.ENOTEMPTY, unix.EEXIST) {
@@ -221,8 +223,8 @@ func (a *applier) install(p placement) error {
 	} else {
 		a.done.Updated++
 	}
-	// A rename changes only the ctime. If the rest of the stamp is unchanged, the
-	// digest is still valid and the next scan need not read the file.
+	// Remember the digest, so that the next scan need not read the file. That is safe
+	// if its metadata is unchanged apart from the ctime, which the rename has altered.
 	var st unix.Stat_t
 	if fstatat(a.parent.fd(), lastName(p.entry.Path), &st, unix.AT_SYMLINK_NOFOLLOW) == nil {
 		is := stampOf(&st)
@@ -234,8 +236,9 @@ func (a *applier) install(p placement) error {
 	return nil
 }
 
-// rename moves the staged file or its copy to the destination, and leaves that directory
-// open as a.parent. os.Root can't rename from one root into another.
+// rename moves the staged file or its temporary copy to the destination, and leaves the
+// destination directory open as a.parent. It calls renameat directly, because os.Root
+// can't rename from one root into another.
 func (a *applier) rename(p placement) error {
 	parent, err := a.openParent(p.item, p.entry.Path, true)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// pair holds the homes and trees of a master and a worker.
+// pair holds the installation directories of a master and a worker, and their Trees.
 type pair struct {
 	master, worker home
 	from, to       *Tree
@@ -30,7 +30,7 @@ func newPair(t testing.TB) *pair {
 	return p
 }
 
-// sync runs one round that copies the master's files to the worker.
+// sync copies the master's files to the worker, as one synchronisation does.
 func (p *pair) sync(t tester) Applied {
 	t.Helper()
 	d := manifest.Compare(scan(t, p.from).Manifest, scan(t, p.to).Manifest)
@@ -61,8 +61,8 @@ func (p *pair) sync(t tester) Applied {
 	return done
 }
 
-// converge runs one round and checks that the trees are equal and that the next scan
-// hashes no file.
+// converge synchronises once. It checks that the trees are then equal, and that the
+// worker's next scan doesn't need to hash any file.
 func (p *pair) converge(t tester) Applied {
 	t.Helper()
 	done := p.sync(t)
@@ -128,7 +128,8 @@ func TestApply_Owner(t *testing.T) {
 	}
 }
 
-// One round removes any obstacle at the path of a file or directory.
+// A single Apply removes whatever is in the way of a file or directory that it must
+// create.
 func TestApply_InTheWay(t *testing.T) {
 	cases := map[string]struct {
 		master []string
@@ -194,7 +195,7 @@ func TestApply_EmptiedDirectories(t *testing.T) {
 		"etc/shared/nest/deep/er/a", "1", // removed with its parents
 		"etc/shared/excluded/a", "1", "etc/shared/excluded/ar.conf", "x", // removed: only an excluded file is left
 		"etc/shared/edited/a", "1", "etc/shared/edited/.a.swp", "x", // stays because of the swap file
-		"etc/shared/parent/a", "1", "etc/shared/parent/child/b", "2", // removed in any order
+		"etc/shared/parent/a", "1", "etc/shared/parent/child/b", "2", // both directories are removed, whichever is emptied first
 		"etc/rules/empty/a", "1", // stays: etc/rules keeps empty directories
 		"var/multigroups/g/merged.mg", "1", // removed, but var/multigroups stays
 	)
@@ -210,7 +211,7 @@ func TestApply_EmptiedDirectories(t *testing.T) {
 			t.Errorf("%s: exists %v", path, !want)
 		}
 	}
-	// The item's top directory stays even when it is empty.
+	// The synchronised directory itself stays, even when it is empty.
 	p.master.remove("etc/shared/stay")
 	p.converge(t)
 	if !p.worker.exists("etc/shared") {
@@ -263,15 +264,15 @@ func TestApply_ABadEntryDoesNotStopTheRest(t *testing.T) {
 	}
 }
 
-// An item's top directory may be a link to another disk. Links below it are not
-// followed.
+// A synchronised directory may itself be a link to another disk. Links inside it are
+// not followed.
 func TestApply_Links(t *testing.T) {
 	p := newPair(t)
 	outside := home{t, t.TempDir()}.write("a", "mine")
 	p.worker.remove("etc/rules").remove("etc/lists").write("etc/elsewhere/x", "1")
 	disk := home{t, t.TempDir()}
 	p.worker.link(disk.dir, "etc/rules")
-	p.worker.link("elsewhere", "etc/lists") // the target is inside the home
+	p.worker.link("elsewhere", "etc/lists") // the target is inside the installation directory
 	p.worker.link(outside.dir, "etc/decoders/out")
 	p.worker.link("../decoders", "etc/shared/over")
 	p.master.write("etc/rules/a", "theirs", "etc/rules/b", "theirs", "etc/lists/l", "1", "etc/decoders/out/a", "theirs", "etc/shared/over/c", "1")
@@ -346,7 +347,8 @@ func TestApply_EndsWithItsContext(t *testing.T) {
 	}
 }
 
-// For any two trees, one round makes the worker's equal to the master's.
+// For any two trees, a single synchronisation makes the worker's tree equal to the
+// master's.
 func TestApply_OneRoundIsEnough(t *testing.T) {
 	name := rapid.StringMatching(`etc/(rules|shared)(/[abc]){1,3}`)
 	content := rapid.SampledFrom([]string{"", "1", "2"})

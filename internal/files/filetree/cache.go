@@ -70,8 +70,9 @@ func (t *Tree) cacheDir() (dir *os.Root, name string, err error) {
 	return dir, filepath.Base(path), err
 }
 
-// saveCache writes the digests of settled files. It logs only the first of consecutive
-// failures, because a missing cache merely slows down the next start.
+// saveCache writes the digests to the cache file, except for files that were modified
+// too recently to be trusted (see file.settled). If it fails repeatedly, it logs only
+// the first failure, because a missing cache merely slows down the next start.
 func (t *Tree) saveCache() {
 	t.saved, t.unsaved = time.Now(), 0
 	if t.opts.CacheFile == "" {
@@ -83,7 +84,7 @@ func (t *Tree) saveCache() {
 	}
 	t.cacheBroken = err != nil
 	if t.cacheBroken {
-		t.unsaved = 1 // retry after saveEvery
+		t.unsaved = 1 // makes maybeSave try again after saveEvery
 	}
 }
 
@@ -163,7 +164,7 @@ func readCache(r io.Reader) (map[stamp]manifest.Digest, error) {
 	if string(head[:len(cacheMagic)]) != cacheMagic || count > maxCacheRecords {
 		return nil, errCache
 	}
-	known := map[stamp]manifest.Digest{} // not preallocated: count is not verified yet
+	known := map[stamp]manifest.Digest{} // don't preallocate: count may be corrupt until the checksum is verified
 	var record [cacheRecordSize]byte
 	for range count {
 		if _, err := io.ReadFull(all, record[:]); err != nil {

@@ -17,8 +17,9 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// crashChild is an environment variable with the path of a home. If it is set, the test
-// binary applies changes to that home until it is killed.
+// crashChild names an environment variable that holds the path of an installation
+// directory. If it is set, the test binary keeps applying changes to that directory
+// until it is killed.
 const crashChild = "TESTUDO_FILETREE_CRASH_HOME"
 
 // crashContent returns one version of a file. The first line names the path and
@@ -29,8 +30,8 @@ func crashContent(path string, version int) []byte {
 	return append([]byte(head), bytes.Repeat([]byte{byte('a' + version%26)}, size)...)
 }
 
-// crashFiles returns the files of a version. Some files exist in all versions, others
-// in every second one.
+// crashFiles returns the manifest of the given version of the tree. Some files exist in
+// all versions, others only in the even or only in the odd ones.
 func crashFiles(version int) *manifest.Manifest {
 	var entries []manifest.Entry
 	for i := range 30 {
@@ -47,8 +48,8 @@ func crashFiles(version int) *manifest.Manifest {
 	return m
 }
 
-// applyForEver runs in the child process. It applies one version after another and
-// prints each number.
+// applyForEver runs in the child process. It applies one version of the tree after
+// another, and prints each version number.
 func applyForEver(dir string) int {
 	tree, err := Open(dir, Options{Items: manifest.DefaultItems(), CacheFile: "queue/db/testudo-digests"})
 	for version := 0; err == nil; version++ {
@@ -143,7 +144,8 @@ func killDuringApply(t *testing.T, h home) {
 	}
 }
 
-// checkWhole checks that each file equals one of its versions.
+// checkWhole checks that each file is a complete copy of one of its versions. It adds
+// the versions that it finds to the map versions.
 func checkWhole(t *testing.T, h home, versions map[string]bool) {
 	t.Helper()
 	h.must(filepath.WalkDir(h.path("etc"), func(path string, e fs.DirEntry, err error) error {

@@ -14,8 +14,8 @@ import (
 // dirMode is the mode of every directory that is created.
 const dirMode = 0o770
 
-// makeDir creates a directory with dirMode, regardless of the umask, and the owner from
-// Options. If it can't set them, it removes the directory again.
+// makeDir creates a directory. It sets the mode to dirMode, regardless of the umask,
+// and the owner to the one in Options. If either fails, it removes the directory again.
 func (t *Tree) makeDir(parent confine.Dir, name string) error {
 	if err := parent.Mkdir(name, dirMode); err != nil {
 		return err
@@ -50,7 +50,7 @@ func (t *Tree) createFile(dir *os.Root, name string, mode fs.FileMode, write fun
 	return stampOf(&st), err
 }
 
-// chown gives an open file or directory to the owner from Options.
+// chown sets the owner of an open file or directory to Options.UID and Options.GID.
 func (t *Tree) chown(f *os.File) error {
 	if t.opts.UID <= 0 && t.opts.GID <= 0 {
 		return nil
@@ -72,9 +72,10 @@ func (t *Tree) chown(f *os.File) error {
 	return withoutPath(f.Chown(uid, gid))
 }
 
-// withoutPath returns the cause of an *fs.PathError, and other errors unchanged. Callers
-// name the synchronised file themselves. The path of a stage differs every time, so it
-// would keep the log from recognising a repeated failure.
+// withoutPath strips the path from an *fs.PathError, and returns other errors
+// unchanged. The path is often that of a staging directory, which has a new name every
+// time, so repeats of one failure would look like different errors in the log. Callers
+// add the name of the synchronised file instead.
 func withoutPath(err error) error {
 	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		return p.Err

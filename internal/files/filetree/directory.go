@@ -13,24 +13,26 @@ import (
 
 // directory is the content of one synchronised directory at the last scan.
 type directory struct {
-	path string // relative to the home
-	// stamp is the directory's stamp when it was listed. An unchanged stamp means
-	// unchanged names. The zero value forces a new listing.
+	path string // relative to the installation directory
+	// stamp is the directory's metadata when it was last listed. While it stays the
+	// same, so do the names in the directory. The zero value forces a new listing.
 	stamp stamp
 	// absent is true if the directory didn't exist.
 	absent bool
 	files  []file
 	dirs   []*directory
-	// badNames lists entries whose names the protocol can't carry.
+	// badNames lists entries whose names aren't valid in the cluster protocol.
 	badNames []Problem
 }
 
 // file is a directory entry whose name qualifies it for synchronisation.
 type file struct {
 	name string
-	// stamp is the stamp of the file, or of a link's target, when it was hashed.
+	// stamp is the file's metadata at the time it was hashed. For a symbolic link, it
+	// is that of the target.
 	stamp stamp
-	// settled is true if any later change is certain to alter the stamp.
+	// settled is true if the file was old enough when it was hashed that any later
+	// write must change its timestamps (see racyWindows).
 	settled bool
 	// link is true if the entry is a symbolic link.
 	link bool
@@ -51,10 +53,11 @@ func (d *directory) eachFile(f func(*file)) {
 	}
 }
 
-// steady reports whether a watch would notice every change below the directory.
+// steady reports whether file system notifications (see Tree.Watch) would reveal every
+// change below the directory.
 func (d *directory) steady() bool {
 	if d.absent {
-		return true // the parent directory is watched
+		return true // its creation would be noticed by the watch on its parent
 	}
 	for i := range d.files {
 		if f := &d.files[i]; f.link || f.entry == nil || !f.settled {
@@ -72,7 +75,8 @@ func (d *directory) clear() bool {
 	return had
 }
 
-// walker holds the state of a scan. item is the item being walked.
+// walker holds the state of a scan. Its field item is the synchronised directory that
+// is being walked.
 type walker struct {
 	*Tree
 	item   manifest.Item
@@ -83,11 +87,13 @@ type walker struct {
 	stat   unix.Stat_t
 }
 
-// walkRoot scans the item's top directory and its subdirectories.
+// walkRoot scans the synchronised directory w.item and its subdirectories.
 func (w *walker) walkRoot(d *directory) error {
 	fd, err := openat(int(w.dir.Fd()), d.path, openDirFlags&^unix.O_NOFOLLOW)
 	if errors.Is(err, unix.ENOENT) {
-		// Behind a link to a disk that isn't mounted, the files are unreadable, not deleted.
+		// ENOENT can also mean a dangling link, such as one to a disk that isn't
+		// mounted. Stat tells the two apart, so that the files count as unreadable
+		// rather than deleted.
 		if _, cause := w.root.Stat(d.path); cause != nil {
 			err = cause
 		}
@@ -99,8 +105,8 @@ func (w *walker) walkRoot(d *directory) error {
 	return w.walk(fd, d, 0)
 }
 
-// dropDirectory empties a directory that can't be read and records the problem. A
-// missing directory is not a problem.
+// dropDirectory forgets the contents of a directory that can't be read, and records the
+// error as a problem unless the directory simply doesn't exist.
 func (w *walker) dropDirectory(d *directory, err error) {
 	w.dirty = d.clear() || w.dirty
 	d.absent = errors.Is(err, unix.ENOENT)
@@ -129,7 +135,8 @@ func (w *walker) walk(fd int, d *directory, depth int) error {
 	for _, sub := range d.dirs {
 		subFD, err := openat(fd, sub.name(), openDirFlags)
 		if err != nil {
-			// The subdirectory was deleted or replaced, so the next scan lists d again.
+			// If the subdirectory has been deleted or replaced, make the next scan list
+			// d again.
 			if isErrno(err, unix.ENOENT, unix.ENOTDIR, unix.ELOOP) {
 				d.stamp, err = stamp{}, unix.ENOENT
 			}
@@ -217,7 +224,8 @@ func (w *walker) list(dir *sharedFD, d *directory) (complete bool, err error) {
 	return complete, nil
 }
 
-// refuseName reports whether the protocol can't carry a name, and records the problem.
+// refuseName reports whether a name is invalid in the cluster protocol. If so, it
+// records the problem.
 func (w *walker) refuseName(d *directory, name string) bool {
 	err := manifest.CheckPath(d.path + "/" + name)
 	if err != nil {
@@ -226,15 +234,16 @@ func (w *walker) refuseName(d *directory, name string) bool {
 	return err != nil
 }
 
-// ownsFile reports whether a file belongs to the current item rather than a nested one.
+// ownsFile reports whether a file belongs to w.item, and not to another synchronised
+// directory that is nested inside it.
 func (w *walker) ownsFile(d *directory, name string) bool {
 	owner, err := w.opts.Items.Match(d.path + "/" + name)
 	return err == nil && owner.Key == w.item.Key
 }
 
-// checkFile keeps the file's entry if its stamp is unchanged. Otherwise it takes the
-// digest from the cache or queues the file for hashing. w.stat must hold the file's
-// lstat.
+// checkFile brings a file's manifest entry up to date. It keeps the entry if the file's
+// metadata is unchanged. Otherwise it takes the digest from the cache or queues the
+// file for hashing. w.stat must hold the result of lstat for the file.
 func (w *walker) checkFile(dir *sharedFD, d *directory, f *file) {
 	link := w.stat.Mode&unix.S_IFMT == unix.S_IFLNK
 	f.link = link

@@ -36,14 +36,15 @@ func (h *sharedFD) release() {
 	}
 }
 
-// hashResult is the digest of a file and the stamp that the file had when it was read.
+// hashResult is the digest of a file, and the metadata that the file had when it was
+// read.
 type hashResult struct {
 	stamp   stamp
 	settled bool
 	digest  manifest.Digest
 }
 
-// job is a file to hash, and the outcome.
+// job describes a file to hash and receives the result.
 type job struct {
 	dir  *directory
 	file *file
@@ -58,8 +59,8 @@ type job struct {
 
 func (j *job) path() string { return j.dir.path + "/" + j.file.name }
 
-// hashPool hashes up to Options.Workers files at a time while the walk continues. The
-// results are in jobs after wait returns.
+// hashPool hashes up to Options.Workers files at a time while the walk continues. Once
+// the method wait has returned, the field jobs holds the results.
 type hashPool struct {
 	ctx   context.Context
 	tree  *Tree
@@ -178,8 +179,8 @@ func (r *hashBuffer) read(ctx context.Context, t *Tree, fd int, j *job) (same bo
 	return true, nil
 }
 
-// prefixEntry returns the file's previous entry if that version could be a prefix of a
-// file of this size, else nil.
+// prefixEntry returns the file's previous manifest entry if the file has grown to size
+// since then, so that it may only have been appended to. Otherwise it returns nil.
 func (f *file) prefixEntry(size int64) *manifest.Entry {
 	if e := f.entry; e != nil && e.Size > 0 && e.Size < size {
 		return e

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// Identity reveals a rewrite that keeps the file's size and restores its mtime.
+// The ctime that Identity returns changes even if a rewrite keeps the file's size and
+// restores its mtime.
 func TestIdentity_RestoredMtime(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "file")
 	write := func(text string) (inode uint64, changed int64) {

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// home is a temporary home directory with helper methods.
+// home is a temporary installation directory with helper methods.
 type home struct {
 	t   testing.TB
 	dir string
@@ -88,8 +88,8 @@ func (h home) exists(rel string) bool {
 	return err == nil
 }
 
-// open opens the tree with a racy window of zero, so that scans trust the stamps of
-// files that were just written.
+// open opens the tree. It turns off the rule that recently written files are hashed
+// again (see racyWindows), so that tests need not wait after writing.
 func (h home) open(change ...func(*Options)) *Tree {
 	h.t.Helper()
 	o := Options{Items: manifest.DefaultItems(), CacheFile: "queue/db/testudo-digests", UID: -1, GID: -1}
@@ -109,7 +109,8 @@ func (h home) open(change ...func(*Options)) *Tree {
 
 func stampDev[T int32 | uint64](dev T) uint64 { return uint64(dev) }
 
-// setWindow sets the racy window of all file systems in the home.
+// setWindow sets how long after a write a file's timestamps are distrusted (see
+// racyWindows), for all file systems that the tree uses.
 func (t *Tree) setWindow(d time.Duration) {
 	t.windows.byDev = map[uint64]time.Duration{}
 	for _, dir := range []string{".", "etc", "etc/rules", "etc/lists", "queue"} {

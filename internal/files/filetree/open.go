@@ -10,8 +10,8 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// OpenFile opens a synchronised file for reading. The reader stops at the size that the
-// file has now. OpenFile never blocks, not even on a FIFO.
+// OpenFile opens a synchronised file for reading. The reader doesn't return data that
+// is appended after opening. OpenFile never blocks, not even on a FIFO.
 //
 // The error is a *manifest.PathError if Items.Match refuses the path, and otherwise an
 // *fs.PathError. It wraps ErrNotRegular if the file is neither regular nor a link to a
@@ -37,8 +37,8 @@ func (t *Tree) OpenFile(path string) (io.ReadCloser, error) {
 	return &fileReader{fd: fd, left: st.Size, path: path}, nil
 }
 
-// fileReader reads from a descriptor. An os.File needs three more system calls, which
-// matters for 10,000 small files (BenchmarkOpenFile10k).
+// fileReader reads from a raw file descriptor. Using an os.File would take three more
+// system calls per file, which matters for 10,000 small files (BenchmarkOpenFile10k).
 type fileReader struct {
 	fd   int // -1 when closed
 	left int64

@@ -12,8 +12,9 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// dirHandle is an open directory. file is the same directory, for the two calls that
-// os.Root lacks: a rename from one root into another, and syncfs.
+// dirHandle is a directory that is open both as an os.Root and as an os.File. The
+// latter provides a descriptor for two operations that os.Root lacks: renaming from one
+// root into another, and syncfs.
 type dirHandle struct {
 	*os.Root
 	file *os.File
@@ -32,8 +33,9 @@ func (d *dirHandle) fd() int { return int(d.file.Fd()) }
 
 func (d *dirHandle) Close() error { return errors.Join(d.file.Close(), d.Root.Close()) }
 
-// openSubdir opens the directory name in parent. Unlike os.Root, it refuses a link that
-// stays inside parent. The error is ENOTDIR for links and all other non-directories.
+// openSubdir opens the directory name in parent. It refuses all symbolic links, even
+// those that os.Root would follow because they stay inside parent. The error is ENOTDIR
+// for links and all other non-directories.
 func openSubdir(parent *os.Root, name string) (*os.Root, error) {
 	entry, err := parent.Lstat(name)
 	if err != nil {
@@ -58,7 +60,8 @@ func openSubdir(parent *os.Root, name string) (*os.Root, error) {
 	return dir, nil
 }
 
-// itemDir returns the open top directory of an item. With create, it makes a missing one.
+// itemDir opens the top of the synchronised directory that item describes. If create is
+// true, it creates the directory when it is missing.
 func (a *applier) itemDir(item manifest.Item, create bool) (*os.Root, error) {
 	if dir := a.itemDirs[item.Key]; dir != nil {
 		return dir, nil
@@ -67,7 +70,7 @@ func (a *applier) itemDir(item manifest.Item, create bool) (*os.Root, error) {
 	switch {
 	case create && errors.Is(err, fs.ErrNotExist):
 		err = a.makeItemDir(item.Dir())
-	case err == nil && !info.IsDir(): // OpenRoot would block on a FIFO
+	case err == nil && !info.IsDir(): // don't call OpenRoot on a non-directory: it would block on a FIFO
 		err = &fs.PathError{Op: "openat", Path: item.Dir(), Err: syscall.ENOTDIR}
 	}
 	if err != nil {
@@ -78,7 +81,8 @@ func (a *applier) itemDir(item manifest.Item, create bool) (*os.Root, error) {
 	return dir, err
 }
 
-// makeItemDir creates a directory of the home and its missing parents.
+// makeItemDir creates dir, which is relative to the installation directory, and its
+// missing parents.
 func (a *applier) makeItemDir(dir string) error {
 	err := a.makeDir(a.root, dir)
 	if errors.Is(err, fs.ErrNotExist) && path.Dir(dir) != "." {
@@ -92,9 +96,9 @@ func (a *applier) makeItemDir(dir string) error {
 	return err
 }
 
-// openParent returns the directory that contains file. With create, it makes missing
-// directories and removes obstacles as Apply describes. The directory stays open until
-// the next call or closeParent.
+// openParent opens the directory that contains file. If create is true, it creates
+// missing directories and removes files that are in their way, as [Stage.Apply]
+// describes. The directory stays open until the next call, or until closeParent.
 func (a *applier) openParent(item manifest.Item, file string, create bool) (*dirHandle, error) {
 	parent := path.Dir(file)
 	if a.parent != nil && a.parentPath == parent {
@@ -128,7 +132,8 @@ func (a *applier) closeParent() {
 	a.parent = nil
 }
 
-// openChild opens the directory dir (relative to the home), which is an entry of parent.
+// openChild opens a direct subdirectory of parent. dir is its path relative to the
+// installation directory.
 func (a *applier) openChild(parent *os.Root, dir string, create bool) (*os.Root, error) {
 	name := lastName(dir)
 	child, err := openSubdir(parent, name)
@@ -147,8 +152,8 @@ func (a *applier) openChild(parent *os.Root, dir string, create bool) (*os.Root,
 	return openSubdir(parent, name)
 }
 
-// clearFile removes the non-directory that occupies the path of a needed directory. A
-// regular file is removed only if it is extra.
+// clearFile removes a file that is in the way of a directory that must be created. A
+// regular file is removed only if the master has listed it for deletion ("extra").
 func (a *applier) clearFile(parent *os.Root, file string) error {
 	info, err := parent.Lstat(lastName(file))
 	if err != nil {
@@ -168,8 +173,9 @@ func (a *applier) clearFile(parent *os.Root, file string) error {
 	return nil
 }
 
-// clearDirectory removes the directory that occupies the path of a file, starting with
-// the extra files in it. It keeps the directory if other files remain.
+// clearDirectory removes a directory that is in the way of a file that must be written.
+// It first deletes the files in it that the master has listed for deletion ("extra").
+// If other files remain, it keeps the directory and fails.
 func (a *applier) clearDirectory(item manifest.Item, dir string) error {
 	if a.holdsItem(dir) {
 		return fmt.Errorf("%w: directory %q", ErrInTheWay, dir)

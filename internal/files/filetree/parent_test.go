@@ -8,8 +8,9 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// os.Root alone would follow a link that stays inside it, block on a FIFO, and remove an
-// empty directory in place of a file. Apply does none of these.
+// Apply doesn't follow a link even if its target is inside the root, doesn't block on a
+// FIFO, and doesn't remove an empty directory when asked to remove a file. A plain
+// os.Root would do all three.
 func TestApply_IsStricterThanRoot(t *testing.T) {
 	h := newHome(t).write("etc/rules/real/a", "1").remove("etc/lists")
 	h.link("real", "etc/rules/link")

@@ -18,8 +18,8 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// removeExtra removes the extra file with index i, unless it is already handled. A
-// missing file is not a problem.
+// removeExtra deletes the file a.extra[i], unless that has already been done or
+// refused. A missing file is not a problem.
 func (a *applier) removeExtra(i int) {
 	if a.handled[i] {
 		return
@@ -81,8 +81,8 @@ func (a *applier) prune() {
 	a.closeParent()
 }
 
-// removeEmpty removes a directory that is empty or contains only excluded files. It
-// reports whether it did.
+// removeEmpty removes a directory that is empty, or that contains only files excluded
+// from synchronisation. It reports whether it did.
 func (a *applier) removeEmpty(item manifest.Item, dir string) bool {
 	parent, err := a.openParent(item, dir, false)
 	if err != nil {
@@ -98,15 +98,16 @@ func (a *applier) removeEmpty(item manifest.Item, dir string) bool {
 	return err == nil
 }
 
-// holdsItem reports whether dir is the top directory of an item, or one of its
-// ancestors.
+// holdsItem reports whether dir is one of the configured synchronised directories, or
+// contains one.
 func (a *applier) holdsItem(dir string) bool {
 	return slices.ContainsFunc(a.opts.Items.List, func(item manifest.Item) bool {
 		return strings.HasPrefix(item.Dir()+"/", dir+"/")
 	})
 }
 
-// onlyExcluded reports whether a directory contains nothing but excluded files.
+// onlyExcluded reports whether a directory contains nothing but files that are excluded
+// from synchronisation.
 func (a *applier) onlyExcluded(parent *os.Root, name string) bool {
 	dir, err := openSubdir(parent, name)
 	if err != nil {
@@ -118,16 +119,17 @@ func (a *applier) onlyExcluded(parent *os.Root, name string) bool {
 		return false
 	}
 	defer f.Close()
-	// Reading one entry more than there are excluded names is enough to decide.
+	// There is no need to list a large directory: if it has more entries than
+	// ExcludedFiles has names, one of them can't be excluded.
 	entries, err := f.ReadDir(len(a.opts.Items.ExcludedFiles) + 1)
 	return errors.Is(err, io.EOF) || err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
 		return e.IsDir() || !slices.Contains(a.opts.Items.ExcludedFiles, e.Name())
 	})
 }
 
-// removeDisposable removes a directory tree that contains only directories, excluded
-// files, links and special files. It returns ErrInTheWay at any other file. If remove
-// is false, it only checks.
+// removeDisposable removes a directory tree that contains nothing worth keeping: only
+// directories, links, special files, and files excluded from synchronisation. It
+// returns ErrInTheWay if it finds any other file. If remove is false, it only checks.
 func (a *applier) removeDisposable(parent *os.Root, name string, remove bool, depth int) error {
 	if depth > maxDepth {
 		return ErrTooDeep
@@ -168,9 +170,10 @@ func temporaryName(name string) string {
 	return "." + name + ".tmp"
 }
 
-// CleanTemporary removes leftover temporary files and returns their number. An
-// interrupted Apply or Wazuh leaves .NAME.tmp beside a synchronised file NAME, and
-// atomicfile.Write leaves its own. None of these writers may be running.
+// CleanTemporary removes leftover temporary files and returns how many it removed.
+// These are the files .NAME.tmp, which Apply or Wazuh leaves next to a synchronised
+// file NAME when interrupted, and the temporary files of atomicfile.Write. Call it only
+// while none of those three is running.
 func (t *Tree) CleanTemporary(ctx context.Context) (int, error) {
 	removed := 0
 	var failed []error

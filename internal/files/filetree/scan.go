@@ -11,8 +11,8 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// A scan saves the cache once saveDigests digests are unsaved, or saveEvery after the
-// last save.
+// A scan writes the digest cache to disk when saveDigests new digests have accumulated,
+// or when there are any and the last write was at least saveEvery ago.
 const (
 	saveEvery   = time.Minute
 	saveDigests = 1000
@@ -23,24 +23,26 @@ type Scan struct {
 	// Manifest lists every file that could be read. If nothing changed, it is the same
 	// pointer as in the previous scan.
 	Manifest *manifest.Manifest
-	// Unreadable lists synchronised files that could not be read: files without
-	// permission, special files, dangling links, files that keep changing, and names
-	// that the protocol can't carry.
+	// Unreadable lists synchronised files that could not be read: files without read
+	// permission, special files, dangling links, files that keep changing, and files
+	// whose names aren't valid in the cluster protocol.
 	Unreadable []Problem
-	// Directories lists directories that could not be read. Manifest lacks their
-	// content.
+	// Directories lists directories that could not be read. Their contents are missing
+	// from Manifest.
 	Directories []Problem
 	// Hashed and HashedBytes count the files and bytes that the scan read.
 	Hashed      int
 	HashedBytes int64
-	// Steady is true if Watch would notice any change to this result. It is false if a
-	// file is a link, unreadable, on a network file system, or so new that another
-	// change might leave its times unchanged.
+	// Steady is true if the result can be reused until Watch reports a change. It is
+	// false if Watch could miss a change, which is the case if a file is a link, is
+	// unreadable, is on a network file system, or is so new that another write might
+	// leave its timestamps unchanged.
 	Steady bool
 }
 
-// Spare returns d without the extra files that this scan could not read. Workers must
-// not delete a file just because the master can't read it at the moment.
+// Spare returns d without the deletions (d.Extra) of files that this scan could not
+// read. Workers must not delete a file just because the master can't read it at the
+// moment.
 func (s *Scan) Spare(d manifest.Difference) manifest.Difference {
 	path := func(problems []Problem) []string {
 		paths := make([]string, len(problems))
@@ -111,7 +113,8 @@ func (w *walker) collectHashes() {
 	}
 }
 
-// setEntry updates the stamp of a file and, if it differs, the manifest entry.
+// setEntry stores the result of hashing a file. It replaces the file's manifest entry
+// only if the digest, size or mtime has changed.
 func (t *Tree) setEntry(d *directory, f *file, h hashResult, key string) {
 	f.stamp, f.settled = h.stamp, h.settled
 	mod := h.stamp.modTime()
@@ -122,7 +125,7 @@ func (t *Tree) setEntry(d *directory, f *file, h hashResult, key string) {
 	if f.entry != nil {
 		path = f.entry.Path
 	}
-	f.name = lastName(path) // shares the path's memory
+	f.name = lastName(path) // a substring of path, to save memory
 	f.entry = &manifest.Entry{Path: path, ItemKey: key, ModTime: mod, Digest: h.digest, Size: h.stamp.size}
 	t.dirty = true
 }

@@ -80,8 +80,8 @@ func TestScan_Changes(t *testing.T) {
 		change func()
 		files  string
 		hashed int
-		same   bool // the manifest is the same pointer
-		sum    bool // the manifest has the same sum
+		same   bool // expect the same *Manifest pointer as from the previous scan
+		sum    bool // expect the same Manifest.Sum as from the previous scan
 	}{
 		{"content", func() { h.write("etc/rules/a", "11") }, "a dir/b dir/c", 1, false, false},
 		{"touched", func() { h.must(os.Chtimes(h.path("etc/rules/a"), stamp, stamp)) }, "a dir/b dir/c", 1, false, true},
@@ -146,7 +146,8 @@ func TestScan_Links(t *testing.T) {
 	if e, _ := s.Manifest.Lookup("etc/rules/far"); e.Digest != manifest.DigestOf([]byte("2")) || e.Size != 1 {
 		t.Errorf("far: %+v", e)
 	}
-	// A scan compares the stamp of a link's target, not that of the link.
+	// A scan notices a change to a link's target, although the link itself is
+	// unchanged.
 	h.write("outside/file", "22")
 	s = scan(t, tree)
 	if e, _ := s.Manifest.Lookup("etc/rules/far"); e.Digest != manifest.DigestOf([]byte("22")) || s.Hashed != 1 {
@@ -172,7 +173,7 @@ func TestScan_ItemDirectoryThroughALink(t *testing.T) {
 func TestScan_SpecialFilesAreReportedAndNotOpened(t *testing.T) {
 	h := newHome(t).write("etc/rules/a", "1")
 	h.fifo("etc/rules/pipe")
-	h.fifo("etc/rules/pipe.swp") // excluded
+	h.fifo("etc/rules/pipe.swp") // not reported: .swp files are excluded from synchronisation
 	h.link("pipe", "etc/rules/to-pipe")
 	h.link("/dev/zero", "etc/rules/to-device")
 	tree := h.open()

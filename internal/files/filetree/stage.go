@@ -24,17 +24,18 @@ type Stage struct {
 	count   int
 }
 
-// member is a staged file. Its name is a sequence number, never a peer's path.
+// member is a staged file. On disk it is named by a sequence number, so that a path
+// sent by a peer is never used inside the stage.
 type member struct {
 	name    string
 	digest  manifest.Digest
-	stamp   stamp // after the file was written
-	claimed bool  // an entry of the difference uses this file
+	stamp   stamp // the file's metadata after it was written
+	claimed bool  // Apply has already assigned this file to a destination
 }
 
-// NewStage creates the directory dir, relative to the home, and any missing parents,
-// with mode 0770. dir must not exist yet. It must not come from a peer, because
-// NewStage follows links in the parent directories.
+// NewStage creates the staging directory dir and any missing parents, with mode 0770.
+// dir is relative to the installation directory and must not exist yet. It must not
+// come from a peer, because NewStage follows links in the parent directories.
 func (t *Tree) NewStage(dir string) (*Stage, error) {
 	s := &Stage{tree: t, name: filepath.Base(dir), members: map[string]*member{}}
 	err := fs.ErrInvalid

@@ -23,7 +23,7 @@ func TestScan_Steady(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			home := t.TempDir()
-			dir := filepath.Join(home, "etc/rules/deep") // all other directories are absent
+			dir := filepath.Join(home, "etc/rules/deep") // the other synchronised directories don't exist
 			if err := os.MkdirAll(dir, 0o770); err != nil {
 				t.Fatal(err)
 			}
@@ -49,8 +49,9 @@ func TestScan_Steady(t *testing.T) {
 	}
 }
 
-// becomesSteady scans until all directories and readable files have settled, and
-// returns Steady of the last scan.
+// becomesSteady scans repeatedly until all directories and readable files are old
+// enough for their timestamps to be trusted. It returns the Steady field of the last
+// scan.
 func becomesSteady(t *testing.T, tree *Tree) bool {
 	t.Helper()
 	for {

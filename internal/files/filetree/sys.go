@@ -10,10 +10,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Scans and OpenFile use descriptors directly, where Apply uses os.Root. They must follow
-// a link to a file outside the home, which os.Root refuses. They are also faster: os.Root
-// adds a third to each lstat (BenchmarkScanUnchanged10k) and half to each small file
-// that is read (BenchmarkScanNew10k, BenchmarkOpenFile10k).
+// Flags for opening directories and files with raw system calls. Scan and OpenFile do
+// that instead of using os.Root as Apply does, for two reasons. They must follow links
+// to files outside the installation directory, which os.Root refuses. And os.Root is
+// slower: by a third for each lstat (BenchmarkScanUnchanged10k), and by half for
+// reading a small file (BenchmarkScanNew10k, BenchmarkOpenFile10k).
 const (
 	openDirFlags  = unix.O_RDONLY | unix.O_DIRECTORY | unix.O_NOFOLLOW | unix.O_CLOEXEC
 	openFileFlags = unix.O_RDONLY | unix.O_NONBLOCK | unix.O_NOCTTY | unix.O_CLOEXEC
@@ -55,8 +56,9 @@ const (
 	coarseWindow = 2 * time.Second
 )
 
-// settled reports whether any change after now would alter the stamp. The caller must
-// take now before the stamp. fd is any descriptor on the file's file system.
+// settled reports whether the file is old enough that any write after the given time
+// would change its stamp. The caller must read the clock before it reads the stamp. fd
+// is any descriptor on the file's file system.
 func (w *racyWindows) settled(s stamp, now time.Time, fd int) bool {
 	window := w.of(s.dev, fd)
 	if s.ctime%int64(time.Second) == 0 {

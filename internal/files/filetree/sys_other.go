@@ -12,5 +12,6 @@ func (*beneathOpener) openBeneath(int, string, int) (fd int, ok bool) { return -
 // syncFileSystem makes all writes to all file systems durable.
 func syncFileSystem(int) error { return unix.Sync() }
 
-// remoteFileSystem assumes the worst, because it can't detect the type on this system.
+// remoteFileSystem always returns true, the safe answer, because the type of a file
+// system can't be detected on this platform.
 func remoteFileSystem(int) bool { return true }

@@ -1,11 +1,12 @@
-// Package filetree reads and writes the synchronised directories of a home. Scan lists
-// and hashes their files, Watch reports possible changes, and OpenFile opens a file for
-// sending. Stage and Apply install the files from a master
-// (docs/protocol/integrity-exchange.md#applying-a-bundle).
+// Package filetree reads and writes the directories of an installation that the cluster
+// keeps synchronised. Scan lists and hashes their files, Watch reports possible
+// changes, and OpenFile opens a file for sending. Stage and Apply install the files
+// from a master (docs/protocol/integrity-exchange.md#applying-a-bundle).
 //
-// manifest.Items defines the directories. The path to an item's top directory may
-// contain symbolic links (see package confine). Below it, links to directories are
-// never followed, so no path can escape. Links to files are followed for reading.
+// Each synchronised directory is described by a [manifest.Item]. The path to that
+// directory may contain symbolic links (see package confine). Below it, links to
+// directories are never followed, so no path can escape. Links to files are followed
+// for reading.
 package filetree
 
 import (
@@ -32,7 +33,8 @@ var (
 	ErrNotRegular = errors.New("not a regular file")
 	// ErrChanging is returned when a file changed each time it was read.
 	ErrChanging = errors.New("changes while it is being read")
-	// ErrTooDeep is returned for a directory more than 100 levels below its item.
+	// ErrTooDeep is returned for a directory that is nested more than 100 levels deep
+	// within a synchronised directory.
 	ErrTooDeep = errors.New("directory is nested too deeply")
 	// ErrNotStaged is returned for a file that Apply should write but the stage lacks.
 	ErrNotStaged = errors.New("missing from the package")
@@ -44,13 +46,13 @@ var (
 )
 
 const (
-	// maxDepth limits the directory levels below an item, and so the descriptors that a
-	// walk holds open.
+	// maxDepth limits the nesting within a synchronised directory, and so the number of
+	// descriptors that a walk holds open.
 	maxDepth = 100
 	// blockSize is the number of bytes read from a file at once.
 	blockSize = 128 << 10
-	// maxKnown limits the digests that Apply passes to the next scan. That scan hashes
-	// any further files again.
+	// maxKnown is the maximum number of digests that Apply remembers so that the next
+	// scan need not hash the files it wrote. Files beyond this number are hashed again.
 	maxKnown = 1 << 18
 )
 
@@ -58,21 +60,23 @@ const (
 type Options struct {
 	// Items defines which files are synchronised.
 	Items manifest.Items
-	// CacheFile is the file that keeps digests across restarts, relative to the home.
-	// It is optional. A damaged file is ignored and rewritten.
+	// CacheFile is the file that keeps digests across restarts, relative to the
+	// installation directory. It is optional. A damaged file is ignored and rewritten.
 	CacheFile string
 	// Workers is the number of files hashed in parallel. The default is GOMAXPROCS.
 	Workers int
 	// UID and GID set the owner of the files and directories that Apply creates. Values
 	// below 1 keep the system's default.
 	UID, GID int
-	// Log receives problems that no method returns. It may be nil.
+	// Log receives warnings about problems that aren't returned to the caller. It may
+	// be nil.
 	Log *slog.Logger
 }
 
 // Problem is an error that concerns one file or directory.
 type Problem struct {
-	// Path is relative to the home. Control characters and invalid UTF-8 are escaped.
+	// Path is relative to the installation directory. Control characters and invalid
+	// UTF-8 are escaped.
 	Path string
 	// Class is ClassMissing, ClassExtra or ClassShared for Apply, and "" for Scan.
 	Class string
@@ -82,53 +86,55 @@ type Problem struct {
 // String returns the problem as one line.
 func (p Problem) String() string { return fmt.Sprintf("%q: %v", p.Path, p.Err) }
 
-// Tree gives access to the synchronised directories of one home. It is safe for
+// Tree gives access to the synchronised directories of one installation. It is safe for
 // concurrent use.
 type Tree struct {
 	home        string
 	opts        Options
 	log         *slog.Logger
 	root        confine.Dir
-	dir         *os.File  // the home
-	hashBuffers sync.Pool // of *hashBuffer
+	dir         *os.File  // the installation directory
+	hashBuffers sync.Pool // reusable *hashBuffer values
 	windows     racyWindows
 	beneathOpener
 
 	scanning sync.Mutex // held by Scan; guards the fields down to cacheBroken
 	roots    []itemRoot
 	last     *manifest.Manifest
-	// dirty is true if roots has changed since last was built.
+	// dirty is true if files have changed, so that the manifest in the field last must
+	// be rebuilt.
 	dirty       bool
 	unsaved     int // digests computed since the cache was written
 	saved       time.Time
 	cacheBroken bool
 
 	knownMu sync.Mutex
-	// known holds the digests from the cache file and from Apply until the next scan
-	// completes.
+	// known holds digests that the next scan can use instead of hashing. They come from
+	// the cache file and from Apply, and are discarded when that scan completes.
 	known map[stamp]manifest.Digest
 
 	watched    atomic.Bool // all directories are being watched
 	warned     atomic.Bool // a failed watch has been logged
 	lastChange steady.Time // time of the last known change
 
-	applying atomic.Int32 // calls of Apply that are replacing files
+	applying atomic.Int32 // number of Apply calls that are replacing files
 }
 
 // IsApplying reports whether Apply is replacing files, so that some may be new and
 // others still old.
 func (t *Tree) IsApplying() bool { return t.applying.Load() > 0 }
 
-// itemRoot is an item and the content of its directory at the last scan.
+// itemRoot is one synchronised directory: its configuration, and its content at the
+// last scan.
 type itemRoot struct {
 	item manifest.Item
 	dir  *directory
-	// nested is true if this item's directory contains that of another item.
+	// nested is true if another synchronised directory lies inside this one.
 	nested bool
 }
 
-// Open returns the Tree of a home. The home must exist; its synchronised directories
-// may be missing.
+// Open returns the Tree for the installation directory home. That directory must exist;
+// the synchronised directories in it may be missing.
 func Open(home string, o Options) (*Tree, error) {
 	home, err := filepath.Abs(home)
 	if err != nil {
@@ -161,8 +167,8 @@ func Open(home string, o Options) (*Tree, error) {
 	return t, nil
 }
 
-// Close saves new digests to the cache file and closes the home. No other method may be
-// running.
+// Close saves new digests to the cache file and closes the installation directory. No
+// other method may be running.
 func (t *Tree) Close() error {
 	t.scanning.Lock()
 	defer t.scanning.Unlock()

@@ -18,13 +18,14 @@ import (
 // causes several events.
 const debounce = 20 * time.Millisecond
 
-// retryLinks is the interval between checks of dangling links.
+// retryLinks is how often Watch checks whether the targets of dangling links have
+// appeared.
 const retryLinks = time.Second
 
-// Watch sends to changed, without blocking, when a synchronised file may have changed.
-// It merges bursts of changes and may notify needlessly. It may also miss changes, so
-// callers must scan periodically. If watching is impossible, Watch logs a warning,
-// notifies once and waits. It returns when ctx ends.
+// Watch sends on the given channel, without blocking, when a synchronised file may have
+// changed. It merges bursts of changes and may notify needlessly. It may also miss
+// changes, so callers must scan periodically. If watching is impossible, Watch logs a
+// warning, notifies once and waits. It returns when ctx ends.
 func (t *Tree) Watch(ctx context.Context, changed chan<- struct{}) error {
 	w, err := t.newWatch()
 	if err != nil {
@@ -40,7 +41,8 @@ func (t *Tree) Watch(ctx context.Context, changed chan<- struct{}) error {
 	return w.notify.Close()
 }
 
-// warnOnce logs a failed watch, once for all callers of Watch.
+// warnOnce logs that watching has failed, unless any call of Watch on this Tree has
+// already done so.
 func (t *Tree) warnOnce(msg string, args ...any) {
 	if !t.warned.Swap(true) {
 		t.log.Warn(msg, args...)
@@ -63,7 +65,7 @@ type watch struct {
 	notify *notifier
 
 	dirs     map[string]struct{} // directories that are watched
-	dangling []string            // links to items' directories whose targets are missing
+	dangling []string            // links to synchronised directories whose targets are missing
 	moved    bool                // a watched directory was renamed or replaced
 
 	failed         map[string]struct{} // directories that can't be watched, at most maxFailed
@@ -101,8 +103,9 @@ func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
 				start()
 			}
 		case err := <-w.notify.failure:
-			// Events were lost, and with them perhaps new directories.
-			// EINVAL only means that a renamed directory was deleted before its watch.
+			// An error means that events were lost, so we may have missed new
+			// directories. Don't log EINVAL: it only means that a renamed directory was
+			// deleted before fsnotify could remove its watch.
 			if !errors.Is(err, syscall.EINVAL) {
 				w.log.Warn("File system events were lost; renewing all watches.", "error", err)
 			}
@@ -131,8 +134,8 @@ func (w *watch) relevant(event fsnotify.Event) bool {
 		return true
 	}
 	if event.Op == fsnotify.Chmod {
-		// The content is unchanged, but the file may have become readable or
-		// unreadable. That can wait for the next periodic scan.
+		// Only the attributes have changed, so the file may have become readable or
+		// unreadable. Record the change, but leave it to the next periodic scan.
 		if _, err := w.opts.Items.Match(rel); err == nil || w.inside(rel) {
 			w.markChanged()
 		}
@@ -154,13 +157,14 @@ func (w *watch) relevant(event fsnotify.Event) bool {
 		}
 	}
 	_, err = w.opts.Items.Match(rel)
-	// A removed name may have been a directory.
+	// We can't tell whether a removed name was a file or a directory, so it is relevant
+	// even if it isn't the name of a synchronised file.
 	gone := !event.Has(fsnotify.Create) && !event.Has(fsnotify.Write)
 	return w.moved || err == nil || gone && w.inside(rel) && !w.opts.Items.Excluded(lastName(rel))
 }
 
-// inside reports whether a path is an item's top directory or is below a recursive
-// item.
+// inside reports whether a path is a synchronised directory, or lies below one that is
+// synchronised recursively.
 func (w *watch) inside(rel string) bool {
 	for i := range w.opts.Items.List {
 		item := &w.opts.Items.List[i]
@@ -171,8 +175,8 @@ func (w *watch) inside(rel string) bool {
 	return false
 }
 
-// leadsToRoot reports whether a path is an item's top directory or one of its
-// ancestors.
+// leadsToRoot reports whether a path is one of the configured synchronised directories
+// or an ancestor of one.
 func (w *watch) leadsToRoot(rel string) bool {
 	for i := range w.opts.Items.List {
 		below, found := strings.CutPrefix(w.opts.Items.List[i].Dir(), rel)

@@ -16,8 +16,9 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// watching starts Watch. notified waits for a notification and reports whether one
-// came. quiet waits until notifications stop and reports whether there were none.
+// watching starts Watch and returns two functions. The function notified waits for a
+// notification and reports whether one came. The function quiet waits until
+// notifications stop, and reports whether there were none at all.
 func watching(h home, tree *Tree) (notified, quiet func() bool) {
 	h.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -256,7 +257,7 @@ func TestWatch_NotifiesAfterLostEvents(t *testing.T) {
 	go func() { w.run(ctx, changed); close(ended) }()
 	w.notify.Errors <- os.ErrDeadlineExceeded
 	<-changed
-	h.write("etc/rules/a", "1") // the watches were renewed after the error
+	h.write("etc/rules/a", "1") // must be noticed, since the error makes the watcher renew its watches
 	<-changed
 	cancel()
 	<-ended
@@ -324,7 +325,7 @@ func TestWatch_QuietUntilChange(t *testing.T) {
 func TestApply_EndsQuietAtOnce(t *testing.T) {
 	p := newPair(t)
 	p.master.write("etc/rules/a.xml", "a")
-	p.to.watched.Store(true) // simulates a watch whose events are delayed
+	p.to.watched.Store(true) // pretend that Watch is running but its events are delayed
 	before := time.Now()
 	if !p.to.Quiet(before) {
 		t.Fatal("not quiet, but nothing has happened")
@@ -335,8 +336,9 @@ func TestApply_EndsQuietAtOnce(t *testing.T) {
 	}
 }
 
-// Removing a group renames its directory and deletes it at once. fsnotify then reports an
-// error while it holds the lock that adding a directory needs.
+// Watch must not deadlock when a directory is renamed and then deleted at once, as
+// happens when a group is removed. In that case fsnotify sends an error while holding
+// the lock that is needed to add a watch.
 func TestWatch_SurvivesRenamedAndDeletedDirectories(t *testing.T) {
 	h := newHome(t)
 	notified, quiet := watching(h, h.open())

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// renew replaces all watches. A watch follows its directory and keeps reporting the old
-// path, so after a move the watches of all directories below are wrong.
+// renew replaces all watches. This is needed after a directory has moved: the watches
+// on it and its subdirectories move with it, but keep reporting the old paths.
 func (w *watch) renew() {
 	w.moved = false
 	fresh, err := w.newWatch()
@@ -25,8 +25,8 @@ func (w *watch) renew() {
 	w.addRoots()
 }
 
-// linkMended reports whether the target of a dangling link has appeared. That causes no
-// event.
+// linkMended reports whether the target of a dangling link has appeared. This must be
+// polled, because it causes no event in a watched directory.
 func (w *watch) linkMended() bool {
 	return slices.ContainsFunc(w.dangling, func(link string) bool {
 		_, err := os.Stat(link)
@@ -34,8 +34,8 @@ func (w *watch) linkMended() bool {
 	})
 }
 
-// addRoots watches each item's directory, and its subdirectories if the item is
-// recursive. It also watches the ancestors, to notice when an item's directory is
+// addRoots watches each synchronised directory, and its subdirectories if it is
+// recursive. It also watches the ancestors, to notice when a synchronised directory is
 // created or replaced.
 func (w *watch) addRoots() {
 	failed := !w.complete()
@@ -53,8 +53,8 @@ func (w *watch) addRoots() {
 	}
 }
 
-// addPath watches the directories from the home down to rel. It reports whether rel
-// exists.
+// addPath watches every directory from the installation directory down to rel. It
+// reports whether rel exists.
 func (w *watch) addPath(rel string) bool {
 	if rel != "." && !w.addPath(filepath.Dir(rel)) {
 		return false
@@ -82,7 +82,7 @@ func (w *watch) markComplete(again bool) {
 }
 
 // addBelow watches a directory and its subdirectories, without following links. It
-// returns false and does nothing if the directory is outside the recursive items.
+// returns false and does nothing if the directory isn't synchronised.
 func (w *watch) addBelow(rel string) bool {
 	if !w.inside(rel) {
 		return false
@@ -146,8 +146,9 @@ func (w *watch) fail(rel string, err error) {
 	w.watched.Store(false)
 }
 
-// clearFailure records that a directory is now watched or has been removed. If it was
-// the last failed one, the watch is complete again.
+// clearFailure removes a directory from the set of failed ones, because it is watched
+// after all or has been deleted. If no failures remain, it records that all directories
+// are watched.
 func (w *watch) clearFailure(rel string) {
 	if _, failed := w.failed[rel]; !failed {
 		return

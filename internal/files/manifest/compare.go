@@ -8,11 +8,12 @@ import (
 // Difference lists the changes that make a worker's tree equal to its master's
 // (docs/protocol/integrity-exchange.md#the-master). Each list is sorted by path.
 type Difference struct {
-	// Missing are the master's entries that the worker lacks.
+	// Missing lists the files that the master has and the worker lacks.
 	Missing []Entry
-	// Extra are the worker's entries that the master lacks.
+	// Extra lists the files that only the worker has, and must delete.
 	Extra []Entry
-	// Shared are the master's entries whose content differs on the worker.
+	// Shared lists the files that both have, but with different content. The entries
+	// are the master's.
 	Shared []Entry
 }
 
@@ -22,8 +23,9 @@ func (d Difference) Empty() bool { return d.Len() == 0 }
 // Len returns the total number of entries.
 func (d Difference) Len() int { return len(d.Missing) + len(d.Extra) + len(d.Shared) }
 
-// Compare returns the difference between two manifests, by path and digest only. It
-// doesn't exempt the files of ExtraValid items; use SpareItems for that. The result may
+// Compare returns the difference between two manifests, comparing only paths and
+// digests. It lists every file that only the worker has as Extra, even where
+// [Item.ExtraValid] allows such files; use SpareItems to drop those. The result may
 // share memory with the manifests, so its entries must not be modified.
 func Compare(master, worker *Manifest) Difference {
 	m, w := master.entries, worker.entries
@@ -49,9 +51,9 @@ func Compare(master, worker *Manifest) Difference {
 	return Difference{Missing: missing.entries(), Extra: extra.entries(), Shared: shared.entries()}
 }
 
-// selection collects a subset of a manifest's entries. A single contiguous run, as for
-// a worker with an empty tree, is not copied. Otherwise ten new workers would need ten
-// copies of all entries.
+// selection collects a subset of a manifest's entries. If the subset is one contiguous
+// range, it isn't copied. That saves memory for new workers, which lack all files and
+// would otherwise each need a copy of the whole manifest.
 type selection struct {
 	from       []Entry
 	start, end int     // the selected range, while it is contiguous
@@ -80,9 +82,10 @@ func (p *selection) entries() []Entry {
 	return p.from[p.start:p.end:p.end]
 }
 
-// Spare returns d without the Extra entries that are listed in paths or are below one
-// of directories. Both are relative to the home. A master uses it so that workers don't
-// delete files that the master temporarily can't read.
+// Spare returns d without the Extra entries (deletions) for the given files and for
+// anything below the given directories. All paths are relative to the installation
+// directory. A master uses Spare so that workers don't delete files that the master
+// temporarily can't read.
 func (d Difference) Spare(paths, directories []string) Difference {
 	if len(d.Extra) == 0 || len(paths)+len(directories) == 0 {
 		return d
@@ -99,8 +102,8 @@ func (d Difference) Spare(paths, directories []string) Difference {
 	})
 }
 
-// SpareItems returns d without the Extra entries of ExtraValid items, because those
-// files belong to the worker.
+// SpareItems returns d without the Extra entries (deletions) in directories that have
+// [Item.ExtraValid] set, where workers may keep files of their own.
 func (d Difference) SpareItems(it Items) Difference {
 	var keys []string
 	for i := range it.List {

@@ -11,8 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// oracle is a reference for Read that uses encoding/json. ok is false for input that
-// Read must reject.
+// oracle is a reference implementation of Read, based on encoding/json. It returns
+// false for input that Read must reject.
 func oracle(data []byte) (map[string]Entry, bool) {
 	if !json.Valid(data) {
 		return nil, false

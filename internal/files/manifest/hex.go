@@ -1,6 +1,7 @@
 package manifest
 
-// ones has a 1 in each byte.
+// ones has a 1 in each of its eight bytes. Multiplying it by a byte value repeats that
+// value eight times.
 const ones = 0x0101010101010101
 
 // load8 returns the first eight bytes of s as a little-endian word.

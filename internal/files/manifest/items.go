@@ -12,7 +12,8 @@ const AllFiles = "all"
 // Item is one synchronised directory, as configured under "files" in cluster.json
 // (docs/integrity.md#what-is-synchronised).
 type Item struct {
-	// Key is the directory relative to the home, with a trailing slash: "etc/rules/".
+	// Key is the directory relative to the installation directory, with a trailing
+	// slash: "etc/rules/".
 	Key string
 	// Mode holds the permission bits for received files.
 	Mode fs.FileMode
@@ -20,17 +21,21 @@ type Item struct {
 	Source      string
 	Restart     bool
 	Description string
-	// Files lists the file names that are synchronised; [AllFiles] means any.
+	// Files lists the file names that are synchronised. A list of just [AllFiles]
+	// stands for all names.
 	Files []string
-	// Recursive includes subdirectories.
+	// Recursive is set if subdirectories are synchronised too.
 	Recursive bool
-	// RemoveEmpty removes a subdirectory once its last file has been deleted.
+	// RemoveEmpty is set if a subdirectory is removed once its last file has been
+	// deleted.
 	RemoveEmpty bool
-	// ExtraValid keeps files that exist only on a worker.
+	// ExtraValid is set if files that exist only on a worker are kept rather than
+	// deleted.
 	ExtraValid bool
 }
 
-// Dir returns the item's directory relative to the home, without the trailing slash.
+// Dir returns the item's directory relative to the installation directory, without the
+// trailing slash.
 func (i Item) Dir() string { return strings.TrimSuffix(i.Key, "/") }
 
 // Items defines which files are synchronised.
@@ -42,7 +47,8 @@ type Items struct {
 	ExcludedExtensions []string
 }
 
-// DefaultItems returns a new copy of the built-in table (docs/integrity.md#what-is-synchronised).
+// DefaultItems returns a new copy of the default list of synchronised directories
+// (docs/integrity.md#what-is-synchronised).
 func DefaultItems() Items {
 	all := func(key string, removeEmpty bool, description string) Item {
 		return Item{
@@ -69,7 +75,8 @@ func DefaultItems() Items {
 	}
 }
 
-// Lookup returns the item with the given key, as found in cluster_item_key.
+// Lookup returns the item with the given key. In the metadata JSON, this key is the
+// value of "cluster_item_key".
 func (it Items) Lookup(key string) (Item, bool) {
 	for i := range it.List {
 		if it.List[i].Key == key {

@@ -11,9 +11,9 @@ var ErrLimit = errors.New("metadata too large")
 
 // Limits bounds the input of Read and ReadDifference. A zero field selects the default.
 type Limits struct {
-	Entries   int   // total number of entries; default 1,000,000
-	PathBytes int   // bytes per path; default MaxPath
-	Bytes     int64 // bytes of JSON; default 1 GiB
+	Entries   int   // maximum total number of entries; default 1,000,000
+	PathBytes int   // maximum length of a path; default MaxPath
+	Bytes     int64 // maximum size of the JSON; default 1 GiB
 }
 
 func (l Limits) withDefaults() Limits {

@@ -1,7 +1,7 @@
 // Package manifest defines the data types of file synchronisation: the files in a tree
 // (entries and their digests), the synchronised directories (items), and the difference
-// between two trees. It accesses no files, and every value that it returns may be
-// shared.
+// between two trees. It does no file I/O, and every value that it returns may be shared
+// between goroutines.
 //
 // Its JSON is the format of files_metadata.json (docs/integrity.md,
 // docs/protocol/integrity-exchange.md).
@@ -25,10 +25,11 @@ const SizeUnknown int64 = -1
 
 // Entry describes one synchronised file on one node.
 type Entry struct {
-	// Path is relative to the home, clean and slash-separated:
+	// Path is relative to the installation directory, clean and slash-separated:
 	// "etc/rules/local_rules.xml".
 	Path string
-	// ItemKey is the key of the item that the file belongs to: "etc/rules/".
+	// ItemKey is the [Item.Key] of the synchronised directory that the file belongs to:
+	// "etc/rules/".
 	ItemKey string
 	// ModTime is the modification time in Unix seconds. It is informational and never
 	// compared between nodes.

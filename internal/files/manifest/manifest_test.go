@@ -157,7 +157,8 @@ func TestCompare_SharedCarriesTheMastersEntry(t *testing.T) {
 	}
 }
 
-// For any two trees, applying the difference to the worker's must give the master's.
+// For any two trees, applying their difference to the worker's tree must give the
+// master's tree.
 func TestCompare_DifferenceLeadsToTheMaster(t *testing.T) {
 	tree := rapid.Custom(func(t *rapid.T) map[string]string {
 		return rapid.MapOf(rapid.StringMatching(`[ab/]{1,3}`), rapid.SampledFrom([]string{"1", "2"})).Draw(t, "tree")

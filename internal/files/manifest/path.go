@@ -7,9 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// MaxPath and MaxName bound a path and each of its components, in bytes. They are
-// Linux's limits, except that MaxPath leaves room for a temporary name next to the
-// file.
+// MaxPath and MaxName are the maximum lengths of a path and of each of its components,
+// in bytes. They are Linux's limits, except that MaxPath is a little lower, to leave
+// room for the longer name of a temporary file.
 const (
 	MaxPath = 4000
 	MaxName = 255
@@ -27,7 +27,7 @@ func (e *PathError) Error() string { return fmt.Sprintf("path %.256q: %s", e.Pat
 
 // CheckPath returns a *PathError unless path is well-formed: relative, clean,
 // slash-separated, valid UTF-8, free of control characters, and within MaxPath and
-// MaxName. It doesn't check the path against any item.
+// MaxName. It doesn't check whether the path is in a synchronised directory.
 func CheckPath(path string) error {
 	if reason := formReason(path); reason != "" {
 		return &PathError{Path: path, Reason: reason}
@@ -35,8 +35,9 @@ func CheckPath(path string) error {
 	return nil
 }
 
-// Match returns the item with the longest key that accepts path. It returns a
-// *PathError if the path is malformed or no item accepts it.
+// Match returns the item (synchronised directory) that path belongs to. If several
+// accept the path, the innermost wins. Match returns a *PathError if the path is
+// malformed or no item accepts it.
 func (it Items) Match(path string) (Item, error) {
 	if err := CheckPath(path); err != nil {
 		return Item{}, err
@@ -58,7 +59,8 @@ func (it Items) Match(path string) (Item, error) {
 }
 
 // Check validates an entry received from a peer. It returns a *PathError unless the
-// path is well-formed and the entry's item exists and accepts that path.
+// path is well-formed, e.ItemKey names a synchronised directory, and that directory
+// accepts the path.
 func (it Items) Check(e Entry) error {
 	if err := CheckPath(e.Path); err != nil {
 		return err

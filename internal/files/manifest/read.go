@@ -28,9 +28,9 @@ func Read(r io.Reader, l Limits) (*Manifest, error) {
 }
 
 // ReadDifference decodes a master's files_metadata.json: an object with the keys
-// missing, extra and shared, each in the format that Read accepts. All three keys are
-// required, other keys are ignored, and no path may occur twice. It returns the same
-// errors as Read.
+// "missing", "extra" and "shared", each in the format that Read accepts. All three keys
+// are required, other keys are ignored, and no path may occur twice. It returns the
+// same errors as Read.
 func ReadDifference(r io.Reader, l Limits) (Difference, error) {
 	p := newReader(r, l)
 	var d Difference
@@ -80,7 +80,7 @@ type reader struct {
 	scanner
 	limits Limits
 	count  int
-	keys   []string // interned item keys
+	keys   []string // distinct ItemKey values seen so far, so that entries share the strings
 }
 
 func newReader(r io.Reader, l Limits) *reader {

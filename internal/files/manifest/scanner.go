@@ -11,17 +11,17 @@ import (
 )
 
 const (
-	maxText   = 64 << 10 // bytes of a decoded string that has no narrower limit
-	maxNumber = 512      // characters of a number
-	maxDepth  = 32       // nesting of a skipped value
+	maxText   = 64 << 10 // default maximum length of a decoded string, in bytes
+	maxNumber = 512      // maximum length of a number, in characters
+	maxDepth  = 32       // maximum nesting depth of a value that is skipped
 
-	escapeLength = len(`\u0000`) // also the most input that one decoded byte can take
+	escapeLength = len(`\u0000`) // also the maximum input bytes per decoded byte
 )
 
 // scanner reads a stream of strict JSON in UTF-8 and bounds the size of each token.
 type scanner struct {
 	jsontext.Scanner[[]byte]
-	scratch []byte // the last string that had escapes, decoded
+	scratch []byte // buffer for unescaping strings
 }
 
 func newScanner(r io.Reader, l Limits) scanner {
@@ -64,8 +64,9 @@ func (s *scanner) finish() error {
 	return err
 }
 
-// text reads a string of at most limit decoded bytes. The result is valid until the next
-// token. unicode is false if the string contains an unpaired surrogate.
+// text reads a string of at most limit decoded bytes. The bytes are valid until the
+// next token is read. The result unicode is false if the string contains an unpaired
+// surrogate.
 func (s *scanner) text(limit int) (text []byte, unicode bool) {
 	text, escaped := s.RawString()
 	if unicode = true; escaped {
@@ -92,7 +93,8 @@ func (s *scanner) name() []byte {
 	return nil
 }
 
-// bounded returns a number or other literal, and fails if it exceeds maxNumber.
+// bounded returns literal (a number, true, false or null) unchanged. It stops the
+// scanner with an error if the literal is longer than maxNumber.
 func (s *scanner) bounded(literal []byte) []byte {
 	if len(literal) > maxNumber {
 		s.malformed("number too long")
@@ -117,7 +119,8 @@ func (s *scanner) boolean() bool {
 	return value
 }
 
-// skip discards a value. Unlike Skip, it applies the limits and the UTF-8 check.
+// skip discards a value. Unlike jsontext.Scanner.Skip, it enforces the size limits and
+// checks that strings are valid UTF-8.
 func (s *scanner) skip(depth int) {
 	switch c := s.Peek(); {
 	case depth > maxDepth:

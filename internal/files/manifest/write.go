@@ -21,7 +21,7 @@ func (m *Manifest) WriteJSON(w io.Writer) error {
 }
 
 // WriteJSON writes the difference as a master's files_metadata.json: an object with the
-// keys missing, extra and shared, in that order.
+// keys "missing", "extra" and "shared", in that order.
 func (d Difference) WriteJSON(w io.Writer) error {
 	a := appender{w: w, buf: make([]byte, 0, flushAt+4096)}
 	a.buf = append(a.buf, `{"missing": `...)
@@ -64,8 +64,9 @@ func (a *appender) object(entries []Entry) {
 	a.buf = append(a.buf, '}')
 }
 
-// appendEntry appends `"path": {…}` for one entry. It always writes merged as false,
-// because Wazuh can't do anything useful with true (docs/integrity.md#what-is-synchronised).
+// appendEntry appends `"path": {…}` for one entry. It always writes "merged": false,
+// because Wazuh can't do anything useful with true
+// (docs/integrity.md#what-is-synchronised).
 func appendEntry(b []byte, e *Entry) []byte {
 	b = jsontext.AppendASCII(b, e.Path)
 	b = append(b, `: {"mod_time": `...)
