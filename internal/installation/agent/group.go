@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// DefaultGroup is the group of agents that were assigned to no other.
+	// DefaultGroup is the group of agents that haven't been assigned to any other
+	// group.
 	DefaultGroup = "default"
 
 	// MaxGroups is how many groups an agent can have.
@@ -47,16 +48,18 @@ func CheckGroupName(name string) error {
 }
 
 // IsGroupDirectory reports whether a directory of this name in etc/shared is a group.
-// Hidden directories aren't. An existing directory with another reserved name is a
-// group, so that its agents keep their files and it can be removed.
+// Hidden directories aren't. Other names that CheckNewGroupName reserves do count as
+// groups: if such a directory already exists, its agents must keep their files, and it
+// must be possible to remove the group.
 func IsGroupDirectory(name string) bool { return CheckGroupName(name) == nil && name[0] != '.' }
 
 // ErrGroupReserved is returned for a name that no new group may have.
 var ErrGroupReserved = errors.New("the name is reserved")
 
-// CheckNewGroupName returns ErrGroupName or ErrGroupReserved unless a group of this name
-// may be created. Reserved are "all", which stands for all groups, the names of the
-// manager's own files in etc/shared, hidden names, and names that aren't synchronised.
+// CheckNewGroupName returns ErrGroupName or ErrGroupReserved unless a group of this
+// name may be created. The following names are reserved: "all", which stands for all
+// groups; the names of the manager's own files in etc/shared; names that begin with a
+// dot; and names that file synchronisation excludes.
 func CheckNewGroupName(name string) error {
 	if err := CheckGroupName(name); err != nil {
 		return err
@@ -90,8 +93,9 @@ func GroupHash(text string) string {
 	return hex.EncodeToString(sum[:hashLength/2])
 }
 
-// MultigroupDir returns the directory, relative to the home, with the shared files of
-// agents that are in several groups. text is their GroupsText.
+// MultigroupDir returns the directory that holds the shared files for agents that are
+// in several groups, relative to the installation directory. text is the list of those
+// groups, as returned by GroupsText.
 func MultigroupDir(text string) string { return path.Join(multigroups, GroupHash(text)) }
 
 // GlobalHash is a checksum over the groups of all agents of a node

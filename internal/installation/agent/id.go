@@ -10,10 +10,11 @@ import (
 var ErrID = errors.New("no agent id")
 
 // ID is the number of an agent. 0 is the manager itself, and enrolled agents start at
-// 1. Negative values occur only as a paging cursor before the first agent.
+// 1. A negative value is used only when paging through agents, to mean "start from the
+// beginning".
 type ID int32
 
-// Manager is the id of the node's own entry.
+// Manager is the id under which the manager itself appears in the list of agents.
 const Manager ID = 0
 
 // maxIDLength bounds the length of an id's text, including leading zeros.

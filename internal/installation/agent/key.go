@@ -60,25 +60,26 @@ func (Secret) MarshalText() ([]byte, error) { return []byte(hidden), nil }
 // Key is one line of client.keys.
 type Key struct {
 	ID      ID
-	Text    string // the id as written: "7" and "007" are different lines
+	Text    string // the id as written in the file; "7" and "007" count as different keys
 	Name    string // without the '!' or '#' that marks a removed agent
 	Address string // "any", an address or a network; without a leading '!'
 	Secret  Secret
 	Removed bool // the agent was removed, but its line is kept
 }
 
-// Line returns the client.keys line of an active agent, without a line end. It contains
+// Line returns the client.keys line of an active agent, without a newline. It contains
 // the secret in plain text.
 func (k Key) Line() string { return k.Text + " " + k.Name + " " + k.Address + " " + k.Secret.Reveal() }
 
-// MaxKeyLine is the length in bytes of the longest valid line, without its end.
+// MaxKeyLine is the maximum length of a line of client.keys in bytes, not counting the
+// newline.
 const MaxKeyLine = 4096
 
 // KeyLimits bounds the input of ReadKeys. Zero fields get their defaults.
 type KeyLimits struct {
-	Keys int // most keys; default 4,000,000
-	Line int // most bytes in a line; default MaxKeyLine
-	Bad  int // most bad lines reported, default 100; further ones are skipped silently
+	Keys int // maximum number of keys; default 4,000,000
+	Line int // maximum length of a line in bytes; default MaxKeyLine
+	Bad  int // maximum number of bad lines to report; default 100. The rest are skipped
 }
 
 func (l KeyLimits) withDefaults() KeyLimits {
@@ -95,7 +96,7 @@ func (l KeyLimits) withDefaults() KeyLimits {
 }
 
 var (
-	// ErrTooManyKeys is returned when a file has more lines than KeyLimits.Keys.
+	// ErrTooManyKeys is returned when a file has more keys than KeyLimits.Keys allows.
 	ErrTooManyKeys = errors.New("too many keys")
 
 	// ErrKeyLine is wrapped in a LineError for a line that lacks the id, name, address
@@ -109,7 +110,7 @@ var (
 // LineError reports a bad line of client.keys. It never includes the line's text, which
 // may hold a key.
 type LineError struct {
-	Line int // from 1
+	Line int // line number, starting at 1
 	Err  error
 }
 
@@ -119,12 +120,14 @@ func (e LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.
 // Unwrap returns the cause.
 func (e LineError) Unwrap() error { return e.Err }
 
-// ReadKeys parses client.keys (docs/protocol/client-keys.md) and calls take for each key in
-// file order, including those of removed agents. It ignores empty lines and lines that
-// begin with '#' or a blank. It skips bad lines and returns them in bad. It accepts
-// every form that CleanKeys repairs.
+// ReadKeys parses client.keys (docs/protocol/client-keys.md) and calls take for each
+// key in file order, including those of removed agents. It ignores empty lines and
+// lines that begin with '#' or a space. It skips malformed lines and lists them in the
+// result bad. It tolerates all the formatting errors that CleanKeys repairs, such as CR
+// LF line ends.
 //
-// err is the reader's error, ErrTooManyKeys, or a LineError with ErrKeysUnreadable.
+// err is the reader's error, ErrTooManyKeys, or a LineError that wraps
+// ErrKeysUnreadable.
 func ReadKeys(r io.Reader, limits KeyLimits, take func(Key)) (bad []LineError, err error) {
 	limits = limits.withDefaults()
 	b := bufio.NewReaderSize(&unixLines{from: r}, limits.Line+2)
@@ -159,7 +162,8 @@ func ReadKeys(r io.Reader, limits KeyLimits, take func(Key)) (bad []LineError, e
 	}
 }
 
-// readLine returns a line without its end, cut to the size of the buffer.
+// readLine returns the next line without its newline. A line that doesn't fit in the
+// buffer is truncated.
 func readLine(b *bufio.Reader) (string, error) {
 	data, err := b.ReadSlice('\n')
 	line := strings.TrimSuffix(string(data), "\n")
@@ -171,25 +175,25 @@ func readLine(b *bufio.Reader) (string, error) {
 
 // KeyLine is any line of client.keys: a key, a comment, an empty line or a bad one.
 type KeyLine struct {
-	Number int    // from 1
-	Raw    string // as in the file, with its line end
-	Clean  string // as CleanKeys writes it, without a line end
+	Number int    // line number, starting at 1
+	Raw    string // the line exactly as in the file, including the newline
+	Clean  string // the line as normalised by CleanKeys, without a newline
 	Key    Key    // valid if HasKey
 	HasKey bool
-	Err    error // why the line is bad, without any of its text
+	Err    error // why the line is malformed; never includes the line's text
 }
 
 // Format hides the line, which may hold a secret.
 func (KeyLine) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, hidden) }
 
-// KeyLines yields every line of the text of client.keys, parsed as by ReadKeys. It is
-// for callers that write the file again and must keep the lines without a key. It
-// doesn't check the encoding or the number of keys.
+// KeyLines parses the text of client.keys as ReadKeys does, but yields every line. It
+// is for callers that rewrite the file and must preserve comments and other lines
+// without a key. It doesn't check the encoding or the number of keys.
 func KeyLines(text string) iter.Seq[KeyLine] {
 	return func(yield func(KeyLine) bool) {
 		number := 0
 		for rest := range strings.Lines(text) {
-			for rest != "" { // more than once only if a CR alone ends a line
+			for rest != "" { // strings.Lines splits only at LF; split again at each bare CR
 				end := strings.IndexByte(rest, '\r') + 1
 				if end == 0 || rest[end:] == "\n" {
 					end = len(rest)
@@ -205,7 +209,8 @@ func KeyLines(text string) iter.Seq[KeyLine] {
 	}
 }
 
-// parseKeyLine parses a line without its end. A line longer than limit bytes is bad.
+// parseKeyLine parses a line that has no newline. A line longer than limit bytes gets
+// ErrKeyLineLong.
 func parseKeyLine(text string, limit int) (line KeyLine) {
 	line.Clean = cleanKeyLine(text)
 	if len(text) > limit {
@@ -216,8 +221,9 @@ func parseKeyLine(text string, limit int) (line KeyLine) {
 	return line
 }
 
-// ParseKey parses one line of client.keys, without its line end. counts is false for a
-// comment, an empty line or a bad line. The error never includes the line's text.
+// ParseKey parses one line of client.keys, without its newline. The result counts is
+// true if the line holds a key, and false for a comment, an empty line or a malformed
+// line. The error never includes the line's text.
 func ParseKey(line string) (key Key, counts bool, err error) {
 	if line == "" || line[0] == '#' || line[0] == ' ' {
 		return Key{}, false, nil

@@ -14,13 +14,15 @@ import (
 // UTF-32, or has only bad lines. Callers keep the keys that they already have.
 var ErrKeysUnreadable = errors.New("no key can be read")
 
-// encodingSample is how many bytes suffice to detect the encoding of client.keys.
+// encodingSample is the number of bytes at the start of client.keys that are examined
+// to detect its encoding.
 const encodingSample = 16
 
-// CheckKeysEncoding returns a LineError with ErrKeysUnreadable if a client.keys that
-// begins with text is in UTF-16 or UTF-32.
+// CheckKeysEncoding checks the encoding of client.keys, given the beginning of the
+// file. If it is UTF-16 or UTF-32, the result is a LineError that wraps
+// ErrKeysUnreadable.
 func CheckKeysEncoding(text string) error {
-	_, form, _ := textfile.Decode([]byte(text[:min(len(text), encodingSample)])) // the form is valid despite an error
+	_, form, _ := textfile.Decode([]byte(text[:min(len(text), encodingSample)])) // ignore the error: Decode detects the encoding even if it fails
 	if form.Wide == "" {
 		return nil
 	}

@@ -21,7 +21,7 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// Default paths of the certificate and its key, relative to the home.
+// Default paths of the certificate and its key, relative to the installation directory.
 const (
 	DefaultCertificate = "etc/sslmanager.cert"
 	DefaultKey         = "etc/sslmanager.key"
@@ -46,7 +46,7 @@ var (
 type Info struct {
 	Fingerprint string // SHA-256 in the form that openssl prints
 	Subject     string
-	Names       []string // its DNS names and IP addresses
+	Names       []string // the DNS names and IP addresses that the certificate is valid for
 	NotBefore   time.Time
 	NotAfter    time.Time
 }
@@ -189,11 +189,11 @@ func readFile(open openfile.Opener, name string) ([]byte, error) {
 	return cleanPEM(data), nil
 }
 
-// cleanPEM repairs the damage that editors and pasting do to a PEM file. Package pem
-// silently skips a block that follows a byte-order mark, a blank or another block on
-// the same line.
+// cleanPEM repairs the damage that editors and copy-and-paste do to a PEM file. Without
+// this, encoding/pem would silently skip a block whose BEGIN marker is preceded on its
+// line by a byte-order mark, a space or the end of another block.
 func cleanPEM(data []byte) (clean []byte) {
-	text, _, _ := textfile.Decode(data) // a file that isn't text has no block, which callers report
+	text, _, _ := textfile.Decode(data) // ignore the error: callers then find no PEM block and report that
 	text = strings.ReplaceAll(textfile.UnixLines(text), "----------BEGIN", "-----\n-----BEGIN")
 	for line := range strings.Lines(text) {
 		clean = append(append(clean, strings.TrimSpace(line)...), '\n')

@@ -188,8 +188,8 @@ func TestReadPair_OneFile(t *testing.T) {
 	}
 }
 
-// OpenSSL prints the same fingerprint for our certificate, and accepts it as the CA
-// that verifies the manager.
+// OpenSSL computes the same fingerprint for our certificate as we do, and can verify
+// the certificate using itself as the CA.
 func TestMake_OpenSSL(t *testing.T) {
 	openssl, err := exec.LookPath("openssl")
 	if err != nil {

@@ -32,7 +32,7 @@ const (
 
 // Place holds the paths and the owner of a new certificate and key.
 type Place struct {
-	Certificate, Key string // relative to the root; empty for the defaults
+	Certificate, Key string // file paths relative to Make's root; empty for the defaults
 	UID, GID         int    // owner of the files; atomicfile.Keep leaves it unchanged
 }
 
@@ -44,13 +44,13 @@ func Path(dir, name string) string {
 	return filepath.Join(dir, filepath.FromSlash(name))
 }
 
-// Make creates a self-signed certificate and its key, and returns its fingerprint.
-// names become its DNS names and IP addresses, and the first one its subject; invalid
-// host names are skipped.
+// Make creates a self-signed certificate and its key, and returns its fingerprint. The
+// certificate is valid for the DNS names and IP addresses in names; invalid host names
+// are skipped. The first name is also its subject.
 //
 // On success both files are durable; on failure no new file remains. Make never
-// replaces a file: it returns ErrExists for an existing certificate, and reuses a key
-// that a crash left without one.
+// replaces a file. It returns ErrExists if the certificate exists. If only the key
+// exists, as after a crash, it reuses that key.
 func Make(root confine.Dir, p Place, names ...string) (fingerprint string, err error) {
 	if p.Certificate == "" {
 		p.Certificate = DefaultCertificate

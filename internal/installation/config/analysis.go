@@ -6,24 +6,24 @@ import "time"
 // options analysisd.* (docs/analysis.md). They are read only if AnalysisEmbedded is
 // true.
 type Analysis struct {
-	JSONAlerts   bool // jsonout_output: alerts.json
-	TextAlerts   bool // alerts_log: alerts.log
-	TextArchives bool // logall: archives.log
-	JSONArchives bool // logall_json: archives.json
+	JSONAlerts   bool // <jsonout_output>: write alerts.json
+	TextAlerts   bool // <alerts_log>: write alerts.log
+	TextArchives bool // <logall>: write archives.log
+	JSONArchives bool // <logall_json>: write archives.json
 
-	StatsLevel        int           // stats: level of the alert about too many events; 0 turns statistics off
-	MemorySize        int           // memory_size: least number of events that frequency rules can remember; at least 2048
-	WhiteList         []string      // white_list: addresses, networks and host name patterns that are never blocked
-	RotateInterval    time.Duration // rotate_interval: time between rotations; 0 is daily
-	MaxOutputSize     ByteSize      // max_output_size: rotate at this size; 0 is no limit
-	CustomAlertOutput string        // custom_alert_output: format of alerts.log; "" is the default
+	StatsLevel        int           // <stats>: level of the "too many events" alert; 0 turns statistics off
+	MemorySize        int           // <memory_size>: events that frequency rules must have room for; 2048 or more
+	WhiteList         []string      // <white_list>: addresses and host patterns that active responses never block
+	RotateInterval    time.Duration // <rotate_interval>: time between log rotations; 0 means daily
+	MaxOutputSize     ByteSize      // <max_output_size>: rotate a log at this size; 0 means no limit
+	CustomAlertOutput string        // <custom_alert_output>: format of alerts.log; "" is the default
 	EPS               EPSLimit
 
 	LogAlertLevel   int // lowest rule level that produces an alert
 	EmailAlertLevel int // lowest level at which an alert has its mail flag set
 
 	Ruleset   Ruleset
-	Labels    []Label // of the manager itself, agent 000
+	Labels    []Label // labels for the manager's own events (agent 000)
 	RuleTest  RuleTest
 	Commands  []ResponseCommand
 	Responses []ActiveResponse
@@ -31,29 +31,29 @@ type Analysis struct {
 	Options   AnalysisOptions
 }
 
-// EPSLimit is <limits><eps>: at most Maximum times Timeframe events in any
-// Timeframe seconds.
+// EPSLimit is the events-per-second limit, from <limits><eps>. It allows at most
+// Maximum*Timeframe events in any window of Timeframe seconds.
 type EPSLimit struct {
-	Maximum   int // events a second; 0 is no limit
-	Timeframe int // seconds
+	Maximum   int // events per second; 0 means no limit
+	Timeframe int // length of the window in seconds
 }
 
 // Ruleset lists the files with decoders, rules and lists. Paths are relative to the
-// home.
+// installation directory.
 type Ruleset struct {
 	DecoderDirs, RuleDirs         []RulesetDir
 	DecoderIncludes, RuleIncludes []string // single files, in addition to the directories
 	DecoderExcludes, RuleExcludes []string // file names or paths to skip in the directories
-	Lists                         []string // as rules name them, without .cdb
+	Lists                         []string // paths of lookup lists as rules refer to them, without ".cdb"
 }
 
 // RulesetDir is a directory of decoder or rule files.
 type RulesetDir struct {
 	Path    string
-	Pattern string // OS_Regex that PATH/NAME must match
+	Pattern string // OS_Regex pattern; only files whose path matches it are loaded
 }
 
-// Label is a label of this node's own events.
+// Label is a key and value that is added to the alerts for this node's own events.
 type Label struct {
 	Key, Value string
 	Hidden     bool
@@ -62,7 +62,7 @@ type Label struct {
 // RuleTest is <rule_test>, the settings of the logtest socket.
 type RuleTest struct {
 	Enabled        bool
-	Threads        int // concurrent requests; 0 (auto) is one for each processor
+	Threads        int // maximum number of concurrent requests; 0 ("auto") means one per processor
 	MaxSessions    int
 	SessionTimeout time.Duration
 }
@@ -76,7 +76,7 @@ type ResponseCommand struct {
 // ActiveResponse is an <active-response> that is not disabled.
 type ActiveResponse struct {
 	Command    string
-	Location   string // local, server, defined-agent or all
+	Location   string // where it runs: "local", "server", "defined-agent" or "all"
 	AgentID    string
 	RulesID    string
 	RulesGroup string
@@ -84,8 +84,8 @@ type ActiveResponse struct {
 	Timeout    int // seconds
 }
 
-// ReportedSettings are options of <global> without effect. The node only reports them
-// in its configuration.
+// ReportedSettings are options of <global> that have no effect. The node only shows
+// them when it is asked for its configuration.
 type ReportedSettings struct {
 	EmailNotification bool
 	IntegrityChecking int
@@ -102,21 +102,22 @@ type AnalysisOptions struct {
 	StatsMinDiff     int
 	StatsPercentDiff int
 	FTSListSize      int
-	FTSMinSize       int // fts_min_size_for_str
+	FTSMinSize       int // the option fts_min_size_for_str
 	LogFirewall      bool
-	DecoderOrderSize int // most fields in one event
+	DecoderOrderSize int // maximum number of decoded fields in one event
 	LabelCacheAge    time.Duration
 	ShowHiddenLabels bool
-	OpenFiles        int           // rlimit_nofile; reported only
-	MinRotate        time.Duration // min_rotate_interval
-	EventThreads     int           // workers; 0 is one for each processor
-	RuleThreads      int           // rule_matching_threads: also sets the workers; the larger of the two counts
-	StateInterval    time.Duration // between updates of wazuh-analysisd.state; 0 disables the file
+	OpenFiles        int           // rlimit_nofile: no effect, only shown when the configuration is queried
+	MinRotate        time.Duration // min_rotate_interval: shortest time between log rotations
+	EventThreads     int           // number of analysis goroutines; 0 means one per processor
+	RuleThreads      int           // rule_matching_threads: like EventThreads; the larger of the two is used
+	StateInterval    time.Duration // time between updates of wazuh-analysisd.state; 0 disables the file
 	Debug            int
 	Queues           AnalysisQueues
 }
 
-// AnalysisQueues are the options analysisd.*_queue_size, in events.
+// AnalysisQueues are the queue sizes from the options analysisd.*_queue_size, as
+// numbers of events.
 type AnalysisQueues struct {
 	Event, Syscheck, Syscollector, Rootcheck, SCA, Hostinfo, Winevt, Output int
 	Archives, Statistical, Alerts, Firewall, FTS, DBSync, Upgrade           int

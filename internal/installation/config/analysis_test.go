@@ -126,7 +126,8 @@ func TestAnalysis_Options(t *testing.T) {
 	}
 }
 
-// The settings of an external analysis are neither validated nor listed.
+// If an external daemon does the analysis, its settings are neither validated nor
+// listed by Explain.
 func TestAnalysis_External(t *testing.T) {
 	home := writeHome(t, map[string]string{
 		ConfPath:    daemonConf("<global><logall>1</logall></global>"),

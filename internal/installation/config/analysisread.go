@@ -68,8 +68,8 @@ func (d *daemonReader) eps(section *ossecxml.Element, at map[string]*field) {
 	}
 }
 
-// ruleset reads <ruleset>. As in Wazuh, a later section replaces an earlier one, but
-// keeps the earlier lists if it names none.
+// ruleset reads <ruleset>. As in Wazuh, a later section replaces an earlier one. The
+// exception is <list>: if the later section has none, the earlier lists are kept.
 func (d *daemonReader) ruleset(section *ossecxml.Element) {
 	if d.rulesetLine > 0 {
 		d.warnf(section.Line, "ruleset", "replaces the section <ruleset> on line %d; join the two sections", d.rulesetLine)
@@ -125,7 +125,8 @@ func rulesetDir(option *ossecxml.Element, path string) RulesetDir {
 	return RulesetDir{path, pattern}
 }
 
-// inDir prefixes a plain file name with dir, and returns a path unchanged.
+// inDir prefixes name with dir if it is a plain file name. A name that contains a slash
+// is returned unchanged.
 func inDir(dir, name string) string {
 	if strings.Contains(name, "/") {
 		return name

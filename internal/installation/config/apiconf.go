@@ -14,7 +14,8 @@ import (
 	"strings"
 )
 
-// Paths of the Wazuh API's settings and TLS files, relative to the home.
+// Paths of the Wazuh API's settings and TLS files, relative to the installation
+// directory.
 const (
 	APIConfPath = "api/configuration/api.yaml"
 	apiTLSDir   = "api/configuration/ssl"
@@ -23,9 +24,9 @@ const (
 const maxAPIConf = 1 << 20
 
 // APIConf holds the settings of the Wazuh API
-// (docs/protocol/node-functions.md#api-settings), in the order of their JSON form. A
-// node only reports them, except for Upload, which it enforces on uploaded
-// configurations.
+// (docs/protocol/node-functions.md#api-settings). The fields are in the order in which
+// they appear in JSON. A node only returns these settings when asked for them. The
+// exception is Upload, which it enforces on uploaded configurations.
 type APIConf struct {
 	Host          string      `json:"host"`
 	Port          json.Number `json:"port"`
@@ -50,7 +51,7 @@ type APIConf struct {
 	Upload APIConfUpload `json:"upload_configuration"`
 }
 
-// APIConfTLS is the section https.
+// APIConfTLS is the "https" section of api.yaml.
 type APIConfTLS struct {
 	Enabled     bool   `json:"enabled"`
 	Key         string `json:"key"`
@@ -61,7 +62,7 @@ type APIConfTLS struct {
 	Ciphers     string `json:"ssl_ciphers"`
 }
 
-// APIConfLog is the section logs.
+// APIConfLog is the "logs" section of api.yaml.
 type APIConfLog struct {
 	Level   string `json:"level"`
 	Format  string `json:"format"`
@@ -71,7 +72,8 @@ type APIConfLog struct {
 	} `json:"max_size"`
 }
 
-// APIConfWeb is the section cors. Each header field is a string or a list of strings.
+// APIConfWeb is the "cors" section of api.yaml. Source, Expose and Allow each hold a
+// JSON string or a list of strings.
 type APIConfWeb struct {
 	Enabled     bool            `json:"enabled"`
 	Source      json.RawMessage `json:"source_route"`
@@ -118,8 +120,8 @@ const apiDefaults = `{"host": "0.0.0.0", "port": 55000, "drop_privileges": true,
  "remote_commands": {"localfile": {"allow": true, "exceptions": []}, "wodle_command": {"allow": true, "exceptions": []}},
  "limits": {"eps": {"allow": true}}, "agents": {"allow_higher_versions": {"allow": true}}}}`
 
-// ReadAPIConf reads the API settings of a home. It returns the defaults if the file is
-// missing.
+// ReadAPIConf reads api.yaml from the installation directory home. It returns the
+// defaults if the file is missing.
 func ReadAPIConf(home string) (APIConf, error) {
 	file, err := os.Open(filepath.Join(home, APIConfPath))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -155,8 +157,9 @@ func apiConf(home string, text []byte) (c APIConf, err error) {
 	return c, nil
 }
 
-// set applies the value at keys. It applies one setting at a time, so that an error can
-// name its line. Errors are *lineError.
+// set stores the YAML value n in the setting whose path is keys. It recurses into
+// objects and stores one setting at a time, so that an error can name its line. Errors
+// are *lineError.
 func (c *APIConf) set(keys []string, n *node, line int) error {
 	path := strings.Join(keys, ".")
 	if path == "use_only_authd" || path == "logs.path" { // obsolete keys
@@ -186,9 +189,9 @@ func (c *APIConf) set(keys []string, n *node, line int) error {
 	return nil
 }
 
-// apiValue converts a value as Wazuh does: strings to lower case, and yes and no to
-// booleans. List items stay as written. An object is returned empty, because set visits
-// its members.
+// apiValue converts a YAML value as Wazuh does: strings become lower case, and "yes"
+// and "no" become booleans. List items stay as written. An object is returned empty,
+// because [APIConf.set] handles its members one by one.
 func (n *node) apiValue() any {
 	if value, ok := n.flag(); ok {
 		return value

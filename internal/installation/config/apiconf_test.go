@@ -51,8 +51,8 @@ func TestReadAPIConf_Refused(t *testing.T) {
 	}
 }
 
-// homeWithAPI returns a home whose api.yaml holds text. If text is empty, the file is
-// absent.
+// homeWithAPI creates an installation directory whose api.yaml holds text. If text is
+// empty, the file is absent.
 func homeWithAPI(t *testing.T, text string) string {
 	t.Helper()
 	home := t.TempDir()

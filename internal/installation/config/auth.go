@@ -9,28 +9,28 @@ import (
 )
 
 // Auth holds the enrolment settings: the section <auth> of ossec.conf and the internal
-// options auth.* (docs/configuration.md#auth-enrolment). They are read only if enrolment is not
-// external; see EnrolmentEmbedded.
+// options auth.* (docs/configuration.md#auth-enrolment). They are ignored if an
+// external daemon handles enrolment; see EnrolmentEmbedded.
 type Auth struct {
-	Present          bool // the section exists; without it, the node enrols no agents
+	Present          bool // the <auth> section exists; without it, the node enrols no agents
 	Disabled         bool
 	Port             int  // 1 to 65535
-	RemoteEnrollment bool // if false, only the local socket enrols
+	RemoteEnrollment bool // if false, agents can be enrolled only through the local socket
 	IPv6             bool // the port also accepts IPv6
-	UseSourceIP      bool // register an agent that sends no address with its source address
-	Purge            bool // removed agents leave no line in client.keys
+	UseSourceIP      bool // if an agent doesn't state its address, register the one it connects from
+	Purge            bool // delete a removed agent's line from client.keys instead of marking it
 	UsePassword      bool // require the password in etc/authd.pass
 	Ciphers          string
-	AgentCA          string // CA certificate for client certificates; if empty, agents need none
+	AgentCA          string // path of the CA that signs agent certificates; if empty, agents need none
 	VerifyHost       bool   // an agent's certificate must match its address
-	Certificate      string // the node's certificate; absolute or relative to the home
-	CertificateKey   string // its private key, likewise
+	Certificate      string // path of the node's certificate; absolute or relative to the installation
+	CertificateKey   string // path of the certificate's private key
 	AutoNegotiate    bool   // accept TLS older than 1.2
 	HigherVersions   bool   // agents may be newer than their manager
 	Force            AuthForce
 	KeyRequest       AuthKeyRequest
-	Timeout          time.Duration // auth.timeout_seconds
-	TimeoutMicros    int           // auth.timeout_microseconds
+	Timeout          time.Duration // auth.timeout_seconds: time that an agent has to send its request
+	TimeoutMicros    int           // auth.timeout_microseconds: added to Timeout
 }
 
 // AuthForce is <force>: the conditions under which a new agent may replace one with the
@@ -43,8 +43,8 @@ type AuthForce struct {
 	AfterRegistration   time.Duration
 }
 
-// AuthKeyRequest is <key_request>. The node reports these settings but does not act on
-// them.
+// AuthKeyRequest holds the <key_request> section. The node shows these settings when
+// asked for its configuration, but does not act on them.
 type AuthKeyRequest struct {
 	Present   bool
 	Enabled   bool
@@ -81,8 +81,9 @@ func defaultAuth() Auth {
 	}
 }
 
-// EnrolmentEmbedded reports whether this node enrols agents itself. It then serves the
-// local socket and, unless RemoteEnrollment is off, the port.
+// EnrolmentEmbedded reports whether this node enrols agents itself. If so, it listens
+// on the local enrolment socket and, unless RemoteEnrollment is off, on the enrolment
+// port.
 func (c *Config) EnrolmentEmbedded() bool {
 	return c.Testudo.Services.Enrolment != External && c.Auth.Present && !c.Auth.Disabled
 }
@@ -166,7 +167,7 @@ func (d *daemonReader) auth(section *ossecxml.Element) {
 			d.oldForce = append(d.oldForce, option)
 		case "limit_maxagents":
 			d.warnf(option.Line, path, "is deprecated and has no effect: the number of agents has no limit")
-		case "ipv6": // the only flag that Wazuh accepts in any letter case
+		case "ipv6": // the only yes/no option whose value Wazuh reads case-insensitively
 			d.set(at[path], strings.ToLower(option.Text), option.Line)
 		default:
 			d.setOption(option, path, at)
@@ -175,8 +176,8 @@ func (d *daemonReader) auth(section *ossecxml.Element) {
 	d.authDone()
 }
 
-// resetAuth resets most options to their defaults at the start of a section, as Wazuh
-// does. It warns about each value that is lost.
+// resetAuth resets most options to their defaults at the start of each <auth> section,
+// as Wazuh does. It warns about each value from an earlier section that is lost.
 func (d *daemonReader) resetAuth(section *ossecxml.Element) {
 	d.newForce, d.oldForce = false, nil
 	before, defaults := &d.config.Auth, Default("")
@@ -208,7 +209,8 @@ func (d *daemonReader) setOption(option *ossecxml.Element, path string, at map[s
 	d.unknownOption(option, path, namesBelow(parentOf(path), at))
 }
 
-// force reads <force>. The attribute "enabled" switches <disconnected_time> on or off.
+// force reads <force>. Its child <disconnected_time> has an attribute "enabled" that
+// switches that condition on or off.
 func (d *daemonReader) force(part *ossecxml.Element, at map[string]*field) {
 	d.newForce = true
 	for _, option := range part.Children {

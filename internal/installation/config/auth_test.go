@@ -123,7 +123,8 @@ func TestAuth_ReadTime(t *testing.T) {
 	}
 }
 
-// The settings of an external enrolment service are neither validated nor listed.
+// If an external daemon handles enrolment, its settings are neither validated nor
+// listed by Explain.
 func TestAuth_External(t *testing.T) {
 	bad := daemonConf("<auth><port>x</port></auth>")
 	for _, test := range []struct{ program, file, source string }{

@@ -58,8 +58,8 @@ func (ch *checker) all() {
 	ch.others()
 }
 
-// keyForm excludes non-ASCII letters, which pass Wazuh's check but make it fail at run
-// time.
+// keyForm matches a valid cluster key. It excludes non-ASCII letters: Wazuh accepts
+// them in its configuration check, but then fails at run time.
 var keyForm = regexp.MustCompile(`^[A-Za-z0-9_]{32}$`)
 
 func (ch *checker) key() {
@@ -90,9 +90,9 @@ func (ch *checker) nodes() {
 	}
 }
 
-// names checks the cluster name and the node name. Both are sent in the hello, whose
-// fields are separated by blanks. A master can still start with a bad name, so it only
-// gets a warning.
+// names checks the cluster name and the node name. A worker sends both in its "hello"
+// message, whose fields are separated by spaces, so they must not contain any. A master
+// can still start with a bad name, so it only gets a warning.
 func (ch *checker) names() {
 	breaks := func(option, name string) bool {
 		if !strings.ContainsFunc(name, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }) {
@@ -116,8 +116,8 @@ func (ch *checker) names() {
 	}
 }
 
-// addresses warns about values that are neither an IP address nor a host name. As in
-// Wazuh, they are not trimmed.
+// addresses warns if the address to listen on or connect to is neither an IP address
+// nor a host name. As in Wazuh, white space around it isn't trimmed.
 func (ch *checker) addresses() {
 	if ch.cluster.Role == Master {
 		if addr := ch.cluster.BindAddr; !plausibleHost(addr) {
@@ -138,7 +138,7 @@ func (ch *checker) others() {
 	}
 	for _, name := range sortedKeys(ch.cluster.Extra) {
 		switch name {
-		case "interval", "socket_timeout", "connection_timeout": // obsolete options
+		case "interval", "socket_timeout", "connection_timeout": // obsolete options, ignored without a warning
 		default:
 			ch.warn(name, "option '%s' is not a cluster option and is ignored%s", printable(name), didYouMean(name, clusterOptions))
 		}

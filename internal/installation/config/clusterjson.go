@@ -41,8 +41,9 @@ func (r *report) clusterJSON(c *Config, data []byte, overlay bool) {
 	items.checkOverlaps()
 }
 
-// sendsGroupFiles recognises the cluster.json of releases before 4.4, whose workers
-// sent queue/agent-groups to the master. A Wazuh upgrade replaces that file.
+// sendsGroupFiles reports whether n is the cluster.json of a Wazuh release before 4.4.
+// It recognises one by the setting that made workers send queue/agent-groups to the
+// master. Upgrading Wazuh replaces that file.
 func sendsGroupFiles(n *node) bool {
 	for _, key := range []string{"files", "queue/agent-groups/", "extra_valid"} {
 		i := slices.IndexFunc(n.members, func(m member) bool { return m.key == key || m.key == "/"+key })

@@ -9,9 +9,11 @@ import (
 
 // Config is the whole configuration of a node. It does not change after Load.
 type Config struct {
-	// Home is the node's directory, as given. All other paths are relative to it.
+	// Home is the node's installation directory, exactly as it was passed in. All other
+	// paths are relative to it.
 	Home string
-	// ConfFile is the ossec.conf that Load read; "" without Load.
+	// ConfFile is the path of the ossec.conf that Load read. It is empty if the Config
+	// didn't come from Load.
 	ConfFile string
 	// Cluster is the <cluster> section of ossec.conf.
 	Cluster Cluster
@@ -19,30 +21,33 @@ type Config struct {
 	Items          manifest.Items
 	Intervals      Intervals
 	DistributedAPI bool // if false, every API request runs on the node that receives it
-	// Debug is wazuh_clusterd.debug: 0 info, 1 debug, 2 debug2. DebugUnusable is true
-	// if the option is set but invalid; see DebugLevel.
+	// Debug is the log level from the option wazuh_clusterd.debug: 0 is info, 1 is
+	// debug, 2 is debug2. DebugUnusable is true if the option is set but invalid; see
+	// DebugLevel.
 	Debug         int
 	DebugUnusable bool
-	// Agents, Backup, Database and Shared are the settings around the agent database,
-	// from ossec.conf and the internal options. They are read only if AgentDBEmbedded
-	// is true.
+	// Agents, Backup, Database and Shared are the settings of the agent database and
+	// related tasks, from ossec.conf and the internal options. They are ignored unless
+	// AgentDBEmbedded is true.
 	Agents   Agents
 	Backup   Backup
 	Database DatabaseOptions
 	Shared   SharedOptions
-	// Auth holds the enrolment settings. They are read only if enrolment is embedded.
+	// Auth holds the enrolment settings. They are ignored if an external daemon handles
+	// enrolment.
 	Auth Auth
-	// Remote holds the settings of the agents' port, and Monitor those for silent
-	// agents. They are read only if the listener is embedded.
+	// Remote holds the settings of the port that agents connect to. Monitor says what
+	// to do about disconnected agents. Both are ignored if an external daemon listens
+	// for agents.
 	Remote  Remote
 	Monitor MonitorOptions
-	// Analysis holds the settings of event analysis. They are read only if it is
-	// embedded.
+	// Analysis holds the settings of event analysis. They are ignored if an external
+	// daemon does the analysis.
 	Analysis Analysis
-	// Testudo is etc/testudo.yaml.
+	// Testudo holds the settings from etc/testudo.yaml.
 	Testudo Settings
 
-	sources map[string]string // by setting path, the FILE:LINE that set it; no entry for defaults
+	sources map[string]string // maps a setting's path to the FILE:LINE that set it; defaults are absent
 }
 
 // Role is a node's role in its cluster.
@@ -58,15 +63,15 @@ const (
 type Cluster struct {
 	Present  bool // ossec.conf has the section; without it, the cluster is disabled
 	Disabled bool
-	Name     string // of the cluster, equal on all nodes
-	NodeName string // of this node, unique
+	Name     string // name of the cluster; must be the same on all nodes
+	NodeName string // name of this node; must be unique in the cluster
 	Role     Role   // may be invalid if Load reported an error
 	Key      Secret // 32 letters, digits or underscores
 	Port     int    // 1025 to 65534
-	BindAddr string // where a master listens
+	BindAddr string // address on which a master listens for workers
 	Nodes    []string
 	Hidden   string            // "yes" or "no"; the cluster code ignores it
-	Extra    map[string]string // other options of the section, by their lower-case names
+	Extra    map[string]string // all other options in the section, keyed by lower-case name
 }
 
 // MasterAddress returns the address that a worker connects to: the first of Nodes.
@@ -117,7 +122,7 @@ type Intervals struct {
 	Communication Communication
 }
 
-// WorkerIntervals is intervals.worker.
+// WorkerIntervals is the "intervals.worker" section of cluster.json.
 type WorkerIntervals struct {
 	SyncIntegrity            time.Duration
 	SyncAgentInfo            time.Duration
@@ -125,13 +130,13 @@ type WorkerIntervals struct {
 	TimeoutAgentGroups       time.Duration
 	KeepAlive                time.Duration
 	ConnectionRetry          time.Duration
-	MaxFailedKeepAlives      int // in a row, before the connection is closed
-	AgentGroupsMismatchLimit int // checksum mismatches before a worker asks for all groups
+	MaxFailedKeepAlives      int // consecutive failed keep-alives after which the connection is closed
+	AgentGroupsMismatchLimit int // checksum mismatches after which a worker requests all agents' groups
 }
 
-// MasterIntervals is intervals.master.
+// MasterIntervals is the "intervals.master" section of cluster.json.
 type MasterIntervals struct {
-	ProcessPoolSize                int // Wazuh's number of child processes; here it bounds parallel work
+	ProcessPoolSize                int // in Wazuh, the number of child processes; here, a limit on parallel work
 	SyncAgentGroups                time.Duration
 	TimeoutExtraValid              time.Duration // unused, as in Wazuh
 	RecalculateIntegrity           time.Duration
@@ -142,15 +147,15 @@ type MasterIntervals struct {
 	MaxLockedIntegrityTime         time.Duration
 }
 
-// Communication is intervals.communication.
+// Communication is the "intervals.communication" section of cluster.json.
 type Communication struct {
 	TimeoutRequest       time.Duration
 	TimeoutDAPIRequest   time.Duration
 	TimeoutReceivingFile time.Duration
-	MaxZipSize           int64   // bytes; upper bound of the package limit
-	MinZipSize           int64   // bytes; lower bound of the package limit
-	CompressLevel        int     // zlib: 0 to 9, or -1 for the default
-	ZipLimitTolerance    float64 // fraction by which the package limit shrinks and grows; at least 0, below 1
+	MaxZipSize           int64   // upper bound of the adaptive size limit for a bundle of files, in bytes
+	MinZipSize           int64   // lower bound of that limit, in bytes
+	CompressLevel        int     // zlib compression level: 0 to 9, or -1 for the default
+	ZipLimitTolerance    float64 // fraction by which the size limit shrinks or grows; at least 0, below 1
 }
 
 func defaultIntervals() Intervals {
@@ -174,8 +179,8 @@ func defaultIntervals() Intervals {
 	}
 }
 
-// Default returns the configuration of a home without any files: the built-in values,
-// with the cluster disabled.
+// Default returns the configuration of an installation that has no configuration files:
+// the built-in values, with the cluster disabled.
 func Default(home string) *Config {
 	return &Config{
 		Home: home, Cluster: defaultCluster(), Items: manifest.DefaultItems(), Intervals: defaultIntervals(),
@@ -186,8 +191,9 @@ func Default(home string) *Config {
 	}
 }
 
-// DebugLevel combines wazuh_clusterd.debug with the number of -d flags: 0 info, 1
-// debug, 2 debug2. A non-zero option overrides the flags, and an invalid one forces 0
+// DebugLevel returns the log level (0 is info, 1 is debug, 2 is debug2), given the
+// number of -d flags on the command line. If the option wazuh_clusterd.debug is
+// non-zero, it overrides the flags. If it is invalid, the level is 0
 // (docs/configuration.md#internal-options).
 func (c *Config) DebugLevel(flags int) int {
 	switch {

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// otherOptions are valid internal options of the Wazuh daemons that a node replaces,
-// but which the node ignores.
+// otherOptions are internal options that are valid for the Wazuh daemons that a node
+// replaces, but that the node itself ignores.
 var otherOptions = strings.Fields(`analysisd.dbsync_threads analysisd.geoip_jsonout analysisd.hostinfo_threads
 	analysisd.rootcheck_threads analysisd.sca_threads analysisd.syscheck_threads analysisd.syscollector_threads
 	analysisd.winevt_threads authd.debug monitord.compress monitord.daily_rotations monitord.day_wait monitord.debug
@@ -21,8 +21,8 @@ var otherOptions = strings.Fields(`analysisd.dbsync_threads analysisd.geoip_json
 // optionFile is a file of internal options.
 type optionFile struct {
 	*report
-	saved string // as on the disk
-	text  string // UTF-8 with LF; empty if the file is missing
+	saved string // the raw content, as it is on disk
+	text  string // the content as UTF-8 with LF line ends; empty if the file is missing
 	err   error  // the read error, if any
 }
 
@@ -41,9 +41,9 @@ func (r *report) readOptionFile() *optionFile {
 	return &optionFile{report: r, saved: string(data), text: textfile.UnixLines(text)}
 }
 
-// readDaemonOptions applies the internal options of the embedded services. The local
-// file overrides the shipped one. As in Wazuh's C daemons, a bad line does not affect
-// other lines.
+// readDaemonOptions applies the internal options of the services that this node runs
+// itself. The local file (local_internal_options.conf) overrides the shipped one. As in
+// Wazuh's C daemons, a malformed line does not affect other lines.
 func (c *Config) readDaemonOptions(shipped, local *optionFile) {
 	var missing []field
 	if c.AgentDBEmbedded() {
@@ -82,7 +82,7 @@ func (o *optionFile) apply(c *Config, f *field, value optionValue) bool {
 		c.sources[f.path] = fmt.Sprintf("%s:%d", o.file, value.line)
 	case strings.Contains("\n"+o.saved, "\n"+f.path+"="):
 		o.errorf(value.line, f.path, "%s", err)
-	default: // earlier releases skipped such lines, and their homes must still start
+	default: // oddly formatted line: only warn, because earlier releases skipped it
 		o.warnf(value.line, f.path, "%s; the line is ignored", err)
 		return false
 	}
@@ -102,8 +102,9 @@ func (f *field) setOption(c *Config, text string) error {
 	return f.set(c, &node{kind: kindNumber, text: text}, true)
 }
 
-// strayLines warns about lines that look like an option of the node but have no effect.
-// Names in the shipped file count as known, because other releases have other options.
+// strayLines warns about lines that seem meant to set an option but have no effect. It
+// doesn't call a name misspelt if it appears in the shipped file, which may come from a
+// Wazuh release with other options.
 func (o *optionFile) strayLines(values, shipped map[string]optionValue) {
 	known := append(slices.Clone(otherOptions), debugOption)
 	for _, f := range slices.Concat(optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields()) {

@@ -6,28 +6,31 @@ import "time"
 // (docs/agents.md#states).
 type Agents struct {
 	// DisconnectionTime is how long an agent may be silent before it counts as
-	// disconnected, and also the period of that check. It is at least 1 s.
+	// disconnected. It is also how often the node checks for such agents. It is at
+	// least 1 s.
 	DisconnectionTime time.Duration
-	// DisconnectionAlertTime is how long an agent must stay disconnected before an
-	// event reports it.
+	// DisconnectionAlertTime is how long an agent must stay disconnected before the
+	// node generates an event about it.
 	DisconnectionAlertTime time.Duration
 }
 
-// Backup is <wdb><backup database="global"> of ossec.conf: the snapshots of the
-// agent database (docs/databases.md#backups).
+// Backup holds the settings for backups of the agent database, from <wdb><backup
+// database="global"> in ossec.conf (docs/databases.md#backups).
 type Backup struct {
 	Enabled  bool
-	Interval time.Duration // between backups; at least 1 s
-	MaxFiles int           // backups to keep; at least 1
+	Interval time.Duration // time between backups; at least 1 s
+	MaxFiles int           // number of backups to keep; at least 1
 }
 
-// DatabaseOptions are the internal options wazuh_db.* (docs/configuration.md#internal-options). The
-// database socket reports all of them; OpenFiles is also enforced.
+// DatabaseOptions are the internal options wazuh_db.*
+// (docs/configuration.md#internal-options). Only OpenFiles has an effect; the others
+// are merely returned when a client asks the database socket for its configuration.
+// Each field's comment gives the option's name.
 type DatabaseOptions struct {
 	Workers            int           // worker_pool_size
 	CommitTimeMin      time.Duration // commit_time_min
 	CommitTimeMax      time.Duration // commit_time_max
-	OpenFiles          int           // open_db_limit: per-agent databases open at a time
+	OpenFiles          int           // open_db_limit: maximum number of open per-agent databases
 	MaxFragmentation   int           // max_fragmentation, percent
 	FragmentationLimit int           // fragmentation_threshold, percent
 	FragmentationDelta int           // fragmentation_delta, percent
@@ -39,7 +42,7 @@ type DatabaseOptions struct {
 // (docs/agents.md#shared-files).
 type SharedOptions struct {
 	Reload time.Duration // shared_reload: time between scans of the groups' files
-	Merge  bool          // merge_shared: make merged.mg
+	Merge  bool          // merge_shared: combine each group's files into merged.mg
 }
 
 func defaultAgents() Agents { return Agents{DisconnectionTime: 10 * time.Minute} }
@@ -56,8 +59,9 @@ func defaultDatabase() DatabaseOptions {
 
 func defaultShared() SharedOptions { return SharedOptions{Reload: 10 * time.Second, Merge: true} }
 
-// AgentDBEmbedded reports whether this node runs the agent database itself. It then
-// also does the related work of Wazuh's other daemons.
+// AgentDBEmbedded reports whether this node runs the agent database itself, rather than
+// using Wazuh's wazuh-db. If so, it also does the related tasks of Wazuh's other
+// daemons, such as building the groups' shared files.
 func (c *Config) AgentDBEmbedded() bool { return c.Testudo.Services.AgentDB != External }
 
 // agentFields returns the options about agents in <global>.

@@ -88,7 +88,8 @@ func TestDaemons_Options(t *testing.T) {
 		LocalOptionsPath: "# mine\nremoted.shared_reload=5\nremoted.shared_reload=6\n",
 	})
 	c, problems := Load(LoadOptions{Home: home})
-	// The reader of wazuh_clusterd.debug is stricter, and also warns.
+	// Expect two warnings about the repeated option: the parser that looks for
+	// wazuh_clusterd.debug rejects the whole file because of it.
 	want := "etc/local_internal_options.conf:3: warning: wazuh_clusterd.debug: " +
 		"option \"remoted.shared_reload\" is given twice; the log level is info\n" +
 		"etc/local_internal_options.conf:3: warning: remoted.shared_reload: is ignored, because line 2 sets it; remove one of the two\n"

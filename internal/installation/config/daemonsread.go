@@ -9,16 +9,17 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// daemonReader reads the sections of ossec.conf that configure the embedded services.
+// daemonReader reads the sections of ossec.conf that configure the services that this
+// node runs itself.
 type daemonReader struct {
 	*report
 	config *Config
 
-	newForce bool                // the section has <auth><force>
+	newForce bool                // the current <auth> section has a <force> element
 	oldForce []*ossecxml.Element // the deprecated <force_insert> and <force_time>
 
-	rulesetLine   int   // line of the latest section <ruleset>
-	responseLines []int // line of each active response
+	rulesetLine   int   // line number of the latest <ruleset> section
+	responseLines []int // line number of each <active-response> section
 }
 
 // tableOf indexes fields by their paths.

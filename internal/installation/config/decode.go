@@ -72,7 +72,7 @@ func (d *decoder) field(f *field, n *node) {
 	if n.kind == kindNumber && leadingZero.MatchString(n.text) {
 		d.warnf(n.line, f.path, "%s is read as a decimal number, not an octal one; remove the leading zero", n.describe())
 	}
-	if earlier, line := d.config.place(0, f.path); earlier.file == d.file { // set both as "a.b" and as "b" below "a"
+	if earlier, line := d.config.place(0, f.path); earlier.file == d.file { // the file sets it twice: as a dotted key "a.b" and as "b" nested in "a"
 		d.warnf(n.line, f.path, "overrides the value on line %d; remove one of the two", line)
 	}
 	d.config.sources[f.path] = fmt.Sprintf("%s:%d", d.file, n.line)
@@ -107,8 +107,8 @@ func (d *decoder) suggest(parent, unknown string) string {
 	return "; did you mean " + best + "?"
 }
 
-// elsewhere returns the only setting whose path ends in key, or "". It catches wrongly
-// indented lines.
+// elsewhere looks for key in other sections, to catch wrongly indented lines. It
+// returns the path of the setting if exactly one ends in key, and otherwise "".
 func (d *decoder) elsewhere(key string) (found string) {
 	for path := range d.fields {
 		if strings.HasSuffix("."+path, "."+key) {

@@ -8,6 +8,6 @@
 // order in which Wazuh would find them, so the first error is the one that its daemon
 // would log.
 //
-// Wazuh options without meaning here are ignored. In cluster.json and testudo.yaml an
-// unknown key is an error, because it is most likely a misspelling.
+// Wazuh options that don't apply to Testudo are ignored. In cluster.json and
+// testudo.yaml an unknown key is an error, because it is most likely a misspelling.
 package config

@@ -12,15 +12,15 @@ import (
 
 // Setting is one setting with its value and source.
 type Setting struct {
-	Path   string // "cluster.port", "intervals.worker.keep_alive", "limits.uploads"
+	Path   string // such as "cluster.port" or "intervals.worker.keep_alive"
 	Value  string // strings are quoted, times and sizes have a unit, secrets are masked
-	Source string // FILE:LINE, or BuiltIn
+	Source string // where it was set: FILE:LINE, BuiltIn or AsStarted
 }
 
 // Values of Setting.Source other than FILE:LINE.
 const (
-	BuiltIn   = "built-in"   // no file sets it
-	AsStarted = "as started" // no file sets it, but the program or its flags do
+	BuiltIn   = "built-in"   // the default value; no file sets it
+	AsStarted = "as started" // determined by how the program was started, not by a file
 )
 
 // Explain lists all effective settings: those of ossec.conf, the internal options,
@@ -126,8 +126,9 @@ func (c *Config) source(path string) string {
 	return BuiltIn
 }
 
-// place returns a report for the file that sets one of the paths, and the line in that
-// file. The first path that is set wins.
+// place finds where one of the given settings was set, so that a problem can be
+// reported there. It returns a new report for that file, and the line number. It uses
+// the first of paths that any file sets.
 func (c *Config) place(code fault.Code, paths ...string) (*report, int) {
 	for _, path := range paths {
 		source, ok := c.sources[path]
@@ -139,7 +140,8 @@ func (c *Config) place(code fault.Code, paths ...string) (*report, int) {
 	return &report{file: c.Home, code: code}, 0
 }
 
-// Source returns the file and the line that set a setting; line is 0 if none does.
+// Source returns the file and line where a setting was set. line is 0 if no file sets
+// it.
 func (c *Config) Source(path string) (file string, line int) {
 	r, line := c.place(0, path)
 	return r.file, line

@@ -77,8 +77,8 @@ func TestProblems_DoNotShowTheKey(t *testing.T) {
 	}
 }
 
-// wantExplained checks the values and sources of settings, and that none is listed
-// twice. It returns the number of settings.
+// wantExplained checks that c.Explain lists the wanted values and sources, and no
+// setting twice. It returns the number of settings listed.
 func wantExplained(t *testing.T, c *Config, want map[string]string) int {
 	t.Helper()
 	got := map[string]string{}

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// explainRemote adds the sections <remote>.
+// explainRemote calls add for the settings from the <remote> sections.
 func (c *Config) explainRemote(add func(path, value string)) {
 	if c.Remote.Secure != nil {
 		add("remote.secure", c.Remote.Secure.describe())

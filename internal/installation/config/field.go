@@ -10,10 +10,10 @@ import (
 // field describes one setting: its path in the file, its place in Config and its valid
 // values.
 type field struct {
-	path     string                  // its keys, joined by dots
+	path     string                  // the setting's keys joined by dots, such as "limits.uploads"
 	doc      string                  // comment for the generated testudo.yaml
 	at       func(c *Config) any     // returns a pointer to the value in c
-	min, max float64                 // range of a number, in seconds, bytes or items
+	min, max float64                 // valid range of a numeric value, in seconds, bytes or a plain count
 	check    func(text string) error // validates a string
 }
 
@@ -31,8 +31,8 @@ func (f *field) set(c *Config, n *node, numericSeconds bool) error {
 	case *string:
 		return f.setText(at, n)
 	case *bool:
-		// In cluster.json Wazuh treats every string as true, even "no", so refuse
-		// strings there.
+		// In cluster.json (numericSeconds), accept only real booleans. Wazuh would
+		// treat any string there as true, even "no".
 		value, ok := n.flag()
 		if !ok || numericSeconds && n.kind != kindBool {
 			return fmt.Errorf("must be true or false, not %s", n.describe())
@@ -160,7 +160,8 @@ func (n *node) number() (float64, error) {
 	return 0, fmt.Errorf("must be a number, not %s", n.describe())
 }
 
-// describe returns a short value itself, or else its kind, for error messages.
+// describe describes the value for an error message: the value itself if it is short,
+// and otherwise its type.
 func (n *node) describe() string {
 	switch n.kind {
 	case kindNumber, kindBool:

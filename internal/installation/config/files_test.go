@@ -12,7 +12,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// itemJSON returns an item in the form of cluster.json.
+// itemJSON returns the cluster.json entry for a synchronised directory.
 func itemJSON(item manifest.Item) map[string]any {
 	return map[string]any{
 		"permissions": fmt.Sprintf("0o%o", item.Mode), "source": item.Source, "files": item.Files,
@@ -66,7 +66,8 @@ func marshal(t *testing.T, v any) string {
 	return string(data)
 }
 
-// loadJSON loads a home with text as the cluster.json at the given path.
+// loadJSON loads the configuration of a new installation directory in which the file at
+// place (one of the two cluster.json paths) contains text.
 func loadJSON(t *testing.T, place, text string) (*Config, string) {
 	t.Helper()
 	home := writeHome(t, map[string]string{ConfPath: "", place: text})

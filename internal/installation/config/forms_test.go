@@ -8,7 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// savedForms are ways in which editors save an ASCII text.
+// savedForms convert an ASCII text into the forms in which various editors would save
+// it.
 var savedForms = map[string]func(string) string{
 	"mark":   func(s string) string { return "\ufeff" + s },
 	"CRLF":   strings.NewReplacer("\n", "\r\n").Replace,
@@ -42,7 +43,7 @@ func TestLoad_SavedForms(t *testing.T) {
 	for name := range clean {
 		for form, save := range savedForms {
 			got, problems := read(name, save)
-			if name == ConfPath && form == "UTF-16" { // no daemon of 4.7.5 reads it
+			if name == ConfPath && form == "UTF-16" { // expect an error: Wazuh 4.7.5 can't read this either
 				if !strings.Contains(problems, "UTF-16LE; save it as UTF-8") {
 					t.Error(problems)
 				}
@@ -69,7 +70,8 @@ func TestSettings_Scalars(t *testing.T) {
 	}
 }
 
-// withSections returns a good ossec.conf with more sections, from line 1 on.
+// withSections returns a valid ossec.conf that has the extra sections in text, starting
+// on line 1.
 func withSections(text string) string {
 	return "<ossec_config>" + text + "</ossec_config>\n" + conf(keyOption, nodesOption)
 }
@@ -120,7 +122,8 @@ func TestLoad_RepeatedSections(t *testing.T) {
 	}
 }
 
-// Verbs such as logtest also work in the home of a manager without a cluster.
+// The services' settings are read even if there is no <cluster> section, because
+// commands such as "logtest" need them.
 func TestLoad_ServicesWithoutCluster(t *testing.T) {
 	c, problems := Load(LoadOptions{Home: writeHome(t, map[string]string{
 		ConfPath:         "<ossec_config><ruleset><rule_dir>mine</rule_dir></ruleset></ossec_config>",

@@ -8,7 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// checkProblems checks the invariants that the problems of any input must satisfy.
+// checkProblems checks what must hold for any input: each problem has a line number
+// within the file and a text that is safe to log.
 func checkProblems(t *testing.T, input string, problems []Problem) {
 	t.Helper()
 	last := 1 + strings.Count(strings.ReplaceAll(input, "\r", "\n"), "\n")

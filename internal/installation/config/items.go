@@ -20,8 +20,9 @@ var ownDirectories = []string{"queue/cluster", "queue/db", "queue/sockets", "var
 type itemsDecoder struct {
 	*decoder
 	items *manifest.Items
-	// overlay is true if the file adds to the existing items, and removes those that it
-	// sets to null. Otherwise the file replaces the list.
+	// overlay is true if the file modifies the existing list of directories: it adds to
+	// the list, and removes entries that it sets to null. If overlay is false, the file
+	// replaces the whole list.
 	overlay bool
 }
 
@@ -52,8 +53,9 @@ func (d *itemsDecoder) files(n *node) {
 	}
 }
 
-// directory applies one item. Missing keys of a known item keep their values; a new
-// item needs permissions, files and recursive.
+// directory applies the settings of one synchronised directory. If the directory is
+// already in the list, keys that are left out keep their values. A new directory must
+// have the keys "permissions", "files" and "recursive".
 func (d *itemsDecoder) directory(m member, at string, before []manifest.Item) {
 	if m.value.kind == kindNull && d.overlay {
 		d.items.List = slices.DeleteFunc(d.items.List, func(i manifest.Item) bool { return i.Key == m.key })
@@ -189,8 +191,8 @@ func badDirectory(key string) string {
 	return ""
 }
 
-// checkOverlaps rejects items that include ossec.conf, a node's own directories or
-// another item.
+// checkOverlaps rejects a synchronised directory that would include ossec.conf, one of
+// ownDirectories, or another synchronised directory.
 func (d *itemsDecoder) checkOverlaps() {
 	line := func(key string) int {
 		_, line := d.config.place(0, "files."+key)

@@ -30,7 +30,7 @@ func parseJSON(data []byte) (*node, error) {
 type jsonParser struct {
 	data    []byte
 	dec     *json.Decoder
-	line    int // of the last token
+	line    int // line number of the last token
 	counted int // offset up to which line breaks have been counted
 }
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Paths of the configuration files, relative to the home.
+// Paths of the configuration files, relative to the installation directory.
 const (
 	ConfPath          = "etc/ossec.conf"
 	SettingsPath      = "etc/testudo.yaml"
@@ -21,21 +21,22 @@ const (
 
 // LoadOptions selects the files that Load reads.
 type LoadOptions struct {
-	Home     string // directory of the node
-	ConfFile string // replaces Home/etc/ossec.conf, if not empty
-	ConfText []byte // replaces the content of that file, to validate a change; may be nil
-	// AgentDB, Enrolment and Analysis are the defaults of the matching services.*
-	// settings, which testudo.yaml overrides. Each is Embedded, External or empty for
-	// Embedded.
+	Home     string // the node's installation directory
+	ConfFile string // if not empty, this file is read instead of Home/etc/ossec.conf
+	ConfText []byte // if not nil, used as the content of ossec.conf, to validate a change
+	// AgentDB, Enrolment and Analysis give the defaults for the settings of the same
+	// names in the "services" section of testudo.yaml. Each is Embedded or External;
+	// empty means Embedded.
 	AgentDB, Enrolment, Analysis string
-	Listener                     string // services.listener, in the same way
+	Listener                     string // default for services.listener, like the three above
 }
 
-// Load reads all configuration files of a home. It always returns a Config, with
-// defaults in place of unreadable or invalid values; use HasErrors to decide whether a
-// node may start. The section of a disabled cluster is not validated.
+// Load reads all configuration files of an installation. It always returns a Config,
+// with defaults in place of unreadable or invalid values; use HasErrors to decide
+// whether a node may start. If the cluster is disabled, the <cluster> section is not
+// validated.
 //
-// Load reads two cluster.json files. The installed one replaces the list of
+// Load reads two cluster.json files. The one that Wazuh installs replaces the list of
 // synchronised directories. etc/cluster.json then adds or changes directories, or
 // removes one by setting it to null.
 func Load(o LoadOptions) (*Config, []Problem) {
@@ -62,7 +63,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	if o.Analysis == External {
 		c.Testudo.Services.Analysis, c.sources[analysisService] = External, AsStarted
 	}
-	settings.readSettings(c) // first, because it decides which services are embedded
+	settings.readSettings(c) // read this first: it decides which services the node runs itself
 	installed.readClusterJSON(c, false)
 	own.readClusterJSON(c, true)
 	if lines := conf.readClusterFile(c, o.ConfText); lines != nil {
@@ -105,8 +106,8 @@ func CheckSettings(file string, text []byte) (Settings, []Problem) {
 	return c.Testudo, append(r.problems, c.settingsRelations()...)
 }
 
-// Error returns an ErrInvalid that lists the problems of severity error, one a line, or
-// nil if there are none.
+// Error returns an error that wraps ErrInvalid and lists the problems with
+// SeverityError, one per line. It returns nil if there are none.
 func Error(problems []Problem) error {
 	var lines []string
 	for _, p := range problems {
@@ -120,6 +121,6 @@ func Error(problems []Problem) error {
 	return fmt.Errorf("%w:\n%s", ErrInvalid, strings.Join(lines, "\n"))
 }
 
-// ErrInvalid is returned when a configuration has problems with which a node
-// must not start.
+// ErrInvalid is returned when a configuration has errors that prevent a node from
+// starting.
 var ErrInvalid = errors.New("configuration is not valid")

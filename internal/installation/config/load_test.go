@@ -15,7 +15,8 @@ import (
 
 const goodKey = "0123456789abcdefghijklmnopqrstuv"
 
-// writeHome creates a home with the given files, keyed by relative path.
+// writeHome creates an installation directory with the given files, keyed by relative
+// path.
 func writeHome(t *testing.T, files map[string]string) string {
 	t.Helper()
 	home := t.TempDir()
@@ -31,7 +32,8 @@ func writeHome(t *testing.T, files map[string]string) string {
 	return home
 }
 
-// lines formats problems as the command line does, without the home's path.
+// lines formats problems as the command line does, but strips the directory home from
+// the paths.
 func lines(home string, problems []Problem) string {
 	var b strings.Builder
 	for _, p := range problems {
@@ -74,7 +76,8 @@ func (test clusterTest) run(t *testing.T) {
 	}
 }
 
-// with returns the Cluster for keyOption and nodesOption, modified by change.
+// with returns the Cluster that results from a section with just keyOption and
+// nodesOption, after applying change to it.
 func with(change func(c *Cluster)) Cluster {
 	c := defaultCluster()
 	c.Present, c.Disabled, c.Key, c.Nodes = true, false, goodKey, []string{"192.0.2.1"}
@@ -168,7 +171,7 @@ func TestLoad_ClusterRefused(t *testing.T) {
 		text   string
 		want   string // text of the first error, as Wazuh logs it
 		line   int
-		others int // further errors
+		others int // number of errors expected after the first
 	}{
 		{"port is a word", conf(keyOption, nodesOption, "<port>http</port>"), e + "Cluster port must be an integer.", 5, 0},
 		{"port with blanks", conf(keyOption, nodesOption, "<port> 1516 </port>"), e + "Cluster port must be an integer.", 5, 0},

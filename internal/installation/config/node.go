@@ -43,7 +43,7 @@ type member struct {
 const (
 	maxFileBytes = 1 << 20
 	maxDepth     = 16
-	maxMembers   = 1000 // keys of one object
+	maxMembers   = 1000 // maximum number of keys in one object
 )
 
 // lineError is a syntax error at a line. Its text omits the line number, which the
@@ -55,7 +55,8 @@ type lineError struct {
 
 func (e *lineError) Error() string { return e.text }
 
-// cleanText returns a file as UTF-8 with LF, however it was saved. Errors are *lineError.
+// cleanText converts a file's content to UTF-8 with LF line ends, whatever encoding and
+// line ends it was saved with. Errors are *lineError.
 func cleanText(data []byte) ([]byte, error) {
 	text, err := textfile.Clean(data)
 	if damage, ok := errors.AsType[*textfile.Error](err); ok {

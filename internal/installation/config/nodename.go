@@ -7,22 +7,24 @@ import (
 
 var nodeNameForm = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9_.-]{0,127}$`)
 
-// CheckWorkerName returns why a master refuses a worker of this name, or nil. The name
-// becomes a directory, a part of file names and a key in log lines and queues.
+// CheckWorkerName returns an error if a master would refuse a worker with this name.
+// The rules are strict because the name is used in directory names, file names, log
+// lines and queue keys.
 func CheckWorkerName(name string) error {
 	if !nodeNameForm.MatchString(name) {
 		return fmt.Errorf("node name %.64q: 1 to 128 letters, digits, '_', '.', '-' and no leading dot", name)
 	}
-	// A worker named "master" crashes a 4.7.5 master (docs/protocol/hostile-peers.md, row 7). The
-	// local socket is in the same directory as the workers' upload directories.
+	// A worker named "master" crashes a Wazuh 4.7.5 master
+	// (docs/protocol/hostile-peers.md, row 7). A worker named "c-internal.sock" would
+	// get an upload directory at the path of the local socket.
 	if name == "master" || name == "c-internal.sock" {
 		return fmt.Errorf("node name %q is reserved", name)
 	}
 	return nil
 }
 
-// nodeNameWarning returns a warning about a node's name, or "". The node still starts,
-// but testudo init refuses the name.
+// nodeNameWarning returns a warning about a node's name, or "". A node with such a name
+// still starts, but the command "testudo init" refuses the name.
 func nodeNameWarning(name string, role Role) string {
 	switch err := CheckWorkerName(name); {
 	case name == "unknown":

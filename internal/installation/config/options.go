@@ -12,14 +12,14 @@ const debugOption = "wazuh_clusterd.debug"
 // optionValue is the text and line of an internal option.
 type optionValue struct {
 	text string
-	line int // 0 if the file does not set it
+	line int // 0 if the file doesn't set the option
 }
 
-// readDebug applies wazuh_clusterd.debug (docs/configuration.md#internal-options). The local file
-// overrides the shipped one.
+// readDebug applies the option wazuh_clusterd.debug
+// (docs/configuration.md#internal-options). The local file overrides the shipped one.
 //
-// A missing file sets nothing. Wazuh requires the shipped file, but here that would
-// only disable the -d flag.
+// A missing file is not an error. Wazuh requires the shipped file, but treating its
+// absence as an error here would do nothing except disable the -d flag.
 func (c *Config) readDebug(shipped, local *optionFile) {
 	for _, r := range []*optionFile{local, shipped} {
 		value, err := parseOption(r.text, debugOption)

@@ -22,12 +22,13 @@ const multipleSections = "There are multiple cluster sections in configuration. 
 type clusterReader struct {
 	*report
 	config *Config
-	lines  map[string]int // line of each option; the key "" is the section itself
+	lines  map[string]int // line number of each option; the key "" gives that of the section
 	given  map[string]string
 }
 
-// readClusterFile reads ossec.conf, or text if that is not nil. It returns the lines of
-// the <cluster> options, or nil if the section is missing or the file can't be read.
+// readClusterFile reads ossec.conf, or text if that is not nil. It returns the line
+// number of each <cluster> option, or nil if the section is missing or the file can't
+// be read.
 func (r *report) readClusterFile(c *Config, text []byte) map[string]int {
 	if text != nil {
 		return r.readCluster(c, bytes.NewReader(text))
@@ -76,7 +77,8 @@ func (r *report) readCluster(c *Config, from io.Reader) map[string]int {
 	return cr.lines
 }
 
-// unreadable reports error 3006 in Wazuh's words, which include the text of error 1101.
+// unreadable reports that ossec.conf can't be read. It uses Wazuh's wording, in which
+// error 3006 includes the text of error 1101.
 func (r *report) unreadable(line int, why string) {
 	r.add(SeverityError, fault.ReadConfig, line, "", fault.UnknownComponent.Text()+": "+why)
 }
@@ -158,7 +160,8 @@ func (cr *clusterReader) note(name string, line int) {
 	cr.config.sources["cluster."+name] = fmt.Sprintf("%s:%d", cr.file, line)
 }
 
-// keep stores an option's text in the Config. port and disabled have their own readers.
+// keep stores an option's text in the Config. It skips <port> and <disabled>, which
+// separate methods parse.
 func (cr *clusterReader) keep(name, text string) {
 	cl := &cr.config.Cluster
 	switch name {

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Severity is the effect of a problem on the start of a node.
+// Severity says whether a problem prevents a node from starting.
 type Severity int
 
 // The severities.
@@ -33,9 +33,9 @@ func (s Severity) String() string {
 type Problem struct {
 	Severity Severity
 	File     string
-	Line     int        // from 1; 0 for the whole file
-	Path     string     // of the setting, as in Explain: "cluster.port"; may be empty
-	Code     fault.Code // 3004, 3005, 3006, or 0
+	Line     int        // line number, starting at 1; 0 if the problem concerns the whole file
+	Path     string     // the setting's path, such as "cluster.port"; may be empty
+	Code     fault.Code // Wazuh's error number: 3004, 3005, 3006, or 0 for none
 	Text     string     // what to log; begins with "Error CODE - " when Code is not 0
 }
 
@@ -87,8 +87,9 @@ func (r *report) warnf(line int, path, format string, args ...any) {
 	r.add(SeverityWarning, 0, line, path, fmt.Sprintf(format, args...))
 }
 
-// ifEnabled returns r, or a throw-away report if the cluster is disabled. No service
-// runs then, but verbs such as logtest still use the services' settings.
+// ifEnabled returns r, or a throw-away report if the cluster is disabled. In that case
+// no service runs, so problems in the services' settings don't matter. The settings are
+// still read, because commands such as "logtest" use them.
 func (r *report) ifEnabled(c *Config) *report {
 	if c.Cluster.Disabled {
 		return &report{file: r.file}

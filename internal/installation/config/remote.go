@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// Remote holds the sections <remote> of ossec.conf, for agents and for syslog, and the
-// internal options remoted.*. They are read only if the listener is embedded; see
-// ListenerEmbedded.
+// Remote holds the <remote> sections of ossec.conf, for agents and for syslog, and the
+// internal options remoted.*. They are ignored if an external daemon listens for
+// agents; see ListenerEmbedded.
 type Remote struct {
 	Secure  *RemoteLine  // the port for agents; nil if none is configured
 	Syslog  []RemoteLine // the ports for syslog
 	Allowed []netip.Prefix
-	Denied  []netip.Prefix // checked before Allowed; both apply to all syslog ports
+	Denied  []netip.Prefix // refused syslog senders; overrides Allowed. Both cover all syslog ports
 	Options RemoteOptions
 }
 
@@ -24,9 +24,9 @@ type RemoteLine struct {
 	TCP, UDP       bool
 	IPv6           bool
 	LocalIP        netip.Addr    // address to listen on; the zero value means all
-	QueueSize      int           // messages that may wait to be handled
-	CloseCounters  time.Duration // rids_closing_time: how long an unused counter file stays open
-	Overtake       time.Duration // connection_overtake_time: silence after which a new connection may replace an agent's old one; 0 is never
+	QueueSize      int           // maximum number of messages waiting to be handled
+	CloseCounters  time.Duration // rids_closing_time: how long an agent's unused counter file stays open
+	Overtake       time.Duration // connection_overtake_time: idle time before an agent's connection may be replaced; 0 means never
 	HigherVersions bool          // agents may be newer than their manager
 }
 
@@ -46,21 +46,21 @@ type RemoteOptions struct {
 	EmptyKeyFile    bool          // pass_empty_keyfile
 	KeyUpdate       time.Duration // keyupdate_interval: time between checks of client.keys
 	StateInterval   time.Duration // time between updates of the state file; 0 disables it
-	GuessGroup      bool          // guess_agent_group: infer an unassigned agent's group from its merged.mg
-	Requests        int           // request_pool: concurrent requests to agents
+	GuessGroup      bool          // guess_agent_group: if an agent has no group, infer it from its merged.mg
+	Requests        int           // request_pool: maximum number of concurrent requests to agents
 	RequestTime     time.Duration // request_timeout: how long a request may be queued
 	ResponseTime    time.Duration // response_timeout: how long an agent may take to answer
-	RepeatAfter     time.Duration // request_rto_sec: retransmission timeout of a request over UDP
-	RepeatAfterMS   int           // request_rto_msec, added to it
-	Attempts        int           // max_attempts: how often a request is sent
-	SendBuffer      int           // send_buffer_size: bytes queued for one connection
+	RepeatAfter     time.Duration // request_rto_sec: time before a request over UDP is sent again
+	RepeatAfterMS   int           // request_rto_msec: milliseconds added to RepeatAfter
+	Attempts        int           // max_attempts: maximum number of times a request is sent
+	SendBuffer      int           // send_buffer_size: maximum bytes queued for one connection
 	Files           int           // rlimit_nofile
 	KeepAliveIdle   time.Duration // tcp_keepidle
 	KeepAliveEvery  time.Duration // tcp_keepintvl
 	KeepAliveProbes int           // tcp_keepcnt
 
-	// These options tune Wazuh's internals. The node validates and reports them, but
-	// they have no effect.
+	// These options tune Wazuh's internals. The node validates them and shows them when
+	// asked for its configuration, but they have no effect.
 	CounterFlush     int // recv_counter_flush
 	AveragePrintout  int // comp_average_printout
 	DiskStorage      int // disk_storage
@@ -82,7 +82,7 @@ func (o *RemoteOptions) RepeatTime() time.Duration {
 // MonitorOptions are the internal options monitord.* about agents.
 type MonitorOptions struct {
 	Report    bool // monitor_agents: send events about disconnected and removed agents
-	DeleteOld int  // delete_old_agents: minutes after which disconnected agents are removed; 0 is never
+	DeleteOld int  // delete_old_agents: remove agents disconnected for this many minutes; 0 means never
 }
 
 const (
@@ -112,7 +112,8 @@ func (c *Config) ListenerEmbedded() bool {
 	return c.ownsListener() && (c.Remote.Secure != nil || len(c.Remote.Syslog) > 0)
 }
 
-// ownsListener reports whether the listener service is not external.
+// ownsListener reports whether listening for agents is this node's job, rather than
+// that of Wazuh's wazuh-remoted.
 func (c *Config) ownsListener() bool { return c.Testudo.Services.Listener != External }
 
 // remoteOptionFields returns the internal options of the listener and the agent

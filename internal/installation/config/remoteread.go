@@ -57,8 +57,8 @@ func (d *daemonReader) remote(section *ossecxml.Element) {
 	d.config.sources[path] = fmt.Sprintf("%s:%d", d.file, section.Line)
 }
 
-// connection reads whether the section is for agents or syslog, and reports whether
-// that is valid.
+// connection reads <connection>, which says whether the section is for agents
+// ("secure") or for syslog. It reports whether the value is valid.
 func (r *remoteReader) connection(section *ossecxml.Element) bool {
 	kind := section.Child("connection")
 	if kind == nil {
@@ -165,8 +165,8 @@ func (r *remoteReader) agents(part *ossecxml.Element) {
 	}
 }
 
-// peers adds a network to the allowed or denied syslog senders. All sections share
-// these two lists, even the section for agents.
+// peers adds a network to the list of allowed or denied syslog senders. There is only
+// one such pair of lists: all <remote> sections add to it, even the one for agents.
 func (r *remoteReader) peers(option *ossecxml.Element) {
 	list := &r.config.Remote.Allowed
 	if option.Name == "denied-ips" {

@@ -8,8 +8,9 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// responseFields returns the options of <command> and <active-response>. They refer to
-// the element being read, which is the last in its list.
+// responseFields returns the options of <command> and <active-response>. Each field
+// points into the last element of Analysis.Commands or Analysis.Responses, which is the
+// one being read.
 func responseFields() []field {
 	command := func(c *Config) *ResponseCommand { return last(c.Analysis.Commands) }
 	response := func(c *Config) *ActiveResponse { return last(c.Analysis.Responses) }
@@ -114,9 +115,9 @@ func (d *daemonReader) leadingNumber(option *ossecxml.Element) *ossecxml.Element
 	return &changed
 }
 
-// responseLocations returns the locations named in text, or nil. Their keywords match
-// anywhere in the text, in any letter case. Wazuh reports the first location in its
-// configuration.
+// responseLocations returns the locations that the text of a <location> names, or nil.
+// A keyword counts wherever it appears in the text, in any letter case. The first
+// location returned is the one that Wazuh shows when asked for its configuration.
 func responseLocations(text string) (locations []string) {
 	text = strings.ToLower(text)
 	for _, location := range []struct {

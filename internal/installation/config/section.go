@@ -8,10 +8,10 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// JSON returns the section in the form that local programs expect
-// (docs/protocol/local-socket.md#requests-from-clients). The port is a number, disabled
-// is a boolean and the other values are strings. It includes unknown options, and the
-// key in plain text.
+// JSON returns the <cluster> section in the form that local programs expect
+// (docs/protocol/local-socket.md#requests-from-clients). "port" is a number, "disabled"
+// is a boolean, and the other values are strings. The result includes unknown options,
+// and the cluster key in plain text.
 func (c *Cluster) JSON() ([]byte, error) {
 	type member struct {
 		name  string

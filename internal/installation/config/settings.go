@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// Settings is etc/testudo.yaml, which holds the settings that Wazuh does not have.
+// Settings holds the contents of etc/testudo.yaml: the settings that Wazuh does not
+// have.
 type Settings struct {
 	Version     string // the version presented to other nodes, which must match theirs
 	Metrics     MetricsSettings
@@ -25,23 +26,26 @@ type Settings struct {
 	Limits      Limits
 }
 
-// Values of the services.* settings. An embedded service runs in this node; an external
-// one is a Wazuh daemon in the same home.
+// Values of the services.* settings. An embedded service runs in this node. An external
+// one is a Wazuh daemon that runs in the same installation directory.
 const (
 	Embedded = "embedded"
 	External = "external"
 )
 
-// ServicesSettings is the section services.
+// ServicesSettings is the "services" section of testudo.yaml.
 type ServicesSettings struct {
 	// AgentDB selects who runs the agent database: Embedded or External. With External,
-	// Wazuh's daemons also do the work around it (docs/agents.md).
+	// Wazuh's daemons also do the related tasks, such as building the groups' shared
+	// files (docs/agents.md).
 	AgentDB string
-	// Enrolment is Embedded or External. Embedded needs an enabled section <auth>.
+	// Enrolment selects who enrols agents: Embedded or External. Embedded needs an
+	// enabled <auth> section in ossec.conf.
 	Enrolment string
-	// Listener is Embedded or External. Embedded needs a section <remote>.
+	// Listener selects who accepts the agents' connections: Embedded or External.
+	// Embedded needs a <remote> section in ossec.conf.
 	Listener string
-	// Analysis is Embedded or External.
+	// Analysis selects who analyses events: Embedded or External.
 	Analysis string
 	// SocketTaken is the node's reaction when another process takes one of its sockets:
 	// Reclaim or StepAside.
@@ -54,109 +58,115 @@ const (
 	StepAside = "step_aside"
 )
 
-// AgentDBSettings is the section agentdb: the socket of an embedded database.
+// AgentDBSettings is the "agentdb" section of testudo.yaml. It configures the socket of
+// the embedded agent database.
 type AgentDBSettings struct {
-	SQLWrites    bool          // allow "global sql" to change data
-	Connections  int           // open at a time
-	MessageBytes ByteSize      // of one request
-	MessageTime  time.Duration // from a message's first byte to its last, in either direction
-	QueryTime    time.Duration // timeout of one request
+	SQLWrites    bool          // allow the "global sql" command to change data
+	Connections  int           // maximum number of open connections
+	MessageBytes ByteSize      // maximum size of a request
+	MessageTime  time.Duration // timeout for sending or receiving one message
+	QueryTime    time.Duration // timeout for executing one request
 }
 
-// LocalSettings is the section local: the socket of local programs.
+// LocalSettings is the "local" section of testudo.yaml. It configures the socket that
+// programs on the same machine connect to.
 type LocalSettings struct {
-	Connections  int           // open at a time
-	Requests     int           // concurrent requests of one program
-	MessageBytes ByteSize      // of one request
-	MessageTime  time.Duration // from a frame's first byte to its last, in either direction
+	Connections  int           // maximum number of open connections
+	Requests     int           // maximum number of concurrent requests from one program
+	MessageBytes ByteSize      // maximum size of a request
+	MessageTime  time.Duration // timeout for sending or receiving one frame
 	IdleTime     time.Duration // a program without pending requests is disconnected after this time
-	ShowKey      bool          // get_config shows the key of the cluster
+	ShowKey      bool          // include the cluster key in the reply to "get_config"
 }
 
-// SendSyncSettings is the section sendsync: requests from workers' daemons to daemons
-// on the master.
+// SendSyncSettings is the "sendsync" section of testudo.yaml. It limits the requests
+// that daemons on workers send to daemons on the master.
 type SendSyncSettings struct {
-	Parallel   int           // concurrent requests to one daemon
-	Waiting    int           // pending requests of one worker
+	Parallel   int           // maximum number of concurrent requests to one daemon
+	Waiting    int           // maximum number of pending requests from one worker
 	AnswerTime time.Duration // timeout for a daemon's answer
 }
 
-// EnrolmentSettings is the section enrolment: the port at which agents enrol.
+// EnrolmentSettings is the "enrolment" section of testudo.yaml. It configures the port
+// at which agents enrol.
 type EnrolmentSettings struct {
 	Address         string        // address to listen on; empty means all
-	Connections     int           // open at a time
-	RatePerAddress  int           // average connections a second from one address; 0 is no limit
-	BurstPerAddress int           // connections at once from one address
-	HandshakeTime   time.Duration // from a connection to the end of its TLS handshake
+	Connections     int           // maximum number of open connections
+	RatePerAddress  int           // maximum average connections per second from one address; 0 means no limit
+	BurstPerAddress int           // maximum number of connections in a burst from one address
+	HandshakeTime   time.Duration // timeout for the TLS handshake of a new connection
 }
 
-// RequestSettings is the section requests, which limits the distributed API
-// (docs/protocol/dapi.md#the-queue).
+// RequestSettings is the "requests" section of testudo.yaml, which limits requests to
+// the distributed API (docs/protocol/dapi.md#the-queue).
 type RequestSettings struct {
-	Running     int      // functions at once; 0 is 4 for each processor, at least 16
-	Open        int      // queued or running requests of one client
-	Owed        int      // unanswered requests to one other node
-	AnswerBytes ByteSize // of all answers held at once
+	Running     int      // maximum concurrent API calls; 0 means 4 per processor, but at least 16
+	Open        int      // maximum number of queued or running requests from one client
+	Owed        int      // maximum number of unanswered requests to any one other node
+	AnswerBytes ByteSize // maximum total size of the answers held in memory
 }
 
-// ExecutorSettings is the section executor: functions of the distributed API that
-// another program runs (docs/protocol/executor.md).
+// ExecutorSettings is the "executor" section of testudo.yaml. It configures an external
+// program that runs the API functions that the node itself lacks
+// (docs/protocol/executor.md).
 type ExecutorSettings struct {
-	Program     string        // absolute path; empty: none
-	Processes   int           // concurrent processes
-	IdleTime    time.Duration // an unused process ends after this time
-	AnswerBytes ByteSize      // of one answer
+	Program     string        // absolute path of the program; empty disables it
+	Processes   int           // maximum number of concurrent processes
+	IdleTime    time.Duration // a process is stopped after being idle for this long
+	AnswerBytes ByteSize      // maximum size of an answer
 	MemoryBytes ByteSize      // data memory limit of one process
 }
 
-// MetricsSettings is the section metrics.
+// MetricsSettings is the "metrics" section of testudo.yaml.
 type MetricsSettings struct {
-	Address string // host:port of /metrics, /healthz and /readyz; empty = none
+	Address string // host:port that serves /metrics, /healthz and /readyz; empty disables them
 }
 
-// LogSettings is the section log.
+// LogSettings is the "log" section of testudo.yaml.
 type LogSettings struct {
 	Format string // "text" or "json"
 }
 
-// IntegritySettings is the section integrity.
+// IntegritySettings is the "integrity" section of testudo.yaml, which configures file
+// synchronisation.
 type IntegritySettings struct {
-	HoldBroken  bool     // hold back the master's broken keys, ruleset files and agent.conf
-	HoldShrink  bool     // hold back a sudden loss of many of the master's files
-	ShrinkRatio float64  // fraction of the files that counts as many; above 0, at most 1
-	Watch       bool     // notice changed files at once, besides the periodic scan
+	HoldBroken  bool     // don't distribute a broken client.keys, ruleset file or agent.conf
+	HoldShrink  bool     // if many files vanish from the master, don't delete them on workers yet
+	ShrinkRatio float64  // fraction of files that must vanish for HoldShrink; above 0, at most 1
+	Watch       bool     // use file system notifications in addition to the periodic scan
 	CacheBytes  ByteSize // disk space for compressed files that several workers need
 }
 
-// CorrelationSettings is the section correlation.
+// CorrelationSettings is the "correlation" section of testudo.yaml, which configures
+// frequency rules.
 type CorrelationSettings struct {
-	MemoryBytes ByteSize // for the events that frequency rules remember, for each processor
+	MemoryBytes ByteSize // memory limit per processor for the events that frequency rules remember
 	Cluster     bool     // rules in the group cluster_frequency count the events of all nodes
 }
 
-// Limits is the section limits, which bounds the memory, disk space and time that other
-// nodes can use.
+// Limits is the "limits" section of testudo.yaml. It bounds the memory, disk space and
+// time that other nodes can use up on this one.
 type Limits struct {
-	HelloTimeout          time.Duration // from accept to a complete hello
-	HelloBytes            ByteSize      // of a frame before the hello is accepted
-	FrameTimeout          time.Duration // from a frame's first byte to its last
-	Connections           int           // in total
-	ConnectionsPerAddress int           // after the hello
-	StrangersPerAddress   int           // before the hello
-	DividedMessages       int           // incomplete multi-frame messages of one peer
-	DividedBytes          ByteSize      // their total size
-	DividedAge            time.Duration // time to complete one of them
-	Uploads               int           // incomplete or unclaimed files of one peer
-	UploadBytes           ByteSize      // of one file
-	UploadAge             time.Duration // of one file without progress
-	Strings               int           // incomplete or unclaimed long strings of one peer
-	StringBytes           ByteSize      // their total size
-	StringAge             time.Duration // of one string without progress
-	QueueBytes            ByteSize      // unsent bytes for one peer
-	ManifestFiles         int           // entries of a peer's list of files
-	BundleBytes           ByteSize      // of a package after decompression
-	ProbeTimeout          time.Duration // for an old connection to answer when its worker reconnects
-	TokenAge              time.Duration // greatest age of a token; 0 accepts all
+	HelloTimeout          time.Duration // time that a new connection has to authenticate with a "hello" message
+	HelloBytes            ByteSize      // maximum frame size before the peer is authenticated
+	FrameTimeout          time.Duration // timeout for sending or receiving one frame
+	Connections           int           // maximum number of connections to the cluster port
+	ConnectionsPerAddress int           // maximum number of authenticated connections from one address
+	StrangersPerAddress   int           // maximum number of unauthenticated connections from one address
+	DividedMessages       int           // maximum number of incomplete multi-frame messages from one peer
+	DividedBytes          ByteSize      // maximum total size of those messages
+	DividedAge            time.Duration // timeout for completing one of those messages
+	Uploads               int           // maximum number of files from one peer still being received or not yet used
+	UploadBytes           ByteSize      // maximum size of one such file
+	UploadAge             time.Duration // an upload is dropped after this long without progress
+	Strings               int           // like Uploads, for "strings": payloads sent in chunks and kept in memory
+	StringBytes           ByteSize      // maximum total size of one peer's chunked payloads
+	StringAge             time.Duration // a chunked payload is dropped after this long without progress
+	QueueBytes            ByteSize      // maximum number of bytes queued for sending to one peer
+	ManifestFiles         int           // maximum number of entries in a peer's list of files
+	BundleBytes           ByteSize      // maximum size of a bundle of files after decompression
+	ProbeTimeout          time.Duration // when a worker reconnects, how long its old connection has to answer
+	TokenAge              time.Duration // maximum age of an encrypted (Fernet) message; 0 accepts any age
 }
 
 func defaultSettings() Settings {
@@ -202,7 +212,7 @@ var byteUnits = [...]struct {
 	size int64
 }{{"TiB", 1 << 40}, {"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}}
 
-// String returns the size in the largest unit that divides it.
+// String returns the size in the largest unit that divides it evenly.
 func (b ByteSize) String() string {
 	for _, u := range byteUnits {
 		if b != 0 && int64(b)%u.size == 0 {

@@ -12,14 +12,15 @@ import (
 // confRoot is the element that holds the sections of ossec.conf.
 const confRoot = "ossec_config"
 
-// knownSections are the sections that a daemon of 4.7.5 reads.
+// knownSections are the sections of ossec.conf that any Wazuh 4.7.5 daemon reads.
 var knownSections = strings.Fields(`active-response agent-key-polling agent-upgrade agentless alerts auth client
 	client_buffer cluster command database_output email_alerts fluent-forward gcp-bucket gcp-pubsub github global
 	integration labels localfile logging ms-graph office365 remote reports rootcheck rule_test ruleset sca socket
 	syscheck syslog_output task-manager vulnerability-detector wdb wodle`)
 
-// sharedOptions are the options of elements that several services share, by the
-// element's path. No single reader knows all of them.
+// sharedOptions lists the valid options of those elements that several services read,
+// keyed by the element's path. The list is needed to detect unknown options, because
+// each service's reader knows only its own.
 var sharedOptions = map[string][]string{
 	"global": strings.Fields(`agents_disconnection_alert_time agents_disconnection_time alerts_log compress_alerts
 		custom_alert_output email_from email_idsname email_log_source email_maxperhour email_notification
@@ -34,7 +35,7 @@ var sharedOptions = map[string][]string{
 	"wdb.backup":        {"enabled", "interval", "max_files"},
 }
 
-// Options of the sections that have no table of fields.
+// The valid options of the sections that aren't described by a []field table.
 var (
 	clusterOptions = strings.Fields("bind_addr disabled hidden key name node_name node_type nodes port")
 	rulesetOptions = strings.Fields("decoder_dir decoder_exclude decoder_include list rule_dir rule_exclude rule_include")
@@ -45,8 +46,9 @@ var (
 // listOptions may be given many times in one section.
 var listOptions = []string{"allowed-ips", "ca_store", "denied-ips", "email_to", "white_list"}
 
-// strayElements reports root elements and sections that no daemon reads. If the file
-// has no section <cluster>, a misspelt or misplaced one is an error.
+// strayElements warns about root elements and sections that no daemon reads. If the
+// file has no proper <cluster> section, an element that looks like a misspelt or
+// misplaced one is an error instead.
 func (r *report) strayElements(roots []*ossecxml.Element, hasCluster bool) {
 	stray := func(e *ossecxml.Element, text string) {
 		severity := SeverityWarning
@@ -70,8 +72,8 @@ func (r *report) strayElements(roots []*ossecxml.Element, hasCluster bool) {
 	}
 }
 
-// strayOptions warns of options without effect: unknown ones in shared elements, and
-// those that a later one in the same element overrides.
+// strayOptions warns about options that have no effect: unknown options in the elements
+// listed in sharedOptions, and options that are overridden later in the same element.
 func (r *report) strayOptions(e *ossecxml.Element, path string) {
 	known, isShared := sharedOptions[path]
 	earlier := map[string]*ossecxml.Element{}
@@ -93,7 +95,8 @@ func (r *report) unknownOption(option *ossecxml.Element, path string, known []st
 	r.warnf(option.Line, printable(path), "there is no such option; it is ignored%s", didYouMean(option.Name, known))
 }
 
-// namesBelow returns the names that follow parent in the paths of fields.
+// namesBelow returns the names of the options directly below the path parent, taken
+// from the keys of fields.
 func namesBelow(parent string, fields map[string]*field) (names []string) {
 	for _, path := range slices.Sorted(maps.Keys(fields)) {
 		if rest, ok := strings.CutPrefix(path, parent+"."); ok {
@@ -104,7 +107,8 @@ func namesBelow(parent string, fields map[string]*field) (names []string) {
 	return names
 }
 
-// didYouMean returns the end of a message that suggests a known name, or "".
+// didYouMean returns a "; did you mean X?" suffix if name is close to a known name, and
+// otherwise "".
 func didYouMean(name string, known []string) string {
 	if best := closest(name, known); best != "" {
 		return "; did you mean " + best + "?"

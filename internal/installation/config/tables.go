@@ -71,7 +71,7 @@ func settingFields() []field {
 	return slices.Concat(general, serviceFields(), componentFields(), limitFields())
 }
 
-// serviceFields returns the settings of the section services.
+// serviceFields returns the settings in the "services" section of testudo.yaml.
 func serviceFields() []field {
 	return []field{
 		{path: agentDBService, check: checkService, at: func(c *Config) any { return &c.Testudo.Services.AgentDB },
@@ -87,7 +87,8 @@ func serviceFields() []field {
 	}
 }
 
-// componentFields returns the settings of the sections for single components.
+// componentFields returns the settings in those sections of testudo.yaml that configure
+// a single component, such as "agentdb" or "executor".
 func componentFields() []field {
 	return []field{
 		{path: "agentdb.sql_writes", at: func(c *Config) any { return &c.Testudo.AgentDB.SQLWrites },

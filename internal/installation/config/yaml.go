@@ -109,7 +109,9 @@ func yamlScalar(y *yaml.Node) (kind, string) {
 			return kindBool, text
 		}
 	case "!!int", "!!float":
-		// 1_000, 0x10 and 0o10 have one meaning; 010 is 8 in YAML 1.1 and 10 in YAML 1.2.
+		// Convert forms such as 1_000, 0x10 and 0o10 to plain decimal. Leave a number
+		// with a leading zero as it is, because it is ambiguous: 010 is 8 in YAML 1.1
+		// but 10 in YAML 1.2.
 		if number, err := strconv.ParseInt(y.Value, 0, 64); err == nil && !leadingZero.MatchString(y.Value) {
 			return kindNumber, strconv.FormatInt(number, 10)
 		}
@@ -120,7 +122,8 @@ func yamlScalar(y *yaml.Node) (kind, string) {
 
 var leadingZero = regexp.MustCompile(`^[-+]?0[0-9_]+$`)
 
-// flag returns the value of true, yes, on, false, no or off, in any letter case.
+// flag interprets the value as a boolean. It accepts "true", "yes", "on", "false", "no"
+// and "off", in any letter case.
 func (n *node) flag() (value, ok bool) {
 	switch strings.ToLower(n.text) {
 	case "true", "yes", "on":

@@ -10,7 +10,7 @@ const (
 	Unspecified         Code = 1000 // any unexpected error; the extra message gives the reason
 	SocketMissing       Code = 1013 // a daemon's Unix socket is unreachable
 	SocketTalk          Code = 1014 // communication with a daemon's socket failed
-	DaemonsNotReady     Code = 1017 // the extra message is an object with node_name and not_ready_daemons
+	DaemonsNotReady     Code = 1017 // the extra message is an object with "node_name" and "not_ready_daemons"
 	UnknownComponent    Code = 1101 // the component is unknown or its configuration is unreadable
 	SectionAbsent       Code = 1106 // a section is not in the configuration
 	OptionsFile         Code = 1107 // the file of internal options is missing
@@ -38,7 +38,7 @@ const (
 	DatabaseTooLarge    Code = 2009
 	DatabaseCut         Code = 2010
 
-	RemoteText       Code = 3000 // a peer's `err` reply in plain text, which becomes the extra message
+	RemoteText       Code = 3000 // a peer sent a plain-text "err" reply; its text is the extra message
 	BundleWrite      Code = 3001
 	PIDFile          Code = 3002
 	ClusterConfig    Code = 3004
@@ -51,7 +51,7 @@ const (
 	Directory        Code = 3015
 	ErrorResponse    Code = 3016
 	SendRequest      Code = 3018
-	MasterTool       Code = 3019 // the extra message is an object with EXECUTABLE_NAME and MASTER_IP
+	MasterTool       Code = 3019 // the extra message is an object with "EXECUTABLE_NAME" and "MASTER_IP"
 	RequestTimeout   Code = 3020
 	APITimeout       Code = 3021
 	UnknownNode      Code = 3022
@@ -76,11 +76,12 @@ const (
 	PermissionDenied Code = 4000
 )
 
-// Class is the name of an error's Python exception class on the wire. It determines the
-// error's title and whether it has ids.
+// Class is the name of the Python exception class under which an error is sent to other
+// nodes. It determines the error's title, and whether its JSON lists the ids of
+// affected resources.
 type Class string
 
-// All classes that exist on the wire.
+// All the classes that nodes exchange.
 const (
 	ClassException     Class = "WazuhException"
 	ClassInternal      Class = "WazuhInternalError"

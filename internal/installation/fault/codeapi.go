@@ -75,7 +75,7 @@ const (
 	GroupAbsent       Code = 1710
 	GroupExists       Code = 1711
 	GroupDefault      Code = 1712 // the default group can't be deleted
-	GroupReserved     Code = 1713 // a file has the group's name
+	GroupReserved     Code = 1713 // a file with the group's name already exists
 	BadGroupID        Code = 1722
 	BadHash           Code = 1723 // unknown hash algorithm
 	RegisterFailed    Code = 1725
@@ -101,8 +101,9 @@ const (
 	ListIsFolder  Code = 1804
 	ListNameTaken Code = 1805
 	ListCreate    Code = 1806
-	// Upgrade is the base of the upgrade module's errors: their code is Upgrade plus
-	// the module's own number, and the module's text is the extra message.
+	// Upgrade is the first code for errors from the agent upgrade module. Such an
+	// error's code is Upgrade plus the module's own error number, and its extra message
+	// is the module's text.
 	Upgrade Code = 1810
 
 	BadAnswer       Code = 1904 // invalid reply from the daemon that checks the configuration

@@ -28,7 +28,7 @@ func (e *Error) JSON() []byte {
 	return appendJSON(nil, e.wire(), 0)
 }
 
-// MarshalJSON implements json.Marshaler with the encoding of JSON.
+// MarshalJSON implements json.Marshaler. It returns the same as [Error.JSON].
 func (e *Error) MarshalJSON() ([]byte, error) { return e.JSON(), nil }
 
 // InnerJSON is like JSON, but omits the outer `__wazuh_exception__` object and writes

@@ -11,8 +11,9 @@ import (
 type Error struct {
 	Code  Code
 	Class Class
-	// Extra is the extra message: nil, a string, or decoded JSON (maps, lists, strings,
-	// json.Number, bool). A map fills the {placeholders} in the code's text.
+	// Extra is the extra message, which adds details to the code's fixed text. It is
+	// nil, a string, or decoded JSON (maps, lists, strings, json.Number, bool). If it
+	// is a map, its values fill the {placeholders} in the fixed text.
 	Extra any
 	// Remedy is the remediation text that is sent with the error: nil or a string.
 	Remedy any

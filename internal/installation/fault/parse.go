@@ -60,9 +60,9 @@ func parseJSON(payload []byte) (e *Error, ok bool) {
 	return fromInner(outer, maxIDs)
 }
 
-// ParseInner decodes the output of InnerJSON and keeps at most ids of the error's IDs.
-// ok is false if data has another shape or is nested too deeply. The caller must bound
-// the size of data.
+// ParseInner decodes the output of InnerJSON. The parameter ids is the maximum number
+// of the error's IDs to keep. ok is false if data has another shape or is nested too
+// deeply. The caller must bound the size of data.
 func ParseInner(data []byte, ids int) (e *Error, ok bool) {
 	if tooDeep(data) {
 		return nil, false
@@ -139,6 +139,7 @@ func toIDs(list []any) []ID {
 	return out
 }
 
-// tooDeep reports whether payload exceeds maxDepth, including the two levels of the
-// envelope. It lets us reject deep nesting before decoding anything.
+// tooDeep reports whether the JSON in payload is nested deeper than maxDepth, counting
+// the two outer objects that wrap an error. It lets us reject deep nesting before
+// decoding anything.
 func tooDeep(payload []byte) bool { return jsontext.IsDeeper(payload, maxDepth) }

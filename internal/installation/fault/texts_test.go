@@ -8,8 +8,9 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// TestMessage_AsRecorded compares each error's message with the one that real Wazuh
-// nodes sent for it, in `dapi_errors` or in a rendered failed item.
+// TestMessage_AsRecorded compares our message for each error with the one that real
+// Wazuh nodes sent for it, either in "dapi_errors" or in the "failed_items" of an API
+// response.
 func TestMessage_AsRecorded(t *testing.T) {
 	type exchange struct {
 		Reply    any `json:"reply"`
@@ -36,8 +37,9 @@ func TestMessage_AsRecorded(t *testing.T) {
 	}
 }
 
-// variableClass lists the codes whose class depends on the code that raises them. 3022
-// and 4000 change class when a missing node is reported as a failed item.
+// variableClass lists the error numbers whose class varies with the place that raises
+// them. For example, 3022 and 4000 change class when a missing node is reported as a
+// failed item.
 var variableClass = map[Code]bool{SocketRefused: true, DatabaseRead: true, UnknownNode: true, PermissionDenied: true}
 
 // errorsIn returns all errors nested anywhere in v.
@@ -66,7 +68,7 @@ func errorsIn(v any) (found []*Error) {
 func recordedTexts(e *Error, rendered any) (texts []string) {
 	for _, entry := range e.NodeErrors {
 		if len(e.NodeErrors) > 1 {
-			break // in a merged reply the texts may belong to other errors
+			break // errors from several nodes were merged, so the texts may not belong to e
 		}
 		text, _ := entry.(map[string]any)["error"].(string)
 		if !strings.HasSuffix(text, "See log for more detail") {

@@ -143,8 +143,8 @@ func TestJSON_RoundTrip(t *testing.T) {
 	})
 }
 
-// TestParse_Recorded checks that every error recorded from real Wazuh nodes survives
-// Parse and JSON byte for byte.
+// TestParse_Recorded checks that parsing and re-encoding each error recorded from real
+// Wazuh nodes reproduces it byte for byte.
 func TestParse_Recorded(t *testing.T) {
 	seen := 0
 	for _, name := range recording.Glob(t, "golden/*/*.jsonl") {

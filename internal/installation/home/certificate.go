@@ -15,8 +15,9 @@ import (
 )
 
 // certificate creates the enrolment certificate and its key, unless they exist
-// (docs/protocol/enrolment-messages.md#the-port). An existing ossec.conf decides their
-// paths. Absolute paths are left to the operator.
+// (docs/protocol/enrolment-messages.md#the-port). If there already is an ossec.conf,
+// the paths come from it. If those paths are absolute, nothing is created: the operator
+// must provide the files.
 func (r *Report) certificate(dir string, root confine.Dir, s Spec) error {
 	auth := config.Default(dir).Auth
 	if s.Role == "" {

@@ -21,9 +21,9 @@ import (
 // set.
 var ErrNotEmpty = errors.New("directory is not empty")
 
-// Report lists the results of Init. Paths are relative to the home.
+// Report lists the results of Init. Paths are relative to the installation directory.
 type Report struct {
-	Created []string // directories end in "/"
+	Created []string // new files and directories; the latter end in "/"
 	Kept    []string // files that already existed
 	Key     string   // the cluster key, if Init generated it
 
@@ -31,11 +31,11 @@ type Report struct {
 	Fingerprint string
 }
 
-// Init creates a complete home in dir. It never changes an existing file or directory.
-// With force it adds the missing parts to a directory that is not empty; an existing
-// ossec.conf then overrides most of s.
+// Init creates a complete installation in dir. It never changes an existing file or
+// directory. If force is set, dir need not be empty, and Init adds whatever is missing.
+// If dir already has an ossec.conf, most fields of s are ignored.
 //
-// Init writes ossec.conf last, so a home that has this file is complete.
+// Init writes ossec.conf last, so an installation that has this file is complete.
 func Init(dir string, s Spec, force bool) (Report, error) {
 	if !force {
 		if err := wantEmpty(dir); err != nil {
@@ -106,7 +106,7 @@ func wantEmpty(dir string) error {
 	return fmt.Errorf("make home in %s: %w", dir, ErrNotEmpty)
 }
 
-// openOrMake creates the home's top directory unless it exists.
+// openOrMake creates the installation directory itself, unless it exists.
 func openOrMake(dir string) (existed bool, err error) {
 	if info, err := os.Stat(dir); err == nil {
 		if !info.IsDir() {
@@ -142,7 +142,7 @@ func fill(root confine.Dir, files []starterFile) (Report, error) {
 }
 
 // fill creates the missing files. It writes them concurrently, so that the file system
-// can serve many syncs with one commit.
+// can combine their fsync calls into one journal commit.
 func (r *Report) fill(root confine.Dir, files []starterFile) error {
 	own := currentOwner()
 	var created []string

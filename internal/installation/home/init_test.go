@@ -53,7 +53,7 @@ func modes(t *testing.T, dir string) map[string]fs.FileMode {
 }
 
 func TestInit_CompleteHome(t *testing.T) {
-	defer syscall.Umask(syscall.Umask(0o077)) // modes must not depend on it
+	defer syscall.Umask(syscall.Umask(0o077)) // the modes must not depend on the umask
 	dir := filepath.Join(t.TempDir(), "new", "home")
 	report, err := Init(dir, masterSpec(), false)
 	if err != nil {
@@ -187,7 +187,7 @@ func TestInit_Enrolment(t *testing.T) {
 			t.Errorf("port %d: %+v, %v", given, c.Auth, problems)
 		}
 		wantAuth := config.Default("").Auth
-		wantAuth.Present, wantAuth.Purge = true, true // as in Wazuh's shipped configuration
+		wantAuth.Present, wantAuth.Purge = true, true // Wazuh's default ossec.conf sets <purge> too
 		wantAuth.Disabled, wantAuth.Port = c.Auth.Disabled, c.Auth.Port
 		if diff := cmp.Diff(wantAuth, c.Auth); diff != "" {
 			t.Errorf("the starter says other than the defaults (-want +got):\n%s", diff)
@@ -202,8 +202,8 @@ func TestInit_Enrolment(t *testing.T) {
 	}
 }
 
-// In an existing home, Init creates the certificate that ossec.conf names, if it is
-// missing and its path is inside the home.
+// In an existing installation, Init creates the certificate that ossec.conf names, if
+// it is missing and its path is inside the installation directory.
 func TestInit_CertificateOfAnExistingHome(t *testing.T) {
 	const cluster = "<ossec_config><cluster><key>" + goodKey + "</key><nodes><node>192.0.2.1</node></nodes></cluster>"
 	tests := []struct {
@@ -347,7 +347,8 @@ func TestInit_NeverOverwrites(t *testing.T) {
 	}
 }
 
-// Homes of releases without an analysis of events have empty directories.
+// Init adds the ruleset if the ruleset directories are empty, as they are in
+// installations made by releases that didn't analyse events.
 func TestInit_AddsAMissingRuleset(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "home")
 	if _, err := Init(dir, masterSpec(), false); err != nil {
@@ -355,7 +356,7 @@ func TestInit_AddsAMissingRuleset(t *testing.T) {
 	}
 	shipped := shippedNames(t)
 	for _, test := range []struct{ removed, want []string }{
-		{removed: shipped[:1], want: nil}, // the operator removed one file on purpose
+		{removed: shipped[:1], want: nil}, // one missing file is taken as the operator's choice
 		{removed: shipped, want: shipped},
 	} {
 		for _, name := range test.removed {

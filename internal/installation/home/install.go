@@ -13,16 +13,18 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// RulesetReport lists the changes of InstallRuleset. Paths are relative to the home.
+// RulesetReport lists the changes that InstallRuleset made. Paths are relative to the
+// installation directory.
 type RulesetReport struct {
-	Original bool     `json:"original"` // the home uses the ruleset of a 4.7.5 installation
+	Original bool     `json:"original"` // the installation has Wazuh 4.7.5's own ruleset
 	Written  []string `json:"written"`
 	Removed  []string `json:"removed"`
 }
 
-// InstallRuleset makes Testudo's files below ruleset/ equal to those of this version.
-// In a home with an installation's ruleset it removes them instead. It never changes
-// other files, and it refuses a home that has only a ruleset of unknown origin.
+// InstallRuleset updates Testudo's files below ruleset/ to those that this version
+// ships. If Wazuh's own ruleset is installed, it removes Testudo's files instead. It
+// never changes other files. It fails if ruleset/ holds only files that belong to
+// neither ruleset.
 func InstallRuleset(dir string) (RulesetReport, error) {
 	report := RulesetReport{Original: hasOriginalRuleset(dir), Written: []string{}, Removed: []string{}}
 	ours, others, err := installedRuleset(dir)
@@ -79,13 +81,14 @@ func installedRuleset(dir string) (ours, others []string, err error) {
 // stagedSuffix marks a file that is written but not yet part of the ruleset.
 const stagedSuffix = ".new"
 
-// write replaces the files that differ. It stages all of them before it renames the
-// first, so that a full or slow disk doesn't leave a running node with half a ruleset.
+// write replaces the files whose content differs. It writes all of them under temporary
+// names before it renames the first, so that a full or slow disk doesn't leave a
+// running node with half a ruleset.
 func (r *RulesetReport) write(root confine.Dir, files []starterFile) error {
 	var staged []string
 	defer func() {
 		for _, name := range staged[len(r.Written):] {
-			_ = root.Remove(name + stagedSuffix) // the caller gets the first error
+			_ = root.Remove(name + stagedSuffix) // best-effort clean-up; the original error is returned
 		}
 	}()
 	uid, gid := currentOwner().ids(false)

@@ -9,7 +9,8 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// MaxKeysSize bounds client.keys in bytes: ten million lines of usual length.
+// MaxKeysSize is the maximum size of client.keys in bytes, enough for ten million
+// typical lines.
 const MaxKeysSize = 1 << 30
 
 // ErrKeysTooLarge is returned for a client.keys larger than MaxKeysSize.

@@ -16,7 +16,7 @@ func TestOpenKeys(t *testing.T) {
 	for name, c := range map[string]struct {
 		create func(path string) error
 		ok     bool
-		want   error // nil for any
+		want   error // the expected error; nil accepts any error
 	}{
 		"largest":   {sparse(MaxKeysSize), true, nil},
 		"too large": {sparse(MaxKeysSize + 1), false, ErrKeysTooLarge},

@@ -13,14 +13,15 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Account is the user and the group that own a home and run its daemons.
+// Account is the name of the user and of the group that own an installation and run its
+// daemons.
 const Account = "wazuh"
 
-// Paths in a home, relative to its top.
+// Paths relative to the installation directory.
 const (
 	RunDir   = "var/run"
 	QueueDir = "queue/cluster"
-	Socket   = "c-internal.sock" // in QueueDir
+	Socket   = "c-internal.sock" // name of the local socket in QueueDir
 	LockPath = RunDir + "/testudo.lock"
 	KeysPath = "etc/client.keys"
 	stateDir = "queue/db"
@@ -28,14 +29,14 @@ const (
 	backupDir = "backup/db"
 )
 
-// directory is one of the directories of a home.
+// directory is one of the standard directories of an installation.
 type directory struct {
 	path string
 	mode fs.FileMode
-	own  bool // owned by Account; otherwise by root and Account's group
+	own  bool // true: owned by Account. false: owned by root, with Account's group
 }
 
-// layout returns the directories of a home, parents first.
+// layout returns the standard directories of an installation, parents first.
 func layout() []directory {
 	return []directory{
 		{".", 0o750, false},
@@ -71,14 +72,15 @@ func layout() []directory {
 	}
 }
 
-// Directory is one of the directories that a home needs.
+// Directory is one of the directories that an installation needs.
 type Directory struct {
-	Path string // relative to the home
+	Path string // relative to the installation directory
 	Mode fs.FileMode
-	Own  bool // owned by Account; otherwise by root and Account's group
+	Own  bool // true: owned by Account. false: owned by root, with Account's group
 }
 
-// Directories returns the directories of a home, parents first, without the top.
+// Directories returns the standard directories inside an installation directory,
+// parents first.
 func Directories() []Directory {
 	var list []Directory
 	for _, d := range layout() {
@@ -90,7 +92,7 @@ func Directories() []Directory {
 }
 
 // Identity returns the user and group ids of Account. ok is false if either does not
-// exist; a node then keeps the user that started it.
+// exist; a node then keeps running as the user that started it.
 func Identity() (uid, gid int, ok bool) {
 	u, err := user.Lookup(Account)
 	if err != nil {
@@ -117,7 +119,8 @@ func currentOwner() owner {
 	return owner{uid, gid, ok && os.Geteuid() == 0}
 }
 
-// ids returns the arguments for chown, or -1 to leave the owner unchanged.
+// ids returns the uid and gid to pass to chown; -1 leaves the owner unchanged. If own
+// is true the user is Account, and otherwise root.
 func (o owner) ids(own bool) (uid, gid int) {
 	switch {
 	case !o.active:
@@ -128,8 +131,8 @@ func (o owner) ids(own bool) (uid, gid int) {
 	return 0, o.gid
 }
 
-// Prepare creates the missing directories in an existing home, such as a Wazuh
-// installation, and returns their relative paths. It changes no existing directory.
+// Prepare creates the missing directories in an existing installation, which may be one
+// of Wazuh, and returns their relative paths. It changes no existing directory.
 func Prepare(dir string) (created []string, err error) {
 	root, err := confine.Open(dir)
 	if err != nil {
@@ -149,8 +152,8 @@ func WorkDirectories() []Directory {
 }
 
 // MakeWorkDirectories creates the missing WorkDirectories, as far as permissions allow.
-// It returns no error, because a node needs only some of them and reports a missing one
-// when it does.
+// It ignores errors: a node needs only some of the directories, and reports the error
+// itself when it tries to use a missing one.
 func MakeWorkDirectories(dir string) {
 	root, err := confine.Open(dir)
 	if err != nil {
@@ -167,7 +170,7 @@ func (d Directory) Make(root confine.Dir) (made bool, err error) {
 	return makeDirectory(root, directory{d.Path, d.Mode, d.Own}, currentOwner())
 }
 
-// leadingTo returns the directories of the layout that lead to path.
+// leadingTo returns the standard directories that are path itself or its ancestors.
 func leadingTo(path string) (needed []directory) {
 	for _, d := range layout() {
 		if strings.HasPrefix(path+"/", d.path+"/") {

@@ -8,15 +8,19 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// Variable is the environment variable that names the home.
+// Variable is the environment variable that holds the path of the installation
+// directory.
 const Variable = "TESTUDO_HOME"
 
 // Installed is the default path of a Wazuh installation.
 const Installed = "/var/ossec"
 
-// Locate returns the home directory and, in a few words, how it was chosen. It tries
-// the flag, $TESTUDO_HOME, the parent of the executable's bin/ if that has
-// etc/ossec.conf, and finally /var/ossec.
+// Locate returns the installation directory and a few words on how it was chosen. It
+// uses the first of these:
+//   - flag, the value of --home;
+//   - $TESTUDO_HOME;
+//   - DIR, if the executable is in DIR/bin and DIR/etc/ossec.conf exists;
+//   - /var/ossec.
 func Locate(flag string) (dir, why string) {
 	return locate(flag, os.Getenv(Variable), executables())
 }
@@ -41,8 +45,9 @@ func locate(flag, variable string, executables []string) (dir, why string) {
 	return Installed, "where installations are"
 }
 
-// executables returns the path by which the program was called, which may be a link in
-// a home's bin/, and then the resolved path.
+// executables returns the paths of the running program: first the path by which it was
+// invoked, which may be a symbolic link in an installation's bin/, and then the
+// resolved path.
 func executables() (files []string) {
 	if called, err := exec.LookPath(os.Args[0]); err == nil {
 		files = append(files, absolute(called))

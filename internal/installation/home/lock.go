@@ -18,25 +18,29 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// Hold is a lock on a home. It lasts until Release or the end of the process.
+// Hold is an exclusive lock on an installation directory. It lasts until Release is
+// called or the process ends.
 type Hold struct {
 	file         *os.File
 	dir, program string
 }
 
-// Lock ensures that only one node runs in a home. It returns an *InUseError if another
-// process has the lock. The lock file is never deleted; it names the last holder.
+// Lock locks the installation directory dir, so that only one node runs in it. It
+// returns an *InUseError if another process has the lock. The lock file is never
+// deleted; it records the process that last held the lock.
 func Lock(dir string) (*Hold, error) { return LockAs(dir, "") }
 
 // LockAs is like Lock, and records the program name under which the node was started;
 // see StartedAs. An empty name means testudo.
 func LockAs(dir, program string) (*Hold, error) { return lockFor(dir, os.Getpid(), program) }
 
-// Reserve locks a home for a command other than a node, so that no node starts
-// meanwhile. The lock file then names process 0, and StartedAs is unchanged.
+// Reserve locks an installation directory on behalf of a command that isn't a node, so
+// that no node starts meanwhile. It records pid 0 in the lock file, and preserves the
+// program name that StartedAs returns.
 func Reserve(dir string) (*Hold, error) { return lockFor(dir, 0, StartedAs(dir)) }
 
-// lockFor locks a home for the node with this process id.
+// lockFor locks an installation directory, and writes the node's pid and program name
+// into the lock file.
 func lockFor(dir string, node int, program string) (*Hold, error) {
 	root, err := confine.Open(dir)
 	if err != nil {
@@ -74,8 +78,8 @@ func lock(file *os.File) error {
 	}
 }
 
-// StartedAs returns the program name under which the home's last node was started. It
-// is empty for testudo, and if unknown.
+// StartedAs returns the program name under which a node was last started in the
+// installation directory dir. It returns "" if that name was "testudo" or is unknown.
 func StartedAs(dir string) string {
 	file, err := os.Open(filepath.Join(dir, LockPath))
 	if err != nil {
@@ -86,14 +90,15 @@ func StartedAs(dir string) string {
 	return as
 }
 
-// WasReserved reports whether the last holder of a home's lock took it with Reserve.
+// WasReserved reports whether the lock on an installation directory was last taken with
+// Reserve.
 func WasReserved(dir string) bool {
 	text, _ := os.ReadFile(filepath.Join(dir, LockPath))
 	return strings.HasPrefix(string(text), "0")
 }
 
-// LockHolder returns whether a node holds the lock of a home, and its id if that is
-// known. It writes nothing.
+// LockHolder reports whether a node holds the lock on an installation directory, and
+// returns its pid if that is known. It writes nothing.
 func LockHolder(dir string) (pid int, isHeld bool) {
 	file, err := os.Open(filepath.Join(dir, LockPath))
 	if err != nil {
@@ -107,8 +112,9 @@ func LockHolder(dir string) (pid int, isHeld bool) {
 	return pid, true
 }
 
-// ReadConfig loads the configuration as a node started under the given program name
-// would; see StartedAs. As wazuh-clusterd, all services default to external.
+// ReadConfig loads the configuration in the same way as a node that was started under
+// the given program name; see StartedAs. If that name is "wazuh-clusterd", all services
+// default to external.
 func ReadConfig(dir, as string) (*config.Config, []config.Problem) {
 	o := config.LoadOptions{Home: dir}
 	if as == Daemon {
@@ -130,8 +136,8 @@ func holder(file *os.File) (pid int, as string) {
 	return pid, as
 }
 
-// writeHolder writes the pid and the program name into the lock file. It gives the file to
-// Account, so that a node without root can lock it later.
+// writeHolder writes the pid and the program name into the lock file. It makes Account
+// the file's owner, so that a node that doesn't run as root can lock it later.
 func writeHolder(file *os.File, pid int, as string) error {
 	if uid, gid := currentOwner().ids(true); gid >= 0 {
 		if err := file.Chown(uid, gid); err != nil {
@@ -145,7 +151,7 @@ func writeHolder(file *os.File, pid int, as string) error {
 	return err
 }
 
-// Renew locks the home again if the lock file was deleted or replaced.
+// Renew takes the lock again if the lock file was deleted or replaced.
 func (h *Hold) Renew() error {
 	if openfile.HasName(h.file, filepath.Join(h.dir, LockPath)) {
 		return nil
@@ -159,7 +165,7 @@ func (h *Hold) Renew() error {
 	return nil
 }
 
-// Release unlocks the home.
+// Release releases the lock.
 func (h *Hold) Release() error {
 	if err := h.file.Close(); err != nil {
 		return fmt.Errorf("unlock home: %w", err)

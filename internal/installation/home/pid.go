@@ -15,7 +15,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Wazuh daemons whose pid files a node may write. Every node writes the one of Daemon.
+// Names of the Wazuh daemons for which a node may write pid files. Every node writes
+// the pid file for Daemon.
 const (
 	Daemon          = "wazuh-clusterd"
 	DatabaseDaemon  = "wazuh-db"
@@ -31,9 +32,10 @@ var otherDaemons = []string{DatabaseDaemon, EnrolmentDaemon, ListenerDaemon, Ana
 
 func pidPath(daemon string, pid int) string { return fmt.Sprintf("%s/%s-%d.pid", RunDir, daemon, pid) }
 
-// WritePIDs writes the missing pid files of daemons, so that the installation's control
-// script and API see them running. It also removes their marks of a failed start.
-// Daemon must come first: after a crash, ClearPIDs finds the others by its file.
+// WritePIDs writes the missing pid files of daemons, so that Wazuh's control script and
+// API consider those daemons running. It also removes their NAME.failed files, which
+// mark a failed start. [Daemon] must be first in the list, because after a crash
+// ClearPIDs uses its pid file to find the others.
 func WritePIDs(root confine.Dir, pid int, daemons ...string) error {
 	o := atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep}
 	for _, daemon := range daemons {
@@ -50,7 +52,8 @@ func WritePIDs(root confine.Dir, pid int, daemons ...string) error {
 	return nil
 }
 
-// RemovePIDs removes the pid files of daemons, the first one last. Absent files are fine.
+// RemovePIDs removes the pid files of daemons in reverse order, so that the file for
+// [Daemon] goes last. A missing file is not an error.
 func RemovePIDs(dir string, pid int, daemons ...string) error {
 	for _, daemon := range slices.Backward(daemons) {
 		err := os.Remove(filepath.Join(dir, pidPath(daemon, pid)))
@@ -64,11 +67,12 @@ func RemovePIDs(dir string, pid int, daemons ...string) error {
 var pidFile = regexp.MustCompile(`^` + Daemon + `\w*-([0-9]{1,10})\.pid$`)
 
 // ClearPIDs removes the pid files that a crash left, including those of Wazuh's child
-// processes, and returns their pids. Call Lock first; it excludes other Testudo nodes.
+// processes, and returns their pids. Call Lock first, to be sure that no other Testudo
+// node is running.
 //
-// If a pid file names a Wazuh cluster daemon that still runs in this home, ClearPIDs
-// returns an *InUseError. Unlike Wazuh, it never kills a process, because the pid may
-// have been reused.
+// If a pid file names a Wazuh cluster daemon that is still running in this
+// installation, ClearPIDs returns an *InUseError. Unlike Wazuh, it never kills a
+// process, because the pid may have been reused.
 func ClearPIDs(dir string) (removed []int, err error) {
 	entries, err := os.ReadDir(filepath.Join(dir, RunDir))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -97,8 +101,9 @@ func ClearPIDs(dir string) (removed []int, err error) {
 	return removed, nil
 }
 
-// daemonsBut returns otherDaemons without the one that really has this pid. After a
-// reboot, a daemon can get the pid of a crashed node.
+// daemonsBut returns the daemons whose pid files for this pid may be removed. That is
+// all of otherDaemons, except one that is really running with this pid: after a reboot,
+// a Wazuh daemon can get the same pid as the crashed node had.
 func daemonsBut(pid int) []string {
 	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)) // empty if there is no such process
 	return slices.DeleteFunc(slices.Clone(otherDaemons), func(daemon string) bool { return daemon+"\n" == string(name) })
@@ -107,8 +112,8 @@ func daemonsBut(pid int) []string {
 // originalScript is the script in the command line of Wazuh's cluster daemon.
 const originalScript = "wazuh_clusterd.py"
 
-// runsOriginal reports whether pid is a Wazuh cluster daemon in this home. Without
-// /proc it returns false.
+// runsOriginal reports whether pid is Wazuh's own cluster daemon, running in the
+// installation directory dir. Without /proc it returns false.
 func runsOriginal(pid int, dir string) bool {
 	if pid == os.Getpid() {
 		return false

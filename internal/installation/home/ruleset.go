@@ -13,8 +13,9 @@ import (
 // rulesetDirs returns the directories of the shipped decoders and rules.
 func rulesetDirs() []string { return []string{"ruleset/decoders", "ruleset/rules"} }
 
-// needsRuleset reports whether Init adds the shipped files: the home has no ruleset, or
-// an interrupted Init has left a part of it. In a finished home, gaps are the operator's choice.
+// needsRuleset reports whether Init should add the shipped ruleset files. It should if
+// there is no ruleset, or only the part that an interrupted Init left. If an earlier
+// Init has finished, a partial ruleset is assumed to be the operator's choice.
 func needsRuleset(dir string, shipped []starterFile, finished bool) bool {
 	for _, part := range rulesetDirs() {
 		entries, _ := os.ReadDir(filepath.Join(dir, part)) // a missing directory counts as empty
@@ -28,23 +29,23 @@ func needsRuleset(dir string, shipped []starterFile, finished bool) bool {
 	return true
 }
 
-// isShipped reports whether a path in a home names a file of Testudo's ruleset, of
-// this version or another.
+// isShipped reports whether name, a path relative to the installation directory, is a
+// file of Testudo's ruleset, from this version or any other.
 func isShipped(name string) bool {
-	named, _ := path.Match(`[0-9][0-9][0-9][0-9]-testudo[\-_]*`, path.Base(name)) // the pattern is valid
+	named, _ := path.Match(`[0-9][0-9][0-9][0-9]-testudo[\-_]*`, path.Base(name)) // ignore the error: the pattern is valid
 	return named && slices.Contains(rulesetDirs(), path.Dir(name)) && (path.Ext(name) == ".xml" || path.Ext(name) == ".ini")
 }
 
-// hasOriginalRuleset reports whether a home has the ruleset of a 4.7.5 installation.
-// It looks for the file with the root rules, without which that ruleset can't load.
+// hasOriginalRuleset reports whether Wazuh 4.7.5's own ruleset is installed in dir. It
+// looks for the file with the root rules, without which that ruleset can't load.
 func hasOriginalRuleset(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, "ruleset/rules/0010-rules_config.xml"))
 	return err == nil
 }
 
-// Superseded reports whether name is a file of Testudo's ruleset in a home that also
-// has an installation's ruleset. The two define the same ids, so such a file isn't
-// loaded. name is relative to the home.
+// Superseded reports whether name is a file of Testudo's ruleset that must not be
+// loaded, because Wazuh's own ruleset is also installed in dir. The two rulesets define
+// the same ids. name is relative to dir.
 func Superseded(dir, name string) bool {
 	return isShipped(name) && hasOriginalRuleset(dir)
 }

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// shippedNames returns the paths that the shipped ruleset has in a home.
+// shippedNames returns the paths of the shipped ruleset files, relative to the
+// installation directory.
 func shippedNames(t *testing.T) []string {
 	t.Helper()
 	names, err := fs.Glob(os.DirFS("starter"), "ruleset/*/*")

@@ -9,17 +9,18 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// ErrInUse is wrapped in an *InUseError.
+// ErrInUse is the error that every *InUseError wraps.
 var ErrInUse = errors.New("home is in use")
 
-// InUseError is returned when another process runs a node in the home.
+// InUseError is returned when another process is already running a node in the
+// installation directory.
 type InUseError struct {
 	Home string
 	PID  int    // 0 when not known
 	As   string // the program name, as StartedAs returns it
 }
 
-// Error names the home and the process.
+// Error names the directory and the process.
 func (e *InUseError) Error() string {
 	if e.PID > 0 {
 		return fmt.Sprintf("%s is in use by process %d", e.Home, e.PID)
@@ -32,7 +33,8 @@ func (e *InUseError) Unwrap() error { return ErrInUse }
 
 // CleanQueue removes what a crash may have left: everything in queue/cluster except the
 // local socket, and the temporary files of package atomicfile in queue/db and var/run.
-// It creates queue/cluster if that is missing. The caller must hold the home's lock.
+// It creates queue/cluster if that is missing. The caller must hold the lock on dir;
+// see Lock.
 func CleanQueue(dir string) error {
 	root, err := confine.Open(dir)
 	if err != nil {
@@ -54,7 +56,7 @@ func CleanQueue(dir string) error {
 	var failed []error
 	for _, e := range entries {
 		if e.Name() == Socket && e.Type() == fs.ModeSocket {
-			continue // the next listener checks whether the socket is still in use
+			continue // keep it: the code that listens on it checks whether it is still in use
 		}
 		if err := queue.RemoveAll(e.Name()); err != nil {
 			failed = append(failed, fmt.Errorf("clean %s: %w", QueueDir, err))

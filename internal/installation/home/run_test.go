@@ -218,7 +218,7 @@ func TestCleanQueue(t *testing.T) {
 	}
 }
 
-// A regular file with the socket's name is removed.
+// CleanQueue removes a regular file that has the socket's name.
 func TestCleanQueue_NoSocket(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, QueueDir, Socket)
@@ -323,8 +323,8 @@ func TestClearPIDs_Old(t *testing.T) {
 	if _, err := Prepare(dir); err != nil {
 		t.Fatal(err)
 	}
-	// One pid is our own, as happens in a container. The other belongs to an unrelated
-	// process.
+	// One stale pid file has our own pid, as happens after a container restart. Another
+	// has the pid of an unrelated process.
 	ours, strangers := os.Getpid(), os.Getppid()
 	files := []string{
 		fmt.Sprintf("wazuh-clusterd-%d.pid", ours), fmt.Sprintf("wazuh-clusterd_child_1-%d.pid", strangers),

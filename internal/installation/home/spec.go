@@ -15,28 +15,29 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// Spec describes the node of a new home. Empty fields get the defaults given here.
+// Spec holds the settings for a new installation. Empty fields get the defaults given
+// here.
 type Spec struct {
 	Role    string // "master" or "worker"; required
-	Name    string // of the node; required
+	Name    string // name of the node; required
 	Cluster string // name of the cluster; default "wazuh"
 	Key     string // 32 letters and digits; required on a worker, generated on a master
 	Master  string // address of the master; required on a worker
-	Port    int    // default 1516
-	Bind    string // where a master listens; default "0.0.0.0"
-	Metrics string // host:port of the metrics, or "off"; empty for the built-in address
+	Port    int    // port for cluster traffic; default 1516
+	Bind    string // address on which a master listens; default "0.0.0.0"
+	Metrics string // host:port that serves metrics, or "off"; empty for the default address
 
-	EnrolPort int    // 0 is 1515; -1 disables enrolment
+	EnrolPort int    // enrolment port; 0 means 1515, and -1 disables enrolment
 	EnrolBind string // address of the enrolment port; empty means all
 
-	AgentPort int    // 0 is 1514; -1 disables the agents' port
+	AgentPort int    // port that agents connect to; 0 means 1514, and -1 disables it
 	AgentBind string // address of the agents' port; empty means all
 }
 
 // ErrSpec is wrapped in the error for an invalid Spec.
 var ErrSpec = errors.New("invalid settings for a new home")
 
-// starterFile is a file of a new home.
+// starterFile is a file that Init puts into a new installation.
 type starterFile struct {
 	path    string
 	mode    fs.FileMode
@@ -91,8 +92,8 @@ func (s Spec) complete() (full Spec, key string, err error) {
 // Enrols reports whether agents enrol at the node.
 func (s Spec) Enrols() bool { return s.EnrolPort > 0 }
 
-// EnrolAt returns the enrolment port for ossec.conf, which names one even if enrolment
-// is disabled.
+// EnrolAt returns the enrolment port to write into ossec.conf. The file needs a port
+// number even if enrolment is disabled.
 func (s Spec) EnrolAt() int {
 	if s.EnrolPort == -1 {
 		return 1515
@@ -100,11 +101,12 @@ func (s Spec) EnrolAt() int {
 	return s.EnrolPort
 }
 
-// Listens returns whether agents connect to the node.
+// Listens reports whether agents connect to the node.
 func (s Spec) Listens() bool { return s.AgentPort > 0 }
 
-// ownAddress returns the address for <nodes> on a master. The master doesn't use it,
-// but the check requires an address that isn't reserved.
+// ownAddress returns the address to write into <nodes> in a master's ossec.conf. The
+// master doesn't use that address, but validation rejects placeholders such as
+// "0.0.0.0" there.
 func (s Spec) ownAddress() string {
 	addr, err := netip.ParseAddr(s.Bind)
 	if err != nil || addr.IsUnspecified() || s.Bind == "127.0.1.1" {
@@ -113,8 +115,8 @@ func (s Spec) ownAddress() string {
 	return s.Bind
 }
 
-// files returns the files of a new home, with ossec.conf last. A Spec without a role is
-// for a home that already has an ossec.conf.
+// files returns the files of a new installation, with ossec.conf last. If s has no
+// role, the installation already has an ossec.conf, and no content is generated for it.
 func (s Spec) files() ([]starterFile, error) {
 	var conf []byte
 	if s.Role != "" {
@@ -150,8 +152,8 @@ func (s Spec) files() ([]starterFile, error) {
 	return files, nil
 }
 
-// conf renders ossec.conf and parses it again, to check that it reproduces s without
-// any warning.
+// conf renders ossec.conf. As a check, it parses the result, which must give no
+// warnings and the same values as s.
 func (s Spec) conf() ([]byte, error) {
 	text, err := template.ParseFS(starter, "starter/ossec.conf.tmpl")
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// lostAndFound is the only entry of a new file system.
+// lostAndFound is the directory that even a freshly formatted file system contains.
 const lostAndFound = "lost+found"
 
 // CheckUnused returns an error that wraps ErrNotEmpty if dir holds more than an

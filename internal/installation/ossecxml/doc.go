@@ -5,10 +5,10 @@
 // Wazuh repairs the text and then passes it to a strict XML parser
 // (docs/configuration.md#cluster). That gives these rules:
 //
-//   - '<' starts markup only before "!--", or if an optional '/' and a word character
-//     follow and the same line has a '>' at least one character later. Everything else
-//     is text: an XML declaration, a DOCTYPE, "a < b", and even a start tag that spans
-//     two lines.
+//   - "<!--" starts a comment. Any other '<' starts a tag only if an optional '/', a
+//     word character and at least one more character follow it, and then a '>' on the
+//     same line. Everything else is text: an XML declaration, a DOCTYPE, "a < b", and
+//     even a start tag that spans two lines.
 //   - '&' is text unless it begins one of the entities amp, apos, quot, backslash, lt
 //     and gt. The first four are decoded; "&lt;" and "&gt;" stay as written.
 //   - Start and end tags must agree in case. Element.Name is in lower case.

@@ -11,7 +11,7 @@ var ErrLimit = errors.New("limit exceeded")
 
 // SyntaxError reports why and where a document can't be parsed.
 type SyntaxError struct {
-	Line int    // from 1
+	Line int    // line number, starting at 1
 	Text string // description without control characters
 	Err  error  // ErrLimit, or nil
 }
@@ -22,20 +22,20 @@ func (e *SyntaxError) Error() string { return fmt.Sprintf("%s: line %d", e.Text,
 // Unwrap returns ErrLimit if a limit was exceeded, and nil otherwise.
 func (e *SyntaxError) Unwrap() error { return e.Err }
 
-// Attr is one attribute as written, its value decoded.
+// Attr is an attribute of an element. Entities in its value are decoded.
 type Attr struct {
-	Name  string // case kept
+	Name  string // as written; not converted to lower case
 	Value string
 }
 
 // Element is one element of a document.
 type Element struct {
-	Name     string     // lower case
+	Name     string     // converted to lower case
 	Text     string     // decoded text before the first child element, not trimmed
 	Inner    string     // everything between the tags, as written
-	Attrs    []Attr     // in the order written, names unique
-	Line     int        // line of the opening '<', from 1
-	Children []*Element // in the order written
+	Attrs    []Attr     // attributes in document order; their names are unique
+	Line     int        // line number of the opening '<', starting at 1
+	Children []*Element // child elements in document order
 }
 
 // Attr returns the value of the attribute called name (case matters).
@@ -61,10 +61,10 @@ func (e *Element) Child(name string) *Element {
 
 // Limits bounds the input of Parse. Zero fields get their defaults.
 type Limits struct {
-	Bytes    int64 // size of the document; default 16 MiB
-	Depth    int   // nesting of elements; default 64
-	Elements int   // number of elements; default 200,000
-	Attrs    int   // attributes of one element; default 256
+	Bytes    int64 // maximum size of the document; default 16 MiB
+	Depth    int   // maximum nesting depth of elements; default 64
+	Elements int   // maximum number of elements; default 200,000
+	Attrs    int   // maximum number of attributes in one element; default 256
 }
 
 // Defaults of Limits.

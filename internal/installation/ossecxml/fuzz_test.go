@@ -9,8 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
-// render writes elements so that Parse returns them again. ok is false if the dialect
-// can't express one of them.
+// render writes elements as XML that Parse reads back as the same elements. ok is false
+// if the dialect can't express one of them.
 func render(b *strings.Builder, elements []*Element) (ok bool) {
 	for _, e := range elements {
 		if !renderable(e) {

@@ -24,7 +24,7 @@ func Parse(r io.Reader, limits Limits) ([]*Element, error) {
 // openElement is an element whose end tag has not been read yet.
 type openElement struct {
 	element *Element
-	written string // the name with its case
+	written string // the name as written, before conversion to lower case
 	text    strings.Builder
 	from    int // position after the start tag
 }
@@ -78,8 +78,8 @@ func (p *parser) step() error {
 	return nil
 }
 
-// characters advances by length bytes. It appends text to the innermost element, unless
-// that already has a child.
+// characters consumes length bytes of input that decode to text. It appends text to the
+// innermost open element, unless that element already has a child.
 func (p *parser) characters(text string, length int) {
 	if n := len(p.stack); n > 0 && len(p.stack[n-1].element.Children) == 0 {
 		p.stack[n-1].text.WriteString(text)

@@ -15,7 +15,7 @@ import (
 type source struct {
 	text string
 	pos  int
-	line int // line of pos, from 1
+	line int // line number at pos, starting at 1
 
 	// lastClose is the position of the last '>' in the line that ends at lineEnd, or
 	// -1. Caching it keeps parsing linear in the length of a line.
@@ -107,8 +107,8 @@ func (s *source) closesOnLine(from int) bool {
 	return s.lastClose >= from
 }
 
-// atTag reports whether the '<' at the position opens a tag. The package comment gives
-// the rule.
+// atTag reports whether the '<' at the current position opens a tag. The package
+// comment gives the rule.
 func (s *source) atTag() bool {
 	at := s.pos + 1
 	if at < len(s.text) && s.text[at] == '/' {
@@ -150,8 +150,8 @@ var entities = [...]struct{ written, meant string }{
 	{"&amp;", "&"}, {"&apos;", "'"}, {"&quot;", `"`}, {"&backslash;", `\`},
 }
 
-// entity decodes the '&' at the position. It returns the decoded text and the number of
-// input bytes.
+// entity decodes the entity, or the lone '&', at the current position. It returns the
+// decoded text and the number of input bytes.
 func (s *source) entity() (meant string, length int) {
 	for _, e := range entities {
 		if strings.HasPrefix(s.rest(), e.written) {

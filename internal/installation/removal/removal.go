@@ -1,8 +1,9 @@
 // Package removal records that synchronised files are deleted on purpose. The master
-// then lets the deletion reach the workers, instead of holding it back as an accident.
+// then lets the deletion reach the workers. Without such a note, it may suspect an
+// accident and keep the files on the workers.
 //
-// Each note is a file, because commands run in other processes, and also while no node
-// runs.
+// Each note is stored as a file, because the commands that delete files run in other
+// processes, sometimes while no node is running.
 package removal
 
 import (
@@ -23,27 +24,29 @@ const (
 	header = "testudo removal 1\n"
 )
 
-// Note announces one deletion.
+// Note records that one file or directory is being deleted on purpose.
 type Note struct {
-	Path string // a file or a group's directory, relative to the home; "" in a damaged note
+	Path string // what is deleted, relative to the installation; "" if the note is damaged
 	Time time.Time
 	file string
 }
 
-// Announce notes that the caller is about to delete or empty a file, or to delete a
-// group's directory. It reports no failure: the deletion must work on a full disk too, and
-// without a note the master at worst asks the operator.
+// Announce records that the caller is about to delete or empty a file, or to delete a
+// group's directory. It ignores errors, because the deletion must work even on a full
+// disk. If the note is missing, the worst outcome is that the master asks the operator
+// to confirm the deletion.
 func Announce(home confine.Dir, name string) {
 	if home.Mkdir(dir, 0o770) == nil && os.Geteuid() == 0 {
 		giveToNode(home)
 	}
 	file := path.Join(dir, rand.Text())
 	if home.WriteFile(file, []byte(header+name), 0o644) == nil {
-		_ = home.Chmod(file, 0o644) // whatever the umask, the node's user must read it
+		_ = home.Chmod(file, 0o644) // override the umask: the node's user must be able to read the note
 	}
 }
 
-// giveToNode gives the directory of notes the owner of its parent.
+// giveToNode sets the owner of the notes directory to that of its parent, so that the
+// node can use it even if root created it.
 func giveToNode(home confine.Dir) {
 	parent, err := home.Stat(path.Dir(dir))
 	if err != nil {
@@ -54,9 +57,9 @@ func giveToNode(home confine.Dir) {
 	}
 }
 
-// Notes returns the readable notes of a home.
+// Notes returns the readable notes in the installation directory home.
 func Notes(home confine.Dir) (notes []Note) {
-	entries, _ := fs.ReadDir(home.FS(), dir) // the directory usually doesn't exist
+	entries, _ := fs.ReadDir(home.FS(), dir) // ignore the error: the directory usually doesn't exist
 	for _, entry := range entries {
 		note := Note{file: path.Join(dir, entry.Name())}
 		info, err := home.Lstat(note.file)

@@ -15,23 +15,23 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// rivalMemory is how long a health warning lasts after an unknown process took a
-// socket.
+// rivalMemory is how long the health warning stays raised after an unidentified process
+// has taken over one of the node's sockets.
 const rivalMemory = 10 * time.Minute
 
 // Socket is a local socket of the node.
 type Socket struct {
 	unixsock.Named
-	Daemon  string // serves this socket in a 4.7.5 installation
-	Service string // the setting that hands the service to Daemon; empty if there is none
+	Daemon  string // the Wazuh 4.7.5 daemon that normally serves this socket
+	Service string // the setting that leaves this service to Daemon; empty if there is none
 }
 
 // TakenError reports that another process has taken a socket.
 type TakenError struct {
-	Daemon, Service string // as in Socket
+	Daemon, Service string // copied from the Socket that was taken
 	Path            string
-	PID             int    // 0 if unknown, as with all datagram sockets
-	Program         string // empty if unknown
+	PID             int    // the other process; 0 if unknown, as it is for all datagram sockets
+	Program         string // name of the other process; empty if unknown
 }
 
 func (e *TakenError) Error() string {
@@ -41,8 +41,9 @@ func (e *TakenError) Error() string {
 	return fmt.Sprintf("another process (%s, pid %d) took the socket %s", e.Program, e.PID, e.Path)
 }
 
-// rival is a process from which the node has taken a socket back. It may still serve
-// the clients that it got meanwhile, and write to the same files.
+// rival is a process that took over one of the node's sockets, which the node has since
+// reclaimed. The process may still be serving the clients that connected in between,
+// and writing to the same files as the node.
 type rival struct {
 	*TakenError
 	seen   time.Time
@@ -51,8 +52,9 @@ type rival struct {
 
 func rivalCondition(daemon string) string { return "socket-taken-" + daemon }
 
-// keepSocket recreates a socket that was deleted or taken. It returns a *TakenError if
-// the node is configured to step aside.
+// keepSocket recreates a socket that was deleted, or taken over by another process. If
+// Config.StepAside is set, it leaves a socket that was taken over alone and returns a
+// *TakenError.
 func (k *Keeper) keepSocket(ctx context.Context, s Socket, now time.Time) error {
 	err := s.Check()
 	switch {
@@ -61,7 +63,7 @@ func (k *Keeper) keepSocket(ctx context.Context, s Socket, now time.Time) error 
 			k.cfg.Log.Warn("A socket of this node was deleted and has been recreated: " + s.Path())
 		}
 	case errors.Is(err, unixsock.ErrInUse), errors.Is(err, unixsock.ErrForeign):
-		peer, _ := unixsock.PeerAt(ctx, s.Path()) // the pid is 0 if unknown
+		peer, _ := unixsock.PeerAt(ctx, s.Path()) // ignore the error: the pid is then 0, meaning unknown
 		pid := int(peer.PID)
 		taken := &TakenError{Daemon: s.Daemon, Service: s.Service, Path: s.Path(), PID: pid, Program: program(pid)}
 		if k.cfg.StepAside && s.Service != "" {
@@ -93,7 +95,8 @@ func (k *Keeper) reportRival(taken *TakenError, now time.Time) {
 	r.logged.Fail(k.cfg.Log, slog.LevelError, detail+" "+remedy)
 }
 
-// forgetRivals clears the conditions of rivals that have ended.
+// forgetRivals clears the health warning about each rival process that has exited. If
+// the process couldn't be identified, it clears the warning after rivalMemory.
 func (k *Keeper) forgetRivals(now time.Time) {
 	for daemon, r := range k.rivals {
 		ended := program(r.PID) != r.Program

@@ -20,16 +20,16 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// interval is the time between two rounds.
+// interval is the time between two checks of the node's files.
 const interval = time.Second
 
 // Config configures a Keeper.
 type Config struct {
 	Home      confine.Dir
 	Lock      *home.Hold // may be nil
-	Daemons   []string   // whose pid files name this process
+	Daemons   []string   // the daemon names for which this process keeps pid files
 	Sockets   func() []Socket
-	StepAside bool // end with a *TakenError instead of taking a service's socket back
+	StepAside bool // if a socket is taken over, return a *TakenError instead of reclaiming it
 	Log       *slog.Logger
 	Health    *status.Board
 }
@@ -38,12 +38,13 @@ type Config struct {
 type Keeper struct {
 	cfg     Config
 	dirs    []home.Directory  // the work directories that existed at the start
-	missing map[string]bool   // directories that the last round didn't find
-	rivals  map[string]*rival // by daemon
+	missing map[string]bool   // directories that were missing at the last check
+	rivals  map[string]*rival // processes that took over a socket, keyed by Socket.Daemon
 	failing logging.Recurring
 }
 
-// New returns a Keeper for the directories that the home has at this moment.
+// New returns a Keeper. It will restore only those directories that exist when New is
+// called.
 func New(cfg Config) *Keeper {
 	dirs := slices.DeleteFunc(home.WorkDirectories(), func(d home.Directory) bool {
 		_, err := cfg.Home.Stat(d.Path)
@@ -69,7 +70,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	}
 }
 
-// round restores everything that is missing.
+// round checks the node's files once, and restores everything that is missing.
 func (k *Keeper) round(ctx context.Context, now time.Time) error {
 	settled, err := k.keepDirectories()
 	if !settled {
@@ -88,12 +89,14 @@ func (k *Keeper) round(ctx context.Context, now time.Time) error {
 		failures = append(failures, err)
 	}
 	k.forgetRivals(now)
-	k.report(cmp.Or(failures...)) // the first failure causes the others
+	k.report(cmp.Or(failures...)) // report only the first failure, which usually causes the others
 	return nil
 }
 
-// keepDirectories makes the directories that two rounds in a row have missed. The pause
-// lets an operator finish "mv" and "ln -s"; settled is false during it.
+// keepDirectories recreates the directories that have been missing at two checks in a
+// row. Waiting for the second check gives an operator time to move a directory and
+// replace it with a symbolic link. settled is false if a directory is missing for the
+// first time.
 func (k *Keeper) keepDirectories() (settled bool, err error) {
 	before := k.missing
 	k.missing, settled = map[string]bool{}, true

@@ -18,7 +18,8 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// site is a home with a Keeper whose rounds the test triggers.
+// site is an installation directory with a Keeper. The test triggers the Keeper's
+// checks itself, by calling round.
 type site struct {
 	*Keeper
 	t      *testing.T
@@ -54,7 +55,7 @@ func (s *site) must(errs ...error) {
 	}
 }
 
-// wantWhole checks the socket, the pid file and the lock.
+// wantWhole checks that the socket, the pid file and the lock are all in place.
 func (s *site) wantWhole() {
 	s.t.Helper()
 	_, err := os.Stat(fmt.Sprintf("%s/var/run/wazuh-db-%d.pid", s.dir, os.Getpid()))
@@ -124,7 +125,7 @@ func TestKeeper_TakenSocket(t *testing.T) {
 	s.cfg.StepAside = false
 	s.must(s.round(s.t.Context(), time.Now()), s.round(s.t.Context(), time.Now().Add(2*rivalMemory)))
 	s.wantWhole()
-	s.wantConditions("socket-taken-wazuh-db") // the other process still runs
+	s.wantConditions("socket-taken-wazuh-db") // the warning stays, since the other process still runs
 }
 
 func TestKeeper_ForgetsAnUnknownRival(t *testing.T) {
