@@ -128,11 +128,12 @@ const socketBuffer = 128 << 10
 // connections inherit.
 func boundBuffers(_, _ string, raw syscall.RawConn) error {
 	var err error
-	return errors.Join(raw.Control(func(fd uintptr) {
+	controlErr := raw.Control(func(fd uintptr) {
 		err = errors.Join(
 			unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUF, socketBuffer),
 			unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_SNDBUF, socketBuffer))
-	}), err)
+	})
+	return errors.Join(controlErr, err)
 }
 
 // Addr returns the address that the listener is bound to.

@@ -83,7 +83,8 @@ func readHolds(home confine.Dir) (left []savedHold, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return left, json.Unmarshal(data, &left)
+	err = json.Unmarshal(data, &left)
+	return left, err
 }
 
 // saveHolds writes the unconfirmed registrations to heldPath. It runs at shutdown,

@@ -61,7 +61,8 @@ func (f fields) text(name string) (text string, ok bool) {
 		text, kind := p.Scalar()
 		return text, kind == '"'
 	}
-	return text, json.Unmarshal(f[name], &text) == nil && !bytes.Equal(f[name], []byte("null"))
+	err := json.Unmarshal(f[name], &text)
+	return text, err == nil && !bytes.Equal(f[name], []byte("null"))
 }
 
 // object returns an object member, or nil for any other type.
