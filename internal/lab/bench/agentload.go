@@ -85,8 +85,8 @@ func (b *agentBench) keepaliveRate(ctx context.Context, f *fleet.Fleet) error {
 	return nil
 }
 
-// writeKeepalives sends one connection's share of the keep-alives until ctx ends. If it
-// falls behind schedule, it sends as fast as the node answers.
+// writeKeepalives sends keep-alives on one of the rateWriters connections until ctx
+// ends. If it falls behind schedule, it sends as fast as the node answers.
 func (b *agentBench) writeKeepalives(ctx context.Context, n *fleet.Node, number int, took *latencies) (count int, err error) {
 	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
@@ -139,7 +139,7 @@ func (b *agentBench) readAgents(ctx context.Context, n *fleet.Node, number int, 
 		return false, err
 	})
 	if ctx.Err() != nil {
-		return nil // the end of ctx is the end of the measurement
+		return nil // not an error: ctx ends when the measurement is over
 	}
 	return err
 }

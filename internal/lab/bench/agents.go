@@ -30,11 +30,11 @@ type AgentOptions struct {
 	Agents   int           // number of agents in all parts except Queries
 	Many     int           // number of agents in the Queries part
 	Parts    []string      // subset of AgentParts; empty for all
-	Runs     int           // repetitions of each exchange, all in one cluster
+	Runs     int           // how often each synchronisation is measured, all in the same cluster
 	Rate     int           // keep-alives per second in the KeepaliveRate part
 	RateTime time.Duration // duration of the KeepaliveRate part
 	Samples  int           // repetitions of each query
-	Dir      string        // parent of the homes; empty for a temporary directory
+	Dir      string        // directory in which the nodes are installed; empty for a temporary one
 
 	// Progress, if not nil, is called with a description of each step.
 	Progress func(text string)
@@ -60,15 +60,15 @@ type AgentReport struct {
 // nodes.
 type ExchangeReport struct {
 	Workers   int    `json:"workers"`
-	Wall      Figure `json:"wall"`   // from the commit until the receivers show all changes and the sender has its confirmation
+	Wall      Figure `json:"wall"`   // time until the receivers have all changes and have confirmed them
 	Logged    Figure `json:"logged"` // duration of the exchange according to the workers' logs
 	MasterCPU Figure `json:"master_cpu"`
-	WorkerCPU Figure `json:"worker_cpu"` // maximum over the workers
+	WorkerCPU Figure `json:"worker_cpu"` // CPU time of the busiest worker
 
-	// The First fields hold the peak memory from startup until all agents have been
-	// reported once. The other two hold the peak during the measured exchanges. That
-	// peak includes memory left over from the benchmark's UPDATE of all agents, which a
-	// real node never runs.
+	// The First fields hold the peak memory from startup until the workers have sent
+	// all their agents to the master once. The other two hold the peak during the
+	// measured exchanges. That peak includes memory left over from the benchmark's
+	// UPDATE of all agents, which a real node never runs.
 	FirstMasterPeak int64 `json:"first_master_peak_rss"`
 	FirstWorkerPeak int64 `json:"first_worker_peak_rss"`
 	MasterPeak      int64 `json:"master_peak_rss"`
@@ -148,7 +148,7 @@ func Agents(ctx context.Context, o AgentOptions) (*AgentReport, error) {
 func (b *agentBench) wants(part string) bool { return slices.Contains(b.o.Parts, part) }
 
 // agentsClusterJSON shortens the sync intervals to one second, so that waiting for the
-// next round adds little to the measured times. All other settings keep their defaults.
+// next sync adds little to the measured times. All other settings keep their defaults.
 const agentsClusterJSON = `{"intervals": {"worker": {"sync_agent_info": 1}, "master": {"sync_agent_groups": 1, "agent_group_start_delay": 1}}}`
 
 // peaksOf returns the peak memory of the master and the highest peak of any worker.

@@ -31,8 +31,8 @@ type exchangeSamples struct {
 	masterPeak, workerPeak             int64
 }
 
-// startAndSync starts the nodes and waits until every worker has reported all its
-// agents once. It returns the peak memory up to then.
+// startAndSync starts the nodes and waits until every worker has sent all its agents to
+// the master once. It returns the nodes' peak memory up to then.
 func (b *agentBench) startAndSync(ctx context.Context, f *fleet.Fleet) (master, worker int64, err error) {
 	if err := f.Start(ctx, nil); err != nil {
 		return 0, 0, err
@@ -159,9 +159,9 @@ func (b *agentBench) runGroups(ctx context.Context, f *fleet.Fleet, shift int, s
 	})
 }
 
-// exchange measures the time from the return of change to the return of wait. It also
-// reads the duration of the exchange itself from the lines with tag in the logs of the
-// given nodes.
+// exchange calls change and then measures how long wait takes. It also reads the
+// duration that the nodes in logs recorded themselves, from the log lines that contain
+// tag.
 func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.Node, tag string, change, wait func() error) error {
 	tails := make([]*poll.Tail, len(logs))
 	for i, n := range logs {
@@ -212,12 +212,12 @@ func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.
 
 var finishedLine = regexp.MustCompile(`Finished in (\d+\.\d+)s\. Updated ([1-9]\d*) chunks`)
 
-// finishedIn sums the durations in a log's new "Finished in" lines that carry tag. It
-// ignores rounds that transferred nothing.
+// finishedIn sums the durations in a log's new "Finished in" lines that contain tag. It
+// ignores syncs that transferred nothing.
 func finishedIn(log *poll.Tail, tag string) (sum time.Duration, err error) {
 	err = log.Drain(func(line []byte) {
 		if found := finishedLine.FindSubmatch(line); found != nil && bytes.Contains(line, []byte(tag)) {
-			took, _ := time.ParseDuration(string(found[1]) + "s") // the pattern matches only numbers
+			took, _ := time.ParseDuration(string(found[1]) + "s") // can't fail: the pattern matches only numbers
 			sum += took
 		}
 	})
@@ -254,7 +254,7 @@ func (b *agentBench) awaitLast(ctx context.Context, n *fleet.Node, condition str
 // exchangeTime bounds the wait for one exchange.
 const exchangeTime = 5 * time.Minute
 
-// awaitCount polls a node until a counting statement returns want.
+// awaitCount polls a node until statement, an SQL count query, returns want.
 func (b *agentBench) awaitCount(ctx context.Context, n *fleet.Node, statement string, want int, every time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTime)
 	defer cancel()

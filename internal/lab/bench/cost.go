@@ -23,7 +23,8 @@ func (c CPUCost) plus(factor float64, other CPUCost) CPUCost {
 	return CPUCost{c.Master + factor*other.Master, c.Worker + factor*other.Worker, c.Client + factor*other.Client}
 }
 
-// per returns the cost of one of count operations.
+// per returns the average cost per operation, given that c is the total for count
+// operations.
 func (c CPUCost) per(count int) CPUCost {
 	n := float64(max(count, 1))
 	return CPUCost{c.Master / n, c.Worker / n, c.Client / n}

@@ -16,13 +16,14 @@ import (
 // DAPIOptions configures DAPI.
 type DAPIOptions struct {
 	Agents  int           // number of agents in the cluster
-	Many    int           // number of agents in the large answer; 0 skips that part
+	Many    int           // number of agents in the test of one large answer; 0 skips that test
 	Clients []int         // numbers of concurrent clients; each is measured separately
 	Time    time.Duration // duration of each measurement
-	Dir     string        // parent of the homes; empty for a temporary directory
+	Dir     string        // directory in which the nodes are installed; empty for a temporary one
 
 	// Sockets lists the local sockets of running nodes to measure instead of a new
-	// cluster. The parts with the stopped worker and the large answer are then skipped.
+	// cluster. This skips the two tests that need a cluster of our own: the stopped
+	// worker and the large answer.
 	Sockets []string
 
 	// Progress, if not nil, is called with a description of each step.
@@ -46,14 +47,15 @@ type CallReport struct {
 	Clients   int     `json:"clients"`
 	PerSecond float64 `json:"per_s"`
 	MS        Figure  `json:"ms"`
-	CPU       CPUCost `json:"cpu_us"` // per call
+	CPU       CPUCost `json:"cpu_us"` // CPU time per call
 }
 
-// LargeReport describes one answer of many frames that a worker relays from the master.
+// LargeReport holds the time and memory needed for one large answer, which the master
+// sends to the client through a worker.
 type LargeReport struct {
 	Bytes      int     `json:"bytes"`
 	Seconds    float64 `json:"seconds"`
-	MasterPeak int64   `json:"master_peak_rss"` // during the call; MasterBase is the memory before it
+	MasterPeak int64   `json:"master_peak_rss"` // peak memory during the call; MasterBase is the memory before it
 	WorkerPeak int64   `json:"worker_peak_rss"`
 	MasterBase int64   `json:"master_rss"`
 	WorkerBase int64   `json:"worker_rss"`
@@ -85,7 +87,7 @@ func localCalls() []localCall {
 type dapiBench struct {
 	o      DAPIOptions
 	report DAPIReport
-	meter  cpuMeter // for the current cluster; zero with DAPIOptions.Sockets
+	meter  cpuMeter // measures the current cluster; zero if DAPIOptions.Sockets is set
 }
 
 // DAPI measures the local sockets of a master and of a worker.
@@ -93,7 +95,7 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 	o.Progress = orDiscard(o.Progress)
 	b := &dapiBench{o: o, report: DAPIReport{Machine: thisMachine(), Agents: o.Agents}}
 	if len(o.Sockets) > 0 {
-		b.report.Agents = 0 // unknown for nodes that we didn't start
+		b.report.Agents = 0 // the number of agents is unknown for nodes that we didn't start
 		if err := b.measureBareSocket(ctx); err != nil {
 			return nil, err
 		}

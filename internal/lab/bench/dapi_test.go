@@ -23,8 +23,9 @@ func TestDAPI_MeasuresARealCluster(t *testing.T) {
 			t.Errorf("no cost: %+v", c)
 		}
 	}
-	// The bare socket has one row per client count. Each node has six calls per client
-	// count, and six more while a worker is stopped.
+	// Two client counts are measured. The baseline ("alone") has one row for each. A
+	// node has six rows for each, one per kind of call, plus six rows measured while a
+	// worker is stopped.
 	if rows["alone"] != 2 || rows["master"] != 18 || rows["worker"] != 18 {
 		t.Errorf("%v", rows)
 	}

@@ -20,10 +20,10 @@ import (
 type EnrolOptions struct {
 	Many    int           // initial number of agents in a second cluster; 0 skips that cluster
 	Clients []int         // numbers of concurrent clients; each is measured separately
-	Rate    float64       // agents per second in an extra measurement, with latency counted from the scheduled start; 0 skips it
+	Rate    float64       // agents per second in an extra fixed-rate run (0 skips it); latency counts from the scheduled start
 	Time    time.Duration // duration of each measurement
 	Rounds  int           // repetitions of all measurements
-	Dir     string        // parent of the homes; empty for a temporary directory
+	Dir     string        // directory in which the nodes are installed; empty for a temporary one
 
 	// Servers lists the enrolment addresses of running Testudo or Wazuh nodes to
 	// measure instead of new clusters. With a single server, PID may name its process,
@@ -51,10 +51,10 @@ type EnrolRun struct {
 	Agents    int            `json:"agents"`         // initial number of agents; -1 if unknown
 	Clients   int            `json:"clients"`        // maximum number of concurrent clients
 	Rate      float64        `json:"rate,omitempty"` // requested agents per second; 0 for as fast as possible
-	Count     int            `json:"registrations"`  // in all rounds together
-	PerSecond float64        `json:"per_s"`          // median over the rounds
-	MS        Figure         `json:"ms"`             // median over the rounds of each round's median and p99
-	CPU       CPUCost        `json:"cpu_us"`         // per registration, averaged over all rounds
+	Count     int            `json:"registrations"`  // number of registrations in all rounds together
+	PerSecond float64        `json:"per_s"`          // registrations per second: median over all rounds
+	MS        Figure         `json:"ms"`             // latency: median of the rounds' medians, and median of their p99s
+	CPU       CPUCost        `json:"cpu_us"`         // CPU time per registration, averaged over all rounds
 	Failures  map[string]int `json:"failures,omitempty"`
 
 	rates, medians, p99s Samples
@@ -147,7 +147,7 @@ func removeIfThere(dir string) error {
 	return nil
 }
 
-// rewrite applies replacements to a file in a generated home.
+// rewrite applies text replacements to the file at path.
 func rewrite(path string, change *strings.Replacer) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -156,7 +156,7 @@ func rewrite(path string, change *strings.Replacer) error {
 	return os.WriteFile(path, []byte(change.Replace(string(text))), 0o660) //nolint:gosec // a home that we have made
 }
 
-// measureAll runs every load against every site and stores the results in the report.
+// measureAll runs every load against every server and stores the results in the report.
 func (b *enrolBench) measureAll(ctx context.Context, sites []enrolSite) error {
 	var runs []EnrolRun
 	for _, s := range sites {
@@ -174,8 +174,8 @@ func (b *enrolBench) measureAll(ctx context.Context, sites []enrolSite) error {
 		}
 	}
 	for round := range b.o.Rounds {
-		// Run one load on all sites before the next load, so that the results that
-		// readers compare are taken close together in time.
+		// Run each load on all servers before moving to the next load, so that results
+		// that will be compared are measured close together in time.
 		for kind := range each {
 			for i, s := range sites {
 				r := &runs[i*each+kind]
@@ -196,7 +196,8 @@ func (b *enrolBench) measureAll(ctx context.Context, sites []enrolSite) error {
 const (
 	// rateClients bounds the concurrent clients in the fixed-rate measurement.
 	rateClients = 512
-	// warmAgents is the number of unmeasured enrolments at each site.
+	// warmAgents is the number of enrolments that warm up each server before it is
+	// measured.
 	warmAgents = 50
 	// maxEnrolments bounds the enrolments of one measurement.
 	maxEnrolments = 1_000_000

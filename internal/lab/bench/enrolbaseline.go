@@ -25,7 +25,8 @@ const (
 	lineBytes = 100
 )
 
-// baselines measures the cost of a synced append and of a TLS exchange without a node.
+// baselines measures two costs that don't depend on Testudo: appending a line to a file
+// and syncing it, and one request over TLS.
 func (b *enrolBench) baselines(ctx context.Context) (err error) {
 	dir, err := os.MkdirTemp(b.o.Dir, "testudo-limits-")
 	if err != nil {
@@ -130,7 +131,7 @@ func (s *bareServer) accept() {
 			}
 			_, rest, _ := bytes.Cut(line[:n], []byte("'"))
 			name, _, _ := bytes.Cut(rest, []byte("'"))
-			_, _ = conn.Write(enrolment.Accepted("001", string(name), enrolment.AnyAddress, agent.NewSecret(seedKey(1)))) // the client reports a failure
+			_, _ = conn.Write(enrolment.Accepted("001", string(name), enrolment.AnyAddress, agent.NewSecret(seedKey(1)))) // if the write fails, the client reports it
 		})
 	}
 }

@@ -18,9 +18,11 @@ const (
 	// eventWindow bounds the events that have been sent but not yet processed.
 	// wazuh-analysisd drops events once 16384 are queued.
 	eventWindow = 8192
-	// eventSettle is how long settle waits for an analysis that makes no progress.
+	// eventSettle is how long the settle method keeps waiting when the analysis makes
+	// no progress.
 	eventSettle = 30 * time.Second
-	// probeInterval is the time between two probe events.
+	// probeInterval is the time between two of the events that measure alert latency
+	// (see alertProbes).
 	probeInterval = 10 * time.Millisecond
 	// eventCount is the number of pregenerated messages, which are sent in a cycle.
 	eventCount = 1 << 15
@@ -41,7 +43,7 @@ func eventMessages(mix string, agents int) ([][]byte, error) {
 	return messages, nil
 }
 
-// eventBench sends events to the queue socket of one analysis.
+// eventBench sends events to the queue socket of one node's analysis service.
 type eventBench struct {
 	target   *eventTarget
 	messages [][]byte
@@ -49,7 +51,8 @@ type eventBench struct {
 	time     time.Duration
 }
 
-// measure runs the analysis at full load, and then at half the rate it reached.
+// measure runs the analysis at full load, and then at half of the rate reached under
+// full load.
 func (b *eventBench) measure(ctx context.Context, progress func(string)) (full, half EventRun, err error) {
 	progress(b.target.home + ": full load")
 	if full, err = b.run(ctx, 0, nil); err != nil {
@@ -95,7 +98,7 @@ func (t *eventTarget) run(ctx context.Context, send func(processed int) (sent in
 	if err != nil {
 		return r, err
 	}
-	r.Lost = max(before.processed+r.Sent-after.processed, 0) // the count includes the node's own events
+	r.Lost = max(before.processed+r.Sent-after.processed, 0) // at least 0: the node also counts its own events
 	r.Alerts = after.alerts - before.alerts
 	r.CPU, r.ClientCPU = cost.per(r.Sent).Master, cost.per(r.Sent).Client
 	usage, err := fleet.UsageOf(t.pid)
@@ -144,8 +147,8 @@ func (b *eventBench) send(ctx context.Context, rate float64, processed int, prob
 	}
 }
 
-// settle waits until the analysis has processed that many events, or until its counters
-// haven't changed for eventSettle.
+// settle waits until the analysis's count of processed events reaches processed, or
+// until its counters haven't changed for eventSettle.
 func (t *eventTarget) settle(ctx context.Context, processed int) (counts eventCounts, err error) {
 	since := time.Now()
 	err = poll.Until(ctx, sendEvery, func() (bool, error) {

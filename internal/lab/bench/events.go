@@ -14,13 +14,13 @@ import (
 
 // EventOptions configures Events.
 type EventOptions struct {
-	Homes    []string      // homes of running Testudo or Wazuh nodes; empty to start a new node
-	Ruleset  string        // for the new node: a directory with decoders, rules and lists; "" for the starter rules
+	Homes    []string      // directories of running Testudo or Wazuh nodes; empty to start a new node
+	Ruleset  string        // directory with the new node's decoders, rules and lists; "" for the default
 	Mix      string        // kinds of events, as in package eventmix
 	Agents   int           // number of agents that the events are attributed to
 	Time     time.Duration // duration of each run
 	Rounds   int           // repetitions of all runs
-	Dir      string        // parent of the new node's home; "" for a temporary directory
+	Dir      string        // directory in which the new node is installed; "" for a temporary one
 	Progress func(text string)
 }
 
@@ -36,7 +36,7 @@ type EventReport struct {
 type EventRun struct {
 	Where     string  `json:"where"`
 	Round     int     `json:"round"`
-	Half      bool    `json:"half"` // sent at half the rate of the preceding full-load run
+	Half      bool    `json:"half"` // whether events were sent at half the rate of the preceding full-load run
 	Sent      int     `json:"sent"`
 	PerSecond float64 `json:"per_second"`
 	Lost      int     `json:"lost"`
@@ -44,12 +44,13 @@ type EventRun struct {
 	CPU       float64 `json:"cpu_us"`        // the node's CPU time per event
 	ClientCPU float64 `json:"client_cpu_us"` // this program's CPU time per event
 	PeakRSS   int64   `json:"peak_rss"`
-	MS        *Figure `json:"alert_ms,omitempty"` // from sending an event until its alert is in alerts.json; only at half load
+	MS        *Figure `json:"alert_ms,omitempty"` // time from sending an event until its alert is in alerts.json; half load only
 }
 
 // Events measures how fast the analysis turns events into alerts. It first sends as
 // many events as the analysis accepts without loss. Then it sends at half that rate and
-// measures how soon an alert can be read. Several homes are measured one after another.
+// measures how soon an alert can be read. If o.Homes lists several running nodes, they
+// are measured one after another.
 func Events(ctx context.Context, o EventOptions) (report *EventReport, err error) {
 	o.Progress = orDiscard(o.Progress)
 	messages, err := eventMessages(o.Mix, o.Agents)
@@ -107,8 +108,8 @@ func startEventNode(ctx context.Context, dir string, prepare func(*fleet.Node) e
 	return f, nil
 }
 
-// useRuleset replaces a home's decoders, rules and lists with those in the directory
-// ruleset. It does nothing if ruleset is "".
+// useRuleset replaces the decoders, rules and lists of the node installed in home with
+// those in the directory ruleset. It does nothing if ruleset is "".
 func useRuleset(home, ruleset string) error {
 	if ruleset == "" {
 		return nil
@@ -138,7 +139,7 @@ func waitForRules(ctx context.Context, home string) error {
 	return nil
 }
 
-// copyInto replaces the directory to with a copy of the directory from.
+// copyInto replaces the directory "to" with a copy of the directory "from".
 func copyInto(to, from string) error {
 	if err := os.RemoveAll(to); err != nil {
 		return err

@@ -11,14 +11,15 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// eventTarget is the running analysis of a Testudo node, or wazuh-analysisd.
+// eventTarget is the process under test: a running Testudo node or wazuh-analysisd.
 type eventTarget struct {
 	home   string
 	pid    int
 	socket int // file descriptor connected to queue/sockets/queue
 }
 
-// analysisSocket is where the analysis reports its counters, relative to a home.
+// analysisSocket is the socket that serves the analysis's counters, relative to the
+// installation directory.
 const analysisSocket = "queue/sockets/analysis"
 
 // sendTime bounds one blocking write, so that send can notice a cancelled context.
@@ -66,7 +67,8 @@ func (t *eventTarget) send(ctx context.Context, message []byte) error {
 	}
 }
 
-// eventCounts holds the numbers of processed events and written alerts of an analysis.
+// eventCounts holds how many events the analysis has processed and how many alerts it
+// has written.
 type eventCounts struct{ processed, alerts int }
 
 func (t *eventTarget) counts(ctx context.Context) (c eventCounts, err error) {

@@ -21,20 +21,22 @@ import (
 type Options struct {
 	Tree     Tree
 	Workers  int
-	Interval time.Duration // between a worker's integrity checks
-	Changes  int           // number of file changes; each waits until all workers have the previous one
+	Interval time.Duration // time between a worker's integrity checks
+	Changes  int           // number of file changes, each made after all workers have the previous one
 	Rounds   int           // number of idle intervals over which CPU time is measured
 	Runs     int
-	Dir      string // parent of the homes; empty for a temporary directory
+	Dir      string // directory in which the nodes are installed; empty for a temporary one
 
 	// Progress, if not nil, is called with a description of each step.
 	Progress func(text string)
-	// Done, if not nil, is called with the number of finished parts; see Parts.
+	// Done, if not nil, is called with the number of steps finished so far.
+	// [Options.Parts] returns the total.
 	Done func(parts int)
 }
 
-// Parts returns the total for a progress bar. Each run has one part for the baseline,
-// one for the first sync, and one for each idle round and each change.
+// Parts returns the total number of steps, for a progress bar. Each run has one step
+// for the baseline, one for the first sync, one for each idle interval and one for each
+// file change.
 func (o Options) Parts() int { return o.Runs * (2 + o.Rounds + o.Changes) }
 
 // Report is the result of Integrity. Times are in seconds, memory in bytes.
@@ -47,19 +49,19 @@ type Report struct {
 	Runs     int     `json:"runs"`
 
 	Limit     Figure  `json:"limit"`      // baseline: copying the files over TCP without a protocol
-	FirstSync Figure  `json:"first_sync"` // from connecting until in sync, for the slowest worker
+	FirstSync Figure  `json:"first_sync"` // time from connecting until in sync, for the slowest worker
 	Ratio     float64 `json:"first_sync_over_limit"`
-	Change    Figure  `json:"change"` // from saving a file on the master until a worker has it
+	Change    Figure  `json:"change"` // time from saving a file on the master until a worker has it
 	AllHave   Figure  `json:"change_all_workers"`
 
 	Master Process `json:"master"`
-	Worker Process `json:"worker"` // samples of all workers; PeakRSS is their maximum
+	Worker Process `json:"worker"` // all workers' samples combined; PeakRSS is the highest of any worker
 }
 
 // Process holds the CPU time and memory that a node used.
 type Process struct {
-	SyncCPU  Figure `json:"sync_cpu"`  // from startup until in sync
-	RoundCPU Figure `json:"round_cpu"` // per round without differences
+	SyncCPU  Figure `json:"sync_cpu"`  // CPU time from startup until in sync
+	RoundCPU Figure `json:"round_cpu"` // CPU time per integrity check that finds no differences
 	PeakRSS  int64  `json:"peak_rss"`
 }
 
@@ -192,7 +194,7 @@ func waitInStep(ctx context.Context, f *fleet.Fleet) (inStep []filestate.NodeSta
 	return inStep, nil
 }
 
-// idleRounds measures the CPU time of rounds in which nothing differs.
+// idleRounds measures the CPU time of integrity checks that find no differences.
 func idleRounds(ctx context.Context, o Options, f *fleet.Fleet, m *integritySamples) error {
 	if err := poll.Sleep(ctx, cooldown); err != nil {
 		return err
@@ -217,8 +219,9 @@ func idleRounds(ctx context.Context, o Options, f *fleet.Fleet, m *integritySamp
 	})
 }
 
-// cooldown is the pause between the first sync and the idle rounds. Nodes save their
-// file states up to two seconds after a sync, which must not count as idle work.
+// cooldown is the pause between the first sync and the measurement of idle CPU time.
+// Nodes save their file states up to two seconds after a sync, which must not count as
+// idle work.
 const cooldown = 3 * time.Second
 
 // changes modifies one file at a time on the master and measures how long it takes to

@@ -28,7 +28,7 @@ type LineOptions struct {
 	Idle    int           // number of extra agents that send only keep-alives; 0 skips that part
 	Time    time.Duration // duration of each run
 	Rounds  int           // repetitions of all runs
-	Dir     string        // parent of the node's home; "" for a temporary directory
+	Dir     string        // directory in which the node is installed; "" for a temporary one
 
 	Progress func(text string) // may be nil
 }
@@ -48,7 +48,7 @@ type IdleRun struct {
 	Memory      int64            `json:"memory"` // the node's memory per connection, in bytes
 	CPU         float64          `json:"cpu_us"` // the node's CPU time per keep-alive
 	Share       float64          `json:"share"`  // fraction of one CPU that all idle agents take together
-	Acks        simulate.Latency `json:"ack_ms"` // from a keep-alive to its acknowledgement
+	Acks        simulate.Latency `json:"ack_ms"` // time from a keep-alive to its acknowledgement
 }
 
 // lineBench is the state of one call of Line.
@@ -61,7 +61,7 @@ type lineBench struct {
 	secret string
 	sealed [][]byte
 	agents []*agentline.Agent
-	next   int // position in sealed
+	next   int // index in sealed of the next event to send
 }
 
 // Line measures the whole path from connected agents to alerts on disk. It first
@@ -111,7 +111,7 @@ func (b *lineBench) key(i int) agent.Key {
 	return agent.Key{ID: id, Text: id.String(), Name: "bench-" + id.String(), Address: "any", Secret: agent.NewSecret(b.secret)}
 }
 
-// prepare installs the ruleset and the keys of all agents in the node's home.
+// prepare writes the ruleset and the keys of all agents into the node's directory.
 func (b *lineBench) prepare(n *fleet.Node) error {
 	if err := useRuleset(n.Home, b.o.Ruleset); err != nil {
 		return err

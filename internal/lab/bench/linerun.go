@@ -11,13 +11,14 @@ import (
 )
 
 const (
-	// probeAgents extra agents send the events that measure alert latency, together
-	// probeRate per second.
+	// probeAgents is the number of extra agents whose events measure alert latency.
+	// Together they send probeRate events per second.
 	probeAgents = 4
 	probeRate   = 100
 )
 
-// measure runs the node at full load, and then at half the rate it reached.
+// measure runs the node at full load, and then at half of the rate reached under full
+// load.
 func (b *lineBench) measure(ctx context.Context) (full, half EventRun, err error) {
 	b.o.Progress("full load")
 	if full, err = b.run(ctx, 0); err != nil {
@@ -105,8 +106,9 @@ func (b *lineBench) idle(ctx context.Context) (*IdleRun, error) {
 	if err := awaitConnections(ctx, agents.Connections, b.o.Idle); err != nil {
 		return nil, err
 	}
-	// Skip two intervals: after its first keep-alive an agent receives its group's
-	// files, and with the second it reports them. Only then is it idle.
+	// Wait two keep-alive intervals before measuring. After its first keep-alive an
+	// agent downloads its group's files, and its second keep-alive reports their
+	// checksum. Only then is it idle.
 	b.o.Progress(fmt.Sprintf("%d idle agents send keep-alives", b.o.Idle))
 	if err := poll.Sleep(ctx, 2*idleNotify); err != nil {
 		return nil, err
@@ -143,8 +145,8 @@ func awaitConnections(ctx context.Context, count func() int64, want int) error {
 // connections.
 const spareFiles = 1000
 
-// allowFiles raises the hard limit on open files, if necessary, to fit that many
-// connections. The node inherits the limit.
+// allowFiles raises the hard limit on open files if it is too low for the given number
+// of connections. The node inherits the limit.
 func allowFiles(connections int) error {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {

@@ -29,7 +29,7 @@ const (
 	settingsPath = "etc/testudo.yaml"
 )
 
-// allowBulkSQL edits a new home's testudo.yaml so that a benchmark can update all
+// allowBulkSQL edits a new node's testudo.yaml so that a benchmark can update all
 // agents with one SQL statement.
 func allowBulkSQL() *strings.Replacer {
 	return strings.NewReplacer("#sql_writes: false", "sql_writes: true", "#query_time: 1m", "query_time: 10m")
@@ -68,7 +68,8 @@ func withFleet(ctx context.Context, o fleet.Options, run func(context.Context, *
 	return errors.Join(run(ctx, f), f.Close())
 }
 
-// seedSettings adapts a home's testudo.yaml and creates the group directories.
+// seedSettings adapts the testudo.yaml of the node in dir and creates the group
+// directories.
 func seedSettings(dir string) error {
 	if err := rewrite(filepath.Join(dir, settingsPath), allowBulkSQL()); err != nil {
 		return err
@@ -115,7 +116,7 @@ func writeSeedKeys(path string, agents int) error {
 
 // seedDatabase creates an agent database in which each agent has two groups.
 func seedDatabase(ctx context.Context, path string, agents int) (err error) {
-	store, err := agentdb.Open(ctx, agentdb.Options{Path: path, Master: true}) // creates the schema
+	store, err := agentdb.Open(ctx, agentdb.Options{Path: path, Master: true}) // opened only to create the schema
 	if err == nil {
 		err = store.Close()
 	}
@@ -123,7 +124,7 @@ func seedDatabase(ctx context.Context, path string, agents int) (err error) {
 		return err
 	}
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
-		Path: path, Rollback: true, Setup: func(*sqlitedb.Conn) error { return nil }, // the schema exists
+		Path: path, Rollback: true, Setup: func(*sqlitedb.Conn) error { return nil }, // nothing to do: the schema was created above
 	})
 	if err != nil {
 		return err

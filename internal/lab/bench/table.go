@@ -9,8 +9,9 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// tableColumns returns columns with the given titles. The first text columns are
-// left-aligned; the others hold numbers and are right-aligned.
+// tableColumns returns columns with the given titles. The parameter text is the number
+// of leading columns that are left-aligned; the others hold numbers and are
+// right-aligned.
 func tableColumns(text int, titles ...string) []screen.Column {
 	columns := make([]screen.Column, len(titles))
 	for i, title := range titles {
@@ -39,7 +40,7 @@ func (r *Report) Table(width int) string {
 	return screen.Table(columns, rows, width)
 }
 
-// Table formats the report as text, with one table for each part.
+// Table formats the report as text, with one table for each part of the benchmark.
 func (r *AgentReport) Table(width int) string {
 	var tables []string
 	for _, e := range []struct {

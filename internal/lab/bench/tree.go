@@ -11,19 +11,19 @@ import (
 type Tree struct {
 	Files        int
 	Size         int64 // bytes per file
-	Compressible bool  // hexadecimal text instead of random bytes
+	Compressible bool  // fill the files with hexadecimal text instead of random bytes
 	Seed         uint64
 }
 
 // perDirectory is the number of files per directory, chosen to be realistic.
 const perDirectory = 500
 
-// Path returns the path of file i, relative to a home.
+// Path returns the path of file i, relative to the installation directory.
 func (t Tree) Path(i int) string {
 	return fmt.Sprintf("etc/shared/bench-%03d/file-%06d.dat", i/perDirectory, i)
 }
 
-// Write creates the files in a home. It doesn't sync them.
+// Write creates the files under the installation directory home. It doesn't fsync them.
 func (t Tree) Write(home string) error {
 	rng := rand.NewChaCha8([32]byte{byte(t.Seed), byte(t.Seed >> 8)})
 	buf := make([]byte, t.Size)

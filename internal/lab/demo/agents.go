@@ -34,7 +34,7 @@ const (
 // default 30.
 const clusterJSON = `{"intervals": {"master": {"agent_group_start_delay": 1}}}`
 
-// report registers the simulated agents and makes them report to the workers.
+// report registers the simulated agents and makes them send keep-alives to the workers.
 func (s *show) report(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	s.out.Linef("Registering %d simulated agents on the master; the workers receive their keys and groups.", agentsEach*len(workers))
@@ -158,8 +158,8 @@ func (s *show) compareAgents(ctx context.Context) error {
 }
 
 // settleAgents waits until the nodes agree about the agents. It keeps sending
-// keep-alives, because a restarted node marks its agents as disconnected until they
-// report again.
+// keep-alives, because a restarted node marks its agents as disconnected until their
+// next keep-alive.
 func (s *show) settleAgents(ctx context.Context) error {
 	for {
 		if err := s.agents.Beat(ctx); err != nil {
@@ -184,7 +184,8 @@ func (s *show) counts(ctx context.Context) (nodedb.Counts, error) {
 	return reader.Counts(ctx)
 }
 
-// showAgents prints the agent table once, unless a terminal shows the live table.
+// showAgents prints the agent table once. On a terminal it does nothing, because the
+// table is shown live there.
 func (s *show) showAgents(ctx context.Context) {
 	if !s.out.Terminal() {
 		s.out.Linef("%s", s.agentTable(ctx, s.out.Width()))

@@ -20,7 +20,7 @@ type Alert struct {
 	Rule        string  `json:"rule"`
 	Level       int     `json:"level"`
 	Description string  `json:"description"`
-	After       float64 `json:"after_ms"` // from sending the event until the alert was in alerts.json
+	After       float64 `json:"after_ms"` // time from sending the event until the alert was in alerts.json
 }
 
 const (

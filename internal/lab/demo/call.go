@@ -19,17 +19,17 @@ import (
 type Call struct {
 	Agent     string  `json:"agent"`
 	Function  string  `json:"function"`
-	Answered  float64 `json:"answered_ms"`  // until the answer arrived
-	Delivered float64 `json:"delivered_ms"` // until the agent disconnected to restart
-	Back      float64 `json:"back_ms"`      // until the agent reconnected
+	Answered  float64 `json:"answered_ms"`  // time until the answer arrived
+	Delivered float64 `json:"delivered_ms"` // time until the agent disconnected in order to restart
+	Back      float64 `json:"back_ms"`      // time until the agent reconnected
 	Path      []Hop   `json:"path"`         // the nodes that handled the request, in order
 }
 
 // Hop is one node on the path of a Call.
 type Hop struct {
 	Node string  `json:"node"`
-	Took float64 `json:"ms"`     // until this node had the answer
-	Own  float64 `json:"own_ms"` // Took minus the wait for the next node
+	Took float64 `json:"ms"`     // time until this node had the answer
+	Own  float64 `json:"own_ms"` // Took minus the time spent waiting for the next node
 }
 
 const module, function = "wazuh.agent", "restart_agents"
@@ -71,8 +71,8 @@ func restartRequest(agent string) []byte {
 		`"f_kwargs": {"agent_list": [%[3]q]}, "request_type": "distributed_master"}`, function, module, agent)
 }
 
-// checkRestarted returns an error unless the answer lists exactly that agent as
-// restarted.
+// checkRestarted returns an error unless the answer lists the given agent, and no
+// other, as restarted.
 func checkRestarted(answer []byte, agent string) error {
 	o, err := result.Decode(answer, result.Limits{})
 	if err != nil {

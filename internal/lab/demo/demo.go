@@ -38,9 +38,9 @@ type Options struct {
 	Screen  *screen.Screen
 	Workers int    // number of workers, at least 2
 	Once    bool   // stop after the last step instead of keeping the cluster running
-	Keep    bool   // don't delete the homes at the end
+	Keep    bool   // don't delete the nodes' directories at the end
 	Command string // name of this program in the suggested commands
-	Program string // executable for the nodes; empty for the running one
+	Program string // executable that the nodes run; empty for this program
 }
 
 // Result holds the measurements of the demo. Times are in milliseconds.
@@ -49,18 +49,18 @@ type Result struct {
 	Problem   string             `json:"problem,omitempty"`
 	Workers   int                `json:"workers"`
 	Files     int                `json:"files"`       // number of synchronised files per node
-	Ready     float64            `json:"ready_ms"`    // from starting the processes until all nodes were in sync
-	Changed   map[string]float64 `json:"changed_ms"`  // by worker: from changing a rule on the master until the worker had it
-	Healed    float64            `json:"healed_ms"`   // from tampering with a worker's file until it was restored
+	Ready     float64            `json:"ready_ms"`    // time from starting the processes until all nodes were in sync
+	Changed   map[string]float64 `json:"changed_ms"`  // time until each worker had a rule that was changed on the master
+	Healed    float64            `json:"healed_ms"`   // time from tampering with a worker's file until it was restored
 	Agents    map[string]int     `json:"agents"`      // number of simulated agents per node, according to the master
-	Reported  float64            `json:"reported_ms"` // from the agents' first report until the master knew them all
-	Moved     float64            `json:"moved_ms"`    // from an agent's move to another worker until the master knew
+	Reported  float64            `json:"reported_ms"` // time from connecting the agents until the master listed all as active
+	Moved     float64            `json:"moved_ms"`    // time until the master knew that an agent had moved to another worker
 	Enrolled  *Enrolled          `json:"enrolled"`    // the agent that enrolled at the first worker
 	Alert     *Alert             `json:"alert"`       // the brute-force alert on the last worker
 	Call      *Call              `json:"call"`        // the API call that restarted the agent
-	Failover  *Failover          `json:"failover"`    // the agent's events while its worker was killed
-	Assigned  map[string]float64 `json:"assigned_ms"` // by worker: from assigning a group on the master until the worker had it
-	Returned  float64            `json:"returned_ms"` // from restarting the killed worker until it had caught up
+	Failover  *Failover          `json:"failover"`    // what happened to the agent's events when its worker was killed
+	Assigned  map[string]float64 `json:"assigned_ms"` // time until each worker knew of a group assigned on the master
+	Returned  float64            `json:"returned_ms"` // time from restarting the killed worker until it had caught up
 	Took      float64            `json:"took_ms"`     // duration of the whole run
 	Homes     string             `json:"homes,omitempty"`
 }
@@ -169,6 +169,6 @@ func (s *show) perform(ctx context.Context) error {
 // pause gives a user at a terminal time to read.
 func (s *show) pause(ctx context.Context) {
 	if s.out.Terminal() && !s.o.Once {
-		_ = poll.Sleep(ctx, readTime) // the next step notices the end of ctx
+		_ = poll.Sleep(ctx, readTime) // ignore the error: the next step also fails if ctx has ended
 	}
 }

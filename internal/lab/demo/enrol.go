@@ -25,8 +25,8 @@ import (
 type Enrolled struct {
 	Agent    string             `json:"agent"`
 	Node     string             `json:"node"`        // the worker that the agent asked
-	Answered float64            `json:"answered_ms"` // from the request until the agent had its key
-	Known    map[string]float64 `json:"known_ms"`    // by node: from the request until the key was in client.keys
+	Answered float64            `json:"answered_ms"` // time from the request until the agent had its key
+	Known    map[string]float64 `json:"known_ms"`    // time from the request until the key was in each node's client.keys
 }
 
 // enrolName is the name of the agent that enrols.
@@ -56,7 +56,7 @@ func (s *show) enrol(ctx context.Context) error {
 	answered := time.Since(began)
 	if err != nil {
 		end()
-		_ = g.Wait() // the watchers fail only because they were cancelled
+		_ = g.Wait() // ignore the error: the goroutines were just cancelled
 		return err
 	}
 	if err := g.Wait(); err != nil {

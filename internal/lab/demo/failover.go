@@ -19,7 +19,7 @@ type Failover struct {
 	Sent    int64            `json:"sent"`
 	Arrived map[string]int64 `json:"arrived"` // number of alerts by node
 	Lost    int64            `json:"lost"`
-	Away    float64          `json:"away_ms"` // from the kill until another worker accepted the agent
+	Away    float64          `json:"away_ms"` // time from the kill until another worker accepted the agent
 }
 
 // loginRate is the number of logins per second that the agent reports during the
@@ -35,7 +35,7 @@ type failover struct {
 // beginFailover starts sending logins to the last worker. It returns at a moment when
 // every login sent so far has raised its alert.
 func (s *show) beginFailover(ctx context.Context) (*failover, error) {
-	s.live.disconnect() // the fleet below reuses this agent's key
+	s.live.disconnect() // the simulated agent below connects with the same key
 	s.out.Linef("Agent %s reports a login every %d ms; each raises an alert.", s.key.Text, 1000/loginRate)
 	sender, err := simulate.NewFleet(simulate.FleetOptions{
 		Keys: []agent.Key{s.key}, Servers: s.servers(), Rate: loginRate, Keepalive: time.Second, Retries: 1, RetryInterval: retryEvery,

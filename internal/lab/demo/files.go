@@ -19,7 +19,7 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// ruleFile is the file that the demo changes, relative to a home.
+// ruleFile is the file that the demo changes, relative to a node's directory.
 const ruleFile = "etc/rules/demo_rules.xml"
 
 // rule returns the content of ruleFile with the given alert level.
@@ -34,7 +34,7 @@ func rule(level int) []byte {
 `, level)
 }
 
-// prepare writes ruleFile into the master's home before its first start.
+// prepare writes ruleFile into the master's directory before the master first starts.
 func prepare(n *fleet.Node) error {
 	if n.Role != "master" {
 		return nil
@@ -71,7 +71,8 @@ func (s *show) start(ctx context.Context) error {
 	return nil
 }
 
-// change raises the rule's level on the master and waits for it on the workers.
+// change raises the rule's level on the master and waits until the workers have the
+// changed file.
 func (s *show) change(ctx context.Context) error {
 	s.out.Linef("Changing a rule on the master, %s:", filepath.Join(s.fleet.Master().Home, ruleFile))
 	s.out.Linef(`  - <rule id="100900" level="3">`)
@@ -143,7 +144,8 @@ func (s *show) killAndReturn(ctx context.Context) error {
 const pollInterval = time.Millisecond
 
 // awaitRule calls do and then waits until ruleFile has the content want on all given
-// nodes. It calls arrived for each node with the time since just before do.
+// nodes. As each node gets the content, it calls arrived with the time elapsed since do
+// was called.
 func (s *show) awaitRule(ctx context.Context, nodes []*fleet.Node, want []byte, do func() error, arrived func(*fleet.Node, time.Duration)) error {
 	began := time.Now()
 	if err := do(); err != nil {
@@ -171,7 +173,7 @@ func (s *show) awaitRule(ctx context.Context, nodes []*fleet.Node, want []byte, 
 // their databases.
 func (s *show) compare(ctx context.Context) error {
 	var err error
-	_ = poll.UntilTrue(ctx, redrawEvery, func() bool { // after a timeout, err names the difference
+	_ = poll.UntilTrue(ctx, redrawEvery, func() bool { // on a timeout, err still says which node differs
 		err = s.compareFiles(ctx)
 		return !errors.Is(err, errDiffers)
 	})

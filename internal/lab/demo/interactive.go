@@ -75,7 +75,7 @@ func (s *show) supervise(ctx context.Context, n *fleet.Node) {
 func (s *show) printSyncs(ctx context.Context) {
 	since, first := map[string]time.Time{}, true
 	check := func() {
-		nodes, _ := s.fleet.States(ctx) // on error there are no states; the master may be restarting
+		nodes, _ := s.fleet.States(ctx) // on error the list is empty; the master may be restarting
 		for _, n := range nodes {
 			if n.Role == "master" || n.InStepSince.IsZero() || n.InStepSince.Equal(since[n.Node]) {
 				continue

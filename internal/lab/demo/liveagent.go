@@ -43,8 +43,8 @@ func (g *liveAgent) count(counter *int) {
 	g.changed.Notify()
 }
 
-// await waits until the agent has made at least starts connections and ended at least
-// stops.
+// await waits until the agent has connected at least "starts" times and disconnected at
+// least "stops" times.
 func (g *liveAgent) await(ctx context.Context, starts, stops int) error {
 	for {
 		g.mu.Lock()
@@ -68,7 +68,7 @@ func (g *liveAgent) disconnect() {
 	}
 }
 
-// servers returns the workers' agent addresses in reverse order.
+// servers returns the addresses at which the workers accept agents, last worker first.
 func (s *show) servers() []agentline.Server {
 	workers := s.fleet.Workers()
 	list := make([]agentline.Server, 0, len(workers))

@@ -26,11 +26,12 @@ func (s *show) drawTable(ctx context.Context) {
 	s.out.Live("")
 }
 
-// settleTime bounds how long showTable waits for the master, which records a sync
-// shortly after it happens.
+// settleTime bounds how long showTable waits for the master to record the latest sync.
+// The master does so with a short delay.
 const settleTime = 2 * time.Second
 
-// showTable prints the node table once, unless a terminal shows the live table.
+// showTable prints the node table once. On a terminal it does nothing, because the
+// table is shown live there.
 func (s *show) showTable(ctx context.Context) {
 	if s.out.Terminal() {
 		return
@@ -57,7 +58,7 @@ type nodeRow struct {
 
 func (s *show) states(ctx context.Context) []nodeRow {
 	known := map[string]filestate.NodeState{}
-	nodes, _ := s.fleet.States(ctx) // on error there are no states; the master may be starting
+	nodes, _ := s.fleet.States(ctx) // on error the list is empty; the master may be starting
 	for _, n := range nodes {
 		known[n.Node] = n
 	}

@@ -60,7 +60,7 @@ type Source struct {
 	Host string
 
 	random *rand.Rand
-	drawn  []*kind // each kind appears once per share, for a weighted draw
+	drawn  []*kind // list to draw from at random; a kind with weight N appears N times
 	count  int
 	text   []byte
 	clock  clock
@@ -69,9 +69,9 @@ type Source struct {
 // ErrMix is returned by New for a malformed mix.
 var ErrMix = errors.New("not a mix of events")
 
-// New returns a source of events. mix has the form "KIND:SHARE,...", as in Logs; Kinds
-// lists the valid kinds. Sources with the same seed generate the same events, apart
-// from the timestamps.
+// New returns a source of events. mix has the form "KIND:SHARE,...", as in Logs, where
+// SHARE is the kind's relative weight. Kinds lists the valid kinds. Sources with the
+// same seed generate the same events, apart from the timestamps.
 func New(mix string, seed uint64) (*Source, error) {
 	s := &Source{Host: "web-01", random: rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // repeatable, not secret
 	for part := range strings.SplitSeq(mix, ",") {
@@ -89,10 +89,11 @@ func New(mix string, seed uint64) (*Source, error) {
 	return s, nil
 }
 
-// maxShare bounds the share of a kind.
+// maxShare is the largest weight that a mix may give to one kind of event. Weights are
+// relative and needn't add up to any total.
 const maxShare = 1000
 
-// Kinds returns the names of all kinds.
+// Kinds returns the names of the kinds of events that a mix may contain.
 func Kinds() []string {
 	names := make([]string, 0, len(kinds))
 	for _, k := range kinds {

@@ -53,8 +53,9 @@ func privateAddress(s *Source, dst []byte) []byte {
 	return strconv.AppendUint(dst, uint64(r>>16&255), 10)
 }
 
-// publicAddress appends a random internet address. A quarter of them belong to eight
-// attackers, so that rules that count events per address fire.
+// publicAddress appends a random internet address. A quarter of the time it is one of
+// eight fixed "attacker" addresses, which triggers the rules that count events per
+// address.
 func publicAddress(s *Source, dst []byte) []byte {
 	r := s.random.Uint32()
 	if r&3 == 0 {

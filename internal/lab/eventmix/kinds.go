@@ -7,7 +7,7 @@ type kind struct {
 	name      string
 	queue     byte
 	location  string
-	templates []template // chosen with equal probability
+	templates []template // each event uses one of these, chosen at random
 }
 
 // kinds lists all categories of events. In a template, {{...}} is a placeholder (see

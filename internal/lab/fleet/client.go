@@ -35,7 +35,7 @@ func (n *Node) Get(ctx context.Context, path string) (body []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	request.Close = true // an idle connection would leave a goroutine behind
+	request.Close = true // no keep-alive: an idle connection would leave a goroutine behind
 	answer, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return nil, err
@@ -59,8 +59,8 @@ func (n *Node) AgentAddress() string { return loopback(n.AgentPort) }
 
 func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
 
-// States returns the master's record of each node's files. It fails until the master has
-// created its database.
+// States returns the file sync state that the master has recorded for each node. It
+// fails until the master has created its database.
 func (f *Fleet) States(ctx context.Context) ([]filestate.NodeState, error) {
 	path := filepath.Join(f.Master().Home, "queue/db/cluster.db")
 	if _, err := os.Stat(path); err != nil {

@@ -1,7 +1,7 @@
 // Package fleet runs a whole cluster on one machine, for the demo and the benchmarks.
-// It creates homes with free loopback ports and starts each node as a child process of
-// the running executable. It can wait for, measure, kill and restart nodes, and it
-// cleans up after itself.
+// It creates an installation directory (a "home") for each node, configured with free
+// loopback ports, and starts each node as a child process of the running executable. It
+// can wait for, measure, kill and restart nodes, and it cleans up after itself.
 package fleet
 
 import (
@@ -25,17 +25,20 @@ const grace = 10 * time.Second
 type Options struct {
 	// Workers is the number of workers. There is always one master.
 	Workers int
-	// Dir is an existing directory for the homes; empty for a new temporary one.
+	// Dir is an existing directory in which the nodes are installed; empty for a new
+	// temporary one.
 	Dir string
-	// Keep stops Close from deleting the homes.
+	// Keep prevents Close from deleting the nodes' directories.
 	Keep bool
-	// ClusterJSON is the content of etc/cluster.json in each home; empty for none.
+	// ClusterJSON is the content of each node's etc/cluster.json; empty for no such
+	// file.
 	ClusterJSON string
-	// Prepare, if not nil, is called for each new home before its node first starts.
+	// Prepare, if not nil, is called for each node after its directory has been created
+	// and before it first starts.
 	Prepare func(n *Node) error
 	// Flags are extra flags for each "testudo node" command.
 	Flags []string
-	// Program is the executable for the nodes; empty for the running one.
+	// Program is the executable that the nodes run; empty for this program.
 	Program string
 }
 
@@ -46,12 +49,12 @@ type Fleet struct {
 	temporary bool
 	program   string
 	nodes     []*Node
-	life      context.Context // all processes stop when it ends
+	life      context.Context // all node processes stop when this context ends
 	end       context.CancelFunc
 }
 
-// New creates the homes but starts no node. Nodes started later stop when ctx ends. The
-// caller must call Close.
+// New creates the nodes' directories but starts no node. Nodes started later stop when
+// ctx ends. The caller must call Close.
 func New(ctx context.Context, o Options) (f *Fleet, err error) {
 	f = &Fleet{options: o, dir: o.Dir, program: o.Program}
 	f.life, f.end = context.WithCancel(ctx)
@@ -74,8 +77,8 @@ func New(ctx context.Context, o Options) (f *Fleet, err error) {
 	return f, f.makeHomes(ctx)
 }
 
-// maxTempDir is the longest temporary directory for which the socket paths in the homes
-// still fit a Unix socket address.
+// maxTempDir is the maximum length of the temporary directory's path. With a longer
+// one, the paths of the nodes' sockets wouldn't fit in a Unix socket address.
 const maxTempDir = 40
 
 // TempDir returns os.TempDir, or /tmp if that path is too long for sockets below it.
@@ -111,7 +114,7 @@ func (f *Fleet) makeHomes(ctx context.Context) error {
 		}
 		report, err := home.Init(n.Home, spec, false)
 		if len(report.Created) > 0 {
-			f.nodes = append(f.nodes, n) // even after an error, so that Close removes the partial home
+			f.nodes = append(f.nodes, n) // also after an error, so that Close removes the partial installation
 		}
 		if err != nil {
 			return fmt.Errorf("make the home of %s: %w", n.Name, err)
@@ -139,7 +142,7 @@ func (f *Fleet) prepare(n *Node) error {
 	return nil
 }
 
-// Dir returns the directory that holds the homes.
+// Dir returns the directory in which the nodes are installed.
 func (f *Fleet) Dir() string { return f.dir }
 
 // Nodes returns the master followed by the workers, in order.
@@ -185,8 +188,8 @@ func (f *Fleet) Start(ctx context.Context, ready func(n *Node)) error {
 	return g.Wait()
 }
 
-// Close stops all processes and waits for them. It then removes the homes, unless
-// Options.Keep is set.
+// Close stops all processes and waits for them. It then removes the nodes' directories,
+// unless Options.Keep is set.
 func (f *Fleet) Close() error {
 	f.end()
 	var errs []error

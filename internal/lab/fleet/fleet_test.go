@@ -183,7 +183,7 @@ func TestFleet_GivenDirectory(t *testing.T) {
 			t.Errorf("keep %v: %v", keep, err)
 		}
 		if keep {
-			// New must neither overwrite nor remove an existing home.
+			// New must neither overwrite nor remove an existing installation.
 			if _, err := New(t.Context(), Options{Dir: dir}); err == nil {
 				t.Error("New overwrote an existing home")
 			}

@@ -94,8 +94,9 @@ func (n *Node) command(output *os.File) *exec.Cmd {
 	return cmd
 }
 
-// environment returns our environment without the variables that would point a node at
-// our home or at our service manager.
+// environment returns this process's environment without TESTUDO_HOME and
+// NOTIFY_SOCKET. Otherwise a node would use our installation directory or send
+// notifications to our service manager.
 func environment() []string {
 	var env []string
 	for _, pair := range os.Environ() {

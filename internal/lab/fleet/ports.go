@@ -8,8 +8,9 @@ import (
 	"net"
 )
 
-// This range lies below the ephemeral ports, so an outgoing connection can't take a
-// port between our check and the node's listen.
+// Ports are chosen from this range, which lies below the ephemeral ports. An outgoing
+// connection therefore can't take a port after we have found it free and before the
+// node listens on it.
 const (
 	lowestPort  = 10000
 	highestPort = 32000

@@ -7,7 +7,7 @@ import (
 
 // Usage is the CPU time and memory that a process has used so far.
 type Usage struct {
-	CPU     time.Duration // user and system, all threads
+	CPU     time.Duration // user plus system CPU time of all threads
 	RSS     int64         // current resident memory in bytes; 0 once the process has exited
 	PeakRSS int64         // highest resident memory in bytes since the start or since ResetPeak
 }
@@ -33,8 +33,9 @@ func (n *Node) Usage() (Usage, error) {
 	return usageAfter(p.cmd.ProcessState), nil
 }
 
-// ResetPeak sets Usage.PeakRSS to the current resident memory. After the process has
-// exited, Usage may again report the peak of its whole life.
+// ResetPeak resets Usage.PeakRSS to the current resident memory. The reset lasts only
+// while the process runs: after it exits, Usage may report the peak of its whole
+// lifetime.
 func (n *Node) ResetPeak() error {
 	p, err := n.running()
 	if err != nil {

@@ -12,8 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// attributes puts a node in its own process group, so that Ctrl-C reaches only us. It
-// also makes the kernel send the node SIGTERM if we die.
+// attributes puts a node in its own process group, so that Ctrl-C reaches only this
+// process and not the nodes. It also makes the kernel send the node SIGTERM if this
+// process dies.
 func attributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 }

@@ -45,7 +45,7 @@ func TestCPUOf_IsExact(t *testing.T) {
 		t.Fatal(err)
 	}
 	began := time.Now()
-	for time.Since(began) < 30*time.Millisecond { // use CPU time
+	for time.Since(began) < 30*time.Millisecond { // busy loop to consume CPU time
 	}
 	after, err := cpuOf(os.Getpid())
 	if err != nil {

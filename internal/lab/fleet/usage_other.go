@@ -8,7 +8,8 @@ import (
 	"syscall"
 )
 
-// attributes puts a node in its own process group, so that Ctrl-C reaches only us.
+// attributes puts a node in its own process group, so that Ctrl-C reaches only this
+// process and not the nodes.
 func attributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
 func usageOf(int) (Usage, error) { return Usage{}, errors.ErrUnsupported }

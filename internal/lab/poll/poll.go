@@ -21,8 +21,8 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Until calls check at once and then at each interval, until it is done or fails. It
-// returns the error of check, or that of ctx if ctx ends first.
+// Until calls check immediately and then once per interval, until check reports done or
+// returns an error. It returns that error, or ctx.Err() if ctx ends first.
 func Until(ctx context.Context, interval time.Duration, check func() (done bool, err error)) error {
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
@@ -38,7 +38,7 @@ func Until(ctx context.Context, interval time.Duration, check func() (done bool,
 	}
 }
 
-// UntilTrue is Until for a check that can't fail.
+// UntilTrue is like Until, for a check that can't fail.
 func UntilTrue(ctx context.Context, interval time.Duration, check func() bool) error {
 	return Until(ctx, interval, func() (bool, error) { return check(), nil })
 }

@@ -13,9 +13,9 @@ import (
 // it.
 const maxLine = 1 << 20
 
-// Tail reads the lines that are appended to a file. It follows the path to a new file,
-// as when a node rotates its alerts at midnight. It never returns an incomplete line,
-// which a node may remove after a crash.
+// Tail reads the lines that are appended to a file. If the file is replaced, as when a
+// node rotates its alerts at midnight, Tail continues with the new file. It never
+// returns an incomplete line, because a node may remove such a line after a crash.
 type Tail struct {
 	path   string
 	file   *os.File // nil until the file exists
@@ -23,7 +23,8 @@ type Tail struct {
 	buffer []byte
 }
 
-// OpenTail starts at the current end of a file, which need not exist yet.
+// OpenTail returns a Tail that starts at the current end of a file. The file need not
+// exist yet.
 func OpenTail(path string) (*Tail, error) {
 	t := &Tail{path: path, buffer: make([]byte, maxLine)}
 	err := t.open()
@@ -46,7 +47,7 @@ func (t *Tail) open() (err error) {
 }
 
 // Next returns up to 1 MiB of new complete lines, or nothing if there are none. The
-// result is valid until the next call. A longer line is an error.
+// result is valid until the next call. A line longer than 1 MiB is an error.
 func (t *Tail) Next() ([]byte, error) {
 	for {
 		if t.file == nil {
@@ -98,7 +99,7 @@ func (t *Tail) isReplaced() bool {
 // Close closes the file.
 func (t *Tail) Close() {
 	if t.file != nil {
-		_ = t.file.Close() // a read-only file can't lose data
+		_ = t.file.Close() // ignore the error: the file was only read
 		t.file = nil
 	}
 }

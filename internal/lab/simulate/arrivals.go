@@ -13,14 +13,16 @@ import (
 )
 
 const (
-	// archivePath is the file in a home that holds all events, if <logall_json> is on.
+	// archivePath is the file to which a node writes all events if <logall_json> is on,
+	// relative to the node's directory.
 	archivePath = "logs/archives/archives.json"
-	// AlertPath is the file in a home that holds the alerts as JSON lines.
+	// AlertPath is the file to which a node writes its alerts as JSON lines, relative
+	// to the node's directory.
 	AlertPath = "logs/alerts/alerts.json"
 )
 
-// arrivals follows the archive or alert files of nodes and records which of a fleet's
-// events appear in them.
+// arrivals reads the nodes' archive or alert files as they grow, and records which of
+// the events sent by a [Fleet] appear in them.
 type arrivals struct {
 	mark  []byte // the text that precedes an event's numbers; see hostPrefix
 	began time.Time
@@ -29,12 +31,12 @@ type arrivals struct {
 	mu         sync.Mutex
 	agents     [][]uint64 // per agent, a bit set of the event numbers seen
 	count      int64
-	duplicates int64 // number of repeated events
+	duplicates int64 // number of events that were seen more than once
 	took       timings
 	err        error
 }
 
-// tail follows the file of one node.
+// tail reads one node's archive or alert file as it grows.
 type tail struct {
 	*poll.Tail
 	home  string
@@ -60,8 +62,8 @@ func (a *arrivals) close() {
 	}
 }
 
-// followEvery is the polling interval for the files, and so the resolution of
-// latencies.
+// followEvery is the interval at which the files are polled. It limits the precision of
+// the measured latencies.
 const followEvery = 2 * time.Millisecond
 
 // follow reads the files until ctx ends, and then closes them.
@@ -92,8 +94,8 @@ func (a *arrivals) readNext(t *tail) bool {
 	return len(text) > 0
 }
 
-// recordLine records the event in a line, if it belongs to the fleet. The caller holds
-// mu.
+// recordLine records the event in a line of the file, if this fleet sent it. The caller
+// holds mu.
 func (a *arrivals) recordLine(t *tail, line []byte, now time.Duration) {
 	// Search only from "full_log" on, because "previous_output" may quote earlier
 	// events.
@@ -102,7 +104,7 @@ func (a *arrivals) recordLine(t *tail, line []byte, now time.Duration) {
 	if !found {
 		return
 	}
-	var numbers [3]uint64 // agent, event, microseconds
+	var numbers [3]uint64 // agent index, event number, creation time in microseconds
 	for i := range numbers {
 		end := 0
 		for end < len(rest) && (rest[end] >= '0' && rest[end] <= '9' || rest[end] >= 'a' && rest[end] <= 'z') {
@@ -132,7 +134,7 @@ func (a *arrivals) recordLine(t *tail, line []byte, now time.Duration) {
 	a.took.add(now - time.Duration(numbers[2])*time.Microsecond)
 }
 
-// maxEvents bounds the event numbers that are accepted, and so the size of the bit
+// maxEvents is the highest event number that is accepted. It limits the size of the bit
 // sets.
 const maxEvents = 1 << 32
 
@@ -146,10 +148,11 @@ func (a *arrivals) has(agent int, event uint64) bool {
 type timings struct {
 	kept  []time.Duration
 	seen  int
-	every int // one of this many durations is kept
+	every int // sampling interval: one in this many durations is kept
 }
 
-// timingsSize is the sample size at which timings drops every second duration.
+// timingsSize is the maximum sample size. On reaching it, timings halves the sample by
+// dropping every other duration.
 const timingsSize = 1 << 16
 
 func (s *timings) add(d time.Duration) {

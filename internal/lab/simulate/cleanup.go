@@ -40,7 +40,7 @@ func Cleanup(ctx context.Context, o Options) (removed Removed, err error) {
 }
 
 // removeKeys deletes the simulated agents from the master's client.keys and returns
-// their keys. It does nothing if the master's home is unknown.
+// their keys. It does nothing if only the master's socket is known, not its directory.
 func (s *Simulation) removeKeys(ctx context.Context) (map[agent.ID]agent.Secret, error) {
 	ids := map[agent.ID]agent.Secret{}
 	if s.root == nil {
@@ -60,10 +60,11 @@ func (s *Simulation) removeKeys(ctx context.Context) (map[agent.ID]agent.Secret,
 	return ids, writeKeys(s.root, guard, keys)
 }
 
-// removeAgents removes the simulated agents and returns their number. It removes the
-// keys first and waits for the workers to follow, so that no node recreates the rows.
-// It then deletes the rows on each node explicitly, because a node that loses most of
-// its keys suspects an accident and keeps the rows.
+// removeAgents removes the simulated agents and returns how many there were. It first
+// removes their keys and waits until the workers have the new client.keys, so that no
+// node recreates the database rows. It then deletes the rows on each node itself. The
+// nodes may not do so: a node that loses most of its keys at once assumes an accident
+// and keeps the rows.
 func (s *Simulation) removeAgents(ctx context.Context) (int, error) {
 	ids, err := s.removeKeys(ctx)
 	if err != nil {
@@ -90,7 +91,8 @@ func (s *Simulation) removeAgents(ctx context.Context) (int, error) {
 	return len(ids), nil
 }
 
-// awaitWorkerHomes waits until holds returns true for the home of every worker.
+// awaitWorkerHomes waits until the check "holds" returns true for the installation
+// directory of every worker.
 func (s *Simulation) awaitWorkerHomes(ctx context.Context, holds func(root confine.Dir) (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Setup)
 	defer cancel()
@@ -130,8 +132,8 @@ func (s *Simulation) deleteAgents(ctx context.Context, n *node) (map[agent.ID]ag
 }
 
 // removeGroups removes the simulated groups from etc/shared and from all databases. It
-// removes a third of the remaining directories at a time, because a master that loses
-// most of its files suspects an accident and stops synchronising them.
+// removes only a third of the remaining directories at a time, because a master that
+// loses most of its files at once assumes an accident and stops synchronising them.
 func (s *Simulation) removeGroups(ctx context.Context, removed *Removed) error {
 	stays := map[string]bool{}
 	gone := map[string]bool{}

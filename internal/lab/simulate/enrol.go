@@ -18,7 +18,7 @@ import (
 	"testudo/internal/lab/poll"
 )
 
-// Bounds of EnrolOptions.
+// Upper limits for the values in EnrolOptions.
 const (
 	maxEnrolments = 1_000_000
 	maxServers    = 64
@@ -30,14 +30,14 @@ const (
 // EnrolOptions configures an Enrolment. The servers may be Testudo or Wazuh nodes
 // (docs/protocol/enrolment-messages.md). The keys that they hand out are real.
 type EnrolOptions struct {
-	Servers  []string      // HOST or HOST:PORT; used round-robin
+	Servers  []string      // enrolment addresses as HOST or HOST:PORT, used round-robin
 	Count    int           // number of agents, 1 to 1,000,000
 	Rate     float64       // agents started per second, regardless of earlier answers; 0 for as fast as possible
 	Clients  int           // maximum number of concurrent requests; 0 for 256
-	Duration time.Duration // no agent starts after this time; 0 for no limit
+	Duration time.Duration // how long new agents keep starting; 0 for no limit
 	Tries    int           // attempts per agent, each at the next server; 0 for one
 	Pause    time.Duration // delay between an agent's attempts
-	Timeout  time.Duration // limit for each attempt; 0 for ten seconds
+	Timeout  time.Duration // timeout for each attempt; 0 for ten seconds
 	Groups   []string      // groups that each agent requests
 	Password agent.Secret  // enrolment password; empty for none
 	CA       string        // CA certificate file to verify the servers; empty to skip verification
@@ -107,13 +107,13 @@ func (o *EnrolOptions) makeClients() error {
 	return nil
 }
 
-// enrolPrefix starts the names of the agents of an Enrolment. The run's mark and the
-// agent's number follow: sim-enrol-1f-12.
+// enrolPrefix is the prefix of the agent names in an Enrolment. It is followed by the
+// run id (EnrolOptions.Mark) and the agent's number, as in sim-enrol-1f-12.
 const enrolPrefix = "sim-enrol-"
 
 func enrolName(mark string, i int) string { return enrolPrefix + mark + "-" + strconv.Itoa(i) }
 
-// isEnrolName reports whether name belongs to an agent of the Enrolment with the given
+// isEnrolName reports whether name belongs to an agent of the Enrolment whose run id is
 // mark. An empty mark matches any run.
 func isEnrolName(name, mark string) bool {
 	rest, ok := strings.CutPrefix(name, enrolPrefix)
@@ -171,9 +171,9 @@ func (e *Enrolment) Run(ctx context.Context) {
 	e.tally.ended(time.Since(e.began))
 }
 
-// client enrols one agent after another, until all have started or beginning ends. If
-// all clients are busy, an agent starts late; its latency still counts from its
-// scheduled start.
+// client enrols one agent after another, until all have started or the context
+// "beginning" ends. If all clients are busy, an agent starts late; its latency still
+// counts from its scheduled start.
 func (e *Enrolment) client(beginning, ctx context.Context) {
 	for beginning.Err() == nil {
 		i := int(e.next.Add(1)) - 1
@@ -191,13 +191,14 @@ func (e *Enrolment) client(beginning, ctx context.Context) {
 	}
 }
 
-// dueAt returns when agent i starts, if rate agents start per second.
+// dueAt returns the scheduled start of agent i, given the number of agents that start
+// per second.
 func dueAt(began time.Time, i int, rate float64) time.Time {
 	return began.Add(time.Duration(float64(i) / rate * float64(time.Second)))
 }
 
-// enrol requests a key for agent i, with retries. The end of ctx stops the retries but
-// not a request in flight.
+// enrol requests a key for agent i, with retries. When ctx ends, it stops retrying but
+// lets a request in flight finish.
 func (e *Enrolment) enrol(ctx context.Context, i int, intended time.Time) {
 	e.tally.begin(time.Since(intended))
 	name := enrolName(e.o.Mark, i)

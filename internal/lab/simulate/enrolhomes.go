@@ -9,8 +9,9 @@ import (
 	"testudo/internal/lab/poll"
 )
 
-// CheckHomes waits up to patience until the client.keys of every home contains all keys
-// of this run. Keys that are still missing appear in the report and are not an error.
+// CheckHomes waits until all keys of this run are in the client.keys of every node
+// directory in homes, or until the timeout patience expires. Keys that are still
+// missing appear in the report and are not an error.
 func (e *Enrolment) CheckHomes(ctx context.Context, homes []string, patience time.Duration) error {
 	began := time.Now()
 	limited, cancel := context.WithTimeout(ctx, patience)
@@ -61,7 +62,8 @@ func compareHome(dir string, given map[agent.ID]agent.Key) (HomeReport, error) {
 }
 
 // CleanupEnrolled removes the agents of earlier Enrolments from a master and returns
-// their number. If mark isn't empty, it removes only the agents of that run.
+// how many it removed. If mark isn't empty, it removes only the agents of the run with
+// that id.
 func CleanupEnrolled(ctx context.Context, keys *nodekeys.Keys, mark string, progress func(done, total int)) (int, error) {
 	var ids []string
 	if _, err := nodekeys.Each(keys.Home(), func(k agent.Key) {

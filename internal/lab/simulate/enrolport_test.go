@@ -14,7 +14,8 @@ import (
 	"testudo/internal/installation/certificate"
 )
 
-// fakeRegistrar gives every agent a key, unless the agent's name ends in taken.
+// fakeRegistrar gives every agent a key, unless the agent's name ends with the suffix
+// in the field "taken".
 type fakeRegistrar struct {
 	mu    sync.Mutex
 	next  agent.ID

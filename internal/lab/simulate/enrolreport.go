@@ -34,13 +34,13 @@ type ServerReport struct {
 	Latency  Latency `json:"latency_ms"`
 }
 
-// HomeReport counts the keys of a run in one node's client.keys.
+// HomeReport says how many of the keys issued in a run are in one node's client.keys.
 type HomeReport struct {
 	Home    string  `json:"home"`
 	Have    int     `json:"have"`
 	Missing int     `json:"missing"`
-	Other   int     `json:"other"`   // ids that have a different name or key there
-	Seconds float64 `json:"since_s"` // from the start of CheckHomes until its last check of this home
+	Other   int     `json:"other"`   // number of ids for which this node has a different name or key
+	Seconds float64 `json:"since_s"` // time from the start of CheckHomes until it last checked this node
 }
 
 // Report returns the results so far.

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// maxOutcomes bounds the distinct error texts that are counted. Further texts are
-	// counted under otherText.
+	// maxOutcomes is the maximum number of distinct error texts that are counted
+	// separately. Any further texts are counted together under otherText.
 	maxOutcomes = 64
 	otherText   = "(other texts)"
 	// outcomeBytes bounds the length of an error text.

@@ -18,8 +18,8 @@ import (
 
 // FleetOptions configures a Fleet.
 type FleetOptions struct {
-	Keys    []agent.Key        // one per agent
-	Servers []agentline.Server // the agents' first connections are spread over them round-robin
+	Keys    []agent.Key        // one key per simulated agent
+	Servers []agentline.Server // node addresses; the agents are spread over them round-robin
 	Cipher  envelope.Cipher
 
 	Rate     float64       // events per second, for all agents together
@@ -30,24 +30,25 @@ type FleetOptions struct {
 	Retries       int           // failed attempts before an agent tries the next server; 0 for 5
 	RetryInterval time.Duration // pause between two attempts; 0 for 10 s
 
-	// Homes lists the nodes whose archives are searched for the events; empty to skip
-	// that check. If Alerts is set, every event is a login that raises an alert, and
-	// the alert files are searched instead. Patience bounds the wait for the last
-	// event; 0 for 30 s.
+	// Homes lists the directories of the nodes whose event archives are searched for
+	// the sent events; empty to skip that check. If Alerts is set, every event is a
+	// login that raises an alert, and the alert files are searched instead. Patience is
+	// how long to wait for the last event to appear; 0 for 30 s.
 	Homes    []string
 	Alerts   bool
 	Patience time.Duration
 
-	// Risk is the period before a broken connection in which lost events are excused: a
-	// killed node loses the events that it had read but not yet written. A node that is
-	// short of CPU time needs a longer period. 0 for 1 s.
+	// Risk is a tolerance for killed nodes, which lose the events that they have read
+	// but not yet written. A missing event doesn't count as lost if it was sent within
+	// Risk before its connection broke. A node that is short of CPU time needs a larger
+	// value. 0 for 1 s.
 	Risk time.Duration
 
 	// Status, if not nil, is called once a second with the progress.
 	Status func(FleetStatus)
 }
 
-// Bounds of FleetOptions.
+// Upper limits for the values in FleetOptions.
 const (
 	maxFleet     = 100_000
 	maxEventRate = 1_000_000
@@ -78,7 +79,7 @@ type Fleet struct {
 	mark    string // random run id in the host name of each event
 	began   time.Time
 	members []*fleetMember
-	started atomic.Int64 // number of members that have been started
+	started atomic.Int64 // number of agents that have been started
 	tally   fleetTally
 	arrived *arrivals // nil if FleetOptions.Homes is empty
 }
@@ -120,7 +121,8 @@ func NewFleet(o FleetOptions) (*Fleet, error) {
 const portsEach = 20_000
 
 // dialer returns the dialer for agent i, or nil for the default. If all servers use TCP
-// on IPv4 loopback, it gives each further portsEach agents another source address.
+// on IPv4 loopback, each block of portsEach agents gets its own source address, so that
+// the ephemeral ports don't run out.
 func dialer(i int, servers []agentline.Server) *net.Dialer {
 	for _, s := range servers {
 		host, _, _ := net.SplitHostPort(s.Address)
@@ -164,12 +166,12 @@ func (f *Fleet) Run(ctx context.Context) {
 	if f.arrived != nil {
 		patience, cancel := context.WithTimeout(context.WithoutCancel(ctx), f.o.Patience)
 		defer cancel()
-		_ = poll.UntilTrue(patience, countEvery, func() bool { return f.missing().lost == 0 }) // Report counts any that stay missing
+		_ = poll.UntilTrue(patience, countEvery, func() bool { return f.missing().lost == 0 }) // on a timeout, Report counts the missing events
 	}
 }
 
-// connect starts the agents at the ramp rate, until starting ends. Each agent runs
-// until online ends.
+// connect starts the agents at the rate FleetOptions.Ramp, until the context "starting"
+// ends. Each agent runs until the context "online" ends.
 func (f *Fleet) connect(starting, online context.Context, agents *sync.WaitGroup) {
 	for i, m := range f.members {
 		if f.o.Ramp > 0 && poll.Sleep(starting, time.Until(dueAt(f.began, i, f.o.Ramp))) != nil {
@@ -180,8 +182,8 @@ func (f *Fleet) connect(starting, online context.Context, agents *sync.WaitGroup
 	}
 }
 
-// send generates events at the configured rate and distributes them round-robin, until
-// ctx ends.
+// send generates events at the configured rate and hands them to the agents
+// round-robin, until ctx ends.
 func (f *Fleet) send(ctx context.Context) {
 	mix := "sshd:28,sudo:11,noise:20"
 	if f.o.Alerts {
@@ -189,7 +191,7 @@ func (f *Fleet) send(ctx context.Context) {
 	}
 	events, err := eventmix.New(mix, 1)
 	if err != nil {
-		panic(err) // both mixes are valid
+		panic(err) // can't happen: both mixes are valid
 	}
 	made, at := 0.0, 0
 	poll.Every(ctx, paceEvery, func() {

@@ -28,8 +28,8 @@ func fleetKeys(n int) []agent.Key {
 	return keys
 }
 
-// fakeNode is a real listener without an analysis. It writes each event straight to
-// archives.json.
+// fakeNode is a real agent listener with no analysis behind it. It writes each event
+// straight to archives.json.
 type fakeNode struct {
 	home string
 	l    *listener.Listener
@@ -86,7 +86,7 @@ func (s *fakeNode) server() agentline.Server {
 // Control acknowledges start-up messages and keep-alives.
 func (s *fakeNode) Control(from listener.Peer, text []byte) {
 	if bytes.HasPrefix(text, []byte("agent startup")) || bytes.Contains(text, []byte("\n")) {
-		_ = s.l.Reply(from, []byte("#!-agent ack ")) // fails if the agent has disconnected
+		_ = s.l.Reply(from, []byte("#!-agent ack ")) // ignore the error: the agent may have disconnected
 	}
 }
 

@@ -15,8 +15,9 @@ func (e *Enrolment) Keys() []agent.Key {
 	return slices.Clone(e.tally.keys)
 }
 
-// EnrolledKeys returns count keys from a home's client.keys that earlier Enrolments
-// created. It never returns the key of a real agent, and fails if there are too few.
+// EnrolledKeys reads the client.keys in the node directory home and returns count keys
+// that were created by an earlier Enrolment. It never returns the key of a real agent,
+// and fails if there are too few.
 func EnrolledKeys(home string, count int) ([]agent.Key, error) {
 	var keys []agent.Key
 	found := 0

@@ -9,9 +9,9 @@ import (
 	"testudo/internal/lab/eventmix"
 )
 
-// hostPrefix starts the host name in a fleet's events. It is followed by the run's mark
-// and three base-36 numbers: agent, event and creation time in microseconds. For
-// example: sim-5a1f03c2-1-42-8z.
+// hostPrefix is the prefix of the host name in a fleet's events. It is followed by the
+// run id and three base-36 numbers: agent index, event number and creation time in
+// microseconds. For example: sim-5a1f03c2-1-42-8z.
 const hostPrefix = "sim-"
 
 // fleetMember is one agent of a Fleet. It is also that agent's agentline.Watcher.
@@ -25,8 +25,8 @@ type fleetMember struct {
 	buffer []byte
 
 	mu     sync.Mutex
-	sent   uint64      // events 1 to sent have been written to a connection
-	recent []sentUntil // send history of the current connection
+	sent   uint64      // number of events written to a connection so far
+	recent []sentUntil // when events were sent on the current connection
 	risky  []span      // events sent shortly before a connection broke
 }
 
@@ -54,7 +54,7 @@ func (m *fleetMember) send(events *eventmix.Source) {
 	}
 }
 
-// Connected counts the connection and starts a new send history.
+// Connected counts the connection and resets the record of recent sends.
 func (m *fleetMember) Connected(agentline.Server, time.Duration) {
 	m.f.tally.connections.Add(1)
 	m.f.tally.connected.Add(1)
@@ -94,7 +94,8 @@ func (m *fleetMember) lastSafe(now time.Time) int {
 	return at
 }
 
-// Disconnected marks the recently sent events as possibly lost if the connection broke.
+// Disconnected counts the end of a connection. If the connection broke, it marks the
+// recently sent events as possibly lost.
 func (m *fleetMember) Disconnected(err error) {
 	m.f.tally.connected.Add(-1)
 	if err == nil {

@@ -49,7 +49,7 @@ type FleetStatus struct {
 	Failed    int   // failed connection attempts
 	Checked   bool  // whether the nodes' files are searched for the events
 	Arrived   int64
-	Latency   Latency // from creating an event until it is in a node's file
+	Latency   Latency // time from creating an event until it is in a node's file
 }
 
 func (f *Fleet) status() FleetStatus {
@@ -95,8 +95,8 @@ func (f *Fleet) waiting() (sum int) {
 
 // missing counts the events that were sent but are in no node's file.
 type missing struct {
-	lost     int64 // missing without an explanation
-	excused  int64 // sent within FleetOptions.Risk before a connection broke
+	lost     int64 // missing events that no broken connection explains
+	excused  int64 // missing events sent within FleetOptions.Risk before a connection broke
 	examples []string
 }
 
@@ -150,11 +150,11 @@ type FleetReport struct {
 	Failures    map[string]int `json:"failures"`
 	Acks        Latency        `json:"ack_ms"` // latency of keep-alives
 
-	Checked  bool            `json:"checked"` // whether the nodes' files were searched; if not, Arrived to Examples are empty
+	Checked  bool            `json:"checked"` // whether the nodes' files were searched; if not, the fields Arrived to Examples are empty
 	Arrived  int64           `json:"arrived"`
 	Lost     int64           `json:"lost"`    // events that were sent but are in no file
 	Excused  int64           `json:"excused"` // missing events sent within FleetOptions.Risk before a connection broke
-	Twice    int64           `json:"twice"`   // repeated events
+	Twice    int64           `json:"twice"`   // events that arrived more than once
 	Latency  Latency         `json:"latency_ms"`
 	Archives []ArchiveReport `json:"archives,omitempty"`
 	Examples []string        `json:"examples,omitempty"`

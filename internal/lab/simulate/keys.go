@@ -30,9 +30,9 @@ const (
 // the master. Such a daemon keeps client.keys in memory and would overwrite our lines.
 var ErrEnrolment = errors.New("an enrolment daemon is running and owns client.keys; stop it during the simulation")
 
-// lockKeys takes the lock on a home's client.keys that all Testudo processes respect. A
-// running node rereads the file afterwards. If another enrolment daemon is running,
-// lockKeys returns ErrEnrolment.
+// lockKeys takes the lock that all Testudo processes use for a node's client.keys. A
+// running node rereads the file after the lock is released. If an enrolment daemon
+// other than Testudo is running, lockKeys returns ErrEnrolment.
 func lockKeys(ctx context.Context, home string, root confine.Dir) (*keystore.Guard, error) {
 	if err := root.MkdirAll("var/run", 0o770); err != nil {
 		return nil, fmt.Errorf("lock client.keys: %w", err)
@@ -48,10 +48,10 @@ func lockKeys(ctx context.Context, home string, root confine.Dir) (*keystore.Gua
 	return nil, fmt.Errorf("%s: %w", home, ErrEnrolment)
 }
 
-// openKeys reads a home's client.keys. A missing file counts as empty.
+// openKeys reads a node's client.keys. A missing file counts as empty.
 func openKeys(root confine.Dir) (*keyFile, error) {
 	data, err := root.ReadFile(keysPath)
-	if err == nil { // refuse a file that the nodes can't read
+	if err == nil { // check the syntax: refuse a file that the nodes couldn't read
 		_, err = agent.ReadKeys(bytes.NewReader(data), agent.KeyLimits{}, func(agent.Key) {})
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -60,10 +60,10 @@ func openKeys(root confine.Dir) (*keyFile, error) {
 	return parseKeys(string(data)), nil
 }
 
-// writeKeys replaces client.keys with the other lines, unchanged, followed by the
-// simulated agents. If that would leave the file empty, it writes one removed agent,
-// because a master treats an empty client.keys as an accident and doesn't distribute
-// it.
+// writeKeys rewrites client.keys: first the lines that aren't ours, unchanged, then the
+// simulated agents. If the file would be empty, it writes one agent that is marked as
+// removed. The master would treat an empty client.keys as an accident and not
+// distribute it.
 func writeKeys(root confine.Dir, guard *keystore.Guard, k *keyFile) error {
 	if err := guard.Given(k.highest); err != nil {
 		return err
@@ -93,7 +93,8 @@ func writeKeys(root confine.Dir, guard *keystore.Guard, k *keyFile) error {
 const maxID agent.ID = 99_999_999
 
 // extend adds keys until there are count simulated agents, and reports whether it added
-// any. The new ids are higher than above and than every id in the file.
+// any. The new ids are higher than every id in the file and higher than the parameter
+// "above".
 func (k *keyFile) extend(count int, above agent.ID) (changed bool, err error) {
 	next := max(k.highest, above)
 	for len(k.ours) < count {
@@ -168,16 +169,16 @@ func ownGroup(root confine.Dir, group string) bool {
 	return err == nil && bytes.HasPrefix(conf, []byte(groupMark))
 }
 
-// removeTries bounds the attempts to remove a directory in which a node keeps creating
-// files.
+// removeTries is the maximum number of attempts to remove a directory while a node
+// keeps creating files in it.
 const removeTries = 10
 
 // removeGroup deletes a group's agent.conf, its merged.mg and its directory. If the
-// directory holds other files, it stays and removed is false.
+// directory holds other files, it is kept and the result is false.
 func removeGroup(root confine.Dir, group string) (removed bool, err error) {
 	dir := filepath.Join(sharedPath, group)
 	removal.Announce(root, filepath.Join(dir, "agent.conf"))
-	for range removeTries { // a node may be recreating merged.mg right now
+	for range removeTries { // retry, because a node may be recreating merged.mg right now
 		for _, name := range []string{"merged.mg", "agent.conf"} {
 			if err := root.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return false, fmt.Errorf("remove group %s: %w", group, err)

@@ -27,7 +27,7 @@ func TestIsOurs(t *testing.T) {
 		mine bool
 	}{
 		"100001 sim-100001 any " + key:          {100001, true},
-		"100001 !sim-100001 any " + key:         {100001, true}, // removed
+		"100001 !sim-100001 any " + key:         {100001, true}, // "!" marks a removed agent
 		"100001 sim-100002 any " + key:          {100001, false},
 		"100001 sim-100001 any " + key[:63]:     {100001, false},
 		"007 web-01 any " + key:                 {7, false},
@@ -47,7 +47,7 @@ func TestIsOurs(t *testing.T) {
 	}
 }
 
-// emptyHome returns a directory that contains only an empty etc.
+// emptyHome returns a directory that contains only an empty "etc" directory.
 func emptyHome(t *testing.T) *os.Root {
 	t.Helper()
 	root, err := os.OpenRoot(t.TempDir())
@@ -61,8 +61,8 @@ func emptyHome(t *testing.T) *os.Root {
 	return root
 }
 
-// guardOf returns a guard for a home's keys. Its lock is already released, since the
-// tests have no competing writer.
+// guardOf returns a keystore.Guard for the client.keys under root. Its lock is already
+// released, since the tests have no competing writer.
 func guardOf(t *testing.T, root *os.Root) *keystore.Guard {
 	t.Helper()
 	if err := errors.Join(root.MkdirAll("queue/db", 0o750), root.MkdirAll("var/run", 0o750)); err != nil {
@@ -145,8 +145,8 @@ func TestKeys_OtherLinesAreKept(t *testing.T) {
 	}
 }
 
-// Instead of an empty file, writeKeys writes one removed agent, which the next read
-// drops.
+// Instead of an empty file, writeKeys writes one agent marked as removed. Reading the
+// file again drops that line.
 func TestKeys_NeverEmpty(t *testing.T) {
 	root := emptyHome(t)
 	k := parseKeys("100001 sim-100001 any " + newKey().Reveal() + "\n")

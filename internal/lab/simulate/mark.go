@@ -15,8 +15,9 @@ import (
 // These marks distinguish simulated agents and groups from real ones.
 const (
 	namePrefix = "sim-"
-	// keyMark starts the key of each simulated agent. It is "testudo-sim" in
-	// hexadecimal. The rest is random, because nodes accept these keys like any other.
+	// keyMark is the prefix of each simulated agent's key: "testudo-sim" in
+	// hexadecimal. The rest of the key is random, because nodes accept these keys like
+	// any other and they mustn't be guessable.
 	keyMark   = "7465737475646f2d73696d"
 	keyDigits = 64
 	// groupMark is the first line in the agent.conf of each simulated group.
@@ -45,8 +46,8 @@ func randomHex(digits int) string {
 	return hex.EncodeToString(random)
 }
 
-// isOurs reports whether a line of client.keys belongs to a simulated agent, which may
-// have been removed.
+// isOurs reports whether a line of client.keys belongs to a simulated agent, even one
+// that is marked as removed.
 func isOurs(line agent.KeyLine) bool {
 	secret := line.Key.Secret.Reveal()
 	return line.Key.Name == Name(line.Key.ID) && len(secret) == keyDigits && strings.HasPrefix(secret, keyMark) &&

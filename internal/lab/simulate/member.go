@@ -18,8 +18,9 @@ const (
 	disconnected
 )
 
-// member is one simulated agent. While busy is set, only the writer that handles its
-// operation may access it; otherwise only the pacer may.
+// member is one simulated agent. It has no lock. While busy is set, only the goroutine
+// that writes its pending operation to the database may access it. At all other times,
+// only the [pacer] may.
 type member struct {
 	id     agent.ID
 	busy   atomic.Bool
@@ -28,7 +29,7 @@ type member struct {
 	group  int16  // index of its simulated group, -1 for none
 	seq    uint32 // sequence number of the last acknowledged data write; see marker
 	wrote  int64  // Unix time at which the last acknowledged write began
-	backAt int64  // while disconnected: when it returns, in nanoseconds since the run began
+	backAt int64  // when a disconnected agent reconnects, in nanoseconds since the run began
 }
 
 // groups returns the names of the member's groups in order of priority.
@@ -76,11 +77,13 @@ func versions() []string {
 	return []string{"Wazuh v4.7.5", "Wazuh v4.7.5", "Wazuh v4.7.4", "Wazuh v4.6.0", "Wazuh v4.5.4"}
 }
 
-// marker returns a config_sum that encodes the agent and the sequence number of a
-// write. Reading it on another node shows which write has arrived there.
+// marker returns a value for the config_sum column that encodes the agent's id and the
+// sequence number of a write. Reading the column on another node shows which write has
+// arrived there.
 func marker(id agent.ID, seq uint32) string { return fmt.Sprintf("51d%021d%08x", id, seq) }
 
-// seqOf extracts the sequence number from a marker. ok is false if sum is no marker.
+// seqOf extracts the sequence number from a config_sum made by marker. ok is false for
+// any other value.
 func seqOf(sum string) (seq uint32, ok bool) {
 	if len(sum) != 32 || !strings.HasPrefix(sum, "51d") {
 		return 0, false
@@ -113,8 +116,8 @@ type agentData struct {
 	Labels      string   `json:"labels,omitempty"`
 }
 
-// dataCommand returns the database command that a node issues for an agent's full
-// keep-alive.
+// dataCommand returns the database command that a node issues for a keep-alive that
+// carries all of the agent's data.
 func dataCommand(m *member, node, sync string, seq uint32) (string, error) {
 	id := int(m.id)
 	all, releases := systems(), versions()
@@ -146,7 +149,7 @@ func leaveCommand(m *member, sync string) string {
 	return fmt.Sprintf(`global update-connection-status {"id":%d,"connection_status":"disconnected","sync_status":%q,"status_code":3}`, m.id, sync)
 }
 
-// assignment is one element of the data in set-agent-groups.
+// assignment is one element of the "data" array in a set-agent-groups command.
 type assignment struct {
 	ID     agent.ID `json:"id"`
 	Groups []string `json:"groups"`

@@ -18,21 +18,21 @@ import (
 // node is one node of the cluster.
 type node struct {
 	name   string
-	home   string // empty if the node was given by its socket
+	home   string // installation directory; empty if only the database socket was given
 	socket string
 	master bool
 }
 
 var (
-	// ErrNoMaster is returned when the options list worker homes but not the master's
-	// home.
+	// ErrNoMaster is returned when Options.Nodes lists the directories of workers but
+	// not that of the master.
 	ErrNoMaster = errors.New("the master is not among the nodes")
 	// ErrDuplicateNode is returned when two of the nodes have the same name.
 	ErrDuplicateNode = errors.New("two nodes have the same name")
 )
 
-// resolve determines the name and role of each given home or socket. The master is
-// first in the result.
+// resolve determines the name and role of each node, given its directory or its
+// database socket. The master is first in the result.
 func resolve(ctx context.Context, given []string) ([]node, error) {
 	nodes := make([]node, 0, len(given))
 	master, worker := -1, false
@@ -93,8 +93,9 @@ func resolveOne(ctx context.Context, text string) (node, error) {
 	}, nil
 }
 
-// resolveSocket reads a node's name from the row of agent 0 in its database. If that
-// has none, it falls back to the configuration of the home that contains the socket.
+// resolveSocket reads a node's name from the row of agent 0 (the manager) in its
+// database. If that row has no node name, it reads the configuration of the
+// installation that contains the socket.
 func resolveSocket(ctx context.Context, path string) (node, error) {
 	conn, err := wdb.Connect(ctx, path)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Bounds of Options.
+// Upper limits for the values in Options.
 const (
 	maxAgents      = 1_000_000
 	maxGroups      = 1000
@@ -17,7 +17,7 @@ const (
 
 // Options configures a Simulation.
 type Options struct {
-	Nodes       []string      // homes or database sockets of the nodes, including the master
+	Nodes       []string      // directory or database socket of each node, including the master
 	Count       int           // number of agents, 1 to 1,000,000
 	Keepalive   time.Duration // keep-alive interval of each agent, at least 100 ms
 	Light       bool          // keep-alives update only the time and status, not all agent data
@@ -26,7 +26,7 @@ type Options struct {
 	Duration    time.Duration // how long to send keep-alives; 0 until the context of Run ends
 	Seed        uint64        // seed for the random choice of agents and events
 	Connections int           // connections per database, 1 to 64; 0 for 16
-	Patience    time.Duration // timeout for a sampled write to appear and for the final agreement; 0 for a minute
+	Patience    time.Duration // timeout for a sampled write to replicate, and for Settle; 0 for a minute
 	Setup       time.Duration // timeout for the workers to receive all agents and groups; 0 for ten minutes
 
 	// Step is called at the start of each phase, Progress as a phase advances, and
@@ -45,7 +45,7 @@ type limit struct {
 	text   string // describes the allowed values
 }
 
-// checkLimits returns ErrOptions for the first broken limit.
+// checkLimits returns ErrOptions, describing the first option that is out of range.
 func checkLimits(limits []limit) error {
 	for _, l := range limits {
 		if l.broken {

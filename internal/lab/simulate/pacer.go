@@ -8,24 +8,26 @@ import (
 )
 
 const (
-	// paceEvery is the interval at which due operations are issued.
+	// paceEvery is the interval at which the operations that have become due are
+	// issued.
 	paceEvery = 5 * time.Millisecond
-	// sampleEvery is the minimum time between two writes that are sampled for their
-	// lag.
+	// sampleEvery is the minimum time between two writes whose replication lag is
+	// measured.
 	sampleEvery = 25 * time.Millisecond
-	// maxBurst bounds how much overdue work is caught up at once. The rest is skipped,
-	// just as a real agent doesn't make up for a missed keep-alive.
+	// maxBurst limits catching up after a delay: work that is overdue by more than this
+	// is skipped, just as a real agent doesn't make up for a missed keep-alive.
 	maxBurst = time.Second
-	// maxDraws bounds the random draws to find an agent that is active and not busy.
+	// maxDraws is the maximum number of random picks made to find an agent that is
+	// active and not busy.
 	maxDraws = 8
 )
 
 // pacer schedules the agents' keep-alives and random events. It has exclusive access to
-// the members that aren't busy.
+// every [member] whose busy flag isn't set.
 type pacer struct {
 	s      *Simulation
 	rng    *rand.Rand
-	queues []chan op // one per node that agents report to
+	queues []chan op // one queue for each node that agents report to
 	master chan op
 
 	began      time.Time
@@ -34,7 +36,7 @@ type pacer struct {
 	ring       int // index of the member whose keep-alive is next
 	nextSample time.Duration
 
-	missed   int64 // keep-alives skipped because the writers were behind
+	missed   int64 // keep-alives skipped because the database writes fell behind
 	moved    int64
 	left     int64
 	returned int64
@@ -42,11 +44,12 @@ type pacer struct {
 }
 
 // run issues operations until the duration is over. If ctx ends, it continues for one
-// more keep-alive interval; if broken is closed, it returns at once.
+// more keep-alive interval. If the channel "broken" is closed, it returns at once.
 //
-// The last interval has only keep-alives, so that every agent reports once more after
-// its last event. This matters because databases store whole seconds and can't order
-// two nodes' reports from the same second.
+// During the last interval there are no random events, so every agent sends a
+// keep-alive after its last event. This is needed because the databases store times in
+// whole seconds: if two nodes report an agent in the same second, the master can't tell
+// which report is newer.
 func (p *pacer) run(ctx context.Context, broken <-chan struct{}) {
 	ticker := time.NewTicker(paceEvery)
 	defer ticker.Stop()
@@ -101,8 +104,8 @@ func (p *pacer) step(now, since time.Duration, events bool) {
 	}
 }
 
-// keepAlive issues a member's keep-alive, or connects the member if it is new or due to
-// return.
+// keepAlive issues an agent's keep-alive. If the agent has never connected or is due to
+// reconnect, it connects the agent instead.
 func (p *pacer) keepAlive(m *member, now time.Duration) {
 	if m.busy.Load() {
 		p.missed++
@@ -168,7 +171,8 @@ func (p *pacer) event(now time.Duration) {
 	}
 }
 
-// send queues an operation for a node's writers. It returns false if the queue is full.
+// send queues an operation for the goroutines that write to a node's database. It
+// returns false if the queue is full.
 func (p *pacer) send(queue chan<- op, o op, now time.Duration) bool {
 	o.sampled = o.kind == opChangeGroup || now >= p.nextSample && o.kind != opLeave
 	o.member.busy.Store(true)

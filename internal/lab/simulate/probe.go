@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// probeInterval is the polling interval of a probe, and so the resolution of lags.
+	// probeInterval is the interval at which a probe polls the database. It limits the
+	// precision of the measured lags.
 	probeInterval = 20 * time.Millisecond
 	// maxAwaited bounds the writes that a probe waits for at the same time.
 	maxAwaited = 256
@@ -44,7 +45,7 @@ type probe struct {
 	mu      sync.Mutex
 	awaited map[agent.ID]sample
 	lags    []time.Duration
-	late    int // writes that didn't appear within patience
+	late    int // number of writes that didn't appear before the timeout (patience)
 }
 
 type sample struct {

@@ -59,7 +59,7 @@ func (s *Simulation) register(ctx context.Context) ([]agent.ID, error) {
 }
 
 // registerKeys returns a key for every agent, creating the missing ones. If the
-// master's home is known, it also writes them to client.keys.
+// master's directory is known, it also writes them to client.keys.
 func (s *Simulation) registerKeys(ctx context.Context) (map[agent.ID]agent.Secret, error) {
 	highest := agent.ID(0)
 	keys := &keyFile{ours: map[agent.ID]agent.Secret{}}
@@ -86,7 +86,7 @@ func (s *Simulation) registerKeys(ctx context.Context) (map[agent.ID]agent.Secre
 }
 
 // homeKeys adds the missing keys to the master's client.keys and returns all simulated
-// keys. New ids are higher than above.
+// keys. New ids are higher than the parameter "above".
 func (s *Simulation) homeKeys(ctx context.Context, above agent.ID) (map[agent.ID]agent.Secret, error) {
 	guard, err := lockKeys(ctx, s.nodes[0].home, s.root)
 	if err != nil {
@@ -122,8 +122,8 @@ func ourAgents(ctx context.Context, n *node) (map[agent.ID]agent.Secret, error) 
 	return found, err
 }
 
-// walk calls each for every simulated agent in a node's database. each returns the id
-// of its row.
+// walk calls the callback "each" for every simulated agent in a node's database. The
+// callback must return the row's id, which is used for paging.
 func walk[R any](ctx context.Context, n *node, columns string, each func(R) (id int64)) error {
 	c, err := dial(ctx, n)
 	if err != nil {
@@ -166,8 +166,8 @@ func (s *Simulation) insertAgents(ctx context.Context, n *node, ids []agent.ID, 
 	})
 }
 
-// parallel calls do for 0 to count-1, spread over several connections to a node. It
-// reports progress under the label what.
+// parallel calls do for every index from 0 to count-1, spread over several connections
+// to a node. It reports progress, using "what" as the label.
 func (s *Simulation) parallel(ctx context.Context, n *node, what string, count int, do func(ctx context.Context, c *client, i int) error) error {
 	if count == 0 {
 		return nil
@@ -196,8 +196,8 @@ func (s *Simulation) parallel(ctx context.Context, n *node, what string, count i
 	return g.Wait()
 }
 
-// await polls a node until a counting statement returns want, for at most
-// Options.Setup.
+// await polls a node until statement, an SQL count query, returns want. It gives up
+// after Options.Setup.
 func (s *Simulation) await(ctx context.Context, n *node, what string, want int, statement string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Setup)
 	defer cancel()
@@ -266,12 +266,13 @@ func insertGroups(ctx context.Context, n *node, names []string) error {
 		err = c.do(ctx, "global insert-agent-group "+name)
 		if _, ok := errors.AsType[*wdb.RefusedError](err); err != nil && !ok {
 			return err
-		} // A refusal means that the node has inserted the group itself; makeGroups verifies that.
+		} // Ignore a refusal: the node has inserted the group itself, which makeGroups verifies.
 	}
 	return nil
 }
 
-// openRoot opens the master's home. It returns nil if the home is unknown.
+// openRoot opens the master's directory. It returns nil if only the master's socket is
+// known.
 func openRoot(n node) (confine.Dir, error) {
 	if n.home == "" {
 		return nil, nil

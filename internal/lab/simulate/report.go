@@ -14,10 +14,10 @@ type Report struct {
 	Agents    int      `json:"agents"`
 	Groups    int      `json:"groups"`
 
-	RegisterSeconds float64 `json:"register_s"` // until every node had all agents and groups
+	RegisterSeconds float64 `json:"register_s"` // time until every node had all agents and groups
 	GroupsSeconds   float64 `json:"assign_s"`   // time to assign all groups on the master
 	RunSeconds      float64 `json:"run_s"`
-	SettleSeconds   float64 `json:"settle_s"` // from the last write until all nodes agreed
+	SettleSeconds   float64 `json:"settle_s"` // time from the last write until all nodes agreed
 
 	Asked      float64 `json:"asked_per_s"`    // requested keep-alives per second
 	Achieved   float64 `json:"achieved_per_s"` // acknowledged keep-alives per second
@@ -32,8 +32,8 @@ type Report struct {
 	Refused  int64          `json:"refused"` // writes that a database answered with "err"
 	Refusals map[string]int `json:"refusals,omitempty"`
 
-	StateLag Lag `json:"state_lag_ms"` // from a write on a worker until the master shows it
-	GroupLag Lag `json:"group_lag_ms"` // from a group assignment on the master until a worker shows it
+	StateLag Lag `json:"state_lag_ms"` // time from a write on a worker until the master shows it
+	GroupLag Lag `json:"group_lag_ms"` // time from a group assignment on the master until a worker shows it
 
 	Compared bool     `json:"compared"`
 	Wrong    int      `json:"wrong"` // rows that still differed from the written state at the end
@@ -61,7 +61,7 @@ type Status struct {
 	Returned int64
 	Groups   int64 // number of group changes
 	Refused  int64
-	Awaited  int // sampled writes that haven't appeared yet
+	Awaited  int // sampled writes that haven't reached the other node yet
 	StateLag Lag
 	GroupLag Lag
 }

@@ -273,7 +273,8 @@ func TestNew_Refused(t *testing.T) {
 	}
 }
 
-// The single-step methods connect the agents, move one and change the group of another.
+// The methods that the demo uses one at a time work: connecting the agents, moving one,
+// and changing the group of another.
 func TestSimulation_SingleSteps(t *testing.T) {
 	master, w1, w2 := serve(t, "m", true), serve(t, "w1", false), serve(t, "w2", false)
 	exchange(t, master, w1, w2)

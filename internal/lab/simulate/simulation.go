@@ -17,15 +17,16 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// queueLength bounds the operations that wait for one node's writers.
+// queueLength is the maximum number of operations waiting to be written to one node's
+// database.
 const queueLength = 256
 
 // Simulation writes the states of simulated agents into the databases of one cluster.
 // Only Report may be called concurrently with other methods.
 type Simulation struct {
 	o         Options
-	nodes     []node      // the master first
-	root      confine.Dir // the master's home; nil if the master was given by its socket
+	nodes     []node      // all nodes, with the master first
+	root      confine.Dir // the master's directory; nil if only its socket was given
 	reporting []*node     // the nodes that agents report to
 	sync      string      // sync_status to write for the agents
 	members   []member
@@ -113,12 +114,14 @@ func (s *Simulation) Prepare(ctx context.Context) error {
 	return nil
 }
 
-// rng returns a seeded random generator. Each phase passes its own part number.
+// rng returns a random generator seeded from Options.Seed. Each phase of the simulation
+// passes a different value for part, to get its own sequence.
 func (s *Simulation) rng(part uint64) *rand.Rand {
 	return rand.New(rand.NewPCG(s.o.Seed, part)) //nolint:gosec // repeatable, not secret
 }
 
-// startSeqs continues each agent's write sequence numbers from an earlier run.
+// startSeqs reads the write sequence numbers that an earlier run left in the databases,
+// so that this run continues from them.
 func (s *Simulation) startSeqs(ctx context.Context) error {
 	for i := range s.nodes {
 		err := walk(ctx, &s.nodes[i], "id, config_sum", func(r agentRow) int64 {
@@ -168,7 +171,8 @@ func (s *Simulation) assignAll(ctx context.Context) error {
 // earlier, Run continues for one more keep-alive interval; that is not an error.
 func (s *Simulation) Run(ctx context.Context) error {
 	s.o.Step(fmt.Sprintf("Keeping %d agents alive, each every %s", len(s.members), s.o.Keepalive))
-	// Writes in flight outlive ctx; the timer below bounds them.
+	// Let writes in flight finish after ctx ends. The timer below limits how long they
+	// may take.
 	whole, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer cancel(nil)
 	g, working := errgroup.WithContext(whole)
@@ -179,7 +183,7 @@ func (s *Simulation) Run(ctx context.Context) error {
 		p.queues = append(p.queues, queue)
 		s.startWriters(working, g, n, queue, s.o.Connections)
 	}
-	probing, endProbes := context.WithCancel(whole) // not from working, which ends with the writers
+	probing, endProbes := context.WithCancel(whole) // not derived from "working", which ends when the writers do
 	defer endProbes()
 	probes, probing := errgroup.WithContext(probing)
 	s.startProbes(probing, probes)
@@ -199,7 +203,7 @@ func (s *Simulation) Run(ctx context.Context) error {
 	stopTimer.Stop()
 	s.o.Status(s.status(p))
 	if err == nil {
-		_ = poll.UntilTrue(probing, probeInterval, func() bool { return s.awaited() == 0 }) // probes.Wait reports a failure
+		_ = poll.UntilTrue(probing, probeInterval, func() bool { return s.awaited() == 0 }) // ignore the error: probes.Wait returns the cause
 	}
 	endProbes()
 	err = errors.Join(err, probes.Wait())

@@ -19,7 +19,8 @@ import (
 var (
 	// ErrNoAgent is returned for an id that isn't one of the simulated agents.
 	ErrNoAgent = errors.New("no such simulated agent")
-	// ErrNoNode is returned for a node name that agents can't report to.
+	// ErrNoNode is returned for a name that isn't one of the nodes to which the agents
+	// report.
 	ErrNoNode = errors.New("no such node for agents")
 )
 
@@ -34,7 +35,7 @@ func (s *Simulation) Agents(node string) []agent.ID {
 	return ids
 }
 
-// Connect writes the first report of every agent to its node.
+// Connect writes every agent's first keep-alive to the database of its node.
 func (s *Simulation) Connect(ctx context.Context) error {
 	return s.forEachAgent(ctx, "Agents that report to ", func(ctx context.Context, c *client, m *member) error {
 		m.state = active
@@ -52,8 +53,8 @@ func (s *Simulation) Beat(ctx context.Context) error {
 	})
 }
 
-// forEachAgent calls do for every agent, in parallel, with a connection to the agent's
-// node.
+// forEachAgent calls do for every agent, in parallel, with a connection to the database
+// of the agent's node.
 func (s *Simulation) forEachAgent(ctx context.Context, what string, do func(context.Context, *client, *member) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for at, n := range s.reporting {
@@ -73,9 +74,9 @@ func (s *Simulation) forEachAgent(ctx context.Context, what string, do func(cont
 }
 
 // Move makes an agent report to another node and returns how long the master takes to
-// notice. It first waits for the next full second. Keep-alive times are whole seconds,
-// and if two nodes report the same time, the master believes whichever report arrives
-// last (docs/protocol/agent-sync.md#stale-reports).
+// notice. It first waits for the next full second, because keep-alive times are whole
+// seconds: if two nodes report the same time, the master believes whichever report
+// arrives last (docs/protocol/agent-sync.md#stale-reports).
 func (s *Simulation) Move(ctx context.Context, id agent.ID, to string) (took time.Duration, err error) {
 	m := s.find(id)
 	if m == nil {
@@ -145,7 +146,8 @@ func (s *Simulation) Regroup(ctx context.Context, id agent.ID, group int, arrive
 	return err
 }
 
-// awaitRow waits until wanted accepts the agent's row in a node's database.
+// awaitRow waits until the function wanted returns true for the agent's row in a node's
+// database.
 func awaitRow(ctx context.Context, n *node, id agent.ID, wanted func(agentRow) bool) error {
 	c, err := dial(ctx, n)
 	if err != nil {

@@ -29,7 +29,7 @@ type op struct {
 	sampled bool
 }
 
-// maxRefusals bounds the distinct refusal texts that are counted.
+// maxRefusals is the maximum number of distinct database error texts that are counted.
 const maxRefusals = 20
 
 // tally holds the writers' counters.
@@ -54,8 +54,8 @@ func (t *tally) refuse(err error) {
 	}
 }
 
-// write applies operations over one connection until ops is closed. It counts refusals
-// and stops at any other error.
+// write applies operations over one connection until ops is closed. If the database
+// refuses an operation, it counts that and continues. Any other error stops it.
 func (s *Simulation) write(ctx context.Context, n *node, ops <-chan op) error {
 	c, err := dial(ctx, n)
 	if err != nil {
@@ -80,8 +80,8 @@ func (s *Simulation) write(ctx context.Context, n *node, ops <-chan op) error {
 	return nil
 }
 
-// apply writes an operation to the database. If the operation is sampled, it also hands
-// it to the probes.
+// apply writes an operation to the database. If o.sampled is set, it also starts
+// measuring how long the write takes to reach the other nodes.
 func (s *Simulation) apply(ctx context.Context, c *client, o op, began time.Time) error {
 	m := o.member
 	var err error
@@ -136,7 +136,8 @@ func (s *Simulation) assign(ctx context.Context, c *client, m *member) error {
 	return c.do(ctx, command)
 }
 
-// watch makes the probes wait for a sampled write on the nodes that it must reach.
+// watch starts measuring the replication lag of a write, by adding it to the [probe] of
+// each node that it must reach.
 func (s *Simulation) watch(o op, began time.Time) {
 	m := o.member
 	if o.kind == opChangeGroup {

@@ -1,4 +1,5 @@
-// Package stats turns the measurements of the lab tools into figures.
+// Package stats computes quantiles and converts units for the measurements of the lab
+// tools.
 package stats
 
 import (
