@@ -1,7 +1,9 @@
-// Package arch enforces the project's structural rules as a test: which package may
-// import which (folders.txt), which package may use a third-party library
-// (libraries.txt), package comments and names, size limits for files and functions, and
-// a ban on init functions and on sleeping in tests.
+// Package arch enforces the project's structural rules as a test. It checks:
+//   - which package may import which (folders.txt);
+//   - which package may use a third-party library (libraries.txt);
+//   - package comments and names;
+//   - size limits for files and functions;
+//   - that there are no init functions and that tests don't sleep.
 package arch
 
 import (
@@ -40,8 +42,8 @@ type project struct {
 	packages []*pkg
 }
 
-// load parses all Go files below root, the directory of the named module. It skips the
-// folders that the go tool ignores.
+// load parses all Go files below root, which is the top directory of the given module.
+// It skips the folders that the go tool ignores.
 func load(root fs.FS, module string) (*project, error) {
 	m := &project{module: module, set: token.NewFileSet()}
 	byDir := make(map[string]*pkg)

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// testFolder holds packages that only test files may import.
+// testFolder is the folder under internal whose packages only tests may import.
 const testFolder = "testkit"
 
 // folderRules is the parsed content of folders.txt.
 type folderRules struct {
 	level      map[string]int       // folder -> its line in folders.txt; lower layers come first
-	exceptions map[[2]string]string // importer, imported -> reason
+	exceptions map[[2]string]string // allowed exceptions: {importing package, imported package} -> reason
 }
 
 func parseFolderRules(text string) (*folderRules, error) {
@@ -79,8 +79,9 @@ func (m *project) checkFolders(p *folderRules) (problems []string) {
 	return problems
 }
 
-// checkImport returns why package name may not import target, or "". inside is false
-// for packages outside internal, which may import everything but test packages.
+// checkImport returns the reason why the package "name" may not import the package
+// "target", or "" if it may. inside says whether the importer is under internal.
+// Packages outside internal may import everything but test packages.
 func (p *folderRules) checkImport(name string, inside bool, target string) string {
 	from, to := folderOf(name), folderOf(target)
 	switch {
@@ -94,7 +95,7 @@ func (p *folderRules) checkImport(name string, inside bool, target string) strin
 	return fmt.Sprintf("but %s may not import %s", from, to)
 }
 
-// checkUnused finds exceptions that no import needs.
+// checkUnused reports the exceptions in folders.txt that no import needs.
 func (m *project) checkUnused(p *folderRules) (problems []string) {
 	used := make(map[[2]string]bool)
 	for _, pack := range m.packages {

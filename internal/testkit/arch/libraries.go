@@ -30,7 +30,7 @@ func parseOwners(text string) (owners, error) {
 	return o, nil
 }
 
-// of returns the owners of the library that an import path belongs to.
+// of returns the packages that may use the library to which an import path belongs.
 func (o owners) of(imported string) []string {
 	for library := imported; library != ""; {
 		if packages := o[library]; packages != nil {

@@ -11,10 +11,11 @@ import (
 // placeholder stands for the varying part of a log line that the manual quotes.
 const placeholder = "…"
 
-// checkLogLines reports the log lines that the Markdown page quotes but the code no
-// longer has. A quotation is a code span in the first column of a table whose first
-// heading is "Line". Each of its fixed parts must occur in one of the literals. A span
-// such as `name=` is a detail of the line, and isn't checked.
+// checkLogLines reports log lines that a Markdown page quotes but that don't exist in
+// the code. It checks the code spans in the first column of each table whose first
+// heading is "Line". The text between placeholders must occur in literals, the string
+// literals of the code. A span that ends in "=", such as `name=`, names a log attribute
+// and isn't checked.
 func checkLogLines(name, text string, literals []string) (problems []string) {
 	code := strings.Join(literals, "\n")
 	inTable, quoted := false, 0
@@ -57,8 +58,9 @@ func stringLiterals(node ast.Node) (literals []string) {
 	return literals
 }
 
-// literalText returns the text of a string literal or a concatenation. Any other
-// operand becomes a newline, which no quotation contains.
+// literalText returns the text of a string literal or of a concatenation. An operand
+// that isn't a literal becomes a newline, so that no quoted log line can match across
+// it.
 func literalText(expr ast.Expr) string {
 	switch e := expr.(type) {
 	case *ast.BasicLit:

@@ -21,7 +21,8 @@ func TestLogLines(t *testing.T) {
 	}
 	var literals []string
 	m.each(func(s *source) {
-		// Tests and lab tools search the log, so their strings prove nothing.
+		// Skip tests and lab tools: they contain log lines only in order to search for
+		// them.
 		if !s.test && !strings.HasPrefix(s.name, "internal/testkit/") && !strings.HasPrefix(s.name, "internal/lab/") {
 			literals = append(literals, stringLiterals(s.tree)...)
 		}

@@ -32,7 +32,7 @@ type link struct {
 // manual holds the Markdown files of a module.
 type manual struct {
 	root  fs.FS
-	pages map[string]*page // by path from the root
+	pages map[string]*page // keyed by path from the root of the module
 }
 
 // loadManual parses the Markdown files below root, except in hidden directories and
@@ -58,7 +58,8 @@ func loadManual(root fs.FS) (*manual, error) {
 	return m, err
 }
 
-// parsePage collects the anchors and relative links of the file name, ignoring code.
+// parsePage collects the heading anchors and relative links of a Markdown file,
+// ignoring code blocks and code spans.
 func parsePage(name, text string) *page {
 	p := &page{anchors: map[string]bool{}}
 	fenced := false
@@ -74,7 +75,7 @@ func parsePage(name, text string) *page {
 		}
 		for _, match := range inlineLink.FindAllStringSubmatch(codeSpan.ReplaceAllString(line, ""), -1) {
 			switch target := match[1]; {
-			case strings.Contains(target, ":"): // a URL
+			case strings.Contains(target, ":"): // a URL, not a relative link: skip it
 			case strings.HasPrefix(target, "#"):
 				p.links = append(p.links, link{i + 1, name + target})
 			default:
@@ -86,7 +87,7 @@ func parsePage(name, text string) *page {
 }
 
 // addAnchor adds the anchor that GitHub gives a heading: lower case, without
-// punctuation, with hyphens for spaces, and numbered if it is taken.
+// punctuation and with hyphens for spaces. A duplicate gets a numeric suffix.
 func (p *page) addAnchor(heading string) {
 	base := strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
 	anchor := base
@@ -121,7 +122,7 @@ func (m *manual) checkLinks() (problems []string) {
 	return problems
 }
 
-// checkIndex reports the pages in dir that the page index doesn't link to.
+// checkIndex reports the pages in dir to which the given index page has no link.
 func (m *manual) checkIndex(index, dir string) (problems []string) {
 	if m.pages[index] == nil {
 		return []string{index + " doesn't exist"}

@@ -104,7 +104,7 @@ func (c *badPeers) send(pieces ...[]byte) net.Conn {
 	c.t.Cleanup(func() { conn.Close() })
 	for _, piece := range pieces {
 		if _, err := conn.Write(piece); err != nil {
-			break // the node has closed it
+			break // the node has closed the connection
 		}
 	}
 	return conn
@@ -156,7 +156,7 @@ func TestLine_MisbehavingPeers(t *testing.T) {
 	event := c.frame(2, c.key.Secret, "1:a:x")
 	c.sendExpectClose("old message", c.frame(1, c.key.Secret, "#!-agent startup "), event, event)
 	c.sendExpectClose("malformed id", []byte("\x02\x00\x00\x00!x"))
-	c.tasks.Wait() // before garbage reaches the log's limit for malformed messages
+	c.tasks.Wait() // finish these first: the garbage below triggers the log's rate limit
 	c.send()       // a peer that sends nothing
 	slow := c.frame(1, c.key.Secret, "#!-agent startup ")
 	c.send(slices.Collect(slices.Chunk(slow[:len(slow)-1], 1))...)
@@ -190,8 +190,9 @@ func TestLine_MisbehavingPeers(t *testing.T) {
 			t.Errorf("the log lacks %q", want)
 		}
 	}
-	// Each of the three floods may log 200 lines at once. After that it may log four a
-	// second: two refusals and two counts of suppressed lines. 100 lines are for start-up.
+	// The loop above causes three kinds of log message. The rate limit lets each kind
+	// log a burst of 200 lines, and then four lines a second: two refusals and two
+	// counts of suppressed lines. Another 100 lines are allowed for start-up.
 	limit := 100 + 3*(200+int(4*time.Since(began).Seconds()))
 	if lines := strings.Count(log, "\n"); lines > limit {
 		t.Errorf("the log has %d lines, want at most %d", lines, limit)

@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 // fastIntervals is a cluster.json with short intervals, so that nodes recover quickly.
 const fastIntervals = `{"intervals": {"worker": {"sync_integrity": 1, "connection_retry": 1}, "master": {"recalculate_integrity": 1}}}`
 
-// newCluster creates the homes of a master and its workers without starting them.
+// newCluster installs a master and its workers without starting them.
 func newCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 	t.Helper()
 	if o.ClusterJSON == "" {
@@ -139,7 +139,7 @@ func differences(t *testing.T, f *fleet.Fleet) string {
 	return ""
 }
 
-// put writes a file atomically below a node's home.
+// put writes a file atomically in a node's directory.
 func put(t *testing.T, n *fleet.Node, path, content string) {
 	t.Helper()
 	if err := save(n.Home, path, []byte(content)); err != nil {
@@ -207,8 +207,8 @@ func checkFileStateDB(t *testing.T, n *fleet.Node) {
 		t.Errorf("%s: cluster.db: %d bytes, %v", n.Name, len(head), err)
 		return
 	}
-	// Take the schema version and application ID from the file's own header, so that
-	// only its integrity is checked.
+	// Open expects a schema version and an application ID. Take both from the file's
+	// own header, so that only the file's integrity is checked.
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{
 		Path: path, ReadOnly: true, Migrations: make([]string, binary.BigEndian.Uint32(head[60:])),
 		AppID: int32(binary.BigEndian.Uint32(head[68:])),

@@ -24,8 +24,8 @@ import (
 )
 
 const (
-	reporters   = 5  // concurrent writing connections
-	newPerRound = 2  // new agents per reporter and round
+	reporters   = 5  // number of concurrent connections that write to the database
+	newPerRound = 2  // new agents that each connection inserts between two kills
 	queryBatch  = 60 // agents per SELECT statement
 )
 
@@ -36,12 +36,12 @@ type dbRow struct {
 	Added  int64   `json:"date_add"`
 	Sum    *string `json:"config_sum"`
 	Status *string `json:"connection_status"`
-	Alive  int64   `json:"last_keepalive"` // in an expected row, a lower bound
+	Alive  int64   `json:"last_keepalive"` // in an expected row, the earliest acceptable time
 	Groups *string `json:"group"`
 }
 
-// mismatch describes the first field in which row differs from the expected w, or
-// returns "".
+// mismatch describes the first field in which row differs from w, the expected row. It
+// returns "" if they match.
 func (w dbRow) mismatch(row dbRow) string {
 	for _, f := range []struct {
 		name      string
@@ -75,10 +75,10 @@ func orNull(text *string) string {
 type reporter struct {
 	*rand.Rand
 	onWorker bool  // don't write groups: only the master sets them
-	fresh    []int // agents to insert before any update
+	fresh    []int // ids of agents to insert before making any update
 	agents   []int
 	answered map[int]dbRow // expected rows, from the writes answered "ok"
-	doubt    *dbRow        // the row of agent inDoubt if the last, unanswered write took effect
+	doubt    *dbRow        // expected row of agent inDoubt, if its unanswered write took effect
 	inDoubt  int
 	touched  map[int]bool // agents written since the last check
 	writes   int
@@ -187,7 +187,8 @@ func writeKeys(t *testing.T, n *fleet.Node, last int) {
 	put(t, n, "etc/client.keys", b.String())
 }
 
-// groupsMissing returns "" once the groups g0 to g3 are in the node's database.
+// groupsMissing returns "" if the groups g0 to g3 are in the node's database, and
+// otherwise describes the problem.
 func groupsMissing(t *testing.T, n *fleet.Node) string {
 	t.Helper()
 	conn, err := dialDatabase(within(t, time.Minute), n.Home)
@@ -279,8 +280,8 @@ func tryCheckRows(t *testing.T, n *fleet.Node, clients []*reporter, all bool) er
 	return nil
 }
 
-// burst runs all reporters and kills the node after the given number of acknowledged
-// writes.
+// burst lets all clients write concurrently and kills the node after the given number
+// of acknowledged writes.
 func burst(t *testing.T, n *fleet.Node, clients []*reporter, answers int64) (answered int64) {
 	t.Helper()
 	var count atomic.Int64
@@ -297,7 +298,7 @@ func burst(t *testing.T, n *fleet.Node, clients []*reporter, answers int64) (ans
 	}
 	select {
 	case <-enough:
-	case <-ctx.Done(): // g.Wait returns the cause
+	case <-ctx.Done(): // a writer failed or timed out; g.Wait returns the error
 	}
 	if err := n.Kill(); err != nil {
 		t.Error(err)
@@ -308,8 +309,9 @@ func burst(t *testing.T, n *fleet.Node, clients []*reporter, answers int64) (ans
 	return count.Load()
 }
 
-// externalListener disables a node's agent listener, so that the reporters can play its
-// part. The real listener would mark all agents as disconnected when it starts.
+// externalListener disables a node's agent listener, so that the test can write the
+// agents' states itself. The real listener would mark all agents as disconnected when
+// it starts.
 func externalListener(n *fleet.Node) error {
 	path := filepath.Join(n.Home, config.SettingsPath)
 	content, err := os.ReadFile(path)
@@ -355,8 +357,8 @@ func TestDatabase_KilledInWriteBursts(t *testing.T) {
 	last, doubts, total := 0, 0, int64(0)
 	for i := range kills {
 		for _, r := range clients {
-			// The node may already have created a row from the agent's key before a
-			// crash; inserting it again is fine.
+			// Choose new agents to insert. The node may already have created their rows
+			// from client.keys; inserting them again is fine.
 			r.fresh = r.fresh[:0]
 			for range newPerRound {
 				last++

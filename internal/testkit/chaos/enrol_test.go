@@ -92,7 +92,8 @@ func (e *enrolTest) attempt(ctx context.Context, r keyhistory.Registration) *key
 	return e.remember(e.h.Enrol(ctx, enrolAddress(n), r))
 }
 
-// remember records a successful registration as a candidate for removal, and returns r.
+// remember adds a successful registration to the agents that the test may later remove.
+// It returns r.
 func (e *enrolTest) remember(r *keyhistory.Registration) *keyhistory.Registration {
 	if r.Outcome == keyhistory.Done {
 		e.mu.Lock()
@@ -102,8 +103,8 @@ func (e *enrolTest) remember(r *keyhistory.Registration) *keyhistory.Registratio
 	return r
 }
 
-// next returns a new registration. Most have a unique name; some share a name or an
-// address with other agents, and then own is false.
+// next returns a new registration. Most have a unique name, and own is true. Some share
+// a name or an address with other agents, and own is false.
 func (e *enrolTest) next() (r keyhistory.Registration, own bool) {
 	kind := e.randomBelow(10)
 	shared, address := e.randomBelow(40), e.randomBelow(40)
@@ -121,7 +122,7 @@ func (e *enrolTest) next() (r keyhistory.Registration, own bool) {
 	return r, own
 }
 
-// agents enrols agents one after another until the function until returns true. It
+// agents enrols agents one after another until the callback "until" returns true. It
 // retries requests that get no answer, and fails the test if an agent with a unique
 // name is refused.
 func (e *enrolTest) agents(ctx context.Context, until func() bool) {

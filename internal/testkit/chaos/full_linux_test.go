@@ -37,7 +37,8 @@ func grow(t *testing.T, dir string, kib int) {
 }
 
 // clusterWithSmallDisk creates a master and a worker, and mounts a small file system on
-// directory sub of the named node. If sub is ".", it holds the whole home.
+// the subdirectory sub of the named node. If sub is ".", the node's whole directory is
+// on that file system.
 func clusterWithSmallDisk(t *testing.T, name, sub string, kib int) (f *fleet.Fleet, n *fleet.Node, dir string) {
 	t.Helper()
 	top := shortdir.New(t)
@@ -70,14 +71,15 @@ func randomBytes(t *testing.T, size int) []byte {
 	return b
 }
 
-// A worker with a full disk loses nothing: its files stay intact, the log and the file
-// states report the cause, and it recovers when space is available again.
+// A worker with a full disk loses nothing. Its files stay intact, the cause appears in
+// the log and in the recorded file sync states, and the worker recovers when space is
+// available again.
 func TestFull_DiskOfTheWorker(t *testing.T) {
 	for _, tc := range []struct {
 		name, sub string
 		kib       int
 		ownLog    bool // the worker can still write its log
-		states    bool // the worker can still write its file states
+		states    bool // the worker can still record the sync state of its files
 	}{
 		{"whole home", ".", 2048, false, false},
 		{"package directory", "queue/cluster", 512, true, false},
@@ -126,7 +128,7 @@ func fullDisk(t *testing.T, f *fleet.Fleet, dir string, ownLog, states bool) {
 			t.Errorf("lost: %v", err)
 		}
 	}
-	pause(t, 2*time.Second) // let a few synchronisation rounds fail
+	pause(t, 2*time.Second) // let a few synchronisation attempts fail
 	grow(t, dir, 64<<10)
 	waitEqual(t, f, 30*time.Second)
 	eventually(t, 10*time.Second, func() string {
@@ -138,8 +140,8 @@ func fullDisk(t *testing.T, f *fleet.Fleet, dir string, ownLog, states bool) {
 	verify(t, f)
 }
 
-// failedRow returns the failed state that the node at has recorded for a file on node,
-// or a zero row.
+// failedRow looks in the database of the node "at" for a failed sync of the given file
+// on the given node. It returns a zero row if there is none.
 func failedRow(t *testing.T, at *fleet.Node, node, file string) filestate.Row {
 	t.Helper()
 	rows, err := filestate.Query(t.Context(), filepath.Join(at.Home, "queue/db/cluster.db"),

@@ -27,7 +27,8 @@ const (
 	canWriteLine    = "The agent database can be written again."
 )
 
-// fill uses up all free space on a file system. The test frees space by growing it.
+// fill uses up all free space on a file system. To free space again, the test enlarges
+// the file system.
 func fill(t *testing.T, dir string) {
 	t.Helper()
 	f, err := os.OpenFile(filepath.Join(dir, "ballast"), os.O_WRONLY|os.O_CREATE, 0o600)
@@ -50,8 +51,9 @@ func ignore(err, what error) error {
 	return err
 }
 
-// writeUntil writes to a node's database until the given numbers of writes have been
-// acknowledged and refused for lack of space. A refusal beyond that number is an error.
+// writeUntil writes to a node's database until "answers" writes have been acknowledged
+// and "refusals" writes have been refused for lack of space. Any further refusal is an
+// error.
 func (r *reporter) writeUntil(ctx context.Context, home string, answers, refusals int) error {
 	conn, err := dialDatabase(ctx, home)
 	if err != nil {
@@ -134,7 +136,7 @@ type fullNode struct {
 	*fleet.Fleet
 	node    *fleet.Node
 	dir     string
-	all     bool // the small disk holds the whole home, not only the databases
+	all     bool // the small disk holds the node's whole directory, not only its databases
 	clients []*reporter
 	pid     int
 	old     string // client.keys before the disk was full
@@ -164,7 +166,7 @@ func (f *fullNode) begin(t *testing.T) {
 			if f.onWorker() {
 				r.agents = append(r.agents, id)
 			} else {
-				r.fresh = append(r.fresh, id) // inserted by the reporter; the key exists already
+				r.fresh = append(r.fresh, id) // the client inserts the row; the key is already in client.keys
 			}
 		}
 		f.clients = append(f.clients, r)
@@ -225,7 +227,8 @@ func (f *fullNode) runFull(t *testing.T) {
 		}
 	}
 	checkWhole(t, worker)
-	// A small write may succeed in between, so both messages can repeat.
+	// A small write may succeed even on the full disk, so the "cannot be written" and
+	// "can be written again" messages may alternate.
 	text := fullLog(f.node)
 	if times, ends := strings.Count(text, cannotWriteLine), strings.Count(text, canWriteLine); times < 1 || times > ends+1 {
 		t.Errorf("the log has %d times %q and %d times %q:\n%s", times, cannotWriteLine, ends, canWriteLine, text)
@@ -293,14 +296,14 @@ func (f *fullNode) heal(t *testing.T) {
 	if err := f.node.Start(); err != nil {
 		t.Fatal(err)
 	}
-	checkRows(t, f.node, f.clients, true) // after a restart, too
+	checkRows(t, f.node, f.clients, true) // the rows must also survive a restart
 	if err := f.node.Stop(within(t, 10*time.Second)); err != nil {
 		t.Error(err)
 	}
 }
 
-// reportsMissing describes an agent whose data hasn't reached the master, or returns
-// "".
+// reportsMissing describes the first agent whose data hasn't reached the master. It
+// returns "" if all data has arrived.
 func (f *fullNode) reportsMissing(t *testing.T) string {
 	t.Helper()
 	conn, err := dialDatabase(within(t, time.Minute), f.Master().Home)
@@ -311,7 +314,7 @@ func (f *fullNode) reportsMissing(t *testing.T) string {
 	for _, r := range f.clients {
 		rows := mustQueryRows(t, conn, r.agents)
 		for id, want := range r.answered {
-			want.Alive = 0 // keep-alive times may lag
+			want.Alive = 0 // don't compare keep-alive times, which may lag
 			if why := want.mismatch(rows[id]); why != "" {
 				return fmt.Sprintf("agent %d at the master: %s", id, why)
 			}

@@ -50,8 +50,8 @@ func (w *writer) write(ctx context.Context) <-chan error {
 	return ended
 }
 
-// transferPhase reports whether a node has a package in queue/cluster, and whether it
-// has started to unpack it.
+// transferPhase reports whether a node has a zip archive of synchronised files in
+// queue/cluster, and whether it has started to unpack it.
 func transferPhase(n *fleet.Node) (receiving, applying bool) {
 	for _, pattern := range []string{"*.zip", "*dir"} {
 		found, err := filepath.Glob(filepath.Join(n.Home, "queue/cluster/*", pattern))
@@ -62,7 +62,8 @@ func transferPhase(n *fleet.Node) (receiving, applying bool) {
 	return receiving, applying
 }
 
-// killer kills nodes and counts the phases in which it hit them.
+// killer kills nodes and counts how many kills hit start-up, a file transfer or the
+// unpacking of files.
 type killer struct {
 	*rand.Rand
 	until                      time.Time // target time for the last kill
@@ -70,9 +71,9 @@ type killer struct {
 	receiving, applying, early int
 }
 
-// wait chooses the moment of the next kill. Half of the time it sleeps for a random
-// duration, which may end during start-up. Otherwise it waits until the node is
-// receiving or unpacking a package.
+// wait blocks until the moment of the next kill. Half of the time it sleeps for a
+// random duration, which may end while the node is still starting. Otherwise it waits
+// until the node is receiving or unpacking synchronised files.
 func (k *killer) wait(t *testing.T, n *fleet.Node) {
 	t.Helper()
 	longest := min(max(2*time.Until(k.until)/time.Duration(k.left), 50*time.Millisecond), time.Second)

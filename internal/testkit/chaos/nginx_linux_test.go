@@ -217,8 +217,8 @@ func TestEnrolment_KnownAtOnce(t *testing.T) {
 		})
 		late += count(looks > 1)
 	}
-	// A key may be missing briefly if an older client.keys has just arrived from the
-	// master.
+	// Tolerate a few late keys: a key is missing briefly if an older client.keys from
+	// the master has just overwritten it.
 	if late > 10 {
 		t.Errorf("%d of 100 keys were not known at once", late)
 	}

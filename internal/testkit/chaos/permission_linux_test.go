@@ -58,12 +58,14 @@ func copyProgram(to string) error {
 	return f.Close()
 }
 
-// If a node can't read or write a file or directory, the workers lose nothing, the file
-// state gives the reason, and synchronisation resumes once access is restored.
+// If a node can't read or write a file or directory, the workers lose no files, the
+// recorded sync state gives the reason, and synchronisation resumes once access is
+// restored.
 func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 	uid, gid, _ := home.Identity()
 	f := startCluster(t, fleet.Options{Workers: 1, Program: asAccount(t), Prepare: func(n *fleet.Node) error {
-		// The account must be able to enter the temporary directory that holds the homes.
+		// The wazuh account must be able to enter the temporary directory that holds
+		// the nodes.
 		if err := os.Chmod(filepath.Dir(n.Home), 0o755); err != nil {
 			return err
 		}
@@ -121,8 +123,8 @@ func chmod(t *testing.T, n *fleet.Node, path string, mode os.FileMode) {
 	}
 }
 
-// waitFailed waits until the node at records a file on node as failed with the given
-// reason.
+// waitFailed waits until the database of the node "at" records that the file failed to
+// sync on the given node, for the given reason.
 func waitFailed(t *testing.T, at *fleet.Node, node, file, why string) {
 	t.Helper()
 	eventually(t, 15*time.Second, func() string {

@@ -125,10 +125,10 @@ func (p *proxy) cut(closed bool) {
 	p.closed = closed
 	for c := range p.conns {
 		if tcp, ok := c.(*net.TCPConn); ok {
-			_ = tcp.SetLinger(0) // reset, so that data in flight is lost
+			_ = tcp.SetLinger(0) // close with a TCP reset, so that data in flight is lost
 		}
 		if err := c.Close(); err != nil && !errors.Is(err, net.ErrClosed) && !errors.Is(err, io.EOF) {
-			continue // the connection is being dropped anyway
+			continue // ignore the error: the connection is being dropped anyway
 		}
 	}
 	clear(p.conns)

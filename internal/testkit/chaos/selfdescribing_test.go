@@ -17,7 +17,8 @@ import (
 	"testudo/internal/lab/fleet"
 )
 
-// chaosDirs are the directories in which a writer creates files, relative to the home.
+// chaosDirs are the directories in which a [writer] creates files, relative to the
+// node's directory.
 var chaosDirs = []string{"etc/rules", "etc/decoders", "etc/lists", "etc/shared/one", "etc/shared/two/below"}
 
 // magic is the prefix of the name and of the content of each file that a writer
@@ -51,8 +52,8 @@ func torn(path string, content []byte) string {
 	return ""
 }
 
-// checkWhole fails the test for each partly written file in a node's home, and returns
-// the number of files checked. The node may be running.
+// checkWhole fails the test for each partly written file on a node, and returns the
+// number of files checked. The node may be running.
 func checkWhole(t *testing.T, n *fleet.Node) (seen int) {
 	t.Helper()
 	for _, dir := range chaosDirs {
@@ -123,8 +124,8 @@ func (w *writer) step() error {
 	return nil
 }
 
-// remove deletes a file and announces the removal, so that the master doesn't hold it
-// back as an accidental loss.
+// remove deletes a file and tells the master that the deletion is intended. Otherwise
+// the master might take it for an accident and not pass it on to the workers.
 func (w *writer) remove(path string) error {
 	home, err := os.OpenRoot(w.home)
 	if err != nil {

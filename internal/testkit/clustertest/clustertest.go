@@ -44,9 +44,9 @@ type Cluster struct {
 	Faults  *faultnet.Control // injects faults into the workers' connections
 	Config  *config.Config    // shared by all nodes; change it before starting them
 	Plain   bool              // workers use only Wazuh 4.7.5's protocol, without extensions
-	Package bundle.Limits     // limits on the packages that workers accept; set before StartWorker
-	Checker integrity.Checker // content checker of all nodes; nil disables the checks
-	Rescue  bool              // workers archive files before deleting them
+	Package bundle.Limits     // limits on the file archives that workers accept; set before StartWorker
+	Checker integrity.Checker // validates synchronised files on all nodes; nil disables validation
+	Rescue  bool              // workers keep a backup of files before deleting them
 
 	key   *wire.Key
 	nodes map[string]*Node
@@ -66,7 +66,8 @@ func New(t *testing.T) *Cluster {
 	}
 }
 
-// Node is a master or worker. Its home is kept when it stops, so it can be restarted.
+// Node is a master or worker. Its directory is kept when it stops, so it can be
+// restarted.
 type Node struct {
 	Name   string
 	Alias  string // node name to announce instead of Name, if not empty
@@ -84,7 +85,7 @@ type Node struct {
 	close   []func()
 }
 
-// Node returns the named node, creating it with an empty home if necessary.
+// Node returns the named node, creating it with no files if it doesn't exist.
 func (c *Cluster) Node(name string) *Node {
 	c.T.Helper()
 	if n := c.nodes[name]; n != nil {
@@ -215,7 +216,7 @@ func (c *Cluster) Stop() {
 	}
 }
 
-// Write saves a file in a node's home.
+// Write saves a file at a path relative to the node's directory.
 func (n *Node) Write(path, content string) {
 	n.cluster.T.Helper()
 	full := filepath.Join(n.Home, path)
@@ -227,7 +228,7 @@ func (n *Node) Write(path, content string) {
 	}
 }
 
-// Remove deletes a file or directory of a node's home.
+// Remove deletes a file or directory at a path relative to the node's directory.
 func (n *Node) Remove(path string) {
 	n.cluster.T.Helper()
 	if err := os.RemoveAll(filepath.Join(n.Home, path)); err != nil {

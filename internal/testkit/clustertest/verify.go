@@ -22,7 +22,8 @@ import (
 // test after limit.
 func (c *Cluster) WaitEqual(limit time.Duration) {
 	c.T.Helper()
-	// Poll less often than Wait: fake time is free, but hashing the trees isn't.
+	// Poll less often than Wait does: waiting on the fake clock costs nothing, but each
+	// poll hashes all files.
 	c.poll(limit, 500*time.Millisecond, func() string {
 		want := c.manifest(MasterName)
 		for name := range c.nodes {
@@ -86,9 +87,9 @@ func describe(d manifest.Difference) string {
 	return strings.Join(parts, ", ")
 }
 
-// Verify stops the cluster and checks that all homes are equal, no temporary file is
-// left and every error in the logs matches an expected pattern. Connection errors
-// during shutdown are ignored.
+// Verify stops the cluster and checks that all nodes have the same files, that no
+// temporary file is left, and that every error in the logs matches an expected pattern.
+// Connection errors during shutdown are ignored.
 func (c *Cluster) Verify(expected ...string) {
 	c.T.Helper()
 	for _, n := range c.nodes {
@@ -263,7 +264,8 @@ func (s *States) SetNode(n filestate.NodeState) {
 	s.nodes[n.Node] = n
 }
 
-// SetHeld records the change that the master is holding back; nil clears it.
+// SetHeld records a suspiciously large deletion that the master won't distribute until
+// it is approved; nil clears it.
 func (s *States) SetHeld(_ context.Context, held *filestate.Held) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -274,7 +276,7 @@ func (s *States) SetHeld(_ context.Context, held *filestate.Held) error {
 // Epoch implements integrity.States.
 func (s *States) Epoch() uint64 { return 0 }
 
-// Held returns the change that is being held back, or nil.
+// Held returns the deletion that awaits approval, or nil.
 func (s *States) Held() *filestate.Held {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -295,7 +297,8 @@ func (s *States) NodeState(node string) filestate.NodeState {
 	return s.nodes[node]
 }
 
-// AcceptShrink approves a held-back change, like "testudo files --accept-shrink".
+// AcceptShrink approves the deletion that awaits approval, like "testudo files
+// --accept-shrink".
 func (s *States) AcceptShrink() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -26,7 +26,7 @@ type Conn struct {
 	dead      bool    // the connection is half-open
 	finished  bool    // Close was called
 	deadlines [2]time.Time
-	moved     wakeup.Broadcast // notified when a deadline or dead changes
+	moved     wakeup.Broadcast // notified when a deadline or the field "dead" changes
 }
 
 // flow is the state of one direction.
@@ -209,7 +209,8 @@ func (c *Conn) writeSome(p []byte) (int, error) {
 	return n, err
 }
 
-// swallow discards p and reports success, unless the write deadline has passed.
+// swallow implements Write on a half-open connection: it discards p and reports
+// success, unless the write deadline has passed.
 func (c *Conn) swallow(p []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -232,8 +233,9 @@ func (c *Conn) waitHalfOpen(d Direction) error {
 	}
 }
 
-// waitOnce blocks until time at (forever if zero), until Close, or until moved is
-// signalled. In the last case over is false.
+// waitOnce blocks until the deadline "at" passes (never, if it is zero), the connection
+// is closed, or the channel "moved" is signalled. The result "over" is false only in
+// the last case.
 func (c *Conn) waitOnce(at time.Time, moved <-chan struct{}) (err error, over bool) {
 	var timeout <-chan time.Time
 	if !at.IsZero() {

@@ -18,7 +18,7 @@ type Control struct {
 	mu          sync.Mutex
 	script      func(n int) []Fault
 	made        int
-	conns       []*Conn // open connections, and closed ones that are half-open
+	conns       []*Conn // open connections, plus half-open ones that were closed at this end
 	refuses     bool
 	partitioned bool
 }
@@ -34,8 +34,8 @@ func (c *Control) Script(faults func(n int) []Fault) {
 	c.script = faults
 }
 
-// Refuse makes dials fail with ECONNREFUSED and resets accepted connections at once,
-// until it is called with false.
+// Refuse(true) makes dials fail with ECONNREFUSED and resets accepted connections at
+// once. Refuse(false) ends that.
 func (c *Control) Refuse(on bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -156,7 +156,7 @@ func (l *listener) Accept() (net.Conn, error) {
 // abort closes a connection with a reset, if the connection supports SetLinger.
 func abort(conn net.Conn) {
 	if l, ok := conn.(interface{ SetLinger(seconds int) error }); ok {
-		_ = l.SetLinger(0) // on failure the close is merely orderly
+		_ = l.SetLinger(0) // if this fails, the connection closes normally instead
 	}
 	_ = conn.Close()
 }

@@ -1,6 +1,7 @@
 // Package filelimit lets a test make writes fail half-way, as on a full disk, by
-// lowering RLIMIT_FSIZE. The limit applies to the whole process, including the log
-// that the go tool reads to cache results, so the test runs in a child process.
+// lowering RLIMIT_FSIZE. The test runs in a child process, because the limit applies to
+// the whole process and would also break the log file that "go test" uses to cache
+// results.
 package filelimit
 
 import (
@@ -18,8 +19,8 @@ const childVariable = "TESTUDO_FILELIMIT_TEST"
 // Limit runs f while no file can grow beyond size bytes.
 type Limit func(size int64, f func())
 
-// Run runs body in a child process and fails t if it fails there. The child runs
-// the test function again, so Run must be all that a top-level test does.
+// Run runs body in a child process and fails t if body fails. The child runs the whole
+// test function again, so call Run from a top-level test that does nothing else.
 func Run(t *testing.T, body func(limit Limit)) {
 	t.Helper()
 	if os.Getenv(childVariable) == t.Name() {

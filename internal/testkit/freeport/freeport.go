@@ -1,5 +1,5 @@
-// Package freeport reserves TCP ports for tests that must name a port before they
-// listen on it.
+// Package freeport reserves TCP ports for tests that must know a port number before
+// they listen on it.
 package freeport
 
 import (
@@ -10,11 +10,12 @@ import (
 	"testing"
 )
 
-// The port range is below the ranges used by the kernel and by lab/fleet.
+// The ports come from a range below both the kernel's ephemeral ports and the ports
+// that lab/fleet uses.
 const lowest, count = 5000, 4500
 
-// Reserve returns a free loopback port. No test, in any process, gets the same one
-// until release is called.
+// Reserve returns a free loopback port. Until release is called, no other test gets the
+// same port, even in another process.
 func Reserve() (port int, release func(), err error) {
 	for range count {
 		port := lowest + rand.IntN(count) //nolint:gosec // a port is no secret

@@ -20,7 +20,8 @@ func TestAgents(t *testing.T) {
 		theirsUnderOurs, oursUnderTheirs, mixedUnder(ours), mixedUnder(theirs))
 }
 
-// Agent data and groups are also synchronised when they need many chunks.
+// Agent data and groups are also synchronised when there is so much data that it is
+// sent in many chunks.
 func TestAgents_Many(t *testing.T) {
 	each(t, func(t *testing.T, p plan) { testAgents(t, p, 5000) }, theirsUnderOurs, oursUnderTheirs,
 		theirsOverOurs,

@@ -21,8 +21,8 @@ type agentSet struct {
 func groupNames() []string { return []string{"default", "web", "db_1", "Paris.2"} }
 
 // newAgentSet writes the keys of count agents and the group directories to the master's
-// home. It spreads the agents over the workers, or puts them on the master if there are
-// none. Call it before the cluster starts.
+// directory. It spreads the agents over the workers, or puts them on the master if
+// there are none. Call it before the cluster starts.
 func newAgentSet(c *cluster, count int) *agentSet {
 	k := &agentSet{c: c, at: map[int]*node{}, groups: map[int][]string{}}
 	var keys strings.Builder
@@ -103,11 +103,12 @@ func text(v any) string {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // the tests pass only encodable values
+	_ = e.Encode(v) // can't fail: the tests pass only encodable values
 	return strings.TrimSpace(b.String())
 }
 
-// report writes each agent's full data to the database of its node.
+// report writes each agent's full data to the database of its node. Each value of round
+// gives different data.
 func (k *agentSet) report(round int, ids []int) {
 	k.c.t.Helper()
 	requests := map[*node][]string{}
@@ -187,7 +188,8 @@ func (k *agentSet) setGroups(n *node, sync string, groups map[int][]string) {
 	}
 }
 
-// someGroups maps each agent to one of six group combinations, depending on turn.
+// someGroups maps each agent to one of six group combinations. A different value of
+// turn shifts every agent to another combination.
 func someGroups(ids []int, turn int) map[int][]string {
 	all := groupNames()
 	combinations := [][]string{all[:1], all[1:2], all[:2], {all[2], all[0]}, all, {all[3], all[1]}}

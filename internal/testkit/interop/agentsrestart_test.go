@@ -41,7 +41,7 @@ func testAgentsKilled(t *testing.T, p plan) {
 		k.report(round, all)
 		c.master.waitFor(before, infoArrives)
 		c.killSoon(n)
-		if w.impl == theirs { // a Wazuh worker doesn't resend rows that it has already read out
+		if w.impl == theirs { // a Wazuh worker doesn't resend rows lost in transit, so mark them again
 			k.stayAlive(all)
 		}
 		k.waitAlike()
@@ -65,8 +65,8 @@ func (c *cluster) killSoon(n *node) {
 	c.restart(n)
 }
 
-// interruptedAgents returns the warnings expected from the agent exchanges after a peer
-// is killed.
+// interruptedAgents returns the warnings that the synchronisation of agent data is
+// expected to log after a peer is killed.
 func interruptedAgents() []explanation {
 	return []explanation{
 		{"our worker", namesDiffering, "after a restart it gets everything, before or instead of what has changed"},

@@ -28,8 +28,8 @@ type plan struct {
 	listens bool   // agents connect to all nodes
 }
 
-// The common combinations of the two implementations. "Under" names the master; "over"
-// names the implementation of the agent database.
+// Common combinations of Testudo ("ours") and Wazuh ("theirs"). "xUnderY" is an x
+// worker with a Y master. "xOverY" is a cluster of x nodes that use Y's agent database.
 var (
 	oursUnderTheirs = plan{master: theirs, workers: []impl{ours}}
 	theirsUnderOurs = plan{master: ours, workers: []impl{theirs}}
@@ -104,15 +104,16 @@ func fastIntervals() map[string]string {
 	}
 }
 
-// newCluster creates the homes of a cluster. The change functions may modify the
-// settings first. The workers start without any synchronised files.
+// newCluster installs the nodes of a cluster without starting them. The optional
+// functions in change may modify the cluster.json settings first. The workers start
+// without any synchronised files.
 func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)) *cluster {
 	t.Helper()
 	executable, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Keep the path short: the nodes' sockets are below it.
+	// Keep the path short, because it is part of the nodes' Unix socket paths.
 	dir, err := os.MkdirTemp(shortdir.Parent(), "interop")
 	if err != nil {
 		t.Fatal(err)
@@ -130,11 +131,11 @@ func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)
 	return c
 }
 
-// addWorker creates the home of a worker without any synchronised files.
+// addWorker installs a worker that has no synchronised files yet.
 func (c *cluster) addWorker(m impl, name string) *node { return c.addWorkerIn(name, m, name) }
 
-// addWorkerIn is like addWorker, but puts the home in dir. It doesn't add the node to
-// c.workers.
+// addWorkerIn is like addWorker, but installs the worker in dir. It doesn't add the
+// node to c.workers.
 func (c *cluster) addWorkerIn(dir string, m impl, name string) *node {
 	c.t.Helper()
 	n := c.add(m, worker, name, dir)
@@ -179,9 +180,9 @@ func (c *cluster) makeOurs(n *node) error {
 	return os.WriteFile(filepath.Join(n.home, "etc/cluster.json"), c.clusterJSON(), 0o640)
 }
 
-// makeExternal creates a Wazuh home for a Testudo node. To use wazuh-db, a master gets
-// a setting, and a worker is started under the name wazuh-clusterd; this tests both
-// methods.
+// makeExternal creates a Wazuh installation for a Testudo node to run in. There are two
+// ways to make the node use wazuh-db, and both are tested: a master gets a setting, and
+// a worker is started under the name wazuh-clusterd.
 func (c *cluster) makeExternal(n *node) error {
 	if err := c.makeTheirs(n); err != nil {
 		return err
@@ -263,8 +264,8 @@ func (c *cluster) startMaster() {
 	c.master.waitFor(before, serving)
 }
 
-// close stops all nodes and removes their homes. If the test failed, it prints the
-// logs.
+// close stops all nodes and removes their directories. If the test failed, it prints
+// the logs.
 func (c *cluster) close() {
 	for _, n := range slices.Backward(c.made) {
 		n.stop()

@@ -16,7 +16,7 @@ import (
 type tables struct {
 	agents map[int]row
 	labels map[int][]string
-	groups map[int][]string // ordered by priority
+	groups map[int][]string // each agent's groups, ordered by priority
 	names  []string         // names of all groups
 	hash   string           // checksum of all group assignments
 }
@@ -72,8 +72,8 @@ func (k *agentSet) waitAlike() {
 	})
 }
 
-// differ describes a difference between the databases, or from the groups that the test
-// assigned. It returns "" if there is none.
+// differ describes a difference between the nodes' databases, or between the master's
+// groups and those that the test assigned. It returns "" if there is none.
 func (k *agentSet) differ() string {
 	if why := k.quickDiffer(); why != "" {
 		return why
@@ -97,7 +97,8 @@ func (k *agentSet) differ() string {
 	return ""
 }
 
-// quickDiffer compares only the group checksums and the number of unsent agents.
+// quickDiffer is a cheap version of differ. It checks only that the group checksums
+// match and that no agent is waiting to be synchronised.
 func (k *agentSet) quickDiffer() string {
 	first := ""
 	for _, n := range k.c.nodes() {
@@ -130,7 +131,7 @@ func (n *node) syncSummary() (marked int, hash string, err error) {
 
 // differAt compares the master's tables with those of one worker.
 func (k *agentSet) differAt(w *node, m, got *tables) string {
-	for id := range k.at { // date_add is local: it is when each node first saw the key
+	for id := range k.at { // ignore date_add: it is the time at which each node first saw the key
 		delete(m.agents[id], "date_add")
 		delete(got.agents[id], "date_add")
 	}

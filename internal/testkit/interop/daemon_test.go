@@ -12,8 +12,9 @@ import (
 	"time"
 )
 
-// startDaemon runs a program of the reference in the node's home until stop is
-// called or the test ends. A failed test shows the end of the program's output.
+// startDaemon runs one of the Wazuh reference programs in the node's directory, until
+// stop is called or the test ends. If the test fails, the end of the program's output
+// is logged.
 func (n *node) startDaemon(program string, args ...string) (stop func()) {
 	t := n.cluster.t
 	t.Helper()
@@ -35,7 +36,7 @@ func (n *node) startDaemon(program string, args ...string) (stop func()) {
 			t.Errorf("%s of %s ignores SIGTERM", program, n)
 		}
 	})
-	t.Cleanup(func() { // runs before the node is stopped
+	t.Cleanup(func() { // cleanups run in reverse order, so this runs before the node is stopped
 		stop()
 		if t.Failed() {
 			t.Logf("--- %s of %s:\n%s", program, n, lastLines(output.Name(), 20))

@@ -24,7 +24,7 @@ const (
 	external dbMode = "beside a real database"
 	// Wazuh's cluster daemons are clients of Testudo's database.
 	served dbMode = "over our database"
-	// Testudo nodes run in a Wazuh home, with their own database.
+	// Testudo nodes run in a Wazuh installation, but use Testudo's database.
 	installed dbMode = "in an installation"
 )
 
@@ -39,8 +39,8 @@ func (n *node) isExternal() bool { return n.impl == ours && n.dbMode == external
 // isServed reports whether n is a Wazuh node that uses Testudo's database.
 func (n *node) isServed() bool { return n.impl == theirs && n.dbMode == served }
 
-// isInstalled reports whether n is a Testudo node in a Wazuh home, with its own
-// database.
+// isInstalled reports whether n is a Testudo node that runs in a Wazuh installation but
+// uses Testudo's database.
 func (n *node) isInstalled() bool { return n.impl == ours && n.dbMode == installed }
 
 // followsFiles reports whether the node creates database rows from client.keys and
@@ -67,7 +67,7 @@ func (n *node) stopDatabase() {
 	}
 }
 
-// runRealDatabase starts the wazuh-db in the node's home.
+// runRealDatabase starts the wazuh-db of the node's installation.
 func (n *node) runRealDatabase() *database {
 	t := n.cluster.t
 	t.Helper()
@@ -82,7 +82,7 @@ func (n *node) runRealDatabase() *database {
 		t.Fatalf("start the database of %s: %v", n, err)
 	}
 	ended := make(chan struct{})
-	go func() { // returns once database.end has stopped the process
+	go func() { // this goroutine ends once database.end has stopped the process
 		defer close(ended)
 		_ = cmd.Wait()
 	}()
@@ -110,7 +110,8 @@ func (n *node) runRealDatabase() *database {
 // lines.
 const realDatabaseOutput = "logs/wazuh-db.out"
 
-// serveOurDatabase serves the database of a home in this process.
+// serveOurDatabase runs Testudo's database server for the node, inside the test
+// process.
 func (n *node) serveOurDatabase() *database {
 	t := n.cluster.t
 	t.Helper()

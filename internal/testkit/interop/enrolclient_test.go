@@ -57,8 +57,8 @@ func (n *node) enrolOurs(w enrolRequest) enrolResult {
 	return enrolResult{entry: keyhistory.Entry{ID: key.Text, Name: key.Name, Address: key.Address, Key: key.Secret.Reveal()}}
 }
 
-// enrolTheirs enrols an agent at n with Wazuh's agent-auth, using a separate home per
-// agent.
+// enrolTheirs enrols an agent at n with Wazuh's agent-auth, using a separate directory
+// for each agent.
 func (n *node) enrolTheirs(w enrolRequest) enrolResult {
 	t := n.cluster.t
 	home := filepath.Join(n.cluster.dir, "a", w.name)
@@ -107,7 +107,7 @@ type enrolTest struct {
 	// atOnce is set if many agents enrol concurrently. Wazuh's enrolment server then
 	// loses database rows (docs/protocol/interop.md#limits-of-mixed-clusters).
 	atOnce bool
-	late   atomic.Int64 // keys that weren't yet in a Testudo node's client.keys when it answered
+	late   atomic.Int64 // number of keys that a Testudo node issued before its client.keys had them
 }
 
 func newEnrolTest(c *cluster) *enrolTest {
@@ -173,7 +173,8 @@ func (s *enrolTest) accepted(e enrolClient, n *node, w enrolRequest) keyhistory.
 }
 
 // waitForKey waits up to 5 s for a new key to appear in a Testudo node's client.keys. A
-// key may be missing briefly if an older file has just arrived from the master.
+// key may be missing briefly if an older client.keys from the master has just
+// overwritten it.
 func (s *enrolTest) waitForKey(n *node, e keyhistory.Entry) {
 	began := time.Now()
 	for !strings.Contains(n.read(keysFile), e.Key) {
@@ -186,8 +187,8 @@ func (s *enrolTest) waitForKey(n *node, e keyhistory.Entry) {
 	s.late.Add(1)
 }
 
-// refused is like ask, but expects a refusal. The text differs between master and
-// worker.
+// refused is like ask, but expects a refusal. The expected error text is atMaster if n
+// is the master, and atWorker otherwise.
 func (s *enrolTest) refused(e enrolClient, n *node, w enrolRequest, atMaster, atWorker string) {
 	s.t.Helper()
 	want := []string{atMaster, "Unable to add agent"}
@@ -217,8 +218,8 @@ func (s *enrolTest) exercise(e enrolClient, n *node, number int) {
 		"Invalid group: unheard-of", "Invalid Group(s) Name(s)")
 }
 
-// refusedLines maps invalid request lines to the error texts of a master and of a
-// worker.
+// refusedLines maps invalid enrolment requests to the expected error texts: first the
+// master's, then a worker's.
 func refusedLines(t *testing.T) map[string][2]string {
 	t.Helper()
 	host, err := os.Hostname()

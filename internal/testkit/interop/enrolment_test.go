@@ -14,9 +14,9 @@ func enrolling(p plan) plan {
 	return p
 }
 
-// Both enrolment clients work at masters and workers of both implementations. In a
-// Wazuh home, wazuh-authd runs beside the node and reaches the master through the
-// cluster.
+// Testudo's and Wazuh's enrolment clients both work at masters and workers of both
+// implementations. In a Wazuh installation, wazuh-authd runs beside the node and
+// reaches the master through the cluster.
 func TestEnrolment(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		s := newEnrolTest(newCluster(t, p))
@@ -30,7 +30,7 @@ func TestEnrolment(t *testing.T) {
 				some = append(some, s.accepted(e, n, enrolRequest{name: fmt.Sprintf("some-%d", number)}))
 			}
 		}
-		for i, n := range []int{0, 2, 4} { // remove one agent of each node and replace another
+		for i, n := range []int{0, 2, 4} { // for each node, remove one of its agents and replace another
 			s.administrate(some[n], some[n+1])
 			s.accepted(enrolClients()[i%2], s.nodes()[i], enrolRequest{name: some[n].Name})
 		}
@@ -77,7 +77,7 @@ func TestEnrolment_ServerAway(t *testing.T) {
 		for _, w := range s.workers {
 			waiting.Go(func() { s.accepted(enrolClients()[0], w, enrolRequest{name: "patient-" + w.name}) })
 		}
-		for range 40 { // two seconds
+		for range 40 { // wait two seconds
 			pause()
 		}
 		s.master.startAuthd()

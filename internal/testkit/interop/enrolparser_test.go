@@ -62,7 +62,7 @@ func startService(t *testing.T, c *cluster) *service {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { // runs before the cluster is stopped
+	t.Cleanup(func() { // cleanups run in reverse order, so this runs before the cluster is stopped
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
@@ -107,7 +107,7 @@ func (s *service) askPort(line string, groups []string) {
 	}
 	s.accepted++
 	if ours := enrolment.DuplicateAddress("127.0.0.1").Line(); answer == string(ours)+enrolment.TextUnable && request.Address == "127.0.0.1" {
-		return // only one agent can register 127.0.0.1
+		return // expected: an earlier request has already registered 127.0.0.1
 	}
 	key, err := enrolment.ParseAccepted([]byte(answer))
 	if err != nil || key.Name != request.Name || key.Address != request.Address {
@@ -128,9 +128,9 @@ func groupRefusal(asked, there []string) *enrolment.Refusal {
 	return nil
 }
 
-// askSocket sends a message to the local socket and compares the error code with
-// Testudo's parser. For a well-formed message it accepts any error that depends on the
-// stored keys.
+// askSocket sends a message to wazuh-authd's local socket and compares the error code
+// in the reply with the result of Testudo's parser. If the message is well-formed,
+// errors that depend on the stored keys, such as a duplicate name, are accepted too.
 func (s *service) askSocket(message string) {
 	s.Helper()
 	conn, err := net.Dial("unix", s.socket)
@@ -185,7 +185,8 @@ type generator struct{ *rand.Rand }
 
 func (r *generator) pick(words ...string) string { return words[r.IntN(len(words))] }
 
-// mostly returns usual nine times in ten, and otherwise one of other.
+// mostly returns the value "usual" nine times in ten, and otherwise one of the other
+// values.
 func (r *generator) mostly(usual string, other ...string) string {
 	if r.IntN(10) > 0 {
 		return usual
@@ -211,8 +212,8 @@ func (r *generator) line(n int) string {
 			b.WriteString(r.mostly(" ", "", "  ", "\t") + name + ":" + r.quoted(values...))
 		}
 	}
-	// Avoid longer versions without a second dot: wazuh-authd reads out of bounds on
-	// them.
+	// Leave out longer version strings that lack a second dot: they make wazuh-authd
+	// read out of bounds.
 	part("V", "", "v4.7.5", "v4.7.9", "4.7", "v4.8.0", "v5", "junk", "v 5.0", "v.5", "..5.1", "v4.7.5-rc1", "v4.10", "-1", long(".", 2048), long(".", 2049))
 	part("G", "", "default", "a,b,a", "a,,b", ",", ",,", "a,", "a b", "a,b c", "a@b", "x.y", "nope", "a/b", "a,b?", "é",
 		long("a,", 200)+"a", long("a,b,", 40)+"web", long("g", 256), long("g", 256)+",a", "a,"+long("g", 256), long("no,", 4000)+"no")

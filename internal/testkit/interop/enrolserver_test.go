@@ -9,8 +9,8 @@ import (
 	"strconv"
 )
 
-// authSection is the <auth> configuration for a Wazuh home. It is close to Wazuh's
-// default.
+// authSection is the <auth> configuration for a Wazuh installation. It is close to
+// Wazuh's default.
 const authSection = `
 <ossec_config>
   <auth>
@@ -70,7 +70,8 @@ func (n *node) startAuthd() {
 	n.stopAuthd = n.startDaemon("authd", strconv.Itoa(n.enrolPort), "-d")
 }
 
-// needEnrolment skips the test if the reference lacks Wazuh's enrolment programs.
+// needEnrolment skips the test if Wazuh's enrolment programs are missing from the
+// reference directory.
 func (c *cluster) needEnrolment() {
 	c.t.Helper()
 	if !c.offers("authd") || !c.offers("agent-auth") {

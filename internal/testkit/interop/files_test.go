@@ -23,7 +23,7 @@ func noise(seed uint64, size int) string {
 	return string(b)
 }
 
-// Workers follow a long sequence of file changes on the master.
+// The workers' files keep matching the master's through a long sequence of changes.
 func TestFiles(t *testing.T) {
 	each(t, testFiles, mixedUnder(theirs), mixedUnder(ours))
 }
@@ -108,7 +108,8 @@ func fewFiles(c *cluster) []step {
 
 func oddNames(c *cluster) []step {
 	m := c.master
-	// Between two Wazuh nodes, a file named *.merged is mistaken for a bundle of files.
+	// When a Wazuh master sends a file named *.merged, a Wazuh worker mistakes it for a
+	// bundle of files. Avoid that name in such a cluster.
 	merged := "x.merged"
 	if m.impl == theirs && slices.ContainsFunc(c.workers, func(w *node) bool { return w.impl == theirs }) {
 		merged = "x.merge"

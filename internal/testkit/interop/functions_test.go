@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// nodeRequests returns requests for the API functions that describe the node that runs
-// them.
+// nodeRequests returns API requests that each node answers with information about
+// itself.
 func nodeRequests() []request {
 	f := func(module, function string, args map[string]any) request {
 		return request{module: module, function: function, kind: anyNode, args: args}
@@ -83,8 +83,9 @@ func TestRequests_Alike(t *testing.T) {
 	}, inInstallations(ours))
 }
 
-// copyRuleset replaces the reference's symbolic link to the ruleset with a copy.
-// Testudo nodes don't follow such links out of their homes.
+// copyRuleset replaces the node's "ruleset" directory with a copy if it is a symbolic
+// link, as it is in the Wazuh test installations. Testudo nodes don't follow links that
+// lead out of their installation.
 func (n *node) copyRuleset() {
 	t := n.cluster.t
 	t.Helper()
@@ -101,8 +102,8 @@ func (n *node) copyRuleset() {
 	}
 }
 
-// A Testudo node in a Wazuh home passes API functions that it lacks to Wazuh's Python
-// framework.
+// A Testudo node in a Wazuh installation passes API functions that it doesn't implement
+// to Wazuh's Python framework.
 func TestRequests_Executor(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)

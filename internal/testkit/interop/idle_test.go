@@ -24,7 +24,7 @@ func TestLongLife(t *testing.T) {
 			}
 		}
 		if c.master.impl == theirs {
-			c.master.waitFor(2, groupsSent) // it sends the group checksum to the Testudo worker
+			c.master.waitFor(2, groupsSent) // a Wazuh master keeps sending the group checksum to the Testudo worker
 		}
 		c.master.write(rules, ruleFile("late"))
 		c.verify()

@@ -29,7 +29,8 @@ type localClient struct {
 	ask  func(n *node, command, payload string) string
 }
 
-// localClients returns Testudo's client, and Wazuh's if the reference includes it.
+// localClients returns Testudo's client, plus Wazuh's client if it is in the reference
+// directory.
 func (c *cluster) localClients() []localClient {
 	list := []localClient{{ours, (*node).askByOurs}}
 	if c.offers("ask") {
@@ -73,7 +74,8 @@ func (n *node) call(request string) string {
 	return strings.TrimSuffix(n.reference("call", request), "\n")
 }
 
-// reference runs a reference program on the node's home and returns its output.
+// reference runs one of the Wazuh reference programs on the node's directory and
+// returns its output.
 func (n *node) reference(program, input string, args ...string) string {
 	n.cluster.t.Helper()
 	cmd := exec.CommandContext(n.cluster.t.Context(), filepath.Join(n.cluster.reference, program), append([]string{n.home}, args...)...)
@@ -112,10 +114,10 @@ type request struct {
 	kind             string
 	args             map[string]any
 	async            bool
-	client           string // local_client_arg
+	client           string // sent as "local_client_arg"
 	nodes            []string
 	broadcasting     bool
-	complete         bool // wait_for_complete
+	complete         bool // sent as "wait_for_complete"
 	permissions      map[string]any
 }
 
@@ -153,9 +155,9 @@ func (c *cluster) names() (list []string) {
 	return list
 }
 
-// fakeDaemons creates pid files for Wazuh's other daemons in a Testudo node's home,
-// because Wazuh's API refuses to work without them. The reference does the same for
-// Wazuh nodes.
+// fakeDaemons creates pid files for Wazuh's other daemons in a Testudo node's
+// directory, because Wazuh's API refuses to work without them. Wazuh nodes get such
+// files from the script that starts them.
 func (n *node) fakeDaemons() {
 	n.cluster.t.Helper()
 	if n.impl == theirs {
@@ -227,8 +229,8 @@ func maskTimes(v any) any {
 	return v
 }
 
-// serveDaemon runs a fake daemon on a socket in the node's home that gives the same
-// answer to every message. The returned channel receives the messages.
+// serveDaemon runs a fake daemon on a socket in the node's directory. The daemon gives
+// the same answer to every message. The returned channel receives the messages.
 func (n *node) serveDaemon(path, answer string) <-chan string {
 	t := n.cluster.t
 	t.Helper()
@@ -242,7 +244,7 @@ func (n *node) serveDaemon(path, answer string) <-chan string {
 		for {
 			conn, err := ln.Accept()
 			if err != nil {
-				return // closed at the end of the test
+				return // the listener is closed at the end of the test
 			}
 			message, err := readMessage(conn)
 			if err == nil {
@@ -295,7 +297,7 @@ func (n *node) listenToAgents() {
 		for {
 			size, err := conn.Read(buffer)
 			if err != nil {
-				return // closed at the end of the test
+				return // the socket is closed at the end of the test
 			}
 			n.sentMu.Lock()
 			n.sent = append(n.sent, string(buffer[:size]))
@@ -308,8 +310,9 @@ func (n *node) listenToAgents() {
 	})
 }
 
-// checkSent checks the messages since its last call: there must be at least one, and
-// each must contain what and be addressed to one of agents.
+// checkSent checks the messages that the node has sent to agents since the last call.
+// There must be at least one. Each must contain the text "what" and be addressed to one
+// of the given agents.
 func (n *node) checkSent(what string, agents []int) {
 	t := n.cluster.t
 	t.Helper()

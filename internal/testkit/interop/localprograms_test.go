@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// inInstallations returns a plan in which all nodes run in Wazuh homes, which Wazuh's
-// client programs need.
+// inInstallations returns a plan in which all nodes run in Wazuh installations, which
+// Wazuh's client programs need.
 func inInstallations(m impl) plan {
 	p := mixedUnder(m)
 	p.dbMode = installed
@@ -139,8 +139,9 @@ func (q question) run(c *cluster) {
 	c.t.Logf("%s %.60s: %.300s", q.command, q.payload, first)
 }
 
-// Through sendsync, programs on a worker reach the daemons of a master of the other
-// implementation, or get the right error.
+// A program on a worker can use the "sendsync" command to reach the master's daemons,
+// and gets the right error if it can't. This works between Testudo and Wazuh in both
+// directions.
 func TestLocalPrograms_Sendsync(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)

@@ -11,8 +11,8 @@ import (
 
 // explanation describes a warning or error that a test expects in the logs, and why.
 type explanation struct {
-	who  string // prefix of node.kind, such as "our master"; "" matches all nodes
-	line string // regular expression
+	who  string // nodes it applies to: a prefix such as "our master", or "" for all
+	line string // regular expression that matches the log line
 	why  string
 }
 
@@ -37,7 +37,7 @@ func (n *node) count(pattern string) int {
 	return count
 }
 
-// waitFor waits until the number of log lines that match pattern exceeds before.
+// waitFor waits until more than "before" log lines match pattern.
 func (n *node) waitFor(before int, pattern string) {
 	n.cluster.t.Helper()
 	wait(n.cluster.t, waitTimeout, func() string {
@@ -62,9 +62,9 @@ var (
 	unhandled       = regexp.MustCompile(`^Unhandled exception|never retrieved`)
 )
 
-// unexplained returns the suspicious lines that known doesn't cover: warnings, errors,
-// malformed log lines and signs of a crash in the output. A traceback counts as part of
-// the log line before it.
+// unexplained returns the suspicious lines that no explanation in known matches:
+// warnings, errors, malformed log lines and signs of a crash in the output. A Python
+// traceback counts as part of the log line before it.
 func (n *node) unexplained(known []explanation) []string {
 	var bad []string
 	explained := false // whether the previous log line was an expected warning or error

@@ -12,7 +12,8 @@ import (
 	"testudo/internal/cli"
 )
 
-// Called under one of these names, the test binary runs Testudo instead of the tests.
+// When the test binary is started under one of these names, it runs Testudo instead of
+// the tests.
 const (
 	program  = "testudo"
 	replaced = "wazuh-clusterd"

@@ -27,11 +27,12 @@ const (
 	worker = "worker"
 )
 
-// node returns the explanation.who prefix that matches all nodes of this
+// node returns the value for [explanation]'s "who" field that matches all nodes of this
 // implementation.
 func (m impl) node() string { return string(m) + " " }
 
-// node is one node of a cluster: a home, and a process when it runs.
+// node is one node of a cluster: its installation directory, and its process while it
+// runs.
 type node struct {
 	impl    impl
 	role    string
@@ -83,7 +84,7 @@ func (n *node) start() {
 	if err := p.cmd.Start(); err != nil {
 		t.Fatalf("start %s: %v", n, err)
 	}
-	go func() { // returns once node.end has stopped the process
+	go func() { // this goroutine ends once node.end has stopped the process
 		defer close(p.ended)
 		_ = p.cmd.Wait()
 	}()
@@ -145,8 +146,8 @@ func (n *node) end(signal syscall.Signal) {
 	<-p.ended
 }
 
-// write writes a file atomically in the node's home. A Wazuh master that hashes a file
-// during its last write would keep the wrong digest.
+// write writes a file in the node's directory. The write is atomic, because a Wazuh
+// master that hashes a half-written file may keep the wrong digest.
 func (n *node) write(path, content string) {
 	t := n.cluster.t
 	t.Helper()
@@ -163,8 +164,8 @@ func (n *node) write(path, content string) {
 	}
 }
 
-// remove deletes a file or directory in the node's home. It retries, because a Testudo
-// master may write merged.mg into a group directory that is being deleted.
+// remove deletes a file or directory of the node. It retries, because a Testudo master
+// may write merged.mg into a group directory that is being deleted.
 func (n *node) remove(path string) {
 	n.cluster.t.Helper()
 	wait(n.cluster.t, waitTimeout, func() string {
@@ -175,7 +176,7 @@ func (n *node) remove(path string) {
 	})
 }
 
-// read returns the content of a file in the node's home, or the error text.
+// read returns the content of one of the node's files, or the error text.
 func (n *node) read(path string) string {
 	content, err := os.ReadFile(filepath.Join(n.home, path))
 	if err != nil {
@@ -184,13 +185,13 @@ func (n *node) read(path string) string {
 	return string(content)
 }
 
-// has reports whether a path exists in the node's home.
+// has reports whether a path exists in the node's directory.
 func (n *node) has(path string) bool {
 	_, err := os.Lstat(filepath.Join(n.home, path))
 	return err == nil
 }
 
-// replace replaces all occurrences of old in a file in the node's home.
+// replace replaces all occurrences of old in one of the node's files.
 func (n *node) replace(path, old, by string) {
 	t := n.cluster.t
 	t.Helper()
@@ -208,8 +209,8 @@ func (n *node) replace(path, old, by string) {
 	}
 }
 
-// removeHome deletes the home of a stopped node. It first waits for the cleanup process
-// that a Wazuh node leaves behind.
+// removeHome deletes the directory of a stopped node. It first waits for the cleanup
+// process that a Wazuh node leaves behind.
 func (n *node) removeHome() error {
 	var err error
 	for deadline := time.Now().Add(15 * time.Second); time.Now().Before(deadline); pause() {

@@ -17,7 +17,7 @@ import (
 // realAgent is a running Wazuh agent.
 type realAgent struct {
 	c         *cluster
-	home, log string // the agent's home, and the log file that it monitors
+	home, log string // the agent's directory, and the log file that it monitors
 }
 
 // startAgent starts a Wazuh agent that enrols at the master and connects to the first
@@ -63,7 +63,7 @@ func (a *realAgent) starts() int {
 }
 
 // settle waits until the agent has started the given number of times, has the files of
-// its group and reports to the node at.
+// its group and is connected to the given node.
 func (a *realAgent) settle(starts int, group string, at *node) {
 	a.c.t.Helper()
 	wait(a.c.t, agentTimeout, func() string {
@@ -103,7 +103,8 @@ func (a *realAgent) failLogin(user string, at *node) {
 }
 
 // startListeners starts Wazuh's listener and analysis daemons beside each Wazuh node.
-// It also inserts the groups there, in place of Wazuh's database module.
+// It also inserts the groups into those nodes' databases, which Wazuh's database module
+// would normally do.
 func (c *cluster) startListeners(groups ...string) {
 	c.t.Helper()
 	for _, n := range c.nodes() {
@@ -119,8 +120,8 @@ func (c *cluster) startListeners(groups ...string) {
 	}
 }
 
-// insertFirstAgent waits for the first key on each Wazuh worker and inserts the agent's
-// row, in place of Wazuh's database module.
+// insertFirstAgent waits until each Wazuh worker has the first agent's key and then
+// inserts the agent's database row, which Wazuh's database module would normally do.
 func (c *cluster) insertFirstAgent() {
 	c.t.Helper()
 	for _, w := range c.workers {
@@ -176,7 +177,8 @@ func TestRealAgent(t *testing.T) {
 		a.failLogin("second", w1)
 
 		restart := request{module: "wazuh.agent", function: "restart_agents", kind: distributed, args: map[string]any{"agent_list": []string{"001"}}, nodes: c.names()}
-		// Ask a worker: a Wazuh master's socket can't distribute a request.
+		// Ask a worker, because a Wazuh master can't forward a request from its local
+		// socket to other nodes.
 		if answer := w1.askByOurs("dapi", restart.json()); !strings.Contains(answer, `"total_affected_items":1`) && !strings.Contains(answer, `"total_affected_items": 1`) {
 			t.Errorf("restart: %s", answer)
 		}

@@ -7,7 +7,8 @@ type refusal struct {
 	name string
 	// spoil introduces the misconfiguration, and repair undoes it.
 	spoil, repair func(c *cluster, w *node)
-	// master and worker match the lines that each side logs, in both implementations.
+	// master and worker are regular expressions for the line that each side logs. They
+	// fit both Testudo and Wazuh.
 	master, worker string
 }
 
@@ -38,8 +39,8 @@ func refused(name, reason string, spoil, repair func(*cluster, *node)) refusal {
 	}
 }
 
-// otherVersion makes the Testudo nodes announce version 4.7.4. Wazuh nodes can't do
-// that.
+// otherVersion makes the Testudo nodes announce version 4.7.4. A Wazuh node's version
+// can't be changed.
 func otherVersion(c *cluster, _ *node) {
 	for _, n := range c.nodes() {
 		if n.impl == ours {

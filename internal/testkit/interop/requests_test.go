@@ -116,7 +116,7 @@ func (r requestCase) run(c *cluster) {
 		}
 	}
 	for _, n := range c.nodes() {
-		if n.role == worker || r.kind != distributed || n.impl == ours { // a Wazuh master's socket can't distribute a request
+		if n.role == worker || r.kind != distributed || n.impl == ours { // a Wazuh master can't forward a request from its local socket
 			check("asked of "+n.String(), n.askByOurs("dapi", r.json()))
 		}
 		if !r.once && c.offers("call") {

@@ -63,8 +63,8 @@ func (k *agentSet) change(round int) *snapshot {
 	return k.snapshot(k.c.master)
 }
 
-// embed switches a Testudo node between its embedded database and wazuh-db, in the same
-// home.
+// embed switches a Testudo node between its embedded database and wazuh-db. Both use
+// the same database files.
 func (n *node) embed(embedded bool) {
 	n.cluster.t.Helper()
 	who := "external"

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// socket is the path of the agent database's socket, relative to the home.
+// socket is the path of the agent database's socket, relative to the node's directory.
 const socket = "queue/db/wdb"
 
 // dbConn is a connection to an agent database. It implements the framing itself, to
@@ -116,7 +116,7 @@ func (n *node) execAll(requests []string) {
 	}
 }
 
-// row is one row of a table, by column; a column that is NULL is absent.
+// row is one row of a table, keyed by column name. NULL columns are absent.
 type row map[string]any
 
 // rows runs an SQL query on the node's database.

@@ -15,8 +15,9 @@ const (
 	pathSeparator = "|//@@//|"
 )
 
-// withSeparators returns file contents that contain the package format's separators.
-// They are incompressible, so the separators survive compression.
+// withSeparators returns file contents that contain the separators of the archive
+// format in which the master sends files. The contents are incompressible, so the
+// separators still appear after compression.
 func withSeparators() map[string]string {
 	return map[string]string{
 		"one":        noise(3, 40) + fileSeparator + noise(4, 5000),
@@ -28,7 +29,8 @@ func withSeparators() map[string]string {
 	}
 }
 
-// A Testudo master can send files that contain the package separators.
+// A Testudo master can send files whose content includes the separators of the archive
+// format.
 func TestSeparators_FromOurs(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
@@ -43,8 +45,9 @@ func TestSeparators_FromOurs(t *testing.T) {
 	}, mixedUnder(ours))
 }
 
-// A Wazuh master doesn't escape the separators, so Wazuh workers can't read such a
-// package. A Testudo worker can, because it reads each compressed file to its end.
+// A Wazuh master doesn't escape the archive's separators inside files, so Wazuh workers
+// can't read such an archive. A Testudo worker can, because it reads each compressed
+// file to its end.
 func TestSeparators_FromTheirs(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
@@ -87,8 +90,9 @@ func TestOldDigest(t *testing.T) {
 	}, oursUnderTheirs)
 }
 
-// A file above the package size limit is transferred only between Testudo nodes;
-// otherwise it is reported as too large. All other files arrive, in several packages.
+// A file above the archive size limit is transferred only between Testudo nodes;
+// otherwise it is reported as too large. All other files arrive, split over several
+// archives.
 func TestTooLarge(t *testing.T) {
 	each(t, testTooLarge, mixedUnder(ours), mixedUnder(theirs))
 }
@@ -130,8 +134,8 @@ func testTooLarge(t *testing.T, p plan) {
 	c.verify()
 }
 
-// failedState returns "" if "testudo files" shows a file on node as failed with the
-// given reason.
+// failedState returns "" if "testudo files" shows that the file failed to sync on the
+// node for the given reason. Otherwise it describes the problem.
 func (c *cluster) failedState(file, node, reason string) string {
 	cmd := exec.Command(c.program, "files", "--home", c.master.home, "--node", node, "--state", "failed", "--json")
 	cmd.Args[0] = program
@@ -151,8 +155,8 @@ func (c *cluster) failedState(file, node, reason string) string {
 }
 
 // A file name that Testudo doesn't support, such as one with control characters,
-// affects only that file. A Testudo master still has such files deleted from a Wazuh
-// worker.
+// doesn't stop other files from being synchronised. If a Wazuh worker has an extra file
+// with such a name, a Testudo master still tells it to delete the file.
 func TestNamesThatDoNotTravel(t *testing.T) {
 	each(t, testNamesThatDoNotTravel, theirsUnderOurs, oursUnderTheirs)
 }

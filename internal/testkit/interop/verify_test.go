@@ -14,8 +14,9 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// synchronised maps the synchronised directories to the mode of their files. It repeats
-// the product's table on purpose, to stay independent of the code under test.
+// synchronised maps the synchronised directories to the mode of their files. It
+// duplicates Testudo's own table on purpose, to stay independent of the code under
+// test.
 func synchronised() map[string]fs.FileMode {
 	return map[string]fs.FileMode{
 		"etc/shared": 0o660, "etc/rules": 0o660, "etc/decoders": 0o660, "etc/lists": 0o660, "var/multigroups": 0o660,
@@ -105,8 +106,8 @@ func (c *cluster) waitInStep() {
 		}
 		atMaster := `\[Worker ` + w.name + `\] \[Integrity check\] Finished in .* Sync not required\.`
 		seen, seenAtMaster := w.count(inStep), c.master.count(atMaster)
-		// Wait for two more lines: the first may come from a check that started
-		// earlier.
+		// Wait for two more "Sync not required" lines, because the first may come from
+		// a check that began before the files were equal.
 		w.waitFor(seen+1, inStep)
 		c.master.waitFor(seenAtMaster+1, atMaster)
 	}

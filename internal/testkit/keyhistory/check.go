@@ -181,8 +181,8 @@ func (c *checker) checkIDs() {
 	}
 }
 
-// checkOrder checks that each id is higher than all ids that had been handed out before
-// it was requested.
+// checkOrder checks that ids only go up: a new id must be higher than every id that was
+// handed out before its request began.
 func (c *checker) checkOrder() {
 	var ended, begun []*Registration
 	for _, r := range c.registrations {

@@ -16,7 +16,7 @@ import (
 const maxAnswer = 64 << 10
 
 // Exchange sends a request line to an enrolment port and returns the whole answer,
-// which may be empty. It deliberately shares no code with the product's client.
+// which may be empty. It deliberately shares no code with Testudo's own client.
 func Exchange(ctx context.Context, address, line string) (answer string, err error) {
 	dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // agents don't verify the certificate either
 	conn, err := dialer.DialContext(ctx, "tcp", address)

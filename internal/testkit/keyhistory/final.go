@@ -8,7 +8,7 @@ import (
 type Final struct {
 	Node string
 	Keys []byte  // content of client.keys
-	Rows []Entry // database rows, with register_ip as Address; nil to skip their check
+	Rows []Entry // the agents in the database (Address is register_ip); nil skips this check
 }
 
 // file is a parsed client.keys.
@@ -17,7 +17,7 @@ type file struct {
 	bad           []string // malformed lines
 }
 
-// readFile parses client.keys. It deliberately duplicates the product's parser, so that
+// readFile parses client.keys. It deliberately duplicates Testudo's own parser, so that
 // the code under test doesn't check its own output.
 func readFile(content []byte) (f file) {
 	for line := range strings.Lines(string(content)) {
@@ -52,7 +52,7 @@ func hideKey(line string) string {
 	return line
 }
 
-// plainAddress returns address without its prefix length.
+// plainAddress returns address without its CIDR suffix, such as "/24".
 func plainAddress(address string) string {
 	address, _, _ = strings.Cut(address, "/")
 	return address

@@ -13,10 +13,12 @@ import (
 	"time"
 )
 
-// Instant is a logical timestamp. Each start or end of a request gets the next one.
+// Instant is a logical timestamp: a counter that goes up at each start or end of a
+// request.
 type Instant int64
 
-// never is later than every Instant. An unanswered request may take effect at any time.
+// never is later than every Instant. It serves as the end of an unanswered request,
+// which may take effect at any later time.
 const never Instant = math.MaxInt64
 
 // Outcome is the result of a request as far as the client knows.
@@ -28,7 +30,8 @@ const (
 	Unknown Outcome = iota
 	// Done means that the answer confirmed the request.
 	Done
-	// Refused means that the last attempt had no effect and never will.
+	// Refused means that the request was rejected. If a worker tried several times,
+	// this says only that its last attempt had no effect.
 	Refused
 )
 
@@ -54,8 +57,8 @@ type Registration struct {
 	Agent   string // identifies the client across its attempts
 	Node    string // the node asked; "" if unknown, as behind a load balancer
 	Name    string
-	Address string // as in client.keys but without prefix length, or "any"
-	Forced  bool   // the replacement rules let it replace any agent
+	Address string // IP address without a CIDR suffix, or "any"
+	Forced  bool   // the request may replace any agent with the same name or address
 	Broken  bool   // the client disconnected before the answer
 	Outcome Outcome
 	Entry   Entry // set if Outcome is Done
@@ -78,16 +81,17 @@ type Disturbance struct {
 
 // History records what clients observed. It is safe for concurrent use.
 type History struct {
-	// Master is the name of the master in Registration.Node and Disturbance.Node.
+	// Master is the master's node name, as used in Registration.Node and
+	// Disturbance.Node.
 	Master string
 	// Initial lists the agents that existed before the first request.
 	Initial []Entry
 	// KeepsRemoved is true if removed agents stay in client.keys unless they are
 	// purged.
 	KeepsRemoved bool
-	// Grace is how long a worker may take to confirm a delivered key to the master.
-	// Until then another agent may replace the new one. A worker may also retry a
-	// request that takes longer than this.
+	// Grace is how long a worker may take to tell the master that an agent has received
+	// its key. Until then, another request for the same name or address may replace
+	// that agent. A worker may also retry a request that takes longer than Grace.
 	Grace time.Duration
 
 	mu            sync.Mutex
@@ -119,7 +123,8 @@ func (h *History) Ask(r Registration) *Registration {
 	return &r
 }
 
-// Answer ends a registration with the port's answer, or with "" if there was none.
+// Answer records the end of a registration, given the enrolment port's answer. Pass ""
+// if there was no answer.
 func (h *History) Answer(r *Registration, answer string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -127,7 +132,8 @@ func (h *History) Answer(r *Registration, answer string) {
 	r.Outcome, r.Entry, r.Text = ReadAnswer(answer)
 }
 
-// AnswerAs ends a registration that was not made at the port.
+// AnswerAs records the end of a registration whose answer the caller has already
+// parsed, such as one made through the local socket.
 func (h *History) AnswerAs(r *Registration, o Outcome, e Entry, text string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -23,8 +23,8 @@ type simAgent struct {
 	entries              []Entry
 }
 
-// attempt sends one request to a random node. has reports whether the agent got a key,
-// and final whether it should stop retrying.
+// attempt sends one request to a random node. The result "has" reports whether the
+// agent got a key, and "final" whether it should stop retrying.
 func (a *simAgent) attempt() (has, final bool) {
 	at := a.below(3)
 	node := []string{"m", "w1", "w2"}[at]
@@ -62,7 +62,7 @@ func (a *simAgent) deliver(r *Registration, reg *registrar.Registration) (has, f
 		a.Answer(r, "")
 		reg.Lost(a.t.Context())
 		return false, false
-	case fate < 14 && atMaster: // the write succeeded, but the agent had gone
+	case fate < 14 && atMaster: // the write succeeded, but the agent had already disconnected
 		a.Answer(r, "")
 		r.Broken = true
 		return false, true
@@ -70,7 +70,7 @@ func (a *simAgent) deliver(r *Registration, reg *registrar.Registration) (has, f
 		defer a.Disturb(r.Node)()
 		a.Answer(r, "")
 		return false, false
-	case fate < 17: // the node died between delivery and confirmation
+	case fate < 17: // the node died after delivering the key, before confirming that
 		defer a.Disturb(r.Node)()
 		a.Answer(r, string(reg.Answer()))
 	default:
@@ -177,7 +177,9 @@ func runHistory(t *testing.T, seed uint64) (Counts, []Finding) {
 	s := newSite(t, seed)
 	restarted := s.simulate()
 	s.rows.failing.Store(0)
-	if !restarted { // after a restart, package reconcile repairs the database; it doesn't run here
+	// Give the master time to retry failed database writes. After a restart that is the job
+	// of package reconcile, which doesn't run here, so the rows are then not checked.
+	if !restarted {
 		time.Sleep(time.Minute) //nolint:forbidigo // simulated time in a synctest bubble
 	}
 	for _, w := range s.workers {

@@ -50,7 +50,7 @@ func (c *checker) removal(r *Registration) *Removal {
 	return nil
 }
 
-// rivals returns the other registrations for the name or the address of r.
+// rivals returns the other registrations that asked for the same name or address as r.
 func (c *checker) rivals(r *Registration) (rivals []*Registration) {
 	for _, o := range c.byName[r.Name] {
 		if o != r {
@@ -77,7 +77,8 @@ func (c *checker) mayHaveRegistered(r *Registration) bool {
 
 func (r *Registration) isDuplicate() bool { return strings.HasPrefix(r.Text, "Duplicate ") }
 
-// disturbed reports whether node or the master was down during s. "" matches any node.
+// disturbed reports whether the given node or the master was down during s. An empty
+// node name matches any node.
 func (c *checker) disturbed(node string, s Span) bool {
 	return slices.ContainsFunc(c.disturbances, func(d *Disturbance) bool {
 		return (d.Node == node || d.Node == c.Master || node == "") && d.overlaps(s)
@@ -106,8 +107,9 @@ func (c *checker) effect(r *Registration) Span {
 	return s
 }
 
-// unconfirmed reports whether the master may have decided later without knowing that
-// r's key was delivered (docs/protocol/extensions.md).
+// unconfirmed reports whether the master may have handled the request "later" before it
+// learned that r's agent had received its key. In that case it was allowed to replace
+// r's agent (docs/protocol/extensions.md).
 func (c *checker) unconfirmed(r, later *Registration) bool {
 	if r.Start == 0 {
 		return false // a pre-existing agent
@@ -121,8 +123,8 @@ func (c *checker) unconfirmed(r, later *Registration) bool {
 	return c.disturbed(r.Node, Span{Start: r.Start, End: c.effect(later).End})
 }
 
-// checkRefusal checks that a refusal as a duplicate is explained by another agent's
-// registration. Other refusals are left to other tests.
+// checkRefusal checks that a "Duplicate" refusal was justified: another agent must have
+// registered the same name or address. Other kinds of refusal aren't checked here.
 func (c *checker) checkRefusal(r *Registration) {
 	if !r.isDuplicate() {
 		return
@@ -145,12 +147,13 @@ func (c *checker) checkRefusal(r *Registration) {
 	}
 }
 
-// maxWaiters is how many requests may wait for one held registration. The master refuses
-// further ones (docs/protocol/extensions.md).
+// maxWaiters is how many requests for the same name or address may wait while the
+// master doesn't yet know whether an earlier one's key was delivered. The master
+// refuses further requests (docs/protocol/extensions.md).
 const maxWaiters = 2
 
-// crowded reports whether requests of other agents may have used up maxWaiters, so that
-// r was refused instead of waiting.
+// crowded reports whether at least maxWaiters rival requests from other agents
+// overlapped with r. The master may then have refused r instead of letting it wait.
 func (c *checker) crowded(r *Registration) bool {
 	waiters := 0
 	for _, o := range c.rivals(r) {
@@ -168,9 +171,10 @@ func (c *checker) goneBefore(o, r *Registration) bool {
 	})
 }
 
-// checkLines checks that every line of client.keys was requested. A worker may ask its
-// master several times for one request. If the last attempt got a key, the earlier ones
-// may only have left lines of removed agents.
+// checkLines checks that every line of client.keys stems from a recorded request. One
+// request can leave several lines, because a worker may send it to the master several
+// times. If the last attempt got a key, the lines from earlier attempts must be marked
+// as removed.
 func (c *checker) checkLines() {
 	asked := func(e Entry, live bool) bool {
 		return slices.ContainsFunc(c.byName[e.Name], func(r *Registration) bool {

@@ -40,7 +40,7 @@ func (c *random) below(n int) int {
 	return c.r.IntN(n)
 }
 
-// sleepUpTo sleeps for a random time below most.
+// sleepUpTo sleeps for a random time up to the given limit.
 func (c *random) sleepUpTo(most time.Duration) { time.Sleep(time.Duration(c.below(int(most)))) } //nolint:forbidigo // simulated time in a synctest bubble
 
 // flakyDatabase is an in-memory agent database whose writes fail at random.
@@ -64,8 +64,8 @@ func (r *flakyDatabase) try(f func()) error {
 	return nil
 }
 
-// State never fails. A failure would make the master refuse a replacement, and the
-// checker would report that as a violation.
+// State never fails, unlike the other methods. A failure would make the master refuse
+// to replace an agent, and the checker would report that as a violation.
 func (r *flakyDatabase) State(_ context.Context, id agent.ID) (enrolment.Existing, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -99,7 +99,7 @@ type process struct {
 	life       context.Context //nolint:containedctx // ends when the process stops
 	end        context.CancelFunc
 	endRunning context.CancelFunc
-	runs       sync.WaitGroup // the Run calls of the store and the master
+	runs       sync.WaitGroup // the goroutines that run the key store and the master
 	calls      sync.WaitGroup // requests in flight
 }
 
@@ -116,7 +116,7 @@ type site struct {
 	lives       int
 
 	traceMu sync.Mutex
-	trace   []string // shown if the history has findings
+	trace   []string // event log, printed if the check finds violations
 
 	mu      sync.RWMutex
 	master  *process
@@ -216,8 +216,9 @@ func (s *site) stop(killed bool) {
 	s.check(p.root.Close())
 }
 
-// tear appends a partial line, possibly empty, to client.keys and sets the file's
-// modification time to the simulated clock.
+// tear imitates a crash in the middle of a write: it appends a partial line, possibly
+// empty, to client.keys. It then sets the file's modification time to the simulated
+// clock.
 func (s *site) tear() {
 	path := filepath.Join(s.dir, "etc/client.keys")
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
@@ -226,7 +227,7 @@ func (s *site) tear() {
 	}
 	s.check(err)
 	mark, _ := os.ReadFile(filepath.Join(s.dir, "queue/db/testudo-keys"))
-	if strings.Contains(string(mark), `"open":true`) { // the store writes only while it is marked open
+	if strings.Contains(string(mark), `"open":true`) { // a line can be torn only while the store has marked the file as open
 		const half = "9999 torn any 0123456789abcdef"
 		_, err = f.WriteString(half[:s.below(len(half))])
 	}

@@ -13,7 +13,7 @@ import (
 type Conn struct {
 	in, out       *stream
 	local, remote Addr
-	abrupt        atomic.Bool // Close resets the connection; see SetLinger
+	abrupt        atomic.Bool // if set, Close resets the connection; see SetLinger
 	closed        atomic.Bool
 }
 
@@ -37,8 +37,8 @@ func (c *Conn) Write(p []byte) (int, error) {
 	return n, c.wrap("write", err)
 }
 
-// Close implements net.Conn. The other end reads what was written before, then
-// the end of file; after SetLinger(0) it gets an error instead.
+// Close implements net.Conn. The other end can still read the data written so far, and
+// then gets io.EOF. After SetLinger(0) it gets an error instead.
 func (c *Conn) Close() error {
 	if !c.closed.CompareAndSwap(false, true) {
 		return c.wrap("close", net.ErrClosed)

@@ -20,10 +20,10 @@ import (
 )
 
 const (
-	// BufferSize is how many bytes a connection holds in each direction before
-	// a write waits.
+	// BufferSize is how many bytes a connection buffers in each direction before writes
+	// block.
 	BufferSize = 256 << 10
-	// backlog is how many connections may wait to be accepted before a dial waits.
+	// backlog is how many connections may wait to be accepted before dials block.
 	backlog = 128
 	// firstPort is the start of the ephemeral port range.
 	firstPort = 32768
@@ -45,7 +45,7 @@ func New() *Network {
 	return &Network{listeners: make(map[Addr]*listener), lastPort: firstPort - 1}
 }
 
-// Host listens and dials under one name in a Network.
+// Host is a named machine in a Network. It can listen and dial.
 type Host struct {
 	network *Network
 	name    string

@@ -10,8 +10,8 @@ import (
 )
 
 // stream is one direction of a connection: a bounded buffer with a read and a write
-// deadline. Readers and writers wait on one condition variable, which every change
-// broadcasts.
+// deadline. Readers and writers wait on one condition variable, which is broadcast on
+// every change.
 type stream struct {
 	mu      sync.Mutex
 	changed *sync.Cond

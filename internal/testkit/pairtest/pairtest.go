@@ -1,5 +1,6 @@
-// Package pairtest helps to test the cluster's exchanges. It connects a master's and a
-// worker's session in memory, and reads recorded traffic between two Wazuh nodes.
+// Package pairtest helps to test the synchronisation protocols between master and
+// worker. It connects a master's and a worker's session in memory, and reads recorded
+// traffic between two Wazuh nodes.
 package pairtest
 
 import (
@@ -25,11 +26,11 @@ type End struct {
 	works []func(context.Context)
 }
 
-// Offer registers an exchange's handlers on a session and returns its background task,
-// or nil.
+// Offer is a function that registers one protocol's command handlers on a session. It
+// returns the protocol's background task, or nil.
 type Offer = func(*session.Session, *session.Mux) func(context.Context)
 
-// Of returns a setup function for Connect that attaches exchanges to an End.
+// Of returns a setup function for Connect that applies the given offers to an End.
 func Of(offers ...Offer) func(*End) {
 	return func(e *End) {
 		for _, offer := range offers {
@@ -40,8 +41,8 @@ func Of(offers ...Offer) func(*End) {
 	}
 }
 
-// ByHand returns a setup function for Connect that answers the given commands with "ok"
-// and sends each request to got as "COMMAND PAYLOAD".
+// ByHand returns a setup function for Connect that answers the given commands with
+// "ok". It sends each request to the channel "got", formatted as "COMMAND PAYLOAD".
 func ByHand(got chan<- string, commands ...string) func(*End) {
 	return func(e *End) {
 		for _, command := range commands {
@@ -89,7 +90,7 @@ func Connect(t *testing.T, worker string, plain bool, asMaster, asWorker func(*E
 	return m, w, stop
 }
 
-// SendText sends a string to the peer and returns its transfer ID.
+// SendText sends text to the peer as a chunked transfer and returns the transfer's ID.
 func (e *End) SendText(t *testing.T, text string) string {
 	t.Helper()
 	id, err := e.SendString(t.Context(), []byte(text))
@@ -107,8 +108,8 @@ func Quiet(d time.Duration) {
 
 // Recorded is one message of a connection between two real 4.7.5 nodes.
 type Recorded struct {
-	At      float64 `json:"t"`   // seconds
-	Dir     string  `json:"dir"` // "c2s" is from worker to master
+	At      float64 `json:"t"`   // timestamp in seconds
+	Dir     string  `json:"dir"` // direction; "c2s" means from worker to master
 	Command string  `json:"command"`
 	Text    string  `json:"payload_text"`
 }

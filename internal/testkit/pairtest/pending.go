@@ -7,13 +7,13 @@ import (
 )
 
 // Pending tracks which rows of a fake database still have to be sent. The caller must
-// hold the database's lock, also when calling the function that Take returns.
+// hold the database's lock when it calls any method, or the function that Take returns.
 type Pending[K cmp.Ordered] struct {
 	version  int
 	versions map[K]int
 }
 
-// Change marks a row as modified and so to be sent.
+// Change marks a row as modified, so that it has to be sent.
 func (p *Pending[K]) Change(key K) {
 	if p.versions == nil {
 		p.versions = map[K]int{}
@@ -31,8 +31,9 @@ func (p *Pending[K]) Len() int { return len(p.versions) }
 // Keys returns the sorted keys of the pending rows.
 func (p *Pending[K]) Keys() []K { return slices.Sorted(maps.Keys(p.versions)) }
 
-// Take records that rows are being sent. Call arrived once they are acknowledged: it
-// unmarks the rows that haven't changed since Take and returns their keys.
+// Take records that rows are being sent. Call the returned function once the peer has
+// acknowledged them. It clears the pending mark of the rows that haven't changed since
+// Take, and returns their keys.
 func (p *Pending[K]) Take(keys []K) (arrived func() []K) {
 	sent := make(map[K]int, len(keys))
 	for _, key := range keys {

@@ -18,8 +18,8 @@ type Peer struct {
 	Conn net.Conn
 	Key  *wire.Key
 	Dec  *wire.Decoder
-	Last uint32       // counter of the last request
-	Held []wire.Frame // frames that Ask has read and Request hasn't returned yet
+	Last uint32       // frame counter of the last request sent
+	Held []wire.Frame // frames that arrived while Ask was waiting; Request returns them first
 }
 
 // New returns a Peer on conn, and closes conn when the test ends.
@@ -46,8 +46,8 @@ func (p *Peer) Raw(b []byte) {
 	}
 }
 
-// Trickle writes b in the background, one byte per pause. It closes the returned
-// channel when it is done or a write fails.
+// Trickle writes b in the background, one byte at a time with the given pause in
+// between. It closes the returned channel when it is done or a write fails.
 func (p *Peer) Trickle(b []byte, pause time.Duration) (stopped <-chan struct{}) {
 	done := make(chan struct{})
 	go func() {
@@ -66,7 +66,7 @@ func (p *Peer) Trickle(b []byte, pause time.Duration) (stopped <-chan struct{}) 
 func (p *Peer) Frame(counter uint32, command, payload string) []byte {
 	b, err := wire.AppendFrame(nil, p.Key, wire.Frame{Counter: counter, Command: command, Payload: []byte(payload)})
 	if err != nil {
-		panic(err) // a mistake in the test
+		panic(err) // can only be a mistake in the test
 	}
 	return b
 }
@@ -98,8 +98,8 @@ func IsReply(command string) bool {
 	return command == "ok" || command == "err" || command == "ok-m" || command == "ok-c"
 }
 
-// Ask sends a request and returns the reply. It keeps any other frames for Request and
-// Expect.
+// Ask sends a request and returns the reply. Other frames that arrive meanwhile are
+// queued for [Peer.Request] and [Peer.Expect].
 func (p *Peer) Ask(command, payload string) (name, text string) {
 	p.T.Helper()
 	p.Last++
@@ -134,8 +134,8 @@ func (p *Peer) Refused(command, payload, want string) {
 	}
 }
 
-// Request returns the next request from the other end, starting with those that Ask has
-// kept.
+// Request returns the next request from the other end, starting with any that arrived
+// while Ask was waiting.
 func (p *Peer) Request() (f wire.Frame) {
 	p.T.Helper()
 	if len(p.Held) == 0 {
@@ -155,7 +155,8 @@ func (p *Peer) Expect(command string) wire.Frame {
 	return f
 }
 
-// Reply expects a request and answers it.
+// Reply waits for a request with the given command and answers it with the reply
+// command "name" and the payload "text".
 func (p *Peer) Reply(command, name, text string) wire.Frame {
 	p.T.Helper()
 	f := p.Expect(command)

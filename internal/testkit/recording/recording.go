@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// folder returns the directory of the data: "shared" beside the checkout.
+// folder returns the data directory, which is named "shared" and lies next to the
+// repository's root directory.
 func folder(t testing.TB) string {
 	t.Helper()
 	dir, err := os.Getwd()

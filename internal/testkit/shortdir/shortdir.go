@@ -8,11 +8,10 @@ import (
 )
 
 // maxParentLen is the maximum length of Parent's result. It leaves room for the path of
-// a socket inside a home.
+// a socket inside a node's directory.
 const maxParentLen = 24
 
-// Parent returns the directory for temporary files, or /tmp if its path is too
-// long for sockets below it.
+// Parent returns os.TempDir, or /tmp if that path is too long to hold Unix sockets.
 func Parent() string {
 	if dir := os.TempDir(); len(dir) <= maxParentLen {
 		return dir
