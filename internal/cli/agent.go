@@ -45,7 +45,7 @@ func openKeys(e *env, dir string) (*nodekeys.Keys, error) {
 		return nil, err
 	}
 	if keys.Origin() == nodekeys.File {
-		fmt.Fprintf(e.err, "testudo: no registration service is running in %s; editing etc/client.keys directly\n", dir)
+		fmt.Fprintf(e.err, "testudo: no enrolment service is running in %s; editing etc/client.keys directly\n", dir)
 	}
 	return keys, nil
 }

@@ -84,7 +84,7 @@ func (e *env) checkText(cfg *config.Config, problems []config.Problem, settings 
 		return nil
 	}
 	what := fmt.Sprintf("%s %s of cluster %s", cfg.Cluster.Role, cfg.Cluster.NodeName, cfg.Cluster.Name)
-	fmt.Fprintf(e.out, "The configuration of %s is good: %s.\n", cfg.Home, what)
+	fmt.Fprintf(e.out, "The configuration of %s is valid: %s.\n", cfg.Home, what)
 	return nil
 }
 

@@ -79,7 +79,7 @@ func (e *env) runClusterd(name string, c clusterdCmd) error {
 	case config.HasErrors(problems):
 		return r.refuse()
 	case name != clusterdName && (cfg.Cluster.Disabled || !slices.Contains(node.Daemons(cfg), name)):
-		return fmt.Errorf("the node doesn't do the work of %s; enable the cluster and set the service to embedded in %s, or put the original program back",
+		return fmt.Errorf("the node doesn't do the work of %s; enable the cluster and set the service to embedded in %s, or restore Wazuh's program",
 			name, config.SettingsPath)
 	case cfg.Cluster.Disabled:
 		return nil

@@ -28,14 +28,14 @@ options:
   -l, --list-nodes      list the nodes
   -a, --list-agents     list the agents
   -i [more], --health [more]
-                        how the nodes are; with "more", in detail
+                        health of the nodes; with "more", in detail
   -u, --usage           examples
   -fn [NODE ...], --filter-node [NODE ...]
                         only these nodes
   -fs [STATE ...], --filter-agent-status [STATE ...]
                         with -a: only agents in these states
-  -d, --debug           tell what is asked, and end with 1 when it fails
-  --home DIR            the node's directory, where it is not the installation's
+  -d, --debug           show the request, and exit with 1 if it fails
+  --home DIR            home of the node, if not the installation's
 
 'testudo ctl --help' has more.
 `
@@ -45,8 +45,8 @@ const controlExamples = `Usage:
   cluster_control -l -fn master w1              two nodes
   cluster_control -a                            all agents
   cluster_control -a -fs active -fn w1          active agents that report to w1
-  cluster_control -i                            when each worker was last in step
-  cluster_control -i more -fn w1                all about one worker
+  cluster_control -i                            when each worker was last in sync
+  cluster_control -i more -fn w1                details of one worker
 `
 
 // controlArgs is the command line of cluster_control.

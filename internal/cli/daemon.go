@@ -58,7 +58,7 @@ func (e *env) becomeDaemon() error {
 	case errors.As(err, &ended) && ended.ExitCode() > 0:
 		return codeError(ended.ExitCode())
 	case err != nil:
-		return fmt.Errorf("the daemon ended: %w", err)
+		return fmt.Errorf("the daemon exited: %w", err)
 	}
 	return nil
 }

@@ -203,7 +203,7 @@ func (v *fileView) writeText(ctx context.Context, w io.Writer) error {
 
 func summaryColumns() []screen.Column {
 	return []screen.Column{
-		{Title: "node"}, {Title: "role"}, {Title: "connected"}, {Title: "in step?"}, {Title: "files", Right: true},
+		{Title: "node"}, {Title: "role"}, {Title: "connected"}, {Title: "in sync?"}, {Title: "files", Right: true},
 		{Title: "synchronized", Right: true}, {Title: "pending", Right: true}, {Title: "failed", Right: true},
 		{Title: "to be deleted", Right: true}, {Title: "last sync"}, {Title: "lag", Right: true},
 	}

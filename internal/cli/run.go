@@ -99,7 +99,7 @@ func (r *runner) run() (err error) {
 	defer func() { err = errors.Join(err, r.log.Close()) }()
 	r.logProblems()
 	for _, pid := range stale {
-		r.log.Logger().Info("Removed the pid file of a node that did not end properly.", slog.Int("pid", pid))
+		r.log.Logger().Info("Removed the pid file of a node that did not shut down cleanly.", slog.Int("pid", pid))
 	}
 	if err := r.serve(lock); err != nil {
 		return r.failed(err)
@@ -124,12 +124,12 @@ func (r *runner) failed(err error) error {
 
 func (r *runner) inUse(e *home.InUseError) error {
 	if home.WasReserved(e.Home) {
-		return fmt.Errorf("another command, such as an import of agents, is changing %s; start the node when it has ended", e.Home)
+		return fmt.Errorf("another command, such as an import of agents, is changing %s; start the node when it has finished", e.Home)
 	}
 	if e.PID == 0 {
-		return fmt.Errorf("another node runs in %s; each node needs its own home", e.Home)
+		return fmt.Errorf("another node is running in %s; each node needs its own home", e.Home)
 	}
-	return fmt.Errorf("another node runs in %s (process %d); each node needs its own home", e.Home, e.PID)
+	return fmt.Errorf("another node is running in %s (process %d); each node needs its own home", e.Home, e.PID)
 }
 
 // serve runs the node. If another process, such as a Wazuh daemon, takes over the

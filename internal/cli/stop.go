@@ -58,7 +58,7 @@ func (c *stopCmd) Run(e *env) error {
 	r.PID, err = stop(syscall.SIGTERM, c.Timeout)
 	if errors.Is(err, context.DeadlineExceeded) {
 		if !c.Kill {
-			return fmt.Errorf("process %d hasn't ended within %s; see %s, or end it with 'testudo stop --kill'", r.PID, c.Timeout, logFile)
+			return fmt.Errorf("process %d hasn't exited within %s; see %s, or kill it with 'testudo stop --kill'", r.PID, c.Timeout, logFile)
 		}
 		r.Killed = true
 		_, err = stop(syscall.SIGKILL, killTimeout)

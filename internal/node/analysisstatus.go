@@ -75,7 +75,7 @@ func (a *AnalysisStatus) Measure(m status.Samples) {
 		map[string]uint64{"alerts": f.Alerts, "archives": f.Archives, "firewall": f.Firewall})
 	m.Counters("log_records_lost_total", "Events dropped because a log file was unwritable for too long, by file (alerts, archives, firewall).", "file",
 		map[string]uint64{"alerts": f.DroppedAlerts, "archives": f.DroppedArchives, "firewall": f.DroppedFirewall})
-	m.Gauge("events_waiting", "Events that wait for the analysis now.", float64(s.Waiting))
+	m.Gauge("events_waiting", "Events waiting for the analysis.", float64(s.Waiting))
 	m.Counter("events_blocked_seconds_total", "Time in which agents and programs had to wait because the analysis was behind.", s.Behind.Seconds())
 	m.Counter("events_limited_seconds_total", "Time in which the limit of events a second (<eps>) held the analysis back.", s.Limited.Seconds())
 
@@ -89,7 +89,7 @@ func (a *AnalysisStatus) Measure(m status.Samples) {
 	}
 
 	m.Gauge("correlation_memory_bytes", "Memory of the events that frequency rules remember.", float64(s.MemoryBytes))
-	m.Gauge("correlation_memory_used_ratio", "Share of its limit that the fullest memory of frequency rules takes.", s.MemoryUsed)
+	m.Gauge("correlation_memory_used_ratio", "Usage of the fullest memory of frequency rules, as a fraction of its limit.", s.MemoryUsed)
 	m.Counter("correlation_evicted_total", "Events that a frequency rule forgot early because its memory was full.", float64(s.Evicted))
 	m.Counters("correlation_sightings_total", "Events for the master to count over the cluster, by result (sent, dropped).", "result", a.sightings)
 }

@@ -41,7 +41,7 @@ func TestCheckEnrolment(t *testing.T) {
 		"no certificate":     {func(c *config.Config) { c.Auth.Certificate = "etc/no.cert" }, "etc/no.cert: error: auth.ssl_manager_cert: read certificate: open "},
 		"no key":             {func(c *config.Config) { c.Auth.CertificateKey = "etc/no.key" }, "etc/no.key: error: auth.ssl_manager_key: read private key: open "},
 		"a bad key":          {func(c *config.Config) { c.Auth.CertificateKey = "etc/other.key" }, "etc/other.key: error: auth.ssl_manager_key: read private key etc/other.key: no usable"},
-		"a bad authority":    {func(c *config.Config) { c.Auth.AgentCA = "etc/other.key" }, "etc/other.key: error: auth.ssl_agent_ca: authority of agents' certificates: "},
+		"a bad authority":    {func(c *config.Config) { c.Auth.AgentCA = "etc/other.key" }, "etc/other.key: error: auth.ssl_agent_ca: CA certificate for agents: "},
 		"no ciphers":         {func(c *config.Config) { c.Auth.Ciphers = "eNULL" }, "etc/ossec.conf: error: auth.ciphers: the list selects"},
 		"a password to make": {func(c *config.Config) { c.Auth.UsePassword = true }, ""},
 		"a port in use":      {func(c *config.Config) { c.Auth.Port = used }, fmt.Sprintf("etc/ossec.conf: error: auth.port: 127.0.0.1:%d (tcp) is in use by another program", used)},

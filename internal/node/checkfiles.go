@@ -117,7 +117,7 @@ func (c *startCheck) synchronisedDirectories() {
 	}
 }
 
-const ownerAdvice = "give it to the account that runs the node (chown, chmod)"
+const ownerAdvice = "make the node's account its owner (chown, chmod)"
 
 // isUnwritable reports whether name or one of its parent directories has already been
 // reported as unwritable.

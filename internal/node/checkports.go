@@ -83,7 +83,7 @@ func (c *startCheck) ports(ctx context.Context) {
 		case err == nil:
 		case errors.Is(err, syscall.EADDRINUSE):
 			if _, port := p.split(); !c.running || !holdsPort(c.pid, p.protocol, port) {
-				c.add(severity, p.setting, "", name+" is in use by another program; end that program or choose another port"+externalHint(p.service))
+				c.add(severity, p.setting, "", name+" is in use by another program; stop that program or choose another port"+externalHint(p.service))
 			}
 		case errors.Is(err, syscall.EACCES):
 			if !c.running || c.pid == os.Getpid() { // the running node may have a capability that this process lacks

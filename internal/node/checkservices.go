@@ -40,14 +40,14 @@ func (c *startCheck) certificates(now time.Time) {
 		}
 		if until := chain[0].NotAfter; now.After(until) {
 			c.add(config.SeverityWarning, "auth.ssl_manager_cert", auth.Certificate,
-				fmt.Sprintf("certificate %s has expired on %s: agents that check it do not enrol", auth.Certificate, until.UTC().Format(time.DateOnly)))
+				fmt.Sprintf("certificate %s expired on %s: agents that verify it can't enrol", auth.Certificate, until.UTC().Format(time.DateOnly)))
 		}
 	}
 	if auth.AgentCA == "" {
 		return
 	}
 	if _, err := certificate.ReadChain(c.cfg.Home, auth.AgentCA); err != nil {
-		c.add(config.SeverityError, "auth.ssl_agent_ca", auth.AgentCA, "authority of agents' certificates: "+err.Error())
+		c.add(config.SeverityError, "auth.ssl_agent_ca", auth.AgentCA, "CA certificate for agents: "+err.Error())
 	}
 }
 

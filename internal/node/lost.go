@@ -24,7 +24,7 @@ import (
 func (n *Node) trackLostNodes(ctx context.Context, master *member.Master) {
 	stored, err := n.storedNodes(ctx)
 	if err != nil {
-		n.log.Warn("Can't read the list of known workers; those that stay away won't be reported.", "error", err)
+		n.log.Warn("Can't read the list of known workers; workers that don't reconnect won't be reported.", "error", err)
 	}
 	var workers []member.Departure
 	for _, s := range stored {

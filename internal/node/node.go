@@ -204,7 +204,7 @@ func (n *Node) Close() {
 	}
 	if n.tree != nil {
 		if err := n.tree.Close(); err != nil {
-			n.log.Warn("The digest cache is not saved; the next start hashes all files", "error", err)
+			n.log.Warn("Can't save the digest cache; the next start will hash every file", "error", err)
 		}
 	}
 	if n.home != nil {

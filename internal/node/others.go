@@ -41,7 +41,7 @@ func leftToOthers(ctx context.Context, cfg *config.Config) (left []leftService) 
 		left = append(left, leftService{service.setting, service.value, "Another program, such as the " + service.daemon +
 			" of this installation, serves " + service.socket + ". This node leaves that work to it. To confirm, set " +
 			service.setting + " to external in " + config.SettingsPath +
-			"; to have the node do it, end the program and start the node again."})
+			"; to have the node do it, stop the program and restart the node."})
 	}
 	return left
 }

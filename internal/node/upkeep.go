@@ -60,8 +60,8 @@ func (n *Node) stepAside(taken []*upkeep.TakenError) {
 	}
 	for _, t := range taken {
 		*settings[t.Daemon] = config.External
-		detail := fmt.Sprintf("This node has left the work of %s to others, because %v.", t.Daemon, t)
-		remedy := fmt.Sprintf("Set %s to external in %s, or end that process. Then restart the node.", t.Service, config.SettingsPath)
+		detail := fmt.Sprintf("This node has left the work of %s to another process, because %v.", t.Daemon, t)
+		remedy := fmt.Sprintf("Set %s to external in %s, or stop that process. Then restart the node.", t.Service, config.SettingsPath)
 		n.board.Raise("stepped-aside-"+t.Daemon, status.Warning, detail, remedy)
 		n.log.Warn(detail + " " + remedy)
 	}

@@ -222,7 +222,7 @@ func (s *Store) RunBackups(ctx context.Context) error {
 			if path, err := s.Backup(ctx); err == nil {
 				s.log.Info("The agent database was backed up.", slog.String("file", path))
 			} else if ctx.Err() == nil {
-				s.log.Error("The agent database could not be backed up.", slog.Any("error", err))
+				s.log.Error("Can't back up the agent database.", slog.Any("error", err))
 				wait = backupRetry
 			}
 		}
@@ -254,7 +254,7 @@ func (s *Store) removeTempDirs(o BackupOptions) {
 func (s *Store) backupWait(o BackupOptions) time.Duration {
 	backups, err := ListBackups(o.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.log.Warn("The backups of the agent database cannot be listed.", slog.Any("error", err))
+		s.log.Warn("Can't list the backups of the agent database.", slog.Any("error", err))
 	}
 	if len(backups) == 0 {
 		return 0

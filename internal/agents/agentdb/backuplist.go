@@ -153,6 +153,6 @@ func (s *Store) prune(preUpgrade bool) {
 		err = errors.Join(err, os.Remove(filepath.Join(o.Dir, b.Name)))
 	}
 	if err != nil {
-		s.log.Warn("Old backups of the agent database were not deleted.", slog.Any("error", err))
+		s.log.Warn("Can't delete old backups of the agent database.", slog.Any("error", err))
 	}
 }

@@ -15,7 +15,7 @@ import (
 // ErrInUse is returned by Open if another process uses the file. SQLite's locks don't
 // make sharing it safe, because Wazuh's database daemon leaves changes uncommitted for
 // up to a minute.
-var ErrInUse = errors.New("agent database is in use by another process: stop that, or set \"services.agentdb: external\" to be its client")
+var ErrInUse = errors.New("agent database is in use by another process: stop that process, or set \"services.agentdb: external\" to be its client")
 
 const (
 	// socketName is the name of the Unix socket on which the process that has the

@@ -187,7 +187,7 @@ func withAdvice(err error) error {
 		return fmt.Errorf("%w; the file is unchanged. Restore a backup of 4.7.5 or earlier with 'testudo db restore NAME'", err)
 	}
 	if sqlitedb.IsBroken(err) {
-		return fmt.Errorf("%w; put a backup in its place with 'testudo db restore' (backups are in backup/db), or move the file away: a worker refills its database from the master, and a master from etc/client.keys", err)
+		return fmt.Errorf("%w; restore a backup with 'testudo db restore' (backups are in backup/db), or move the file away: a worker refills its database from the master, and a master from etc/client.keys", err)
 	}
 	return err
 }

@@ -43,7 +43,7 @@ const (
 	manySilent = 10
 )
 
-var errPages = errors.New("the pages do not advance")
+var errPages = errors.New("pagination makes no progress")
 
 // Config configures a Census.
 type Config struct {

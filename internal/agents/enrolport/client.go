@@ -103,7 +103,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	if cfg.CA != "" {
 		authorities, err := certificate.ReadChain("", cfg.CA)
 		if err != nil {
-			return nil, fmt.Errorf("enrol: authority of the server's certificate: %w", err)
+			return nil, fmt.Errorf("enrol: CA certificate for the server: %w", err)
 		}
 		roots := pool(authorities)
 		c.tls.VerifyConnection = func(s tls.ConnectionState) error { return verify(s, roots, c.host) }

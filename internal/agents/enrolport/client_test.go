@@ -75,7 +75,7 @@ func TestEnrol_Servers(t *testing.T) {
 		{ClientConfig{Address: "localhost:" + port, CA: ca, Request: web01}, ""},
 		{ClientConfig{Address: p.address(), CA: stranger.file, Request: web01}, "unknown authority"},
 		{ClientConfig{Address: "ip6-unknown.invalid:" + port, Request: web01}, "enrol at ip6-unknown.invalid"},
-		{ClientConfig{Address: p.address(), CA: "absent", Request: web01}, "authority of the server"},
+		{ClientConfig{Address: p.address(), CA: "absent", Request: web01}, "CA certificate for the server"},
 		{ClientConfig{Address: p.address(), Certificate: "absent", Request: web01}, "read certificate"},
 		{ClientConfig{Request: web01}, "is not a server address"},
 		{ClientConfig{Address: p.address(), Request: enrolment.Request{Name: "web 01"}}, "Invalid agent name"},

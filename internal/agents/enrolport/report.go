@@ -68,7 +68,7 @@ func (r *reporter) uselessCiphers() {
 }
 
 func (r *reporter) cannotAccept(err error) {
-	r.recurring.Fail(r.log, slog.LevelWarn, "Could not accept a connection.", slog.Any("err", err))
+	r.recurring.Fail(r.log, slog.LevelWarn, "Can't accept a connection.", slog.Any("err", err))
 }
 
 func (r *reporter) tooOften(peer netip.AddrPort) {

@@ -234,15 +234,15 @@ func TestListen_Refusals(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, change := range map[string]func(*Config){
-		"no such file":             func(c *Config) { c.Certificate = "etc/absent.cert" },
-		"read private key":         func(c *Config) { c.Key = "etc/absent.key" },
-		"no certificate in PEM":    func(c *Config) { c.Certificate = noPEM },
-		"no usable private key":    func(c *Config) { c.Key = noPEM },
-		"do not belong together":   func(c *Config) { c.Key = filepath.Join(other, "etc/sslmanager.key") },
-		"is in use":                func(c *Config) { c.Port = busy.Addr().(*net.TCPAddr).Port },
-		"leaves no cipher":         func(c *Config) { c.Ciphers = "HIGH:!ALL" },
-		"is not an IP address":     func(c *Config) { c.Addresses = []string{"localhost"} },
-		"authority of agents' cer": func(c *Config) { c.ClientCA = "etc/absent.pem" },
+		"no such file":              func(c *Config) { c.Certificate = "etc/absent.cert" },
+		"read private key":          func(c *Config) { c.Key = "etc/absent.key" },
+		"no certificate in PEM":     func(c *Config) { c.Certificate = noPEM },
+		"no usable private key":     func(c *Config) { c.Key = noPEM },
+		"do not belong together":    func(c *Config) { c.Key = filepath.Join(other, "etc/sslmanager.key") },
+		"is in use":                 func(c *Config) { c.Port = busy.Addr().(*net.TCPAddr).Port },
+		"no supported cipher":       func(c *Config) { c.Ciphers = "HIGH:!ALL" },
+		"is not an IP address":      func(c *Config) { c.Addresses = []string{"localhost"} },
+		"CA certificate for agents": func(c *Config) { c.ClientCA = "etc/absent.pem" },
 	} {
 		cfg := Config{Addresses: []string{"127.0.0.1"}, Home: home}
 		change(&cfg)

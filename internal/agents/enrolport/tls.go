@@ -31,7 +31,7 @@ func serverTLS(cfg Config, report *reporter) (*tls.Config, certificate.Info, err
 		report.unknownCiphers(unknown)
 	}
 	if len(suites) == 0 {
-		return nil, info, fmt.Errorf("list of ciphers %q: it leaves no cipher that this program has", cfg.Ciphers)
+		return nil, info, fmt.Errorf("list of ciphers %q: it selects no supported cipher", cfg.Ciphers)
 	}
 	t := &tls.Config{
 		Certificates: []tls.Certificate{pair},
@@ -53,7 +53,7 @@ func serverTLS(cfg Config, report *reporter) (*tls.Config, certificate.Info, err
 	if cfg.ClientCA != "" {
 		authorities, err := certificate.ReadChain(cfg.Home, cfg.ClientCA)
 		if err != nil {
-			return nil, info, fmt.Errorf("authority of agents' certificates: %w", err)
+			return nil, info, fmt.Errorf("CA certificate for agents: %w", err)
 		}
 		t.ClientAuth, t.ClientCAs = tls.RequireAndVerifyClientCert, pool(authorities)
 	}

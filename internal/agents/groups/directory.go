@@ -38,7 +38,7 @@ var (
 	// etc/shared.
 	ErrReserved = agent.ErrGroupReserved
 	// ErrExists is returned by Create if the group already exists.
-	ErrExists = errors.New("the group exists already")
+	ErrExists = errors.New("the group already exists")
 	// ErrNotFound is returned when there is no such group.
 	ErrNotFound = errors.New("there is no such group")
 	// ErrDefault is returned for an attempt to remove the group "default", to which

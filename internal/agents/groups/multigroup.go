@@ -18,7 +18,7 @@ import (
 const maxMultigroups = 1_000_000
 
 var (
-	errPages              = errors.New("the pages do not advance")
+	errPages              = errors.New("pagination makes no progress")
 	errTooManyMultigroups = fmt.Errorf("more than %d combinations of groups", maxMultigroups)
 )
 

@@ -136,7 +136,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 			err = m.removeOld(ctx, now)
 		}
 		if err != nil && ctx.Err() == nil {
-			m.failing.Fail(m.log, slog.LevelError, "Can't report or remove disconnected agents; trying again", slog.Any("err", err))
+			m.failing.Fail(m.log, slog.LevelError, "Can't report or remove disconnected agents; retrying", slog.Any("err", err))
 		} else if err == nil {
 			m.failing.Recovered(m.log, "Disconnected agents can be reported again")
 		}

@@ -66,7 +66,7 @@ func RemoveThrough(home string) func(ctx context.Context, id agent.ID) error {
 			Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: id.String()},
 		})
 		if r := answer.Refusal; r != nil {
-			return fmt.Errorf("the enrolment daemon refused: error %d, %s", r.Code, r.Text)
+			return fmt.Errorf("the enrolment service refused: error %d, %s", r.Code, r.Text)
 		}
 		return err
 	}

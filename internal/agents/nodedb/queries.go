@@ -103,7 +103,7 @@ func (q sqlBackend) close() error { return q.conn.Close() }
 
 // ErrNoFile is returned, together with wdb.ErrNoServer, if the installation directory
 // has no database file.
-var ErrNoFile = errors.New("the node has not run")
+var ErrNoFile = errors.New("the node has never run")
 
 // fileBackend reads the database file directly.
 type fileBackend struct {

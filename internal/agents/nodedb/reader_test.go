@@ -250,7 +250,7 @@ func TestReader_ExtensionCommands(t *testing.T) {
 
 func TestReader_NoDatabase(t *testing.T) {
 	dir := shortdir.New(t)
-	if _, err := nodedb.Open(t.Context(), dir); !errors.Is(err, wdb.ErrNoServer) || !strings.Contains(err.Error(), "has not run") {
+	if _, err := nodedb.Open(t.Context(), dir); !errors.Is(err, wdb.ErrNoServer) || !strings.Contains(err.Error(), "has never run") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -75,7 +75,7 @@ func (s *Server) agentSQL(ctx context.Context, id agent.ID, args string) reply {
 	case err == nil:
 		return okText(string(rows))
 	case errors.Is(err, inventory.ErrOpen):
-		s.o.Log.Warn("The database of an agent could not be opened.", "err", err)
+		s.o.Log.Warn("Can't open the database of an agent.", "err", err)
 		return noDatabase(id)
 	case errors.Is(err, inventory.ErrWriteRefused):
 		return fail(text + "; statements that write are refused here (setting agentdb.sql_writes)")
@@ -99,7 +99,7 @@ func (s *Server) dbsync(ctx context.Context, id agent.ID, args string) reply {
 	}
 	err := s.inv.Sync(ctx, id, w[0], w[1], []byte(w[2]))
 	if errors.Is(err, inventory.ErrOpen) {
-		s.o.Log.Warn("The database of an agent could not be opened.", "err", err)
+		s.o.Log.Warn("Can't open the database of an agent.", "err", err)
 		return noDatabase(id)
 	}
 	if err != nil {

@@ -192,7 +192,7 @@ func (s *Server) disconnectAgents(ctx context.Context, args string) reply {
 	before, _ := number(w[1])
 	p, err := s.store.DisconnectAgents(ctx, agentID(after), before, w[2])
 	if failed, is := errors.AsType[*agentdb.DisconnectError](err); is {
-		s.o.Log.Debug("Agents could not be set to disconnected.", "err", failed)
+		s.o.Log.Debug("Can't mark agents as disconnected.", "err", failed)
 		return fail(string(failed.JSON))
 	}
 	return s.rows(p, err)

@@ -27,7 +27,7 @@ func (t *inquiry) answer(id int, v *event.Verdict) *RuleAnswer {
 	r, warnings := t.find(id), t.warningsAbout(id)
 	switch {
 	case r == nil && warnings == nil:
-		a.Reasons = []string{"no loaded rule has this id; see that its file ends in .xml, is in a <rule_dir> of ossec.conf and isn't excluded, and run 'testudo ruleset check'"}
+		a.Reasons = []string{"no loaded rule has this id; check that its file ends in .xml, is in a <rule_dir> of ossec.conf and isn't excluded, and run 'testudo ruleset check'"}
 	case r == nil:
 		a.Reasons = []string{"it was left out when the ruleset was loaded"}
 	case a.Fired || v.Rule != nil && t.Winner == nil:

@@ -120,7 +120,7 @@ func (p *parser) namedClass() (s set, ok bool, err error) {
 
 // errRange is the error for a range with a class such as \d at one end. Some other
 // engines treat the hyphen as a literal there.
-var errRange = errors.New("a range in [] needs a character at both ends; write the hyphen last if it is meant")
+var errRange = errors.New("a range in [] needs a character at both ends; for a literal hyphen, write it last")
 
 // isRange reports whether the next character is a hyphen that isn't last in the class.
 func (p *parser) isRange() bool {

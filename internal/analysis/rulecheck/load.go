@@ -117,7 +117,7 @@ func explainSyntax(f *Finding, d *definition) {
 			f.Place = p.at
 			f.advise("Correct the pattern (%s): %v.", p.language, err)
 			if _, err := match.Compile(match.PCRE2, p.text); err == nil {
-				f.Advice += ` If it is meant as PCRE2, add type="pcre2".`
+				f.Advice += ` If it is a PCRE2 pattern, add type="pcre2".`
 			}
 			return
 		}

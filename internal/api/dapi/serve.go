@@ -32,7 +32,7 @@ const (
 
 // errAskerGone is the cancellation cause for a request whose sender no longer waits for
 // the answer.
-var errAskerGone = errors.New("the asker cancelled the request")
+var errAskerGone = errors.New("the caller cancelled the request")
 
 // served is a request from the peer that is running on this node. The peer can cancel
 // it.

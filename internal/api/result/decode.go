@@ -70,7 +70,7 @@ func (d decoder) plain(o Object) (*Plain, error) {
 	}
 	body := o.Get("result")
 	if len(body) == 0 || body[0] != '{' {
-		return nil, undecodable("result: no object")
+		return nil, undecodable("result: not an object")
 	}
 	return &Plain{StrPriority: priority, Body: body}, nil
 }

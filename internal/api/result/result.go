@@ -40,7 +40,7 @@ func NewPlain(body any) (*Plain, error) {
 		return nil, fmt.Errorf("encode result: %w", err)
 	}
 	if text[0] != '{' {
-		return nil, fmt.Errorf("encode result: %T is no object", body)
+		return nil, fmt.Errorf("encode result: %T is not an object", body)
 	}
 	return &Plain{Body: text}, nil
 }

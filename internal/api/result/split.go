@@ -39,7 +39,7 @@ func members(data []byte) (Object, error) {
 		out = append(out, Member{decoded, value})
 	}
 	if !s.OK() {
-		return nil, undecodable("no object")
+		return nil, undecodable("not an object")
 	}
 	if len(out) == 0 {
 		return nil, nil
@@ -87,7 +87,7 @@ func elements(data []byte, limit int, what string) ([]json.RawMessage, error) {
 		out = append(out, slices.Clip(s.Value(anyDepth)))
 	}
 	if !s.OK() {
-		return nil, undecodable("%s: no list", what)
+		return nil, undecodable("%s: not a list", what)
 	}
 	return out, nil
 }
@@ -97,7 +97,7 @@ func decodeString(raw []byte) (string, error) {
 	s := jsontext.NewScanner(raw, jsontext.Strict)
 	decoded := s.String()
 	if s.End() != nil {
-		return "", undecodable("%.40q is no text", raw)
+		return "", undecodable("%.40q is not a string", raw)
 	}
 	return validUTF8(decoded), nil
 }

@@ -38,7 +38,7 @@ func (t Time) String() string {
 // outside 1 to 9999.
 func (t Time) MarshalJSON() ([]byte, error) {
 	if year := time.Time(t).Year(); year < 1 || year > 9999 {
-		return nil, fmt.Errorf("encode time: the year %d has no form in JSON", year)
+		return nil, fmt.Errorf("encode time: the year %d is out of range", year)
 	}
 	return json.Marshal(map[string]string{"__wazuh_datetime__": t.String()})
 }
@@ -79,14 +79,14 @@ func ParseTime(s string) (Time, error) {
 			return checkTime(at, s)
 		}
 	}
-	return Time{}, undecodable("%q is no date or time", s)
+	return Time{}, undecodable("%q is not a date or time", s)
 }
 
 // checkTime truncates a time to microseconds. It rejects the year 0, which MarshalJSON
 // can't encode.
 func checkTime(at time.Time, s string) (Time, error) {
 	if at.Year() < 1 {
-		return Time{}, undecodable("%q is no date or time", s)
+		return Time{}, undecodable("%q is not a date or time", s)
 	}
 	return Time(at.Truncate(time.Microsecond)), nil
 }
@@ -141,7 +141,7 @@ func (c *Callable) Split(data []byte) error {
 			return fmt.Errorf("%s: %w", part.name, err)
 		}
 		if !isName(*part.to) {
-			return fmt.Errorf("%s: %w", part.name, undecodable("%.80q is no name", *part.to))
+			return fmt.Errorf("%s: %w", part.name, undecodable("%.80q is not a valid name", *part.to))
 		}
 	}
 	*c = got
@@ -183,7 +183,7 @@ func ofText(s string) Outcome {
 		return Outcome{Result: &Plain{Body: json.RawMessage(s)}}
 	}
 	if json.Valid([]byte(s)) {
-		return Outcome{Err: fault.New(fault.Unspecified, "the result is text that holds JSON, but no object")}
+		return Outcome{Err: fault.New(fault.Unspecified, "the result is text that holds JSON, but not an object")}
 	}
 	return Of(map[string]string{"message": s})
 }

@@ -192,7 +192,7 @@ func (c *masterLink) storeAll(ctx context.Context, log *slog.Logger, list [][]by
 	c.diff = difference{}
 	return c.store(ctx, log, list, func(ctx context.Context, data []byte) error {
 		if err := c.diff.add(ctx, c.w.sink, data); err != nil && ctx.Err() == nil {
-			log.Debug("Groups could not be compared", "error", logging.Cut(err.Error()))
+			log.Debug("Can't compare the groups with the master's", "error", logging.Cut(err.Error()))
 		}
 		return c.w.room.store(ctx, data)
 	})

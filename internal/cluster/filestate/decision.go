@@ -93,7 +93,7 @@ func (s *Store) TakeShrinkDecision(ctx context.Context) (bool, error) {
 		})
 	}
 	if err != nil {
-		return false, fmt.Errorf("look for a decision in %s: %w", s.path, err)
+		return false, fmt.Errorf("read the operator's decision in %s: %w", s.path, err)
 	}
 	return found && time.Now().Before(goodFor), nil
 }

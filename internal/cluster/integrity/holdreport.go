@@ -17,7 +17,7 @@ const (
 	condShrink     = "shrink-held"
 	condUnreadable = "files-unreadable"
 
-	remedyShrink = "bring the files back, or run 'testudo files --accept-shrink' if this is intended"
+	remedyShrink = "restore the files, or run 'testudo files --accept-shrink' if this is intended"
 	remedyBroken = "repair the file, or run 'testudo files --accept-shrink' to send it as it is"
 )
 

@@ -109,7 +109,7 @@ func (l *localTree) recalculate(ctx context.Context, level slog.Level) {
 		l.failed.Fail(l.log, slog.LevelError, "Error calculating local file integrity: "+err.Error())
 		return
 	}
-	l.failed.Recovered(l.log, "Local file integrity is calculated again.")
+	l.failed.Recovered(l.log, "Calculating local file integrity works again.")
 	l.report(scan)
 	l.cfg.Metrics.Add(hashedBytesTotal, scan.HashedBytes)
 	l.throttle.after(scan.HashedBytes)

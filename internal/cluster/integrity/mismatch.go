@@ -70,7 +70,7 @@ func (c *workerSession) onlyMismatches(log *slog.Logger, problems []filetree.Pro
 	if c.s.PeerIsTestudo() || slices.ContainsFunc(problems, func(p filetree.Problem) bool { return !errors.Is(p.Err, filetree.ErrDigest) }) {
 		return false
 	}
-	log.Info("Files have changed on the master while they were sent; the next round fetches them again.",
+	log.Info("Files changed on the master while they were being sent; the next round fetches them again.",
 		"files", len(problems), "first", problems[0].Path)
 	return true
 }

@@ -39,7 +39,7 @@ func TestMismatch_AcceptedTheSecondTime(t *testing.T) {
 		if !os.SameFile(written[2], written[3]) {
 			t.Error("the same content was written again")
 		}
-		if n := worker.Log.Count("INFO .*Files have changed on the master while they were sent"); n != 1 {
+		if n := worker.Log.Count("INFO .*Files changed on the master while they were being sent"); n != 1 {
 			t.Errorf("left for the next round %d times", n)
 		}
 		if n := worker.Log.Count("WARN .*The master has outdated digests"); n != 1 {

@@ -57,7 +57,7 @@ func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *fil
 	case err != nil && alarming:
 		return fmt.Errorf("the master removes most keys or files, and this node keeps them until it can save them in %s: %w", archiveDir, err)
 	case err != nil:
-		log.Warn("Can't save the files that the master deletes or replaces; going on without a copy.", "error", err)
+		log.Warn("Can't save the files that the master deletes or replaces; continuing without a copy.", "error", err)
 		return nil
 	}
 	w.rescued = d.files.Sum()

@@ -37,7 +37,7 @@ func (w *Worker) recordDialError(err error) {
 	hint := "Check the master's address and port, and any firewall between the nodes."
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		text = "the connection is refused"
-		hint = "Check that the master runs, and that <nodes> and <port> of this worker point to it."
+		hint = "Check that the master is running, and that <nodes> and <port> of this worker point to it."
 	}
 	w.fail(text, hint, nil)
 }
@@ -54,7 +54,7 @@ func (w *Worker) recordSessionEnd(err error, try *attempt) {
 		w.fail("the master closes the connection without a reply, probably because the cluster keys differ",
 			"Set the master's <key> in the <cluster> section of etc/ossec.conf and restart this node. If the keys are equal, see the master's log: its limit of connections may be reached.", nil)
 	case errors.Is(err, io.EOF):
-		w.fail("the master closed the connection", "It has probably stopped or is starting again.", nil)
+		w.fail("the master closed the connection", "It has probably stopped or is restarting.", nil)
 	case errors.Is(err, errSilent):
 		w.fail("the master did not answer keep-alives", fault.RequestTimeout.Advice(), fault.New(fault.RequestTimeout, nil))
 	default:

@@ -58,7 +58,7 @@ func dialText(err error) string {
 	case errors.As(err, &name) && name.IsNotFound:
 		return "no such host: " + logging.Quote(name.Name)
 	case errors.As(err, &name):
-		return "the name service does not answer for " + logging.Quote(name.Name)
+		return "the DNS server does not answer for " + logging.Quote(name.Name)
 	case errors.As(err, &network) && network.Timeout():
 		return "no answer in time"
 	case errors.As(err, &system):

@@ -246,7 +246,7 @@ func hint(f *fault.Error, h session.Hello) []slog.Attr {
 	case fault.SameAsMaster:
 		return []slog.Attr{slog.String("hint", "this worker's node_name is the master's own")}
 	case fault.WrongCluster:
-		return []slog.Attr{slog.String("hint", "the master belongs to a cluster of another name; ours is "+h.Cluster)}
+		return []slog.Attr{slog.String("hint", "the master has a different cluster name; ours is "+h.Cluster)}
 	case fault.WrongVersion:
 		return []slog.Attr{slog.String("hint", "the master runs another version; we present "+h.Version+" (setting version in etc/testudo.yaml)")}
 	}

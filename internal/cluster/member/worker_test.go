@@ -285,13 +285,13 @@ func TestWorker_Stops(t *testing.T) {
 
 func TestDialText(t *testing.T) {
 	for want, err := range map[string]error{
-		"no such host: master.example":                        &net.DNSError{Err: "no such host", Name: "master.example", IsNotFound: true},
-		"the name service does not answer for m":              &net.OpError{Op: "dial", Err: &net.DNSError{Err: "read udp 127.0.0.1:41234->127.0.0.53:53: i/o timeout", Name: "m", IsTimeout: true}},
-		"no answer in time":                                   &net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded},
-		"connection refused":                                  &net.OpError{Op: "dial", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)},
-		`dial x\n: odd`:                                       errors.New("dial x\n: odd"),
-		"network is unreachable":                              syscall.ENETUNREACH,
-		"the name service does not answer for evil\\nexample": &net.DNSError{Err: "x", Name: "evil\nexample"},
+		"no such host: master.example":                      &net.DNSError{Err: "no such host", Name: "master.example", IsNotFound: true},
+		"the DNS server does not answer for m":              &net.OpError{Op: "dial", Err: &net.DNSError{Err: "read udp 127.0.0.1:41234->127.0.0.53:53: i/o timeout", Name: "m", IsTimeout: true}},
+		"no answer in time":                                 &net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded},
+		"connection refused":                                &net.OpError{Op: "dial", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)},
+		`dial x\n: odd`:                                     errors.New("dial x\n: odd"),
+		"network is unreachable":                            syscall.ENETUNREACH,
+		"the DNS server does not answer for evil\\nexample": &net.DNSError{Err: "x", Name: "evil\nexample"},
 	} {
 		if got := dialText(err); got != want {
 			t.Errorf("%v: %q, want %q", err, got, want)

@@ -49,7 +49,7 @@ func (t *Tally) Run(ctx context.Context) error {
 		case err != nil:
 			t.failed.Fail(t.log, slog.LevelWarn, "Can't count the agents in the external database; keeping the last numbers.", slog.Any("error", err))
 		default:
-			t.failed.Recovered(t.log, "Agents are counted again.")
+			t.failed.Recovered(t.log, "Counting agents works again.")
 			t.latest.Store(&counts)
 		}
 		select {

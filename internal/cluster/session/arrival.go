@@ -7,7 +7,7 @@ import (
 )
 
 // ErrGivenUp is returned when an upload ends before the file is complete.
-var ErrGivenUp = errors.New("the upload was given up")
+var ErrGivenUp = errors.New("the upload was abandoned")
 
 // Arrival reads an upload while it is still arriving, so that little work remains at
 // its end. The bytes are unverified: only Delivery.Wait confirms that the file is

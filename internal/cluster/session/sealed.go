@@ -96,7 +96,7 @@ func (u *Upload) setSealed(sealed bool) error {
 }
 
 // errMixed is returned when an upload mixes sealed and unsealed frames.
-var errMixed = errors.New("some bytes of the file came sealed and some not")
+var errMixed = errors.New("the upload mixes sealed and unsealed frames")
 
 // newChecksum returns the CRC-32C that replaces SHA-256 for a sealed file. Sealed
 // frames can't be altered or reordered, so the checksum only has to catch our own bugs.

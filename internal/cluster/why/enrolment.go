@@ -19,7 +19,7 @@ type Enrolment interface {
 func NoKeys(link Link, e Enrolment) (text string, since time.Time, remedy string) {
 	connected := link.Connected()
 	if connected.IsZero() {
-		return "Agents can't enrol at this node: only the master gives out keys, and this worker has no master.", link.Problem().Since,
+		return "Agents can't enrol at this node: only the master issues keys, and this worker isn't connected to it.", link.Problem().Since,
 			"Restore the connection to the master. Meanwhile agents can enrol at the master or at a connected worker."
 	}
 	t := e.Problem()

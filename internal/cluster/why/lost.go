@@ -93,12 +93,12 @@ func absentWorker(d member.Departure) Finding {
 	return Finding{
 		Node: d.Name, Address: d.Address, Since: optionalTime(d.Ended),
 		Text:   fmt.Sprintf("Worker %s (%s) is absent; last seen %s.", d.Name, d.Address, formatTime(d.Ended)),
-		Remedy: fmt.Sprintf("'testudo ctl why %s' says more. %s", d.Name, forgetHint(d.Name)),
+		Remedy: fmt.Sprintf("'testudo ctl why %s' shows details. %s", d.Name, forgetHint(d.Name)),
 	}
 }
 
 func forgetHint(name string) string {
-	return fmt.Sprintf("If it is gone for good, run 'testudo ctl forget %s'.", name)
+	return fmt.Sprintf("If it has left permanently, run 'testudo ctl forget %s'.", name)
 }
 
 // undecryptablePeer returns the finding for a peer whose first message (the hello)

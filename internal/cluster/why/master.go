@@ -127,9 +127,9 @@ func (m *Master) reportSelf(registry Registry) Report {
 	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(m.cfg.Started)}
 	r.addConditions(m.cfg.Board, "On this node")
 	r.addComponents(m.cfg.Components)
-	r.Summary = fmt.Sprintf("%s is the master and runs.", m.cfg.Name)
+	r.Summary = fmt.Sprintf("%s is the master and is running.", m.cfg.Name)
 	if r.State != Well {
-		r.Summary = fmt.Sprintf("%s is the master and runs, but something is wrong with it.", m.cfg.Name)
+		r.Summary = fmt.Sprintf("%s is the master and is running, but has problems.", m.cfg.Name)
 	}
 	r = r.sorted()
 	lost := LostNodes(registry)
@@ -137,11 +137,11 @@ func (m *Master) reportSelf(registry Registry) Report {
 		return r
 	}
 	r.Findings = append(lost.Findings, r.Findings...)
-	r.Summary = fmt.Sprintf("%s is the master and runs, but %s.", m.cfg.Name, lost.summary)
+	r.Summary = fmt.Sprintf("%s is the master and is running, but %s.", m.cfg.Name, lost.summary)
 	if r.State == Well {
 		r.State, r.Since = Behind, lost.Findings[0].Since
 	} else {
-		r.Summary += " Something is wrong with the master, too."
+		r.Summary += " The master has problems too."
 	}
 	return r
 }
@@ -149,18 +149,18 @@ func (m *Master) reportSelf(registry Registry) Report {
 // reportDeparted reports on a worker that has disconnected.
 func (m *Master) reportDeparted(registry Registry, d member.Departure) Report {
 	r := Report{Node: d.Name, ToldBy: m.cfg.Name, State: Gone, Since: optionalTime(d.Ended)}
-	r.Summary = fmt.Sprintf("%s is not connected any more.", d.Name)
+	r.Summary = fmt.Sprintf("%s is no longer connected.", d.Name)
 	code, advice := codeAndAdvice(d.Fault)
 	f := Finding{
 		Severity: Critical, Since: optionalTime(d.Ended), Code: code, Remedy: advice,
 		Text:  fmt.Sprintf("Its session from %s, started at %s, ended: %s.", d.Address, formatTime(d.Connected), d.Reason),
-		Waits: "the worker, which tries again by itself as long as it runs",
+		Waits: "the worker, which retries automatically while it is running",
 	}
 	if d.BeforeStart {
 		f.Text = fmt.Sprintf("It hasn't connected since this master started. Its last recorded contact, from %s, was at %s.", d.Address, formatTime(d.Ended))
 	}
 	if f.Remedy == "" {
-		f.Remedy = "Check that the node runs and can reach the master; run 'testudo ctl why' on that node."
+		f.Remedy = "Check that the node is running and can reach the master; run 'testudo ctl why' on that node."
 	}
 	f.Remedy += " " + forgetHint(d.Name)
 	r.add(f)
@@ -182,7 +182,7 @@ func refusalFinding(refusal member.Refusal) Finding {
 	code, advice := codeAndAdvice(refusal.Fault)
 	return Finding{
 		Severity: Critical, Since: optionalTime(refusal.Since), Code: code, Remedy: advice,
-		Text: fmt.Sprintf("A node of this name, at %s, was refused %s, last at %s: %s. It says that it belongs to cluster %s and has version %s.",
+		Text: fmt.Sprintf("A node of this name, at %s, was refused %s, last at %s: %s. It presents cluster %s and version %s.",
 			refusal.Address, formatTimes(refusal.Times), formatTime(refusal.Last), logging.Quote(refusal.Fault.Error()),
 			logging.Quote(refusal.Cluster), logging.Quote(refusal.Version)),
 	}
@@ -191,7 +191,7 @@ func refusalFinding(refusal member.Refusal) Finding {
 // reportRefused reports on a node whose connection attempts have all been rejected.
 func (m *Master) reportRefused(refusal member.Refusal) Report {
 	r := Report{Node: refusal.Name, ToldBy: m.cfg.Name, State: Refused, Since: optionalTime(refusal.Since)}
-	r.Summary = fmt.Sprintf("%s wants to connect and is refused.", logging.Quote(refusal.Name))
+	r.Summary = fmt.Sprintf("%s tries to connect but is refused.", logging.Quote(refusal.Name))
 	r.add(refusalFinding(refusal))
 	return r.sorted()
 }
@@ -227,7 +227,7 @@ func (m *Master) reportUnknown(registry Registry, name string) Report {
 	r.Summary = fmt.Sprintf("No node called %s is known to %s.", name, m.cfg.Name)
 	r.add(Finding{
 		Severity: Critical, Since: optionalTime(m.cfg.Started), Text: "No node with this name has contacted this master.",
-		Remedy: "Check that the name matches the node's <node_name> and that the node runs; run 'testudo ctl why' on that node.",
+		Remedy: "Check that the name matches the node's <node_name> and that the node is running; run 'testudo ctl why' on that node.",
 	})
 	m.addStrangers(&r, registry, "")
 	r.Known = []string{m.cfg.Name}
@@ -261,7 +261,7 @@ func (m *Master) reportConnected(registry Registry, w member.Member) Report {
 			Remedy: fmt.Sprintf("See 'testudo ctl why %s'.", m.cfg.Name),
 		})
 	}
-	r.Summary = fmt.Sprintf("%s is connected and in step.", w.Name)
+	r.Summary = fmt.Sprintf("%s is connected and in sync.", w.Name)
 	if r.State != Well {
 		r.Summary = fmt.Sprintf("%s is connected, but has problems.", w.Name)
 	}
@@ -310,7 +310,7 @@ func (m *Master) addFiles(r *Report, worker string, t *integrity.Status) {
 		r.add(Finding{
 			Severity: Warning,
 			Text:     fmt.Sprintf("%d of the files do not reach it: %s.", total, formatLeftOut(left)),
-			Remedy:   fmt.Sprintf("See 'testudo files --node %s --state failed' on the master; make the files smaller or readable, or make room on the worker.", worker),
+			Remedy:   fmt.Sprintf("See 'testudo files --node %s --state failed' on the master; make the files smaller or readable, or free disk space on the worker.", worker),
 		})
 	}
 	if p := t.Problem; p.Exists() {

@@ -103,14 +103,14 @@ var reportTests = []struct {
 	summary string
 	want    []finding
 }{
-	{"all is well", "w1", func(*world) {}, Well, "connected and in step", []finding{
+	{"all is well", "w1", func(*world) {}, Well, "connected and in sync", []finding{
 		{Note, "connected from 192.0.2.2", 0, "", ""}, {Note, "files match the master's", 0, "", ""},
 	}},
-	{"the master", "m", func(*world) {}, Well, "is the master and runs.", nil},
-	{"the master with a condition", "m", func(w *world) { w.board.Raise("x", status.Critical, "disk full", "make room") }, Behind, "something is wrong", []finding{
+	{"the master", "m", func(*world) {}, Well, "is the master and is running.", nil},
+	{"the master with a condition", "m", func(w *world) { w.board.Raise("x", status.Critical, "disk full", "make room") }, Behind, "but has problems", []finding{
 		{Critical, "On this node: disk full.", 0, "", "Make room."},
 	}},
-	{"a worker of such a master", "w1", func(w *world) { w.board.Raise("shrink-held", status.Critical, "x", "y") }, Well, "in step", []finding{
+	{"a worker of such a master", "w1", func(w *world) { w.board.Raise("shrink-held", status.Critical, "x", "y") }, Well, "in sync", []finding{
 		{Note, "shrink-held", 0, "", "'testudo ctl why m'"},
 	}},
 	{"silent", "w1", func(w *world) { w.members[0].LastKeepAlive = time.Now().Add(-100 * time.Second) }, Behind, "has problems", []finding{
@@ -145,8 +145,8 @@ var reportTests = []struct {
 	{"its name is used twice", "w1", func(w *world) { w.refusals = []member.Refusal{refused("w1", fault.DuplicateName)} }, Behind, "", []finding{
 		{Critical, "A node of this name, at 192.0.2.9, was refused 3 times", fault.DuplicateName, "", "unique"},
 	}},
-	{"gone", "w2", func(w *world) { w.absent = []member.Departure{departure("w2")} }, Gone, "not connected any more", []finding{
-		{Critical, "Its session from 192.0.2.3", 0, "tries again by itself", "ctl why"},
+	{"gone", "w2", func(w *world) { w.absent = []member.Departure{departure("w2")} }, Gone, "no longer connected", []finding{
+		{Critical, "Its session from 192.0.2.3", 0, "retries automatically", "ctl why"},
 	}},
 	{"gone with another key since", "w2", func(w *world) {
 		w.absent = []member.Departure{departure("w2")}
@@ -156,9 +156,9 @@ var reportTests = []struct {
 	}, Gone, "", []finding{{Warning, "A peer at 192.0.2.3 connects without a valid hello (9 times", fault.Decrypt, "", "<key>"}}},
 	{"gone and refused since", "w2", func(w *world) {
 		w.absent, w.refusals = []member.Departure{departure("w2")}, []member.Refusal{refused("w2", fault.WrongVersion)}
-	}, Gone, "", []finding{{Critical, "has version 4.7.4", fault.WrongVersion, "", "same version"}}},
+	}, Gone, "", []finding{{Critical, "and version 4.7.4", fault.WrongVersion, "", "same version"}}},
 	{"refused", "w3", func(w *world) { w.refusals = []member.Refusal{refused("w3", fault.WrongCluster)} }, Refused, "is refused", []finding{
-		{Critical, "belongs to cluster c", fault.WrongCluster, "", "<name>"},
+		{Critical, "presents cluster c", fault.WrongCluster, "", "<name>"},
 	}},
 	{"unknown", "w\n4", func(w *world) {
 		w.strangers = []member.Stranger{{Address: "192.0.2.77", Times: 1, Reason: "no hello"}}

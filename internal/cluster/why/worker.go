@@ -135,11 +135,11 @@ func (w *Worker) Report() Report {
 	r.addComponents(w.cfg.Components)
 	switch r.State {
 	case Well:
-		r.Summary = fmt.Sprintf("%s runs and is connected to its master.", w.cfg.Name)
+		r.Summary = fmt.Sprintf("%s is running and connected to its master.", w.cfg.Name)
 	case Gone:
-		r.Summary = fmt.Sprintf("%s runs, but has no master.", w.cfg.Name)
+		r.Summary = fmt.Sprintf("%s is running, but not connected to its master.", w.cfg.Name)
 	default:
-		r.Summary = fmt.Sprintf("%s runs and is connected to its master, but has problems.", w.cfg.Name)
+		r.Summary = fmt.Sprintf("%s is running and connected to its master, but has problems.", w.cfg.Name)
 	}
 	return r.sorted()
 }

@@ -49,8 +49,8 @@ func TestWorker_Enrolment(t *testing.T) {
 		want  string
 	}{
 		"all is well":              {link{connected: began}, enrolment{}, Well, ""},
-		"no master":                {cut, enrolment{}, Gone, "this worker has no master"},
-		"no master at first":       {link{}, enrolment{}, Gone, "this worker has no master"},
+		"no master":                {cut, enrolment{}, Gone, "this worker isn't connected to it"},
+		"no master at first":       {link{}, enrolment{}, Gone, "this worker isn't connected to it"},
 		"master's enrolment fails": {link{connected: began}, failing, Behind, "did not answer 3 times, last at " + began.UTC().Format(time.DateTime) + " UTC: no process answers at queue/sockets/auth."},
 		"master is back":           {link{connected: began.Add(time.Second)}, failing, Well, ""},
 		"no enrolment here":        {cut, nil, Gone, ""},

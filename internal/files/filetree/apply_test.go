@@ -176,8 +176,8 @@ func TestApply_KeepsUnsynchronisedFiles(t *testing.T) {
 	p.master.write("etc/rules/x", "1", "etc/shared/ar.conf/file", "2", "etc/rules/fine", "3")
 	p.worker.write("etc/rules/x/a", "4", "etc/rules/x/editing.swp", "5", "etc/shared/ar.conf", "6")
 	done := p.sync(t)
-	wantProblems(t, done.Problems, `etc/rules/x: something that is not synchronised is in the way: "editing.swp"`,
-		`etc/shared/ar.conf/file: something that is not synchronised is in the way: file "etc/shared/ar.conf"`)
+	wantProblems(t, done.Problems, `etc/rules/x: an unsynchronised file or directory is in the way: "editing.swp"`,
+		`etc/shared/ar.conf/file: an unsynchronised file or directory is in the way: file "etc/shared/ar.conf"`)
 	if !errors.Is(done.Problems[0].Err, ErrInTheWay) || done.Problems[0].Class != ClassMissing {
 		t.Errorf("%+v", done.Problems)
 	}
@@ -296,7 +296,7 @@ func TestScan_UnmountedDiskIsUnreadable(t *testing.T) {
 	h.link(t.TempDir()+"/unmounted", "etc/rules")
 	scan, err := h.open().Scan(t.Context())
 	h.must(err)
-	wantProblems(t, scan.Directories, "etc/rules: leads nowhere")
+	wantProblems(t, scan.Directories, "etc/rules: is a broken link")
 }
 
 // IsApplying is true for as long as only some of the files are in place.

@@ -42,7 +42,7 @@ var (
 	ErrDigest = errors.New("its content doesn't match the announced digest")
 	// ErrInTheWay is returned when an unsynchronised file or directory occupies a path
 	// that Apply needs.
-	ErrInTheWay = errors.New("something that is not synchronised is in the way")
+	ErrInTheWay = errors.New("an unsynchronised file or directory is in the way")
 )
 
 const (

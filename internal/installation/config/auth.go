@@ -233,7 +233,7 @@ func (d *daemonReader) authDone() {
 	for _, option := range d.oldForce {
 		path := "auth." + option.Name
 		if d.newForce {
-			d.warnf(option.Line, path, "is deprecated and has no effect beside <force>")
+			d.warnf(option.Line, path, "is deprecated and has no effect together with <force>")
 			continue
 		}
 		if option.Name == "force_insert" {
@@ -264,12 +264,12 @@ func (c *Config) authRelations() []Problem {
 	}
 	if a.VerifyHost && a.AgentCA == "" {
 		r, line := c.place(0, "auth.ssl_verify_host")
-		r.warnf(line, "auth.ssl_verify_host", "has no effect without <ssl_agent_ca>: agents show no certificate")
+		r.warnf(line, "auth.ssl_verify_host", "has no effect without <ssl_agent_ca>: agents aren't asked for a certificate")
 		problems = append(problems, r.problems...)
 	}
 	if a.RemoteEnrollment && a.Port == c.Cluster.Port && c.Cluster.Role == Master {
 		r, line := c.place(0, "auth.port", "cluster.port")
-		r.errorf(line, "auth.port", "%d is the port of the cluster as well", a.Port)
+		r.errorf(line, "auth.port", "%d is also the port of the cluster", a.Port)
 		problems = append(problems, r.problems...)
 	}
 	return problems

@@ -101,7 +101,7 @@ func (ch *checker) names() {
 		if ch.cluster.Role == Worker {
 			ch.refuse(option, "A blank in '%s' breaks the introduction to the master.", option)
 		} else {
-			ch.warn(option, "a blank in '%s' keeps workers from introducing themselves", option)
+			ch.warn(option, "a blank in '%s' breaks the workers' handshake with the master", option)
 		}
 		return true
 	}

@@ -50,12 +50,12 @@ func TestDaemons_Refused(t *testing.T) {
 	}
 	backup := func(option string) string { return `<wdb><backup database="global">` + option + `</backup></wdb>` }
 	tests := []struct{ name, section, want string }{
-		{"no time", time1("soon"), `error: global.agents_disconnection_time: "soon" is not a time such as 600, 10m or 1h`},
+		{"no time", time1("soon"), `error: global.agents_disconnection_time: "soon" is not a duration such as 600, 10m or 1h`},
 		{"zero", time1("0"), "error: global.agents_disconnection_time: 0 is not between 1 s and 315360000 s"},
-		{"negative", time1("-5m"), `error: global.agents_disconnection_time: "-5m" is not a time such as 600, 10m or 1h`},
-		{"fraction", time1("1.5h"), `error: global.agents_disconnection_time: "1.5h" is not a time such as 600, 10m or 1h`},
-		{"unit alone", time1("m"), `error: global.agents_disconnection_time: "m" is not a time such as 600, 10m or 1h`},
-		{"empty", time1(""), `error: global.agents_disconnection_time: "" is not a time such as 600, 10m or 1h`},
+		{"negative", time1("-5m"), `error: global.agents_disconnection_time: "-5m" is not a duration such as 600, 10m or 1h`},
+		{"fraction", time1("1.5h"), `error: global.agents_disconnection_time: "1.5h" is not a duration such as 600, 10m or 1h`},
+		{"unit alone", time1("m"), `error: global.agents_disconnection_time: "m" is not a duration such as 600, 10m or 1h`},
+		{"empty", time1(""), `error: global.agents_disconnection_time: "" is not a duration such as 600, 10m or 1h`},
 		{"very long", time1("999999999w"), "error: global.agents_disconnection_time: 604799999395200 is not between 1 s and 315360000 s"},
 		{"enabled", backup("<enabled>true</enabled>"), `error: wdb.backup.enabled: must be yes or no, not "true"`},
 		{"files", backup("<max_files>0</max_files>"), "error: wdb.backup.max_files: 0 is not between 1 and 1000000"},

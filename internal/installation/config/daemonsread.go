@@ -163,7 +163,7 @@ func parseConfTime(text string) (seconds int64, err error) {
 	}
 	number, err := parseDigits(digits)
 	if err != nil {
-		return 0, fmt.Errorf("%.32q is not a time such as 600, 10m or 1h", text)
+		return 0, fmt.Errorf("%.32q is not a duration such as 600, 10m or 1h", text)
 	}
 	return number * unit, nil
 }

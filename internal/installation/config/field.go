@@ -66,7 +66,7 @@ func (f *field) setText(at *string, n *node) error {
 	switch n.kind {
 	case kindText, kindNumber:
 	default:
-		return fmt.Errorf("must be a text, not %s", n.describe())
+		return fmt.Errorf("must be a string, not %s", n.describe())
 	}
 	if err := f.check(n.text); err != nil {
 		return err
@@ -123,7 +123,7 @@ func (f *field) setDuration(at *time.Duration, n *node) error {
 	}
 	value, err := time.ParseDuration(n.text)
 	if err != nil || n.kind != kindText && n.kind != kindNumber {
-		return fmt.Errorf("must be a time such as 30s or 1m30s, not %s", n.describe())
+		return fmt.Errorf("must be a duration such as 30s or 1m30s, not %s", n.describe())
 	}
 	if value.Seconds() < f.min || value.Seconds() > f.max {
 		return f.rangeError(n)

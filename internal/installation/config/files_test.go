@@ -183,7 +183,7 @@ func TestClusterJSON_Refused(t *testing.T) {
 		{"cut", "{\"intervals\": {\n", "1: the document ends too early"},
 		{"no object", "[]", "1: must be an object, not a list"},
 		{"comma missing", "{\"a\": 1\n \"b\": 2}", "2: invalid character '\"' after object key:value pair"},
-		{"more after it", "{}\n{}", "2: something follows the document"},
+		{"more after it", "{}\n{}", "2: unexpected data after the document"},
 		{"not UTF-8", "{\"a\": \"\xff\"}", "1: byte 0xFF isn't UTF-8, so the file is probably in a legacy code page such as Windows-1252; save it as UTF-8"},
 		{"too deep", strings.Repeat("[", 100), "1: nested deeper than 16"},
 		{"key twice", "{\"intervals\": {},\n\"intervals\": {}}", `2: key "intervals" is given twice, first on line 1`},
@@ -215,8 +215,8 @@ func TestClusterJSON_Refused(t *testing.T) {
 		{"mode is no number", item(`, "restart": 1`), "1: files.etc/custom/.restart: must be true or false, not 1"},
 		{"from workers", item(`, "source": "worker"`), `1: files.etc/custom/.source: only "master" is supported, not "worker"`},
 		{"extra_valid", item(`, "extra_valid": true`), "1: files.etc/custom/.extra_valid: is not supported: no node sends files to its master"},
-		{"description", item(`, "description": 1`), "1: files.etc/custom/.description: must be a text, not 1"},
-		{"mode as a number", `{"files": {"etc/rules/": {"permissions": 660}}}`, `1: files.etc/rules/.permissions: must be a text such as "0o640", not 660`},
+		{"description", item(`, "description": 1`), "1: files.etc/custom/.description: must be a string, not 1"},
+		{"mode as a number", `{"files": {"etc/rules/": {"permissions": 660}}}`, `1: files.etc/rules/.permissions: must be a string such as "0o640", not 660`},
 		{"mode as words", `{"files": {"etc/rules/": {"permissions": "rw"}}}`, `1: files.etc/rules/.permissions: "rw" is not a mode such as "0o640"`},
 		{"mode with set-user-id", `{"files": {"etc/rules/": {"permissions": "0o4755"}}}`, `1: files.etc/rules/.permissions: "0o4755" is not a mode that lets the owner read the file (0o400 to 0o777)`},
 		{"mode nobody can read", `{"files": {"etc/rules/": {"permissions": "0"}}}`, `1: files.etc/rules/.permissions: "0" is not a mode that lets the owner read the file (0o400 to 0o777)`},
@@ -227,7 +227,7 @@ func TestClusterJSON_Refused(t *testing.T) {
 		{"exclusions as a text", `{"files": {"excluded_extensions": ".tmp"}}`, `1: files.excluded_extensions: must be a list, not ".tmp"`},
 		{"taking in the configuration", `{"files": {"etc/": {"files": ["all"]}, "excluded_files": []}}`, "1: files.etc/: would synchronise etc/ossec.conf, which is different on each node"},
 		{"taking in working directories", `{"files": {"var/": {"permissions": "0o660", "files": ["x"], "recursive": true}, "var/multigroups/": null}}`, "1: files.var/: would include var/run, which each node keeps for itself"},
-		{"one inside the other", `{"files": {"etc/rules/own/": {"permissions": "0o660", "files": ["all"], "recursive": true}}}`, "1: files.etc/rules/own/: lies inside etc/rules/, which is recursive already"},
+		{"one inside the other", `{"files": {"etc/rules/own/": {"permissions": "0o660", "files": ["all"], "recursive": true}}}`, "1: files.etc/rules/own/: is inside etc/rules/, which is already recursive"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -131,7 +131,7 @@ func (d *itemsDecoder) property(item *manifest.Item, m member, at string) {
 		}
 	case "description":
 		if m.value.kind != kindText {
-			d.errorf(m.line, at, "must be a text, not %s", m.value.describe())
+			d.errorf(m.line, at, "must be a string, not %s", m.value.describe())
 			return
 		}
 		item.Description = m.value.text
@@ -162,7 +162,7 @@ func (d *itemsDecoder) names(n *node, at string, to *[]string) bool {
 // permissions parses an octal file mode such as "0o640" or "0640".
 func permissions(n *node) (fs.FileMode, error) {
 	if n.kind != kindText {
-		return 0, fmt.Errorf("must be a text such as \"0o640\", not %s", n.describe())
+		return 0, fmt.Errorf("must be a string such as \"0o640\", not %s", n.describe())
 	}
 	bits, err := strconv.ParseUint(n.text, 0, 32)
 	if err != nil {
@@ -212,7 +212,7 @@ func (d *itemsDecoder) checkOverlaps() {
 		}
 		for _, inner := range d.items.List {
 			if inner.Key != outer.Key && strings.HasPrefix(inner.Key, outer.Key) {
-				d.errorf(line(inner.Key), "files."+inner.Key, "lies inside %s, which is recursive already", outer.Key)
+				d.errorf(line(inner.Key), "files."+inner.Key, "is inside %s, which is already recursive", outer.Key)
 			}
 		}
 	}

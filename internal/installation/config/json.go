@@ -22,7 +22,7 @@ func parseJSON(data []byte) (*node, error) {
 		return nil, err
 	}
 	if _, err := p.token(); !errors.Is(err, io.EOF) {
-		return nil, &lineError{p.line, "something follows the document"}
+		return nil, &lineError{p.line, "unexpected data after the document"}
 	}
 	return root, nil
 }

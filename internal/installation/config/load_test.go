@@ -200,7 +200,7 @@ func TestLoad_ClusterRefused(t *testing.T) {
 			e + "Cluster port must be an integer.", 4, 4},
 		{"not well-formed", "<ossec_config>\n<cluster>\n</ossec_config>\n",
 			"Error 3006 - Error reading cluster configuration: Requested component does not exist: " +
-				"closing tag </ossec_config> does not fit <cluster> of line 2: line 3", 3, 0},
+				"closing tag </ossec_config> does not match <cluster> of line 2: line 3", 3, 0},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -230,7 +230,7 @@ func TestLoad_ClusterRefused(t *testing.T) {
 
 func TestLoad_NameWarnings(t *testing.T) {
 	tests := []struct{ name, role, node, want string }{
-		{"blank on a master", "master", "my node", "a blank in 'node_name' keeps workers from introducing themselves"},
+		{"blank on a master", "master", "my node", "a blank in 'node_name' breaks the workers' handshake with the master"},
 		{"the name master", "worker", "master", "a worker called 'master' is refused by a Testudo master and crashes a 4.7.5 master"},
 		{"leading dot", "worker", ".w", "a Testudo master accepts only 1 to 128 letters, digits, '_', '.', '-' and no leading dot"},
 		{"other characters", "worker", "w#1", "a Testudo master accepts only 1 to 128 letters, digits, '_', '.', '-' and no leading dot"},

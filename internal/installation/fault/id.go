@@ -75,7 +75,7 @@ func (id *ID) UnmarshalJSON(data []byte) error {
 	}
 	got, ok := toID(v)
 	if !ok {
-		return fmt.Errorf("read id: %.40q is neither a text nor a whole number", data)
+		return fmt.Errorf("read id: %.40q is neither a string nor a whole number", data)
 	}
 	*id = got
 	return nil

@@ -19,7 +19,7 @@ var codes = map[Code]definition{
 	OptionsFile:       {ClassInternal, "Internal options file not found", "Restore etc/internal_options.conf."},
 	OptionMissing:     {ClassInternal, "Value not found in internal_options.conf", ""},
 	OptionNotNumber:   {ClassInternal, "Option has no digits", ""},
-	OptionRange:       {ClassInternal, "Option is not between its limits", ""},
+	OptionRange:       {ClassInternal, "Option is out of range", ""},
 	TemporaryUnusable: {ClassInternal, "Directory '/tmp' needs read, write and execution permission", ""},
 	SocketRefused:     {ClassInternal, "Error connecting with socket", "Check that the daemon behind this socket is running."},
 
@@ -39,7 +39,7 @@ var codes = map[Code]definition{
 	DatabaseRefused:     {ClassBadRequest, "Error in wazuhdb request", ""},
 	DatabaseUnreachable: {ClassInternal, "Could not connect to wdb socket", "Check that the agent database is running on this node."},
 	DatabaseRead:        {ClassInternal, "Error retrieving data from Wazuh DB", ""},
-	DatabaseRights:      {ClassInternal, "The database of rights is corrupt", ""},
+	DatabaseRights:      {ClassInternal, "The permissions database is corrupt", ""},
 	DatabaseTooLarge:    {ClassInternal, "The answer of the agent database is too large", ""},
 	DatabaseCut:         {ClassInternal, "The answer of the agent database was cut off", ""},
 

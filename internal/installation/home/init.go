@@ -99,7 +99,7 @@ func wantEmpty(dir string) error {
 	for _, e := range entries {
 		if e.Name() == "etc" {
 			if _, err := os.Lstat(filepath.Join(dir, config.ConfPath)); err == nil {
-				return fmt.Errorf("make home: %s is a home already: %w", dir, ErrNotEmpty)
+				return fmt.Errorf("make home: %s is already a home: %w", dir, ErrNotEmpty)
 			}
 		}
 	}
@@ -110,7 +110,7 @@ func wantEmpty(dir string) error {
 func openOrMake(dir string) (existed bool, err error) {
 	if info, err := os.Stat(dir); err == nil {
 		if !info.IsDir() {
-			return true, &fs.PathError{Op: "mkdir", Path: dir, Err: errors.New("is no directory")}
+			return true, &fs.PathError{Op: "mkdir", Path: dir, Err: errors.New("not a directory")}
 		}
 		return true, nil
 	}

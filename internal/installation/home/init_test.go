@@ -273,7 +273,7 @@ func TestInit_Refused(t *testing.T) {
 		{"bad key", with(workerSpec(), func(s *Spec) { s.Key = "short" }), "Key must be 32 characters long"},
 		{"reserved master", with(workerSpec(), func(s *Spec) { s.Master = "localhost" }), "Invalid elements in node fields: localhost."},
 		{"bad port", with(masterSpec(), func(s *Spec) { s.Port = 80 }), "Port must be higher than 1024"},
-		{"enrolment at the port of the cluster", with(masterSpec(), func(s *Spec) { s.EnrolPort = 1516 }), "the port of the cluster as well"},
+		{"enrolment at the port of the cluster", with(masterSpec(), func(s *Spec) { s.EnrolPort = 1516 }), "also the port of the cluster"},
 		{"enrolment at no port", with(masterSpec(), func(s *Spec) { s.EnrolPort = 70000 }), "auth.port: 70000"},
 		{"negative port", with(masterSpec(), func(s *Spec) { s.Port = -1 }), "Cluster port must be an integer"},
 		{"name with a blank", with(workerSpec(), func(s *Spec) { s.Name = "w 1" }), "cluster.node_name"},

@@ -46,7 +46,7 @@ func WritePIDs(root confine.Dir, pid int, daemons ...string) error {
 			return fmt.Errorf("write pid file: %w", err)
 		}
 		if err := root.Remove(RunDir + "/" + daemon + ".failed"); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("remove the mark of a failed start: %w", err)
+			return fmt.Errorf("remove the marker of a failed start: %w", err)
 		}
 	}
 	return nil

@@ -65,7 +65,7 @@ func (p *parser) step() error {
 		p.characters(p.entity())
 	case ']':
 		if strings.HasPrefix(p.rest(), "]]>") {
-			return p.errorf("\"]]>\" in a text (CDATA sections are not known here)")
+			return p.errorf("\"]]>\" in text (CDATA sections are not supported)")
 		}
 		p.characters("]", 1)
 	default:
@@ -144,7 +144,7 @@ func (p *parser) endTag() error {
 	}
 	top := p.stack[n-1]
 	if top.written != name {
-		return p.errorf("closing tag </%s> does not fit <%s> of line %d", name, top.written, top.element.Line)
+		return p.errorf("closing tag </%s> does not match <%s> of line %d", name, top.written, top.element.Line)
 	}
 	top.element.Text, top.element.Inner = top.text.String(), p.text[top.from:end]
 	p.stack = p.stack[:n-1]

@@ -87,7 +87,7 @@ func (k *Keeper) reportRival(taken *TakenError, now time.Time) {
 	}
 	r.TakenError, r.seen = taken, now
 	detail := fmt.Sprintf("This node does the work of %s, but %v. The node has taken it back.", taken.Daemon, taken)
-	remedy := "End that process and restart the node: both may have written the same files."
+	remedy := "Stop that process and restart the node: both may have written the same files."
 	if taken.Service != "" {
 		remedy += fmt.Sprintf(" To leave the work to it, set %s to external in %s.", taken.Service, config.SettingsPath)
 	}

@@ -33,7 +33,7 @@ func TestAgents_MeasuresRealNodes(t *testing.T) {
 	if len(r.Queries.Queries) != 8 || r.Queries.Queries[0].MS.Samples != 3 || r.Queries.Agents != 500 {
 		t.Errorf("queries: %+v", r.Queries)
 	}
-	for _, want := range []string{"300 agents all changed, worker to master (1)", "queries of 500 agents", "a read beside them"} {
+	for _, want := range []string{"300 agents all changed, worker to master (1)", "queries of 500 agents", "a concurrent read"} {
 		if !strings.Contains(r.Table(0), want) {
 			t.Errorf("no %q in\n%s", want, r.Table(0))
 		}

@@ -41,7 +41,7 @@ func TestEnrol_MeasuresRealNodes(t *testing.T) {
 		}
 	}
 	table := r.Table(0)
-	for _, part := range []string{"TLS alone", " master ", " worker ", "20/s", "A line of a file is durable after"} {
+	for _, part := range []string{"TLS alone", " master ", " worker ", "20/s", "Appending and syncing a line takes"} {
 		if !strings.Contains(table, part) {
 			t.Errorf("no %q in\n%s", part, table)
 		}

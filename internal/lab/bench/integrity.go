@@ -189,7 +189,7 @@ func waitInStep(ctx context.Context, f *fleet.Fleet) (inStep []filestate.NodeSta
 		return len(inStep) == len(f.Workers()), err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%d of %d workers in step: %w", len(inStep), len(f.Workers()), err)
+		return nil, fmt.Errorf("%d of %d workers in sync: %w", len(inStep), len(f.Workers()), err)
 	}
 	return inStep, nil
 }

@@ -26,7 +26,7 @@ func (r *Report) Table(width int) string {
 	row := func(name string, f Figure) []string { return figureRow(name, f, "s") }
 	rows := [][]string{
 		row("machine's limit (one TCP connection, files written, one sync)", r.Limit),
-		row("first sync, connected to in step", r.FirstSync),
+		row("first sync, from connected to synced", r.FirstSync),
 		{"  times the limit", fmt.Sprintf("%.2f", r.Ratio), "", ""},
 		row("changed file to a worker", r.Change),
 		row("changed file to all workers", r.AllHave),
@@ -90,7 +90,7 @@ func (r *RateReport) table(agents int, width int) string {
 		{"keep-alives a second", fmt.Sprintf("%.0f", r.Achieved), "", ""},
 		{"  of those asked for", fmt.Sprintf("%.0f", r.Asked), "", ""},
 		figureRow("a keep-alive, until answered", r.WriteMS, "ms"),
-		figureRow("a read beside them", r.ReadMS, "ms"),
+		figureRow("a concurrent read", r.ReadMS, "ms"),
 		{"CPU of the node, a second", fmt.Sprintf("%.2fs", r.CPU), "", ""},
 		{"peak memory of the node", screen.Size(r.PeakRSS), "", ""},
 	}, width)
@@ -159,7 +159,7 @@ func (r *EnrolReport) Table(width int) string {
 		}
 	}
 	return screen.Table(columns, rows, width) +
-		fmt.Sprintf("A line of a file is durable after %.2f ms (p99 %.2f ms) here. \"TLS alone\" has both ends in one process.\n", r.Sync.Median, r.Sync.P99) +
+		fmt.Sprintf("Appending and syncing a line takes %.2f ms (p99 %.2f ms) here. \"TLS alone\" has both ends in one process.\n", r.Sync.Median, r.Sync.P99) +
 		failed.String()
 }
 

@@ -187,7 +187,7 @@ func TestDemo_KeepsRunning(t *testing.T) {
 		t.Fatal(err)
 	}
 	shown.wait(t, `worker1 has exited`)
-	shown.wait(t, `(?s)worker1 has exited.*worker1 is in step again`)
+	shown.wait(t, `(?s)worker1 has exited.*worker1 is in sync again`)
 	cancel()
 	r, err := wait()
 	if err != nil || !r.Converged {

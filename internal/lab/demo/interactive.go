@@ -82,7 +82,7 @@ func (s *show) printSyncs(ctx context.Context) {
 			}
 			since[n.Node] = n.InStepSince
 			if !first {
-				s.out.Linef("%s  %s is in step again: %d files, lag %d ms", clock(n.InStepSince), n.Node, n.Files, n.Lag.Milliseconds())
+				s.out.Linef("%s  %s is in sync again: %d files, lag %d ms", clock(n.InStepSince), n.Node, n.Files, n.Lag.Milliseconds())
 			}
 		}
 		first = false

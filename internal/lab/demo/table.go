@@ -92,7 +92,7 @@ func nodeTable(states []nodeRow, width int) string {
 	}
 	return screen.Table([]screen.Column{
 		{Title: "node"}, {Title: "role"}, {Title: "process", Right: true}, {Title: "connected since"},
-		{Title: "files", Right: true}, {Title: "in step?"}, {Title: "last sync"}, {Title: "lag", Right: true},
+		{Title: "files", Right: true}, {Title: "in sync?"}, {Title: "last sync"}, {Title: "lag", Right: true},
 	}, rows, width)
 }
 

@@ -20,7 +20,7 @@ var (
 	// ErrNotRunning is returned when a node has no process.
 	ErrNotRunning = errors.New("does not run")
 	// ErrEnded is returned when a process exits before it becomes ready.
-	ErrEnded = errors.New("ended before it was ready")
+	ErrEnded = errors.New("exited before it was ready")
 )
 
 const (

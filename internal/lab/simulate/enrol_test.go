@@ -184,7 +184,7 @@ func TestEnrolment_WrongNameAndDuplicateID(t *testing.T) {
 	}
 	e.Run(t.Context())
 	r := e.Report()
-	if r.Twice != 1 || r.Failures[errOtherName.Error()] != 1 || r.Problem != "1 ids were given twice" {
+	if r.Twice != 1 || r.Failures[errOtherName.Error()] != 1 || r.Problem != "1 ids were assigned twice" {
 		t.Errorf("got %+v", r)
 	}
 }

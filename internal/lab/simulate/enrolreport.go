@@ -83,7 +83,7 @@ func (r *EnrolReport) problem() string {
 	}
 	switch {
 	case r.Twice > 0:
-		return fmt.Sprintf("%d ids were given twice", r.Twice)
+		return fmt.Sprintf("%d ids were assigned twice", r.Twice)
 	case missing+other > 0:
 		return fmt.Sprintf("%d keys are missing from the homes, %d differ", missing, other)
 	case r.GaveUp > 0:

@@ -28,7 +28,7 @@ const (
 
 // ErrEnrolment is returned when an enrolment daemon other than a Testudo node runs on
 // the master. Such a daemon keeps client.keys in memory and would overwrite our lines.
-var ErrEnrolment = errors.New("an enrolment daemon is running and owns client.keys; stop it during the simulation")
+var ErrEnrolment = errors.New("an enrolment service is running and owns client.keys; stop it during the simulation")
 
 // lockKeys takes the lock that all Testudo processes use for a node's client.keys. A
 // running node rereads the file after the lock is released. If an enrolment daemon

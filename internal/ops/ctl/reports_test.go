@@ -14,13 +14,13 @@ func TestWhyText(t *testing.T) {
 	t.Setenv("TZ", "UTC")
 	since := at(-60)
 	reports := []why.Report{
-		{Node: "w1", ToldBy: "m", State: why.Gone, Since: &since, Summary: "w1 is not connected any more.", Findings: []why.Finding{
+		{Node: "w1", ToldBy: "m", State: why.Gone, Since: &since, Summary: "w1 is no longer connected.", Findings: []why.Finding{
 			{Severity: why.Critical, Text: "It ended: \x1b[2J.", Since: &since, Code: fault.Decrypt, Waits: "the worker", Remedy: "Look."},
 			{Severity: why.Note, Text: "It was there."},
 		}},
 		{Node: "x", ToldBy: "m", State: why.Unknown, Summary: "No node.", Known: []string{"m", "w1"}},
 	}
-	want := `w1 is not connected any more. (m says)
+	want := `w1 is no longer connected. (m says)
 !! It ended: ?[2J.
      since:     ` + since.Local().Format("2006-01-02 15:04:05") + ` (1m0s ago)
      error:     3025, Could not decrypt message

@@ -117,7 +117,7 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 		return x.done()
 	}
 	if info == nil || !info.IsDir() {
-		x.add("home", Error, fmt.Sprintf("There is no home in %s.", dir), "Make one with 'testudo init --role master --name NAME', or say where it is with --home.")
+		x.add("home", Error, fmt.Sprintf("There is no home in %s.", dir), "Create one with 'testudo init --role master --name NAME', or give its path with --home.")
 		return x.done()
 	}
 	asking, cancel := context.WithTimeout(ctx, patience)
@@ -205,7 +205,7 @@ func (x *exam) configuration(context.Context) {
 		x.fail("Edit etc/ossec.conf; "+node.EnableHint(x.cfg)+".", "The cluster is disabled: no node runs with this configuration.")
 	}
 	if len(x.Findings) == n {
-		x.fine("The configuration is good: %s %s of cluster %s.", x.Role, x.Node, x.cfg.Cluster.Name)
+		x.fine("The configuration is valid: %s %s of cluster %s.", x.Role, x.Node, x.cfg.Cluster.Name)
 	}
 }
 
@@ -216,7 +216,7 @@ const minDistinct = 7
 
 // key checks the format and strength of the cluster key. It never prints the key.
 func (x *exam) key(context.Context) {
-	const remedy = "Make one with 'openssl rand -hex 16' and set it as <key> on all nodes of the cluster."
+	const remedy = "Generate one with 'openssl rand -hex 16' and set it as <key> on all nodes of the cluster."
 	key := x.cfg.Cluster.Key.Reveal()
 	if key == "" && config.HasErrors(x.problems) {
 		return // the key wasn't loaded
@@ -261,7 +261,7 @@ func (x *exam) process(ctx context.Context) {
 	}
 	switch {
 	case errors.Is(err, ctl.ErrClosed):
-		x.fail("Check logs/cluster.log for too many connections; end the programs that hold them, or raise local.connections in "+config.SettingsPath+".",
+		x.fail("Check logs/cluster.log for too many connections; stop the programs that hold them, or raise local.connections in "+config.SettingsPath+".",
 			"The node closes the connection without an answer: it is stopping, or has too many local connections.")
 	case x.stuck && pid > 0 && isSuspended(pid):
 		x.fail(fmt.Sprintf("Resume it with 'kill -CONT %d', and find out what suspended it.", pid), "The node, process %d, is suspended by a signal such as SIGSTOP.", pid)
@@ -269,14 +269,14 @@ func (x *exam) process(ctx context.Context) {
 		x.fail("Check logs/cluster.log and the machine's load; restart the node if it doesn't recover.",
 			"The node accepts connections, but has not answered in %s.", x.timeout)
 	case x.Running && pid > 0:
-		x.fine("The node runs, as process %d.", pid)
+		x.fine("The node is running as process %d.", pid)
 	case x.Running:
-		x.fine("The node runs.")
+		x.fine("The node is running.")
 	case pid > 0:
-		x.fail(fmt.Sprintf("See logs/cluster.log; end process %d if it doesn't recover, and start the node again.", pid),
-			"Process %d has the node's pid file and runs, but no process answers at queue/cluster/%s.", pid, home.Socket)
+		x.fail(fmt.Sprintf("See logs/cluster.log; if process %d doesn't recover, kill it and restart the node.", pid),
+			"Process %d is running and has the node's pid file, but no process answers at queue/cluster/%s.", pid, home.Socket)
 	default:
-		x.warn("Start it with 'testudo node' or the installation's control script.", "No node runs in this home.")
+		x.warn("Start it with 'testudo node' or the installation's control script.", "No node is running in this home.")
 	}
 	switch {
 	case !x.Running, x.stuck:
@@ -284,8 +284,8 @@ func (x *exam) process(ctx context.Context) {
 		x.fail("See logs/cluster.log.", "The node answers with an error: %s.", err)
 	case config.HasErrors(x.problems): // don't compare the node with an invalid configuration
 	case cfg.Node != x.Node || cfg.Type != x.Role || cfg.Cluster != x.cfg.Cluster.Name:
-		x.warn("Start the node again, so that it uses what etc/ossec.conf says now.",
-			"The node runs as %s %s of cluster %s, but etc/ossec.conf says %s %s of cluster %s.", cfg.Type, cfg.Node, cfg.Cluster, x.Role, x.Node, x.cfg.Cluster.Name)
+		x.warn("Restart the node to apply the current etc/ossec.conf.",
+			"The node is running as %s %s of cluster %s, but etc/ossec.conf says %s %s of cluster %s.", cfg.Type, cfg.Node, cfg.Cluster, x.Role, x.Node, x.cfg.Cluster.Name)
 	}
 }
 
@@ -307,7 +307,7 @@ func (x *exam) node(ctx context.Context) {
 			}
 			remedy := f.Remedy
 			if remedy == "" {
-				remedy = fmt.Sprintf("'testudo ctl why %s' says more.", x.Node)
+				remedy = fmt.Sprintf("'testudo ctl why %s' shows details.", x.Node)
 			}
 			switch f.Severity {
 			case "critical":

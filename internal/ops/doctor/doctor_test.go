@@ -150,7 +150,7 @@ func TestExamine_StoppedNode(t *testing.T) {
 	r := Examine(t.Context(), b.dir)
 	wantFinding(t, r, "configuration", Fine, "master m of cluster wazuh", "")
 	wantFinding(t, r, "key", Fine, "", "")
-	wantFinding(t, r, "process", Warning, "No node runs", "testudo node")
+	wantFinding(t, r, "process", Warning, "No node is running", "testudo node")
 	wantFinding(t, r, "ports", Fine, "is free", "")
 	wantFinding(t, r, "files", Fine, "", "")
 	wantFinding(t, r, "clock", Fine, "", "")
@@ -201,7 +201,7 @@ var broken = []struct {
 	{"no socket where one is to be", nil, func(b *testHome) { b.write("queue/db/wdb", "") }, "sockets", Error, "wdb is not a socket", "Move it away"},
 	{"agent database served beside the node", nil, func(b *testHome) { b.listen("unix", b.path("queue/db/wdb")) }, "sockets", Error, "Another program answers at queue/db/wdb", "services"},
 	{"agent database of another program", nil, func(b *testHome) { b.write("etc/testudo.yaml", "services:\n  agentdb: external\n") }, "sockets", Error, "no process answers at queue/db/wdb", "embedded"},
-	{"port taken", nil, func(b *testHome) { b.listen("tcp", portOf(b)) }, "ports", Error, "taken by another program", "<port>"},
+	{"port taken", nil, func(b *testHome) { b.listen("tcp", portOf(b)) }, "ports", Error, "in use by another program", "<port>"},
 	{"address of another machine", func(s *home.Spec) { s.Bind = "192.0.2.1" }, func(*testHome) {}, "ports", Error, "not an address of this machine", "0.0.0.0"},
 	{"no master", func(s *home.Spec) { s.Role, s.Name, s.Master = "worker", "w1", "127.0.0.1" }, func(*testHome) {}, "ports", Error, "master cannot be reached at 127.0.0.1", "<nodes>"},
 	{"keys in UTF-16", nil, func(b *testHome) { b.write("etc/client.keys", "\xff\xfe0\x00") }, "content", Error, "UTF-16", "Repair"},
@@ -218,7 +218,7 @@ var broken = []struct {
 		_ = os.Mkdir(b.path("etc/client.keys"), 0o750)
 	}, "files", Error, "etc/client.keys is not a regular file", "put the file back"},
 	{"not a database", nil, func(b *testHome) { b.write("queue/db/global.db", strings.Repeat("no database ", 1000)) }, "databases", Error, "global.db", "testudo db restore"},
-	{"database damaged", nil, func(b *testHome) { b.damage("queue/db/cluster.db") }, "databases", Warning, "cluster.db", "made and filled again"},
+	{"database damaged", nil, func(b *testHome) { b.damage("queue/db/cluster.db") }, "databases", Warning, "cluster.db", "rebuilds it"},
 	{"another version is installed", nil, func(b *testHome) { b.write("bin/wazuh-control", "#!/bin/sh\nVERSION=\"v4.7.4\"\nREVISION=1\n") }, "versions", Warning, "version 4.7.4", "etc/testudo.yaml"},
 	{"files of the future", nil, func(b *testHome) {
 		later := time.Now().Add(48 * time.Hour)

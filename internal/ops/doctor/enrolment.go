@@ -43,7 +43,7 @@ func (x *exam) enrolment(ctx context.Context) {
 	}
 	if x.answers() {
 		if err := x.dial(ctx, "unix", filepath.Join(x.Home, authSocket)); err != nil {
-			x.fail("See logs/cluster.log; start the node again.", "The node runs, but no process answers at %s: %s.", authSocket, dialReason(err))
+			x.fail("See logs/cluster.log, then restart the node.", "The node is running, but no process answers at %s: %s.", authSocket, dialReason(err))
 		} else {
 			x.fine("Enrolment answers at %s.", authSocket)
 		}
@@ -57,7 +57,7 @@ func (x *exam) enrolment(ctx context.Context) {
 		host = "0.0.0.0"
 	}
 	x.port(ctx, "enrolment", net.JoinHostPort(host, strconv.Itoa(auth.Port)), Error,
-		"End the other program, set another <port> in the section <auth>, or leave enrolment to it: services.enrolment: external in etc/testudo.yaml.")
+		"Stop the other program, set another <port> in the section <auth>, or leave enrolment to it: services.enrolment: external in etc/testudo.yaml.")
 	x.certificate(time.Now())
 	if auth.UsePassword {
 		x.password()
@@ -67,7 +67,7 @@ func (x *exam) enrolment(ctx context.Context) {
 // externalEnrolment checks that the external enrolment program answers at its socket.
 func (x *exam) externalEnrolment(ctx context.Context) {
 	if err := x.dial(ctx, "unix", filepath.Join(x.Home, authSocket)); err != nil {
-		x.warn("Start it if agents are to enrol here, or set services.enrolment to embedded in etc/testudo.yaml.",
+		x.warn("Start it if agents should enrol here, or set services.enrolment to embedded in etc/testudo.yaml.",
 			"Enrolment is left to another program (services.enrolment: external), and no process answers at %s: %s.", authSocket, dialReason(err))
 		return
 	}
@@ -78,7 +78,7 @@ func (x *exam) externalEnrolment(ctx context.Context) {
 // CA.
 func (x *exam) certificate(now time.Time) {
 	auth := &x.cfg.Auth
-	const remedy = "Put the right files there, or move both away and make new ones with 'testudo init --force'."
+	const remedy = "Put the right files there, or move both away and create new ones with 'testudo init --force'."
 	if _, err := certificate.ReadPair(x.Home, auth.Certificate, auth.CertificateKey); err != nil {
 		x.fail(remedy, "The certificate for agents cannot be used, and the node does not start without it: %s.", err)
 		return
@@ -89,9 +89,9 @@ func (x *exam) certificate(now time.Time) {
 	case err != nil:
 		x.fail(remedy, "The certificate for agents cannot be read: %s.", err)
 	case now.Before(info.NotBefore):
-		x.warn("Check the system clock.", "The certificate %s is not valid before %s: agents that check it do not enrol.", auth.Certificate, info.NotBefore.UTC().Format(time.DateOnly))
+		x.warn("Check the system clock.", "The certificate %s is not valid before %s: agents that verify it can't enrol.", auth.Certificate, info.NotBefore.UTC().Format(time.DateOnly))
 	case now.After(info.NotAfter):
-		x.warn(remedy, "The certificate %s has expired on %s: agents that check it do not enrol.", auth.Certificate, until)
+		x.warn(remedy, "The certificate %s expired on %s: agents that verify it can't enrol.", auth.Certificate, until)
 	case now.After(info.NotAfter.Add(-expiresSoon)):
 		x.warn(remedy, "The certificate %s expires on %s.", auth.Certificate, until)
 	default:
@@ -105,7 +105,7 @@ func (x *exam) certificate(now time.Time) {
 	}
 	if path := certificate.Path(x.Home, auth.CertificateKey); auth.CertificateKey != config.AuthKeyPath { // the "files" check covers the default path
 		if stat, err := os.Stat(path); err == nil && stat.Mode().Perm()&0o004 != 0 {
-			x.warn("chmod o-r "+path+".", "Everybody may read the private key %s.", auth.CertificateKey)
+			x.warn("chmod o-r "+path+".", "Any user can read the private key %s.", auth.CertificateKey)
 		}
 	}
 }
@@ -119,12 +119,12 @@ func (x *exam) password() {
 	defer root.Close()
 	switch _, err := enrolport.ReadPassword(root); {
 	case errors.Is(err, fs.ErrNotExist):
-		x.fine("There is no %s: the node makes a password when it starts.", passwordPath)
+		x.fine("There is no %s: the node generates a password when it starts.", passwordPath)
 		return
 	case err != nil && !errors.Is(err, enrolport.ErrPassword):
 		return // exam.start reports this error
 	case err != nil:
-		x.fail("Write the password into its first line, or remove the file: the node makes one when it starts.",
+		x.fail("Write the password into its first line, or remove the file: the node generates one when it starts.",
 			"The first line of %s is not a valid password, and the node does not start with it.", passwordPath)
 		return
 	}

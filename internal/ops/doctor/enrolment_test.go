@@ -29,7 +29,7 @@ func TestExamine_Enrolment(t *testing.T) {
 	}{
 		{"free port", func(*testHome) {}, Fine, "enrolment port 127.0.0.1:", ""},
 		{"certificate", func(*testHome) {}, Fine, "is valid until ", ""},
-		{"port taken", func(b *testHome) { b.listen("tcp", fmt.Sprintf("127.0.0.1:%d", enrolPort(b))) }, Error, "taken by another program", "services.enrolment: external"},
+		{"port taken", func(b *testHome) { b.listen("tcp", fmt.Sprintf("127.0.0.1:%d", enrolPort(b))) }, Error, "in use by another program", "services.enrolment: external"},
 		{"no certificate", func(b *testHome) { b.remove(certificate.DefaultCertificate) }, Error, "the node does not start without", "testudo init --force"},
 		{"another one's key", func(b *testHome) {
 			b.remove(certificate.DefaultCertificate)
@@ -38,7 +38,7 @@ func TestExamine_Enrolment(t *testing.T) {
 		{"no authority of agents", func(b *testHome) {
 			b.edit(config.ConfPath, "<!-- <ssl_agent_ca>etc/rootCA.pem</ssl_agent_ca> -->", "<ssl_agent_ca>etc/rootCA.pem</ssl_agent_ca>")
 		}, Error, "CA certificate for agents", "ssl_agent_ca"},
-		{"password to be made", func(b *testHome) { b.edit(config.ConfPath, "<use_password>no</use_password>", yes) }, Fine, "makes a password", ""},
+		{"password to be made", func(b *testHome) { b.edit(config.ConfPath, "<use_password>no</use_password>", yes) }, Fine, "generates a password", ""},
 		{"password", func(b *testHome) {
 			b.edit(config.ConfPath, "<use_password>no</use_password>", yes)
 			b.write(passwordPath, "secret\n")
@@ -58,7 +58,7 @@ func TestExamine_Enrolment(t *testing.T) {
 			external(b)
 			b.listen("unix", b.path(authSocket))
 		}, Fine, "answers at " + authSocket, ""},
-		{"node without socket", func(b *testHome) { b.serve(fakeNode(asConfigured)) }, Error, "no process answers at " + authSocket, "again"},
+		{"node without socket", func(b *testHome) { b.serve(fakeNode(asConfigured)) }, Error, "no process answers at " + authSocket, "restart"},
 		{"node in the place of the original's daemon", func(b *testHome) {
 			b.serve(fakeNode(asConfigured))
 			lock, err := home.LockAs(b.dir, home.Daemon)
@@ -107,8 +107,8 @@ func TestExamine_WorldReadableEnrolmentFiles(t *testing.T) {
 	b.write(passwordPath, "secret\n")
 	b.chmod(passwordPath, 0o644)
 	r := Examine(t.Context(), b.dir)
-	wantFinding(t, r, "files", Warning, "Everybody may read etc/sslmanager.key", "chmod o-r")
-	wantFinding(t, r, "files", Warning, "Everybody may read etc/authd.pass", "chmod o-r")
+	wantFinding(t, r, "files", Warning, "Any user can read etc/sslmanager.key", "chmod o-r")
+	wantFinding(t, r, "files", Warning, "Any user can read etc/authd.pass", "chmod o-r")
 }
 
 func TestCertificate_Times(t *testing.T) {
@@ -119,7 +119,7 @@ func TestCertificate_Times(t *testing.T) {
 		severity Severity
 		text     string
 	}{
-		{now, Fine, "is valid until"}, {now.AddDate(10, 0, 1), Warning, "has expired on"},
+		{now, Fine, "is valid until"}, {now.AddDate(10, 0, 1), Warning, "expired on"},
 		{now.AddDate(10, 0, -7), Warning, "expires on"}, {now.AddDate(-1, 0, 0), Warning, "is not valid before"},
 	} {
 		x := exam{Report: Report{Home: b.dir}}

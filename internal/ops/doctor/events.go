@@ -28,7 +28,7 @@ func (x *exam) agents(ctx context.Context) {
 		x.fine("Agents don't connect to this node: etc/ossec.conf has no section <remote> for them.")
 	case secure.TCP:
 		x.port(ctx, "agents'", secure.Address(), Error,
-			"End the other program, set another <port> in the section <remote>, or leave agents to it: services.listener: external in etc/testudo.yaml.")
+			"Stop the other program, set another <port> in the section <remote>, or leave agents to it: services.listener: external in etc/testudo.yaml.")
 	}
 }
 
@@ -42,14 +42,14 @@ func (x *exam) analysis(ctx context.Context) {
 		return
 	}
 	rules, problems, err := ruleset.Load(x.Home, service.RulesetSettings(&x.cfg.Analysis))
-	effect := "no event is analysed after a start"
+	effect := "no events are analysed after the next start"
 	if _, err := ruleset.ReadSaved(x.Home); err == nil {
 		effect = "the node keeps its last good one"
 	}
 	for _, p := range problems {
 		text := strings.TrimSuffix(p.Error(), ".")
 		if p.Warning {
-			x.warn("Check that this is intended.", "The ruleset has a mistake: %s.", text)
+			x.warn("Check that this is intended.", "The ruleset has a problem: %s.", text)
 		} else {
 			x.fail("Correct it, on the master if this is a worker.", "The ruleset can't be used, and %s: %s.", effect, text)
 		}
@@ -60,10 +60,10 @@ func (x *exam) analysis(ctx context.Context) {
 		}
 		return
 	}
-	x.fine("The ruleset is good: %d rules.", len(rules.Rules.Rules))
+	x.fine("The ruleset is valid: %d rules.", len(rules.Rules.Rules))
 	if x.answers() {
 		if err := x.dial(ctx, "unix", filepath.Join(x.Home, analysisSocket)); err != nil {
-			x.fail("See logs/cluster.log; start the node again.", "The node runs, but its analysis doesn't answer at %s: %s.", analysisSocket, dialReason(err))
+			x.fail("See logs/cluster.log, then restart the node.", "The node is running, but its analysis doesn't answer at %s: %s.", analysisSocket, dialReason(err))
 		}
 	}
 }

@@ -13,13 +13,13 @@ func TestExamine_Events(t *testing.T) {
 	b := newHome(t, func(s *home.Spec) { s.AgentPort, s.AgentBind = port, "127.0.0.1" })
 	r := Examine(t.Context(), b.dir)
 	wantFinding(t, r, "agents", Fine, "is free", "")
-	wantFinding(t, r, "analysis", Fine, "The ruleset is good: ", "")
+	wantFinding(t, r, "analysis", Fine, "The ruleset is valid: ", "")
 
 	b.listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	broken := "<group name=\"a,\">\n<rule id=\"100001\" level=\"x\">\n</rule></group>"
 	b.write("etc/rules/broken_rules.xml", broken)
 	r = Examine(t.Context(), b.dir)
-	wantFinding(t, r, "agents", Error, "is taken by another program", "services.listener: external")
+	wantFinding(t, r, "agents", Error, "is in use by another program", "services.listener: external")
 	wantFinding(t, r, "analysis", Error, "broken_rules.xml:2", "on the master")
 }
 

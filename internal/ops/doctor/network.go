@@ -34,7 +34,7 @@ func (x *exam) sockets(ctx context.Context) {
 		x.fail("Start the daemon that serves it, or set services.agentdb to embedded in etc/testudo.yaml.",
 			"The agent database is left to another program (services.agentdb: external), and no process answers at %s: %s.", database, dialReason(err))
 	case x.Running:
-		x.fail("See logs/cluster.log; start the node again.", "The node runs, but its agent database does not answer at %s: %s.", database, dialReason(err))
+		x.fail("See logs/cluster.log, then restart the node.", "The node is running, but its agent database does not answer at %s: %s.", database, dialReason(err))
 	}
 	if x.Running {
 		x.fine("The node answers at %s/%s.", home.QueueDir, home.Socket)
@@ -63,11 +63,11 @@ func (x *exam) ownSocket(ctx context.Context, name string) {
 	case info.Mode().Type() != fs.ModeSocket:
 		x.fail("Move it away.", "%s is not a socket, and the node does not start while it is there.", name)
 	case err == nil && x.pid() == 0: // if a node serves it, the "process" check reports that
-		x.fail("End that program, or leave the service to it: see services in "+config.SettingsPath+".",
+		x.fail("Stop that program, or leave the service to it: see services in "+config.SettingsPath+".",
 			"Another program answers at %s, and the node does not start while it does.", name)
 	case errors.Is(err, fs.ErrPermission), err != nil && !x.accountMayWrite(info):
-		x.fail(fmt.Sprintf("End the program that serves it, if one does, then remove the file as root: rm %s.", path),
-			"The socket %s was left behind by another account, and the node, which may not use it, does not start while it is there.", name)
+		x.fail(fmt.Sprintf("Stop any program that serves it, then remove the file as root: rm %s.", path),
+			"The socket %s was left behind by another account. The node can't use it and does not start while it is there.", name)
 	}
 }
 
@@ -122,17 +122,17 @@ func (x *exam) ports(ctx context.Context) {
 		x.master(ctx, net.JoinHostPort(cluster.MasterAddress(), port))
 	} else if !cluster.Disabled {
 		x.port(ctx, "cluster", net.JoinHostPort(cluster.BindAddr, port), Error,
-			"End the other program, or set another <port> on all nodes of the cluster.")
+			"Stop the other program, or set another <port> on all nodes of the cluster.")
 	}
 	if address := x.cfg.Testudo.Metrics.Address; address != "" {
-		x.port(ctx, "metrics", address, Warning, "End the other program, or set another metrics.address in etc/testudo.yaml.")
+		x.port(ctx, "metrics", address, Warning, "Stop the other program, or set another metrics.address in etc/testudo.yaml.")
 	}
 }
 
 // master checks that a worker can connect to its master.
 func (x *exam) master(ctx context.Context, address string) {
 	if err := x.dial(ctx, "tcp", address); err != nil {
-		x.fail("Check that the master runs, that <nodes> and <port> name it, and that no firewall blocks the port.",
+		x.fail("Check that the master is running, that <nodes> and <port> point to it, and that no firewall blocks the port.",
 			"The master cannot be reached at %s: %s.", address, dialReason(err))
 		return
 	}
@@ -147,8 +147,8 @@ func (x *exam) port(ctx context.Context, what, address string, severity Severity
 	}
 	if x.Running {
 		if err := x.dial(ctx, "tcp", dialAddress(address)); err != nil {
-			x.add("", severity, fmt.Sprintf("The node runs, but does not answer on its %s port %s: %s.", what, address, dialReason(err)),
-				"See logs/cluster.log; start the node again.")
+			x.add("", severity, fmt.Sprintf("The node is running, but does not answer on its %s port %s: %s.", what, address, dialReason(err)),
+				"See logs/cluster.log, then restart the node.")
 			return
 		}
 		x.fine("The %s port %s answers.", what, address)
@@ -163,7 +163,7 @@ func (x *exam) port(ctx context.Context, what, address string, severity Severity
 			x.fine("The %s port %s is free.", what, address)
 		}
 	case errors.As(err, &system) && errors.Is(system, syscall.EADDRINUSE):
-		x.add("", severity, fmt.Sprintf("The %s port %s is taken by another program.", what, address), remedy)
+		x.add("", severity, fmt.Sprintf("The %s port %s is in use by another program.", what, address), remedy)
 	case errors.As(err, &system) && errors.Is(system, syscall.EADDRNOTAVAIL):
 		x.add("", severity, fmt.Sprintf("The %s port cannot be opened: %s is not an address of this machine.", what, address),
 			"Set an address of this machine, or 0.0.0.0 for all.")
@@ -212,7 +212,7 @@ func (x *exam) clock(ctx context.Context) {
 		}
 	}
 	if len(x.Findings) == n {
-		x.fine("Nothing is wrong with the clock, as far as can be seen here: %s.", now.UTC().Format(time.DateTime+" MST"))
+		x.fine("The local checks found no problem with the clock: %s.", now.UTC().Format(time.DateTime+" MST"))
 	}
 }
 

@@ -37,16 +37,16 @@ func TestExamine_RunningNode(t *testing.T) {
 	b.listen("unix", b.path("queue/db/wdb"))
 	b.listen("unix", b.path("queue/sockets/analysis"))
 	b.listen("tcp", portOf(b))
-	b.serve(fakeNode(asConfigured, why.Report{ToldBy: "m", Summary: "m is the master and runs.", Findings: []why.Finding{
+	b.serve(fakeNode(asConfigured, why.Report{ToldBy: "m", Summary: "m is the master and is running.", Findings: []why.Finding{
 		{Severity: why.Note, Text: "A note."},
 	}}))
 	r := Examine(t.Context(), b.dir)
-	wantFinding(t, r, "process", Fine, "The node runs", "")
+	wantFinding(t, r, "process", Fine, "The node is running", "")
 	wantFinding(t, r, "sockets", Fine, "queue/db/wdb", "")
 	wantFinding(t, r, "sockets", Fine, "c-internal.sock", "")
 	wantFinding(t, r, "ports", Fine, "answers", "")
 	wantFinding(t, r, "versions", Warning, "w1 has version 4.7.4", "same version")
-	wantFinding(t, r, "node", Fine, "m is the master and runs.", "")
+	wantFinding(t, r, "node", Fine, "m is the master and is running.", "")
 	if !r.Running || r.Worst != Warning {
 		t.Errorf("%s", formatFindings(r))
 	}
@@ -58,10 +58,10 @@ func TestExamine_UnhealthyNode(t *testing.T) {
 		{Severity: why.Critical, Text: "The disk is full.", Remedy: "Make room."}, {Severity: why.Warning, Text: "Something is odd."},
 	}}))
 	r := Examine(t.Context(), b.dir)
-	wantFinding(t, r, "process", Warning, "runs as master old of cluster wazuh, but etc/ossec.conf says master m", "again")
-	wantFinding(t, r, "sockets", Error, "does not answer at queue/db/wdb", "again")
-	wantFinding(t, r, "ports", Error, "does not answer on its cluster port", "again")
-	wantFinding(t, r, "ports", Warning, "does not answer on its metrics port", "again")
+	wantFinding(t, r, "process", Warning, "running as master old of cluster wazuh, but etc/ossec.conf says master m", "Restart")
+	wantFinding(t, r, "sockets", Error, "does not answer at queue/db/wdb", "restart")
+	wantFinding(t, r, "ports", Error, "does not answer on its cluster port", "restart")
+	wantFinding(t, r, "ports", Warning, "does not answer on its metrics port", "restart")
 	wantFinding(t, r, "node", Error, "m says: The disk is full.", "Make room.")
 	wantFinding(t, r, "node", Warning, "Something is odd.", "testudo ctl why m")
 }
@@ -174,8 +174,8 @@ func TestRateSpace(t *testing.T) {
 func TestSpace(t *testing.T) {
 	var x exam
 	x.space(".", space{free: 1 << 20, total: 1 << 40, freeInodes: 3, totalInodes: 1 << 20})
-	wantFinding(t, x.Report, "", Error, "The file system of the home has 1.0 MiB of 1.0 TiB left.", "Make room")
-	wantFinding(t, x.Report, "", Error, "room for 3 more files", "Make room")
+	wantFinding(t, x.Report, "", Error, "The file system of the home has 1.0 MiB of 1.0 TiB left.", "Free disk space")
+	wantFinding(t, x.Report, "", Error, "room for 3 more files", "Free disk space")
 }
 
 func TestParseLimits(t *testing.T) {

@@ -30,7 +30,7 @@ func (x *exam) newest() (at time.Time, path string) {
 // secret.
 var secrets = map[string]string{
 	config.ConfPath: "the cluster's key", home.KeysPath: "the keys of all agents", agentDatabase: "the keys of all agents",
-	config.AuthKeyPath: "the private key of this node's certificate", passwordPath: "the password of enrolment",
+	config.AuthKeyPath: "the private key of this node's certificate", passwordPath: "the enrolment password",
 }
 
 // neededFiles lists the files that a node must be able to read.
@@ -61,16 +61,16 @@ func (x *exam) directory(d home.Directory) {
 		x.fail(chownRemedy(d.Path), "The directory %s cannot be accessed: %s.", d.Path, reason(err))
 		return
 	case !info.IsDir():
-		x.fail("Move it away; the node makes the directory when it starts.", "%s is not a directory.", d.Path)
+		x.fail("Move it away; the node creates the directory when it starts.", "%s is not a directory.", d.Path)
 		return
 	case info.Mode().Perm()&0o002 != 0:
-		x.fail(fmt.Sprintf("chmod o-w %s.", path), "Everybody may put files into the directory %s.", d.Path)
+		x.fail(fmt.Sprintf("chmod o-w %s.", path), "Any user can create files in the directory %s.", d.Path)
 	}
 	uid, gid, exists := home.Identity()
 	owner, group, known := ownerOf(info)
 	if os.Geteuid() == 0 && exists && known && d.Own {
 		if !writableBy(info.Mode(), owner == uid, group == gid) {
-			x.fail(chownRemedy(d.Path), "The directory %s does not belong to the account %s, which could not write there.", d.Path, home.Account)
+			x.fail(chownRemedy(d.Path), "The directory %s does not belong to the account %s, so the node can't write there.", d.Path, home.Account)
 		}
 		return
 	}
@@ -81,7 +81,7 @@ func (x *exam) directory(d home.Directory) {
 
 // chownRemedy returns the remedy for a path with the wrong owner.
 func chownRemedy(path string) string {
-	return fmt.Sprintf("Give it to the account that runs the node: chown %s:%s %s below the home, mode 0770.", home.Account, home.Account, path)
+	return fmt.Sprintf("Make the node's account its owner: chown %s:%s %s below the home, mode 0770.", home.Account, home.Account, path)
 }
 
 func (x *exam) file(name string) {
@@ -98,10 +98,10 @@ func (x *exam) file(name string) {
 		return
 	}
 	if info.Mode().Perm()&0o002 != 0 {
-		x.fail(fmt.Sprintf("chmod o-w %s.", path), "Everybody may write the file %s.", name)
+		x.fail(fmt.Sprintf("chmod o-w %s.", path), "Any user can write the file %s.", name)
 	}
 	if what := secrets[name]; what != "" && info.Mode().Perm()&0o004 != 0 {
-		x.warn(fmt.Sprintf("chmod o-r %s.", path), "Everybody may read %s, and with it %s.", name, what)
+		x.warn(fmt.Sprintf("chmod o-r %s.", path), "Any user can read %s, which holds %s.", name, what)
 	}
 	if err := mayRead(path); err != nil {
 		x.fail(chownRemedy(name), "The file %s cannot be read by this user: %s.", name, reason(err))
@@ -155,7 +155,7 @@ func (x *exam) disk(context.Context) {
 }
 
 func (x *exam) space(dir string, s space) {
-	const remedy = "Make room, starting with old files below logs/ and backup/."
+	const remedy = "Free disk space, starting with old files below logs/ and backup/."
 	severity := rateSpace(s.free, s.total, freeWarning, freeError)
 	text := fmt.Sprintf("The file system of %s has %s of %s left.", describeDir(dir), screen.Size(s.free), screen.Size(s.total))
 	if severity == Fine {
@@ -180,9 +180,9 @@ const databaseTimeout = time.Minute
 
 // databases runs SQLite's quick check on the node's databases, read-only.
 func (x *exam) databases(ctx context.Context) {
-	const restore = "Stop the node and put a backup in its place with 'testudo db restore', or move the file away: a worker's is filled again by its master, a master's from etc/client.keys, without the groups of the agents."
+	const restore = "Stop the node and restore a backup with 'testudo db restore', or move the file away. A worker then refills its database from the master; a master rebuilds it from etc/client.keys and loses the agents' group assignments."
 	x.database(ctx, agentDatabase, restore)
-	x.database(ctx, "queue/db/cluster.db", "Stop the node and move the file away; it is made and filled again.")
+	x.database(ctx, "queue/db/cluster.db", "Stop the node and move the file away; the node rebuilds it.")
 }
 
 func (x *exam) database(ctx context.Context, name, remedy string) {
@@ -196,13 +196,13 @@ func (x *exam) database(ctx context.Context, name, remedy string) {
 	err = quickCheck(ctx, path)
 	switch {
 	case err == nil:
-		x.fine("The database %s is sound (%s).", name, screen.Size(info.Size()))
+		x.fine("The database %s is intact (%s).", name, screen.Size(info.Size()))
 	case sqlitedb.IsBroken(err) && name != agentDatabase: // the node replaces a damaged cluster.db by itself
 		x.warn(remedy, "The database %s is damaged: %s.", name, err)
 	case sqlitedb.IsBroken(err):
 		x.fail(remedy, "The database %s is damaged: %s.", name, err)
 	case errors.Is(err, context.DeadlineExceeded):
-		x.warn("Run 'testudo db check', which has no time limit.", "The database %s (%s) could not be read to its end in %s.", name, screen.Size(info.Size()), databaseTimeout)
+		x.warn("Run 'testudo db check', which has no time limit.", "The database %s (%s) could not be checked completely within %s.", name, screen.Size(info.Size()), databaseTimeout)
 	default:
 		x.fail(remedy, "The database %s cannot be read: %s.", name, err)
 	}

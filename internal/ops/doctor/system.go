@@ -103,7 +103,7 @@ func (x *exam) versions(ctx context.Context) {
 	n := len(x.Findings)
 	if text, err := os.ReadFile(filepath.Join(x.Home, "bin/wazuh-control")); err == nil {
 		if found := installedVersion.FindSubmatch(text); found != nil && string(found[1]) != presented {
-			x.warn("Set version in "+config.SettingsPath+" to the version of the cluster.", "The installation is of version %s, but the node presents %s to other nodes.", found[1], presented)
+			x.warn("Set version in "+config.SettingsPath+" to the version of the cluster.", "The installation has version %s, but the node presents %s to other nodes.", found[1], presented)
 		}
 	}
 	if x.answers() {

@@ -81,7 +81,7 @@ func openTarget(link string, info fs.FileInfo, rest string) (root *os.Root, with
 	if err != nil {
 		// The error is not wrapped, because an unmounted disk must not look like
 		// fs.ErrNotExist.
-		return nil, "", fmt.Errorf("%s is a link that leads nowhere (%s); mount its disk or correct the link", link, err.Error())
+		return nil, "", fmt.Errorf("%s is a broken link (%s); mount its disk or correct the link", link, err.Error())
 	}
 	targetInfo, err := os.Stat(target)
 	if err != nil {

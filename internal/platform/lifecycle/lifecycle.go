@@ -15,7 +15,7 @@ var (
 	// ErrEnded is returned when a task returns nil before it was asked to stop.
 	ErrEnded = errors.New("ended before it was asked to")
 	// ErrUsed is returned when a group is run a second time.
-	ErrUsed = errors.New("the group has been run already")
+	ErrUsed = errors.New("the group has already been run")
 )
 
 // slowStop is how long a task may take to stop before a warning is logged.

@@ -188,7 +188,7 @@ func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
 	r := rebuild{db: db, p: p, changes: changes, path: followLink(db.o.Path), lossy: p.lossy}
 	fresh, err := r.run(context.Background(), c)
 	if err != nil {
-		const remedy = "Don't stop the node: it holds the only copy. Make the directory writable and free some space; the node retries by itself."
+		const remedy = "Don't stop the node: it holds the only copy. Make the directory writable and free some space; the node retries automatically."
 		p.failure, p.failedAt, p.lossy = fmt.Errorf("%w: %w", ErrVanished, err), time.Now(), r.lossy
 		p.failing.Fail(p.Log, slog.LevelError, event+" and can't be rebuilt. "+remedy, slog.Any("error", err))
 		p.Health.Raise(db.condition(), status.Critical, event+" and can't be rebuilt: "+Text(err)+".", remedy)

@@ -25,7 +25,7 @@ func (l *Listener) Each(ctx context.Context, log *slog.Logger, each func(*net.Un
 		case isTemporary(err):
 			// Back off until descriptors or memory are free again.
 			if pause == 0 {
-				log.Warn("Could not accept a connection.", "socket", l.Path(), "err", err)
+				log.Warn("Can't accept a connection.", "socket", l.Path(), "err", err)
 			}
 			pause = min(max(2*pause, 10*time.Millisecond), time.Second)
 			if !lifecycle.Sleep(ctx, pause) {

@@ -11,10 +11,10 @@ var (
 	ErrInUse = errors.New("another process answers at this socket")
 	// ErrNotSocket is returned when the path exists and is not a socket. The file is
 	// left alone.
-	ErrNotSocket = errors.New("the path is taken by something that is no socket")
+	ErrNotSocket = errors.New("the path exists and is not a socket")
 	// ErrForeign is returned when this user may not connect to the existing socket, and
 	// so can't check whether it is stale.
-	ErrForeign = errors.New("there is a socket of another account")
+	ErrForeign = errors.New("the socket belongs to another account")
 	// ErrVanished is returned when a socket's file has been deleted.
 	ErrVanished = errors.New("the socket's file is gone")
 	// ErrPathTooLong is returned when the path does not fit into a socket address.
@@ -22,7 +22,7 @@ var (
 	// ErrTooLong is returned when a message is longer than the limit.
 	ErrTooLong = errors.New("message longer than the limit")
 	// ErrCut is returned when the connection ends within a message.
-	ErrCut = errors.New("the connection ended within a message")
+	ErrCut = errors.New("the connection was closed in the middle of a message")
 	// ErrClosed is returned when a client is used after Close or after a failure.
 	ErrClosed = errors.New("connection closed")
 )

@@ -136,7 +136,7 @@ func TestSameFile_InUse(t *testing.T) {
 			t.Error("the node exited with code 0, want a failure")
 		}
 		m.process = nil
-		const refusal = `global.db.* agent database is in use by another process: stop that, or set "services.agentdb: external" to be its client`
+		const refusal = `global.db.* agent database is in use by another process: stop that process, or set "services.agentdb: external" to be its client`
 		output, err := os.ReadFile(m.outputPath())
 		if err != nil || !matches(refusal, string(output)) {
 			t.Errorf("%v, %s", err, output)
