@@ -171,6 +171,10 @@ func TestCheckUnused(t *testing.T) {
 	const listed = "folders.txt: left/a -> right/b is listed but not used"
 	expect(t, build(t, map[string]string{"internal/left/a/x.go": code("a")}).checkUnused(p), listed)
 	expect(t, build(t, map[string]string{"internal/left/a/x.go": code("a", "m/internal/right/b")}).checkUnused(p))
+	expect(t, build(t, map[string]string{
+		"internal/left/a/x.go":      code("a", "m/internal/right/b"),
+		"internal/left/a/x_test.go": code("a", "m/internal/right/b"),
+	}).checkUnused(p))
 }
 
 func TestParseFolderRules_Invalid(t *testing.T) {

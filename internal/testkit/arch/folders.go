@@ -101,8 +101,11 @@ func (m *project) checkUnused(p *folderRules) (problems []string) {
 	for _, pack := range m.packages {
 		name := strings.TrimPrefix(pack.dir, "internal/")
 		for _, file := range pack.files {
+			if file.test {
+				continue
+			}
 			for _, imported := range file.imports {
-				used[[2]string{name, strings.TrimPrefix(imported, m.module+"/internal/")}] = !file.test
+				used[[2]string{name, strings.TrimPrefix(imported, m.module+"/internal/")}] = true
 			}
 		}
 	}
