@@ -30,7 +30,7 @@ func TestDAPI_MeasuresARealCluster(t *testing.T) {
 		t.Errorf("%v", rows)
 	}
 	table := report.Table(0)
-	for _, title := range []string{"a socket without a node", "get_agents, limit 500", "beside 20 calls to a stopped node"} {
+	for _, title := range []string{"a socket without a node", "get_agents, limit 500", "with 20 calls pending to a stopped node"} {
 		if !strings.Contains(table, title) {
 			t.Errorf("no %q in\n%s", title, table)
 		}

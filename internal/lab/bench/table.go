@@ -27,7 +27,7 @@ func (r *Report) Table(width int) string {
 	rows := [][]string{
 		row("machine's limit (one TCP connection, files written, one sync)", r.Limit),
 		row("first sync, from connected to synced", r.FirstSync),
-		{"  times the limit", fmt.Sprintf("%.2f", r.Ratio), "", ""},
+		{"  ratio to the limit", fmt.Sprintf("%.2f", r.Ratio), "", ""},
 		row("changed file to a worker", r.Change),
 		row("changed file to all workers", r.AllHave),
 		row("first sync, CPU of the master", r.Master.SyncCPU),
@@ -74,7 +74,7 @@ func figureRow(name string, f Figure, unit string) []string {
 
 func (e *ExchangeReport) table(title string, width int) string {
 	return screen.Table(figureColumns(title), [][]string{
-		figureRow("committed to visible and confirmed", e.Wall, "s"),
+		figureRow("from commit until visible and confirmed", e.Wall, "s"),
 		figureRow("the exchange, as the nodes log it", e.Logged, "s"),
 		figureRow("CPU of the master", e.MasterCPU, "s"),
 		figureRow("CPU of a worker", e.WorkerCPU, "s"),
@@ -88,10 +88,10 @@ func (e *ExchangeReport) table(title string, width int) string {
 func (r *RateReport) table(agents int, width int) string {
 	return screen.Table(figureColumns(fmt.Sprintf("keep-alives of %d agents for %.0f s", agents, r.Seconds)), [][]string{
 		{"keep-alives a second", fmt.Sprintf("%.0f", r.Achieved), "", ""},
-		{"  of those asked for", fmt.Sprintf("%.0f", r.Asked), "", ""},
-		figureRow("a keep-alive, until answered", r.WriteMS, "ms"),
+		{"  target rate", fmt.Sprintf("%.0f", r.Asked), "", ""},
+		figureRow("latency of a keep-alive", r.WriteMS, "ms"),
 		figureRow("a concurrent read", r.ReadMS, "ms"),
-		{"CPU of the node, a second", fmt.Sprintf("%.2fs", r.CPU), "", ""},
+		{"CPU of the node per second", fmt.Sprintf("%.2fs", r.CPU), "", ""},
 		{"peak memory of the node", screen.Size(r.PeakRSS), "", ""},
 	}, width)
 }
@@ -108,13 +108,13 @@ func (q *QueryReport) table(width int) string {
 
 // Table formats the report as text tables of the given width.
 func (r *DAPIReport) Table(width int) string {
-	title := "call, a connection each"
+	title := "one connection per call"
 	if r.Agents > 0 {
-		title = fmt.Sprintf("call, a connection each; %d agents", r.Agents)
+		title = fmt.Sprintf("one connection per call; %d agents", r.Agents)
 	}
 	text := callTable(title, r.Calls, width)
 	if len(r.Frozen) > 0 {
-		text += "\n" + callTable(fmt.Sprintf("the same, beside %d calls to a stopped node", frozenCalls), r.Frozen, width)
+		text += "\n" + callTable(fmt.Sprintf("with %d calls pending to a stopped node", frozenCalls), r.Frozen, width)
 	}
 	if l := r.Large; l != nil {
 		text += "\n" + screen.Table(tableColumns(1, "one large answer through a worker", ""), [][]string{
