@@ -159,8 +159,11 @@ func (c *dbRestoreCmd) choose(dir string) (string, error) {
 }
 
 // restoreBackup asks the process that serves the database to restore a backup. If there
-// is no such process, it restores the file directly. It reads the request from
-// report.Restored and report.Saved, and records the outcome in report.
+// is no such process, it restores the file directly.
+//
+// report is both input and output. On entry, report.Restored names the backup, and
+// report.Saved says whether to back up the current database first. On return, report
+// holds the outcome.
 func restoreBackup(ctx context.Context, dir string, report *restoreReport) error {
 	conn, err := wdb.ConnectHome(ctx, dir)
 	if errors.Is(err, wdb.ErrNoServer) {
@@ -189,7 +192,7 @@ type dbListCmd struct {
 	JSON bool `name:"json" help:"Write JSON."`
 }
 
-// backup is one row of "testudo db list".
+// backup describes one backup in the output of "testudo db list".
 type backup struct {
 	Name  string `json:"name"`
 	Time  string `json:"time"` // local time

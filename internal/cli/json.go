@@ -14,7 +14,7 @@ import (
 // release. Those fields stay, and their values are repeated under the alias.
 var commonNames = map[string]struct {
 	name   string
-	beside string // add the alias only to objects that also have this field
+	beside string // add the alias only if the same object also has a field with this name
 }{
 	"ip":        {"address", "name"},
 	"status":    {"state", "name"},
@@ -28,10 +28,11 @@ var commonNames = map[string]struct {
 	"problem":   {"error", "problem"},
 }
 
-// writeJSON writes a value as indented JSON, with the common field names.
+// writeJSON writes a value as indented JSON, adding the alias fields from
+// [commonNames].
 func writeJSON(w io.Writer, v any) error { return encodeJSON(w, v, "  ") }
 
-// writeLine is writeJSON on one line.
+// writeLine is like writeJSON, but writes a single line.
 func writeLine(w io.Writer, v any) error { return encodeJSON(w, v, "") }
 
 func encodeJSON(w io.Writer, v any, indent string) error {

@@ -41,8 +41,8 @@ type events interface {
 	Submit(ctx context.Context, message []byte) error
 }
 
-// addAnalysis sets up the analysis service. Tasks stop in reverse order, so its task is
-// added before those that send it events, in order to outlive them.
+// addAnalysis sets up the analysis service. The service must outlive the tasks that
+// send it events. Tasks stop in reverse order, so it must be added before them.
 func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 	if !n.cfg.AnalysisEmbedded() {
 		n.analysis.socket = eventsocket.New(filepath.Join(n.cfg.Home, eventQueue), n.log)

@@ -19,7 +19,7 @@ type AnalysisStatus struct {
 
 	stats     service.Statistics
 	ruleset   service.RulesetState
-	sightings map[string]uint64 // counts of events forwarded for cluster-wide correlation; may be nil
+	sightings map[string]uint64 // counters of the events that nodes send to the master for cluster-wide frequency rules; may be nil
 }
 
 // EventStatus holds the counters of the embedded analysis service since it started.

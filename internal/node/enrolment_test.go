@@ -131,7 +131,7 @@ func TestEnrolment_AtMasterAndWorker(t *testing.T) {
 		return true
 	})
 	_, err = enrol(t, worker, enrolment.Request{
-		Name: "at-worker", KeyHash: enrolment.KeyHash(second.ID.String(), second.Name, second.Secret), // the hash shows that the agent has a working key
+		Name: "at-worker", KeyHash: enrolment.KeyHash(second.ID.String(), second.Name, second.Secret), // the hash matches the registered key, so the agent isn't replaced
 	})
 	if refused, ok := errors.AsType[*enrolport.RefusedError](err); !ok || refused.Reason() != "Duplicate name" {
 		t.Errorf("%v, want the worker's text for a taken name", err)
@@ -181,7 +181,7 @@ func TestEnrolment_WithoutMaster(t *testing.T) {
 		done <- err
 	}()
 	run(t, enrolmentHome(t, "m", config.Master, port))
-	if err := <-done; err != nil { // the worker tries ten times, one second apart
+	if err := <-done; err != nil { // the worker tries to reach the master ten times, one second apart
 		t.Error(err)
 	}
 }

@@ -48,9 +48,9 @@ func (s *Store) GroupsHash(ctx context.Context) (hash string, ok bool, err error
 
 // groupsHash is like GroupsHash, but reads through c on a cache miss.
 func (s *Store) groupsHash(c *sqlitedb.Conn) (hash string, ok bool, err error) {
-	// Just after a commit, groupsEpoch may not have been incremented yet. The new hash
-	// is then cached under the old epoch, which only means that it is computed once
-	// more.
+	// groupsEpoch is incremented after a commit that changes groups, so it may briefly
+	// lag behind the database. That is harmless: the new hash is cached under the old
+	// epoch, and is computed again after the increment.
 	at := s.groupsEpoch.Load()
 	if hash, ok, valid := s.hashCache.get(at); valid {
 		return hash, ok, nil

@@ -113,8 +113,8 @@ func (r *infoRow) reset() {
 	*r = infoRow{labels: labels[:0]}
 }
 
-// infoRow parses one element of a report into r. If a member appears twice, the first
-// wins.
+// infoRow parses one agent's JSON object from a worker's report into r. If a member
+// appears twice, the first wins.
 func (s *scanner) infoRow(r *infoRow) bool {
 	r.reset()
 	if s.Peek() != '{' {

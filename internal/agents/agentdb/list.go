@@ -36,7 +36,7 @@ type Agent struct {
 	Version       string
 	Groups        []string
 	LastKeepalive int64 // seconds since 1970; 0 if there was none
-	Cut           bool  // set by callers that truncate the fields; Store.Agents never sets it
+	Cut           bool  // the caller truncated fields to fit a reply; Store.Agents never sets this
 }
 
 // Agents returns the matching agents by ascending id, from memory. total counts all
@@ -102,7 +102,7 @@ func (r *record) listed() Agent {
 type Counts struct {
 	Total    int
 	ByStatus map[agent.Status]int
-	ByNode   map[string]map[agent.Status]int // "" and "unknown" hold agents without a node
+	ByNode   map[string]map[agent.Status]int // agents without a node are counted under "" and "unknown"
 }
 
 // Counts counts the agents by status and node, from memory.

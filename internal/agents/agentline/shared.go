@@ -11,7 +11,7 @@ import (
 
 // sharedSums holds the MD5 sums of the shared configuration that keep-alives report.
 type sharedSums struct {
-	merged string // sum of merged.mg; "x" if there is none
+	merged string // sum of merged.mg, the bundle of shared files; "x" if there is none
 	config string // sum of the agent.conf inside it; "" if there is none
 }
 

@@ -30,9 +30,10 @@ func (b *batch[T]) take() []T {
 	return agents
 }
 
-// writeBatches writes the times of unchanged keep-alives every batchInterval, and once
-// more when the channel ending is closed. It also moves the agents in h.deferred to the
-// writers' queue, and drops agents that have long been silent.
+// writeBatches runs until the channel "ending" is closed. Every batchInterval, and once
+// more at the end, it updates the last-seen time of the agents whose keep-alive content
+// hasn't changed. It also queues the postponed writes in h.deferred, and forgets agents
+// that have been silent for longer than forgetAfter.
 func (h *Handler) writeBatches(ctx context.Context, ending <-chan struct{}) {
 	ticks := time.NewTicker(batchInterval)
 	defer ticks.Stop()

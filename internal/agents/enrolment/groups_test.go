@@ -71,7 +71,7 @@ func TestSplitGroups_ManyNames(t *testing.T) {
 	if got := SplitGroups(agent.GroupsText(names)); !slices.Equal(got, names) {
 		t.Error(len(got), "of 200")
 	}
-	same := strings.Repeat("a,", 199) + "a" // 127 names compared singly, then 73 that are compared as one
+	same := strings.Repeat("a,", 199) + "a" // the first 127 names collapse into one; the other 73 are kept
 	if got := SplitGroups(same); len(got) != 1+73 {
 		t.Error(len(got))
 	}

@@ -100,7 +100,7 @@ func TestParseMessage_Refused(t *testing.T) {
 		{force(`{"enabled":true,"key_mismatch":true,"disconnected_time":{"enabled":true,"value":"1w"},"after_registration_time":0}`), CodeJSON},
 		{force(`{"enabled":true,"key_mismatch":true,"disconnected_time":{"enabled":true,"value":0}}`), CodeJSON},
 		{force(`{"key_mismatch":true,"disconnected_time":{"enabled":true,"value":0},"after_registration_time":0}`), CodeJSON},
-		// Checks that Wazuh lacks: values that would corrupt client.keys.
+		// Unlike Wazuh, we also reject values that would corrupt client.keys.
 		{add(`"name":"","ip":"any"`), CodeNoName},
 		{add(`"name":7,"ip":"any"`), CodeNoName},
 		{add(`"name":"a b","ip":"any","id":"x"`), CodeNoName},
@@ -208,7 +208,7 @@ func FuzzParseMessage(f *testing.F) {
 		}
 		reparsed, err := ParseMessage(m.JSON())
 		if n := len(m.Arguments.Groups); n >= agent.MaxGroups {
-			reparsed.Arguments.Groups = m.Arguments.Groups // parsing twice may remove more duplicates: see SplitGroups
+			reparsed.Arguments.Groups = m.Arguments.Groups // in so long a list, a second SplitGroups may remove more duplicates
 		}
 		if m.Arguments.IP == "" && m.Function == FunctionAdd {
 			var r *Refusal

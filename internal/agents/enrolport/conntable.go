@@ -12,7 +12,7 @@ import (
 type connTable struct {
 	admit.Conns[*conn]
 	limit    int
-	entering sync.Mutex // held in enter, so that no other listener takes the slot freed by an eviction
+	entering sync.Mutex // locked by enter, so that a concurrent call can't take the slot it has just freed
 	stopping atomic.Bool
 }
 

@@ -28,7 +28,7 @@ func (s *Store) Exists(id agent.ID) bool {
 	s.mu.Lock()
 	h := s.open[id]
 	s.mu.Unlock()
-	return h != nil && !h.gone || s.onDisk(id) // an open database counts: its file is rebuilt if deleted
+	return h != nil && !h.gone || s.onDisk(id) // an open database exists even without its file, which will be rebuilt
 }
 
 func (s *Store) onDisk(id agent.ID) bool {
@@ -80,8 +80,9 @@ func (s *Store) tryOpen(ctx context.Context, id agent.ID) (*sqlitedb.DB, error) 
 	return db, nil
 }
 
-// refill creates an empty database if nothing could be recovered from an overwritten
-// one.
+// refill implements [sqlitedb.Protection.Refill]. It is called after another program
+// has overwritten a database file. If no data could be rescued, path doesn't exist, and
+// refill creates an empty database there.
 func (s *Store) refill(_ context.Context, path string) error {
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -1,7 +1,8 @@
 package inventory
 
-// otherTables returns the tables for file integrity, policies, vulnerabilities and
-// events. Other services fill them, but readers expect them to exist.
+// otherTables returns the CREATE statements of the tables for file integrity, policies,
+// vulnerabilities and events. This package doesn't fill those tables, but programs that
+// query the database expect them to exist.
 func otherTables() []string {
 	return append(append(eventTables(), policyTables()...), vulnerabilityTables()...)
 }

@@ -130,10 +130,12 @@ func (s *Store) write(p *plan) error {
 	return err
 }
 
-// markOpen records in the state file that the store is open, before the store's first
-// write. If client.keys lacks a final newline, it adds one first. Otherwise, after a
-// crash, that last line from another program would be mistaken for our own partial
-// write and removed.
+// markOpen records in the state file that the store is open. It runs before the store's
+// first write.
+//
+// It first adds a final newline to client.keys if another program has left that out.
+// After a crash, an unterminated last line would be mistaken for our own partial write
+// and removed.
 func (s *Store) markOpen() error {
 	if s.marked {
 		return nil
@@ -144,8 +146,8 @@ func (s *Store) markOpen() error {
 	return s.writeMark(s.highest)
 }
 
-// noteTimes logs the outcome of writing the enrolment times. A failure doesn't fail the
-// operation.
+// noteTimes logs when writing the agents' enrolment timestamps fails or works again.
+// Such a failure doesn't fail the change to client.keys.
 func (s *Store) noteTimes(err error) {
 	if err != nil {
 		s.timestampFailures.Fail(s.o.Log, slog.LevelWarn, "Can't write the agents' enrolment times.", slog.Any("error", err))
@@ -184,7 +186,7 @@ func (s *Store) rewrite(p *plan) error {
 			return err
 		}
 	}
-	s.emptied.Store(t.live == 0 && !s.emptiedByOthers) // set before the new file becomes visible
+	s.emptied.Store(t.live == 0 && !s.emptiedByOthers) // set first, so that Emptied is right as soon as the new file is visible
 	if s.o.ShortLived && s.Emptied() {                 // a tool removed the last agent: tell the master that it was deliberate
 		removal.Announce(s.root, keysPath)
 	}

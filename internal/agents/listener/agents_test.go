@@ -28,7 +28,7 @@ func TestClaim_SecondAgentWithOneKey(t *testing.T) {
 	byUDP := n.dial("udp", threeKeys)
 	byUDP.send("#!-agent startup ")
 	byUDP.sendWire([]byte(envelope.Ping))
-	byUDP.expect(envelope.Pong) // the pong arrives first, so the start-up message got no ack
+	byUDP.expect(envelope.Pong) // an ack of the start-up message would have arrived before the pong
 
 	first.send("1:a:still here")
 	if got := next(t, n.events); !strings.HasSuffix(got, "still here") {

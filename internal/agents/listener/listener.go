@@ -76,7 +76,7 @@ type Config struct {
 	DisconnectedAfter time.Duration // default 10 min
 
 	VerifyCounters bool          // refuse replayed messages (remoted.verify_msg_id)
-	CounterFlush   int           // save the counter of every n-th message (remoted.recv_counter_flush); default 128
+	CounterFlush   int           // save the sender's message counter once per this many messages (remoted.recv_counter_flush); default 128
 	KeyInterval    time.Duration // how often client.keys is checked for removed agents; default 1 s
 
 	// KeyWait is how long a connection's first message waits for the agent's key to
@@ -110,12 +110,12 @@ type Statistics struct {
 	SentBytes     uint64
 	Events        uint64 // events received
 	Control       uint64 // control messages from known agents
-	Orphaned      uint64 // control messages dropped because their connection was replaced
+	Orphaned      uint64 // control messages dropped because the agent had a newer connection
 	Pings         uint64
 	Refused       [reasons]uint64 // refused messages, indexed by Reason
 	Unknown       uint64          // total of all Refused counters
 	Lost          [losses]uint64  // lost events, indexed by Loss
-	Discarded     uint64          // total of the Lost counters, except BadEvent, which is the agents' fault
+	Discarded     uint64          // sum of Lost, excluding malformed events (BadEvent)
 	Drops         uint64          // datagrams that the kernel dropped because we read too slowly
 	Unsent        uint64          // outgoing messages dropped because a send queue was full
 	KeyReloads    uint64

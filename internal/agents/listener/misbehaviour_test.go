@@ -70,7 +70,7 @@ func TestSend_AgentResetsTheConnection(t *testing.T) {
 	c.startUp()
 	for errors.Is(n.l.Send("001", []byte(noise(20000))), nil) { // fill the send queue
 	}
-	const events = 20 // more than the backlog holds, so some stay in the socket
+	const events = 20 // more than the listener buffers, so some stay unread in the socket
 	for i := range events {
 		c.send(fmt.Sprintf("1:a:%d%s", i, noise(8000)))
 	}
@@ -189,7 +189,7 @@ func TestKeys_NewKeyTakesTheConnection(t *testing.T) {
 	}
 	keys := "001 web-01 any other\n"
 	n.writeKeys(keys)
-	n.dial("tcp", keys).startUp() // its counter restarts at 1
+	n.dial("tcp", keys).startUp() // with the new key, the agent's message counter restarts at 1
 	old.expectClosed()
 }
 

@@ -14,8 +14,9 @@ const (
 	condAgents = "agents-removal-held"
 	condGroups = "groups-removal-held"
 
-	// A removal counts as a mass removal if it affects more than half of the agents or
-	// groups, and also more than this number of them.
+	// manyAgents and manyGroups are the thresholds for a mass removal. A removal is a
+	// mass removal if it exceeds the threshold and also affects more than half of all
+	// agents or groups.
 	manyAgents = 10
 	manyGroups = 20
 
@@ -29,17 +30,19 @@ const (
 	never     = time.Duration(-1)
 )
 
-// holdTime protects agents from being deleted because of a damaged client.keys. It
-// returns how long agents must have been missing from the file before they are deleted.
-// It returns the constant "never" if none may be deleted while the file is in state d.
-// remove is the number of agents without a key, and known is the number of agents in
-// the database.
+// holdTime returns how long an agent must have been missing from client.keys before it
+// is deleted from the database. The delay protects agents if the file is damaged. The
+// result is the constant "never" if the kind of damage, d, forbids any deletion. remove
+// is the number of agents without a key, and known is the number of agents in the
+// database.
 //
-// A worker needs less protection than a master. The master doesn't distribute a file
-// that has suddenly lost its agents unless the operator confirms it, and the next file
-// synchronisation repairs a worker's damaged copy within seconds. On a master nothing
-// else checks the file. A regular removal there also deletes the agent's row, so many
-// rows without a key mean an accident or a manual edit.
+// A worker needs less protection than a master, for two reasons. The master doesn't
+// distribute a file that has suddenly lost its agents unless the operator confirms it.
+// And if a worker's own copy is damaged, the next file synchronisation repairs it
+// within seconds.
+//
+// On a master, nothing else checks the file. Removing an agent properly deletes both
+// its key and its row, so many rows without a key mean an accident or a manual edit.
 func holdTime(d damage, master bool, remove, known int) time.Duration {
 	var wait time.Duration
 	switch {
@@ -65,12 +68,12 @@ func (d damage) String() string {
 	return [...]string{"has lost more than half of the agents", "has malformed lines or is truncated", "holds no agent", "is missing", "is unreadable"}[d]
 }
 
-// release returns those agents in gone, the agents without a key, that may be deleted
-// now. If the deletion of others must wait (see holdTime), it logs that and raises a
-// health condition.
+// release returns the agents that may be deleted from the database now. It picks them
+// from gone, which lists the agents that are missing from client.keys. If some
+// deletions must wait (see holdTime), it logs that and raises a health condition.
 func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time) (released []agent.ID) {
 	wait := holdTime(d, r.cfg.Master, len(gone), known)
-	longest := time.Duration(0) // longest time that any agent we keep has been without a key
+	longest := time.Duration(0) // how long the oldest delayed deletion has been waiting
 	for _, id := range gone {
 		since := now.Sub(r.extra[id])
 		if wait != never && since >= wait {

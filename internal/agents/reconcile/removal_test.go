@@ -30,7 +30,7 @@ func TestMaster_WaitsForGrace(t *testing.T) {
 				t.Errorf("changed within the grace period: %+v", got)
 			}
 		}
-		delete(w.db.names, 4) // as the enrolment service would
+		delete(w.db.names, 4) // simulate the enrolment service deleting the row
 		w.db.names[5] = "left over"
 		w.round()
 		time.Sleep(Grace - time.Second)
@@ -130,8 +130,8 @@ func TestAccidents(t *testing.T) {
 	}
 }
 
-// A line that was already malformed doesn't delay a removal, but a newly malformed one
-// does.
+// A line of client.keys that was already malformed doesn't delay the removal of an
+// agent, but a newly malformed line does.
 func TestRemoval_BesideABrokenLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, false)

@@ -17,13 +17,13 @@ import (
 type candidate struct {
 	name       string
 	address    enrolment.Address
-	badAddress bool // the address is invalid; examine reports this in Wazuh's order of checks
+	badAddress bool // the address is invalid; reported later, by examine, to keep Wazuh's order of errors
 	id         string
 	key        agent.Secret // the zero value asks for a new key
 	groups     []string
 	hash       string // hash of the agent's current key, if any
 	force      enrolment.Force
-	held       bool // the caller will report whether the key was delivered
+	held       bool // the caller will report whether the new key reached the agent
 	fromPort   bool // the request came from this node's enrolment port, which logs refusals
 	from       string
 }
@@ -79,7 +79,7 @@ func (m *Master) admit(ctx context.Context, w candidate) (keystore.Entry, *denia
 		case old.ID == entry.ID:
 			m.rows.apply(ctx, deletion(old)) // same id: delete the old row before inserting the new one
 		case exists && !now.Secret.Equal(old.Secret):
-			m.rows.unreserve(1) // another agent has taken over the id and its row
+			m.rows.unreserve(1) // the row now belongs to a new agent with this id: cancel its deletion
 		default:
 			m.holds.end(old.ID)
 			changes = append(changes, deletion(old))
@@ -207,22 +207,22 @@ type verdict struct {
 	why     string
 }
 
-// judge applies the replacement rules to an agent that conflicts with the candidate.
-// There is one exception: an agent that has never connected, and whose key isn't known
-// to have been delivered, is always replaced. The candidate may be that same agent,
-// retrying after a lost reply.
+// judge decides whether the candidate may replace old, an existing agent that it
+// conflicts with. Normally the rules in w.force decide. As an exception, old is always
+// replaced if it has never connected and its key isn't known to have reached it: the
+// candidate may be that same agent, retrying after a lost reply.
 func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, patient bool) verdict {
 	hash := enrolment.KeyHash(old.ID, old.Name, old.Secret)
 	h := m.holds.find(old)
 	if h != nil && w.hash == hash {
-		m.holds.end(old.ID) // the candidate has this key, so it was delivered
+		m.holds.end(old.ID) // the candidate proves that it has old's key, so that key was delivered
 		h = nil
 	}
 	if h != nil && time.Since(h.since) < settleTime {
 		if patient && m.holds.addWaiter(h) {
 			return verdict{wait: h}
 		}
-		h = nil // can't wait: assume that the key was delivered, which is likely
+		h = nil // we can't wait for confirmation, so assume the likely case: the key was delivered
 	}
 	existing, err := m.state(ctx, old)
 	if h != nil {

@@ -52,10 +52,12 @@ func groupsOf(changes []change) (list []journalEntry) {
 	return list
 }
 
-// add calls begin, which must queue the changes, and then appends the changes to the
-// file without syncing it. Both steps happen under one lock, so compact can't run in
-// between. If the file is stale, add rewrites it instead with the result of all(),
-// which must return every pending change.
+// add appends the changes to the journal file, without syncing it. It first calls
+// begin, which must queue the same changes for the database. Both steps happen under
+// one lock, so compact can't run in between.
+//
+// If an earlier write failed (j.stale), add rewrites the whole file instead. For that
+// it calls the function "all", which must return every change that is still queued.
 func (j *journal) add(changes []change, begin func(), all func() []change) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -99,8 +101,9 @@ func (j *journal) recordResultLocked(err error) {
 	j.failing.Recovered(j.log, "Saving the groups of new agents works again.")
 }
 
-// compact rewrites the file so that it has only the changes returned by waiting(). If
-// none of them has groups, it removes the file.
+// compact rewrites the journal file with only the changes that haven't reached the
+// database yet, which the callback "waiting" returns. If none of them has groups, it
+// removes the file.
 func (j *journal) compact(waiting func() []change, sync bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -55,7 +55,7 @@ func (p *Port) enter(conn net.Conn) bool {
 	if p.conns.Len() < limit {
 		if silent, ok := p.conns.Evict(nil); ok {
 			p.failing.Fail(p.c.Log, slog.LevelWarn, "Too many syslog connections; closed the oldest silent one", slog.Int("limit", p.c.Connections))
-			p.drain(silent) // drain instead of closing: its first line may just have arrived
+			p.drain(silent) // don't just close it: its first line may have arrived a moment ago
 			return p.conns.Add(conn, limit)
 		}
 	}

@@ -20,7 +20,7 @@ const (
 	Startup Kind = iota
 	Shutdown
 	Keepalive
-	Answer // answer to a request
+	Answer // an agent's answer to a Request
 
 	Ack
 	ActiveResponse // an active response or other message forwarded from queue/alerts/ar

@@ -37,7 +37,7 @@ type Cluster struct {
 type Renderer struct {
 	options Options
 	rules   sync.Map // cache that maps *event.Rule to *ruleText
-	manager []byte   // `"manager":{"name":"..."},"id":"`
+	manager []byte   // pre-rendered JSON: `"manager":{"name":"..."},"id":"`
 	name    []byte   // the manager's name as a JSON string
 	cluster []byte   // `,"cluster":{...}`, empty without a cluster
 	custom  []customPart
@@ -88,10 +88,10 @@ func (r *Renderer) ForgetRules() { r.rules.Clear() }
 // moment is one second, formatted in each of the ways that the output files need.
 type moment struct {
 	unix  int64
-	epoch string // "1797629619."
-	json  string // "2026-12-18T21:33:39."
-	zone  string // "+0000"
-	text  string // "2026 Dec 18 21:33:39 "
+	epoch string // start of an alert id, such as "1797629619."
+	json  string // start of a JSON timestamp, such as "2026-12-18T21:33:39."
+	zone  string // UTC offset, such as "+0000"
+	text  string // timestamp in the text logs, such as "2026 Dec 18 21:33:39 "
 }
 
 // moment returns the formatted second of t. It caches the last result, because most

@@ -8,8 +8,11 @@ import (
 )
 
 // AppendText appends e's record for alerts.log, or a single line if custom_alert_output
-// is set. The alert's position in the file must be inserted at index gap of the
-// returned slice; gap is -1 if the custom format doesn't include the position.
+// is set.
+//
+// An alert's id ends with its byte offset in the file, which isn't known yet. The
+// caller must insert that number at index gap of the returned slice. gap is -1 if the
+// custom format doesn't need it.
 func (r *Renderer) AppendText(dst []byte, e *event.Event, v *event.Verdict, labels *Labels) (_ []byte, gap int) {
 	t := r.rule(v.Rule)
 	if r.custom != nil {

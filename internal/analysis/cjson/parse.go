@@ -204,7 +204,7 @@ func (p *Parser) quoted() (string, bool) {
 			// reads the escape as a NUL character.
 			p.plain, raw = append(p.plain, 0), raw[length:]
 		case raw[0] == '"' || raw == `\`:
-			raw = raw[1:] // an invalid \u swallowed the first half of this escape: skip the rest
+			raw = raw[1:] // leftover of an escape whose backslash an invalid \u consumed: skip it
 		default:
 			return "", false
 		}

@@ -25,7 +25,7 @@ type draft struct {
 	order  []target
 	fts    *event.FTS
 	plugin plugin
-	from   offset // the plugin's offset
+	from   offset // the "offset" attribute of <plugin_decoder>
 
 	pluginName string
 	kind       string

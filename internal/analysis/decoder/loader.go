@@ -125,7 +125,7 @@ func (f *file) decoder(e *rulexml.Element) error {
 	}
 	f.Line = e.Line
 	n, err := d.node()
-	if err != nil || d.incomplete { // skip a decoder with an overlong element; Wazuh loads its remainder
+	if err != nil || d.incomplete { // skip a decoder with an overlong element; Wazuh would load its other elements
 		return err
 	}
 	return f.insert(n, d.parent.present)

@@ -89,8 +89,8 @@ func TestWorker_BoundedPrograms(t *testing.T) {
 	}
 }
 
-// Capture groups point into a buffer that a whole batch of events shares, so a worker
-// must not retain them.
+// A Worker must not keep captured strings after Decode. They point into a buffer that a
+// whole batch of events shares.
 func TestWorker_KeepsNoGroups(t *testing.T) {
 	l := NewLoader(Options{})
 	if !l.Read("f.xml", []byte(bothKinds+`<decoder name="d"><prematch>^a</prematch><regex>(\w+) (\w+)</regex><order>user,id</order></decoder>`)) {
@@ -104,8 +104,8 @@ func TestWorker_KeepsNoGroups(t *testing.T) {
 	}
 }
 
-// TestRead_Faults covers errors that make a logtest session fail to start, although a
-// node would still load the file.
+// TestRead_Faults covers mistakes in a decoder file that a node tolerates, but that
+// keep a logtest session from starting.
 func TestRead_Faults(t *testing.T) {
 	tests := []struct{ name, text, want string }{
 		{"unknown offset of a prematch", `<decoder name="x"><prematch offset="later">a</prematch></decoder>`, "f.xml:1: (7601): Invalid value for attribute 'offset' in 'prematch' option (decoder `x`). Default value will be used."},

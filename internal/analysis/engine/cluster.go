@@ -7,8 +7,9 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// shares reports whether the frequency rule c counts across the cluster, so that the
-// worker must send its events to the Correlator.
+// shares reports whether the worker must send the events of frequency rule c to the
+// Correlator. It must if the rule counts the events of all nodes together (see
+// ClusterGroup).
 func (w *Worker) shares(c *rule.Counts) bool {
 	return w.engine.options.Share != nil && !w.forCluster && w.rules.frequencies[c.Rule.Index].overCluster
 }
@@ -37,10 +38,12 @@ func (e *Engine) Correlator() *Correlator {
 // Update switches the correlator to the ruleset last passed to Engine.Use.
 func (c *Correlator) Update() { c.worker.Update() }
 
-// Count counts the event in a record that a node passed to Options.Share. The skew is
-// how far that node's clock is behind the local one. The verdict has a rule only if the
-// event makes a frequency rule fire. Rules that the record names but the local ruleset
-// lacks are skipped.
+// Count adds one event from any node to the cluster-wide counts. record is the encoded
+// event, as that node passed it to Options.Share. skew is how far that node's clock is
+// behind the local one.
+//
+// The verdict has a rule only if the event makes a frequency rule fire. If the record
+// refers to rules that the local ruleset lacks, they are skipped.
 func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, event.Verdict, error) {
 	s, err := parseSighting(record)
 	if err != nil {
@@ -50,7 +53,7 @@ func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, eve
 	e.Received = e.Received.Add(skew)
 	w.begin(e)
 	if fired := c.fire(s.Counts); fired != nil {
-		w.parent = nil // if the rule is suppressed, don't alert on its parent: the node already did
+		w.parent = nil // if the rule is suppressed, don't fall back to its parent: the sending node has handled that
 		if v := w.conclude(fired, w.rules.tallies[fired.Index].hits.Add(1)); v.Rule != nil {
 			return e, v, nil
 		}
@@ -61,7 +64,7 @@ func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, eve
 	return e, event.Verdict{}, nil
 }
 
-// fire evaluates again the frequency rules that a node tried for the event, this time
+// fire repeats a node's attempts at frequency rules for the current event, this time
 // counting the events of all nodes. It returns the rule that fires, or nil.
 func (c *Correlator) fire(attempts []attempt) *rule.Rule {
 	w := c.worker
@@ -69,7 +72,7 @@ func (c *Correlator) fire(attempts []attempt) *rule.Rule {
 		n := w.rules.overCluster[a.Rule]
 		switch {
 		case n == nil:
-		case a.Complete: // the node has already raised the alert
+		case a.Complete: // the sending node had enough events on its own and has raised the alert
 			w.restart(n.rule.Counts, w.lookBack(n.rule.Counts))
 		case w.count(n.rule.Counts):
 			w.rules.scanner.Scan(w.event.Log, &w.found)
@@ -84,7 +87,8 @@ func (c *Correlator) fire(attempts []attempt) *rule.Rule {
 	return nil
 }
 
-// findOverCluster records the first tree node of each rule in ClusterGroup.
+// findOverCluster fills r.overCluster: for each rule that counts the events of all
+// nodes (see ClusterGroup), it records where the rule first occurs in the rule tree.
 func (r *rules) findOverCluster(nodes []*node) {
 	for _, n := range nodes {
 		if f := r.frequencies[n.rule.Index]; f != nil && f.overCluster && r.overCluster[f.ID] == nil {

@@ -54,9 +54,9 @@ func (t *inquiry) warningsAbout(id int) (warnings []string) {
 // question.
 type obstacle struct {
 	rule     *rule.Rule
-	distance int          // tree levels down to the rule in question; 0 for that rule itself
+	distance int          // levels from here down to the rule being explained; 0 if it is that rule
 	step     *engine.Step // nil if the rule wasn't tried
-	taker    *rule.Rule   // if it wasn't tried, the sibling that matched first; nil for a root of another category
+	taker    *rule.Rule   // the sibling that matched before this rule could be tried; nil if tried, or if a root rule of another category
 }
 
 // whyNot returns why a rule didn't fire: its nearest obstacles, and any other
@@ -92,8 +92,9 @@ func (t *inquiry) whyNot(r *rule.Rule) (reasons []string) {
 	return reasons
 }
 
-// obstacles returns one obstacle for each path from the sibling nodes down to r. The
-// parameter steps holds the results of those siblings that were tried.
+// obstacles finds where the event stopped on its way down the rule tree to r. It starts
+// at siblings and returns one obstacle for each path that leads to r. steps holds the
+// results of the siblings that the engine tried.
 func (t *inquiry) obstacles(r *rule.Rule, siblings []*rule.Node, steps []*engine.Step, roots bool) (found []obstacle) {
 	next := 0
 	for _, n := range siblings {
@@ -114,8 +115,8 @@ func (t *inquiry) obstacles(r *rule.Rule, siblings []*rule.Node, steps []*engine
 	return found
 }
 
-// distance returns the smallest number of tree levels from n down to r, or -1 if r
-// isn't at or below n.
+// distance returns how many levels below the tree node n the rule r first occurs: 0 if
+// n is r itself, and -1 if r isn't in n's subtree.
 func distance(n *rule.Node, r *rule.Rule) int {
 	if n.Rule == r {
 		return 0

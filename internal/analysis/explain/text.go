@@ -78,8 +78,8 @@ func (r *treeStep) interest(child *treeStep) (rank int) {
 	if own := !strings.HasPrefix(child.File, "ruleset/"); own && !forOtherProgram {
 		rank += 2
 	}
-	// Rank a child higher if its parent is the rule that fired, or if its parent
-	// matched and has only a few children, all of which failed.
+	// Rank the child higher in two cases: its parent r is the rule that fired, or r
+	// matched but none of its few children did.
 	if r.Result == Fired || r.Result == Matched && len(r.children) <= maxShown && !r.hasMatch {
 		rank++
 	}

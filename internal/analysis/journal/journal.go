@@ -39,8 +39,8 @@ type Options struct {
 	UID, GID int            // owner of new files and directories; -1 leaves it unchanged
 	Zone     *time.Location // time zone in which days begin; nil means local time
 
-	Buffer    int           // bytes buffered per folder before Append blocks; 0 means 4 MiB
-	DropAfter time.Duration // how long Append blocks on a folder that can't be written; 0 means 30 s
+	Buffer    int           // bytes buffered per log folder (such as logs/alerts) before Append blocks; 0 means 4 MiB
+	DropAfter time.Duration // how long writes to a folder may fail before Append drops its records; 0 means 30 s
 
 	Log *slog.Logger // nil disables logging
 
@@ -49,7 +49,7 @@ type Options struct {
 	Report func(folder string, err error)
 
 	Metrics *status.Registry  // may be nil
-	Blocked *status.Stopwatch // runs while Append is blocked; may be nil
+	Blocked *status.Stopwatch // measures the time for which Append is blocked; may be nil
 }
 
 const (

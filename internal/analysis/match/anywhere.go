@@ -8,13 +8,13 @@ import "testudo/internal/analysis/fold"
 type anywhere struct {
 	pairs    [pairBits / 64]uint64
 	literals []string
-	starts   []uint16 // hash of the pair that each literal starts with
+	starts   []uint16 // for each literal, the hash of its first two bytes
 }
 
 const pairBits = 1 << 10
 
-// minAnywhere is the minimum number of literals for which one pass is faster than
-// separate searches.
+// minAnywhere is the number of literals from which an [anywhere] is faster than
+// searching for each literal separately.
 const minAnywhere = 3
 
 // newAnywhere returns nil if there are too few literals or one is shorter than two

@@ -9,9 +9,12 @@ import (
 // maxNeeds is the maximum number of lists that Needs returns.
 const maxNeeds = 4
 
-// Needs implements program. A matching text must contain all the literals of some
-// alternative. So list n holds each alternative's nth literal, or its last one if it
-// has fewer than n.
+// Needs returns lists of strings such that every matching text contains at least one
+// string from each list (see [Pattern.Needs]).
+//
+// A text that matches an alternative of the pattern contains all of that alternative's
+// literals, so any one of them can stand for it in a list. List n takes the nth literal
+// of each alternative, or the last one if there are fewer.
 func (r *osRegex) Needs() [][]string {
 	needs, count := make([][]string, maxNeeds), 0
 	for i := range r.alternatives {
@@ -32,13 +35,16 @@ func (r *osRegex) Needs() [][]string {
 	return needs[:min(count, maxNeeds)]
 }
 
-// literal returns the rarest string that every match contains, or "".
+// literal returns a fixed string that every matching text contains, or "". If there are
+// several, it picks the one that is least likely to occur in a log.
 func (a *alternative) literal() string { return a.texts()[0] }
 
-// texts returns strings that every match contains, rarest first. The result is never
-// empty but may hold just "". This relies on two properties of alternative.run: an item
-// without a quantifier consumes exactly one character, and a match can skip only
-// classes and the pattern's final letter.
+// texts returns the fixed strings that every matching text contains, rarest first. If
+// there are none, it returns a list with one empty string.
+//
+// It relies on two properties of the matcher, alternative.run. First, an item without a
+// quantifier consumes exactly one character. Second, the only items that a match can
+// skip are character classes and the pattern's final literal character.
 func (a *alternative) texts() []string {
 	var texts []string
 	var run []byte
@@ -48,7 +54,7 @@ func (a *alternative) texts() []string {
 		case one:
 			run = append(run, c)
 		case a.items[i].kind == markItem && (i == 0 || a.items[i-1].kind != markItem):
-		// A single parenthesis consumes nothing, so the string continues.
+		// A lone parenthesis consumes no input, so it doesn't end the current string.
 		case len(run) > 0:
 			texts, run = append(texts, string(run)), run[:0]
 		}
@@ -58,9 +64,9 @@ func (a *alternative) texts() []string {
 	return texts
 }
 
-// lastNeeded returns the index of the last literal character that every match must
-// contain, or -1. The pattern's final item doesn't count if it follows a class, because
-// a match can skip it.
+// lastNeeded returns the index in a.items of the last literal character that every
+// matching text must contain, or -1. It ignores the pattern's final item if that
+// follows a character class, because the matcher can skip such an item.
 func (a *alternative) lastNeeded() int {
 	last := len(a.items) - 1
 	if last > 0 && a.items[last-1].kind == classItem {

@@ -31,7 +31,7 @@ const (
 // item is one element of an OS_Regex alternative.
 type item struct {
 	kind   itemKind
-	letter byte  // the character in lower case for a letterItem; '(' for a markItem
+	letter byte  // for a letterItem, its character in lower case; for a markItem, '('
 	class  class // the character class, if kind is classItem
 }
 
@@ -45,7 +45,7 @@ type alternative struct {
 
 	steps  []step
 	prefix string      // fixed text that every match starts with; "" if none
-	needle fold.Needle // the prefix, or else a string that every match contains; "" if unknown
+	needle fold.Needle // string that every match contains: prefix, if there is one; "" if none is known
 }
 
 // parseOSRegex parses a pattern into its alternatives.

@@ -11,12 +11,12 @@ const maxDepth = 250
 
 // flags are the options that (?imsxnU) sets.
 type flags struct {
-	ignoreCase bool // i
-	multiline  bool // m
-	dotAll     bool // s
-	extended   bool // x
-	noCapture  bool // n
-	ungreedy   bool // U
+	ignoreCase bool // (?i)
+	multiline  bool // (?m)
+	dotAll     bool // (?s)
+	extended   bool // (?x)
+	noCapture  bool // (?n)
+	ungreedy   bool // (?U)
 }
 
 // parser reads a pattern.
@@ -30,7 +30,7 @@ type parser struct {
 	groups  int            // capturing groups opened so far
 	open    map[int]bool   // groups that aren't closed yet
 	names   map[string]int // group numbers by name
-	highest int            // highest group that a back-reference names
+	highest int            // highest group number used in a back-reference
 }
 
 // parse parses a whole pattern. Errors include the byte position in the pattern.

@@ -9,18 +9,19 @@ import (
 // Test is the kind of a condition.
 type Test uint8
 
-// The tests. Diff and those after it have side effects on the engine's state.
+// The kinds of conditions. The comments refer to the fields of [Condition]. Evaluating
+// Diff or a later kind changes the engine's state.
 const (
-	DecodedAs  Test = iota // the decoder is named Text
+	DecodedAs  Test = iota // the name of the event's decoder equals Text
 	Fits                   // Subject matches Pattern
 	Equals                 // Subject equals Text, case-sensitively
 	InNetworks             // Subject is an address in Networks
-	Compiled               // Check accepts the event
+	Compiled               // the function Check returns true for the event
 	LongerThan             // the log has at least Size bytes
 	AtTime                 // the event arrives within Hours
 	OnWeekday              // the event arrives on one of the Days
 	InList                 // Subject is looked up in List according to Lookup
-	Diff                   // the log differs from the previous one of this host and rule
+	Diff                   // the log differs from the previous log that this rule saw from this host
 	FirstSeen              // the values of the decoder's <fts> fields are new
 )
 
@@ -32,15 +33,17 @@ type Condition struct {
 	Lookup  Lookup
 	Subject Subject
 
-	// Literals lists fixed strings, by their scanner numbers. Every text that matches
+	// Literals allows a cheap test before Pattern is run. It lists fixed strings, each
+	// by the number under which a match.Scanner reports it. Every text that matches
 	// Pattern contains at least one of them. Literals is nil if no such strings are
-	// known. If Decisive is set, the converse holds too: a text that contains one of
-	// them matches.
+	// known.
+	//
+	// If Decisive is set, every text that contains one of them also matches Pattern.
 	Literals []int
 	Decisive bool
 
-	Text     string         // the element's text: a decoder, value, list, function, addresses or times
-	Pattern  *match.Pattern // for InList: the check_value pattern; if nil, no value matches
+	Text     string         // text of the XML element, such as a decoder name or a value to compare with
+	Pattern  *match.Pattern // for InList, this is the check_value pattern, and nil matches no value
 	Networks *match.Networks
 	Check    func(e *event.Event) bool
 	Size     int
@@ -52,14 +55,14 @@ type Condition struct {
 // Lookup is the lookup attribute of a <list> condition.
 type Lookup uint8
 
-// The lookups.
+// The values of the lookup attribute.
 const (
 	MatchKey Lookup = iota
 	NotMatchKey
 	MatchKeyValue
 	AddressMatchKey
 	NotAddressMatchKey
-	AddressMatchKeyValue // inverted, as in Wazuh: holds unless a matching value is found
+	AddressMatchKeyValue // inverted, as in Wazuh: the condition is true unless a matching value is found
 )
 
 var lookups = map[string]Lookup{

@@ -7,11 +7,12 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// chooseLiterals sets the Literals of all conditions: the fixed strings that a text
-// must contain before the pattern is worth running. For each pattern it picks the
-// strings that the fewest other patterns share. The longest string would be a poor
-// choice, because rules copied from one template all share it, and the logs that they
-// examine all contain it.
+// chooseLiterals sets Condition.Literals in all rules. A pattern is run only on texts
+// that contain one of these fixed strings, so the strings should be rare.
+//
+// For each pattern it picks the strings that the fewest other patterns require. The
+// longest string would be a poor choice: similar rules tend to share their longest
+// string, and so do the logs that they examine.
 func (l *Loader) chooseLiterals(rules []*Rule) {
 	users := make(literalUsers, len(l.patterns))
 	for _, c := range l.patterns {
@@ -46,8 +47,8 @@ func (l *Loader) setLiterals(c *Condition, texts []string) {
 // literalUsers maps each literal to the number of patterns that require it.
 type literalUsers map[string]int
 
-// fewUsers is the number of patterns that can share a literal before it counts as less
-// selective.
+// fewUsers is the number of patterns that may require the same literal without
+// leastShared counting that against the literal.
 const fewUsers = 8
 
 func (u literalUsers) add(p *match.Pattern) {
@@ -58,8 +59,9 @@ func (u literalUsers) add(p *match.Pattern) {
 	}
 }
 
-// leastShared returns the list in p.Needs that the fewest patterns share, or nil if no
-// list is selective enough.
+// leastShared picks, from the lists of required strings in p.Needs, the list that the
+// fewest other patterns also require. It ignores lists that include a one-character
+// string, and returns nil if no list is left.
 func (u literalUsers) leastShared(p *match.Pattern) (best []string) {
 	fewest := 0
 	for _, texts := range p.Needs() {

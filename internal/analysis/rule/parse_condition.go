@@ -9,8 +9,8 @@ import (
 	"testudo/internal/analysis/rulexml"
 )
 
-// condition parses a condition that isn't one of the textElements. It returns use ==
-// false if the rule must be skipped.
+// condition parses a child element of <rule> as a condition, except for the elements
+// listed in textElements. The result "use" is false if the rule must be skipped.
 func (f *file) condition(d *draft, name string, e *rulexml.Element) (use bool, err error) {
 	switch name {
 	case "decoded_as":
@@ -139,7 +139,8 @@ func (f *file) list(d *draft, e *rulexml.Element) (use bool, err error) {
 		f.Warn("(7616): List '%s' could not be loaded. Rule '%d' will be ignored.", e.Text, d.id)
 		return false, nil
 	}
-	// Wazuh tests only the last two lists of a rule.
+	// Keep only the last two <list> conditions of a rule, because Wazuh ignores the
+	// others.
 	d.lists = append(d.lists[max(0, len(d.lists)-1):], c)
 	return true, nil
 }
@@ -153,7 +154,7 @@ func (f *file) listSubject(name string) Subject {
 		return Hostname
 	case "program_name":
 		return Program
-	case "srcuser", "dstuser": // as in Wazuh, look these up as dynamic fields, so they are never found
+	case "srcuser", "dstuser": // as in Wazuh, these count as dynamic fields, so the event never has a value for them
 	default:
 		if field, ok := event.FieldByName(lower); ok {
 			return Subject(field)

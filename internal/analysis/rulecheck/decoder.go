@@ -16,8 +16,10 @@ type decoder struct {
 	order                    []string
 	children                 []*decoder
 
-	// lastParent is the last top-level decoder whose name matches <parent>; several can
-	// share a name. Under this parent, the fewest siblings come before the child.
+	// lastParent is the last top-level decoder with the name given in <parent>. Several
+	// decoders can have that name, and the child belongs to each of them. The last one
+	// matters for finding shadowed children, because there the child has the fewest
+	// siblings ahead of it.
 	lastParent *decoder
 }
 
@@ -80,8 +82,8 @@ func (c *checker) checkDecoders() {
 	}
 }
 
-// losesTo reports whether an earlier sibling or top-level decoder matches every log
-// that d matches.
+// losesTo reports whether the decoder "earlier", which the engine tries before d,
+// matches every log that d matches. If so, d never gets a log.
 func (d *decoder) losesTo(earlier *decoder) bool {
 	if d.parent == "" && ((d.program == nil) != (earlier.program == nil) || d.program != nil && !d.program.implies(earlier.program)) {
 		return false
@@ -90,16 +92,19 @@ func (d *decoder) losesTo(earlier *decoder) bool {
 		(d.prematch.implies(earlier.prematch) || d.prematch.beginsWithMatchOf(earlier.prematch))
 }
 
-// checkChildren checks the order of a decoder's children. The engine uses the first
-// child that matches. If any later child has the same name as that one, the engine also
-// runs the child directly after it, whatever its name.
+// checkChildren reports child decoders that never run, or don't run as intended,
+// because of their order.
+//
+// The engine uses the first child that matches. If a later child has the same name, the
+// engine carries on with a second child. But it takes the very next child in the list,
+// even if that has a different name.
 func (c *checker) checkChildren(top *decoder) {
 	children := slices.DeleteFunc(slices.Clone(top.children), func(d *decoder) bool { return d.file.refused })
 	if len(children) > 0 && top.has("regex", "plugin_decoder") {
 		c.report(noEffect, top.place("regex", "plugin_decoder"), "Decoder %s extracts no fields by itself, because it has children, such as %s at %s.", top.name, children[0].name, children[0].place()).
 			advise("Repeat the extraction in a last child without <prematch>.").causedBy(children[0].place())
 	}
-	var heads []*decoder // children that the engine tests for a match; the rest only continue one
+	var heads []*decoder // children that are tried for a match; the others only run after the child before them
 	continued := false
 	for i, d := range children {
 		if !continued {

@@ -142,7 +142,7 @@ func (c *checker) reportWarning(p *ruleset.Problem) {
 		c.report(loadError, at, "%s", p.Text).advise("Make the file readable.").Fatal = true
 	case code == "1103":
 		c.report(loadWarning, at, "%s", p.Text).advise("Create the file, or remove it from <ruleset> in ossec.conf.")
-	case code == "7619", strings.Contains(p.Text, "same_agent"): // reported elsewhere: 7619 along with warning 7617, same_agent by checkAgents
+	case code == "7619", strings.Contains(p.Text, "same_agent"): // skip: warning 7617 covers the same problem as 7619, and checkAgents reports same_agent
 	case code == "7612" && c.firstRule(id) != nil:
 		original := c.firstRule(id).place()
 		c.report(duplicateID, at, "Rule %d is skipped: its id is already used at %s.", id, original).
@@ -184,7 +184,7 @@ func (c *checker) reportMissingRule(name Name, d *definition, at Place, id int) 
 		c.report(name, at, "Rule %d depends on itself.", id).advise("Name another rule.")
 	case slices.Index(c.rules, other) > slices.Index(c.rules, d):
 		c.report(name, at, needs+"which is defined at %s and loads later.", d.id, id, other.place()).advise("%s", loadAfter(d, other))
-	case !c.inRefusedFile(""): // only if all files loaded: a rejected file could be why the rule is skipped
+	case !c.inRefusedFile(""): // no file was rejected; otherwise that might be the real cause
 		c.report(name, at, needs+"which is skipped.", d.id, id).advise("Correct rule %d at %s first.", id, other.place())
 	}
 }

@@ -14,7 +14,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// worker analyses the events of its agents, in the order of their arrival.
+// worker analyses the events of a fixed subset of the agents (see workerOf), in the
+// order in which the events arrive.
 type worker struct {
 	service *Service
 	inbox   *inbox
@@ -50,7 +51,7 @@ func agentOf[Text string | []byte](message Text) Text {
 }
 
 // run analyses messages until the inbox is closed and empty. After ctx ends, it ignores
-// the EPS limit.
+// the limit on events per second.
 func (w *worker) run(ctx context.Context) {
 	for w.inbox.wait() {
 		w.busy.Lock()
@@ -63,7 +64,7 @@ func (w *worker) run(ctx context.Context) {
 // already busy. For a few messages that is cheaper than waking the worker.
 func (w *worker) help(ctx context.Context) {
 	if w.busy.TryLock() { // if the worker is busy, it will get to these messages itself
-		w.next(ctx) // one batch is enough: later messages wake the worker
+		w.next(ctx) // just one batch: the worker's own goroutine is woken for later messages
 		w.output.Flush()
 		w.busy.Unlock()
 	}

@@ -103,8 +103,9 @@ func (a *API) listGroups(ctx context.Context, c *dapi.Call, args groupsArgs) (*r
 	return r, err
 }
 
-// wantedGroups returns a predicate for the groups to list. It records named groups that
-// are denied or don't exist in r as failed items.
+// wantedGroups returns a predicate that selects the groups to list. If a group in named
+// doesn't exist or the user may not read it, wantedGroups adds it to r as a failed
+// item.
 func (a *API) wantedGroups(c *dapi.Call, named []string, r *result.Affected) (func(name string) bool, error) {
 	if named == nil && c.Permissions.AllowsAll(groupRead, groupID) {
 		return func(string) bool { return true }, nil

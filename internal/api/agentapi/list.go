@@ -257,7 +257,7 @@ func (d rowReader) total(ctx context.Context, w *query.Where, req *query.Request
 		return req.Offset + got, nil
 	}
 	if !req.Distinct {
-		if n, ok := d.source.(sized); ok && w.Empty() { // avoid count(*): it costs as much as reading 100 rows
+		if n, ok := d.source.(sized); ok && w.Empty() { // without a filter, use the known size; count(*) costs as much as reading 100 rows
 			return n.Size(), nil
 		}
 		fields = nil

@@ -51,9 +51,9 @@ type share struct {
 
 // plan lists the nodes that run a request (docs/protocol/dapi.md#several-nodes).
 type plan struct {
-	here   bool // run on this node without a fan-out; the other fields are empty
+	here   bool // run the request only on this node; the other fields are then empty
 	shares []share
-	named  int              // number of nodes the arguments select; answers are merged only if > 1
+	named  int              // number of nodes that the arguments select; if 0 or 1, only the first answer is used
 	failed []result.Failure // requested nodes that are unknown or that the user may not read
 }
 
@@ -61,7 +61,8 @@ type plan struct {
 // is relayed without being decoded.
 func (p plan) passThrough() bool { return len(p.shares) == 1 && len(p.failed) == 0 }
 
-// planner decides which nodes run a request of type distributed_master.
+// planner decides which nodes run a request of Wazuh's type "distributed_master", which
+// the master splits among the nodes.
 type planner struct {
 	own    string
 	agents Agents
@@ -145,8 +146,9 @@ func stringList(name string, v json.RawMessage) (list []string, all bool, err er
 	return list, false, nil
 }
 
-// candidates returns the nodes that the arguments select, in the order in which their
-// answers are merged. An empty result means all nodes.
+// candidates returns the nodes that the request's arguments select, before permissions
+// are checked. Their answers are later merged in the same order. An empty result means
+// all nodes.
 func (p planner) candidates(ctx context.Context, r *Request, t targets) ([]share, error) {
 	switch {
 	case t.hasAgents:
@@ -214,8 +216,8 @@ func group(list []AgentNode) (shares []share) {
 	return shares
 }
 
-// absent returns the requested agents that don't exist. They are assigned to the
-// master, which reports them as failed.
+// absent returns the requested agents that don't exist. The planner assigns them to the
+// master, which reports them as failed items.
 func absent(t targets, found []AgentNode) (list []string) {
 	if t.allAgents {
 		return nil
@@ -270,8 +272,9 @@ func (p planner) assignOrphans(shares []share) []share {
 	return out
 }
 
-// authorise restricts the plan to nodes that exist and that the user may read. A
-// removed node counts as failed only if the request named it.
+// authorise restricts the plan to nodes that exist and that the user may read. A node
+// that is dropped from the plan is reported as a failed item only if the request named
+// it.
 func (p planner) authorise(r *Request, out *plan, named bool) error {
 	connected := p.nodes()
 	var names []string
@@ -352,8 +355,8 @@ func (p *plan) keep(allowed, known, connected []string, named bool) error {
 func partOf(r *Request, s share) *Request {
 	part := *r
 	part.FromCluster = true
-	// Drop agent and node arguments that are null, because the planner also treats them
-	// as absent.
+	// Drop agent and node arguments whose value is null. The planner has treated them
+	// as absent, and the receiving node must do the same.
 	part.Args = slices.DeleteFunc(slices.Clone(r.Args), func(m result.Member) bool {
 		return string(m.Value) == "null" && slices.Contains([]string{argAgent, argAgents, argNode, argNodes}, m.Name)
 	})

@@ -82,7 +82,7 @@ func TestReplay_WhichNodesGetWhat(t *testing.T) {
 						t.Errorf("%s gets it, recorded %s", share.node, want.To)
 					}
 					part := partOf(r, share)
-					part.Services = defaultDaemons // Wazuh's API lists the default daemons explicitly
+					part.Services = defaultDaemons // the recorded requests spell out the default list of daemons
 					if d := diffJSON(t, part.JSON(), want.Request); d != "" {
 						t.Errorf("%s (-recorded +ours)\n%s", share.node, d)
 					}

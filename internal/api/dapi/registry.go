@@ -28,12 +28,12 @@ type Call struct {
 type Function struct {
 	Module, Name string      // such as "wazuh.agent" and "get_agents" or "Agent.get_agents_overview"
 	Type         RequestType // request type that Wazuh's API uses; routing ignores this field
-	Async        bool        // must equal the request's is_async
-	Client       string      // must equal the request's local_client_arg
+	Async        bool        // a request is refused unless its "is_async" field has this value
+	Client       string      // a request is refused unless its "local_client_arg" field has this value
 	Params       []Param
 	Needs        []Permission
 
-	run func(ctx context.Context, c *Call, args result.Object) (result.Result, error) // set by Typed
+	run func(ctx context.Context, c *Call, args result.Object) (result.Result, error) // the implementation; set by [Typed]
 }
 
 // Param describes an argument of a function.

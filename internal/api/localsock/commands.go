@@ -11,9 +11,10 @@ import (
 // ctx is cancelled when the client disconnects. Errors are sent as JSON
 // (docs/protocol/wire.md#errors), except that a session.PlainError is sent as text.
 type Commands struct {
-	// The handlers Config and Hash must not block, because they run on the goroutine
-	// that reads the client's requests. On a master, the same applies to Nodes and
-	// Health.
+	// Config, Nodes, Health and Hash handle the commands get_config, get_nodes,
+	// get_health and get_hash. Config and Hash must not block, because they run on the
+	// goroutine that reads the client's requests. On a master, the same applies to
+	// Nodes and Health.
 	Config        func() ([]byte, error)
 	Nodes, Health func(ctx context.Context, payload []byte) ([]byte, error)
 	Hash          func(ctx context.Context) ([]byte, error)
@@ -26,8 +27,8 @@ type Commands struct {
 	// Forget makes the master forget a node. As with the Why handler, the answer
 	// follows in a control_res message.
 	Forget func(ctx context.Context, payload []byte) ([]byte, error)
-	// DAPI handles an API request. It passes the answer, in one or more pieces, to the
-	// "take" callback, which sends it to the client.
+	// DAPI handles a request to the distributed API. It passes the answer, in one or
+	// more pieces, to the "take" callback, which sends it to the client.
 	DAPI func(ctx context.Context, client string, request []byte, take func(answer ...[]byte) error) error
 	// Forward is like DAPI, but passes the request to the named node. It is nil on a
 	// worker.
@@ -36,9 +37,9 @@ type Commands struct {
 	Known func(node string) bool
 	// Sync sends a request to a daemon on the master. It is nil on a master.
 	Sync func(ctx context.Context, client string, request []byte) ([]byte, error)
-	// Relayed is set on a worker, where the Nodes and Health handlers ask the master.
-	// Their requests are then acknowledged first, and the answer follows in a
-	// control_res message.
+	// Relayed means that the Nodes and Health handlers get their answers from the
+	// master, as they do on a worker. The client then first receives an
+	// acknowledgement, and later the answer in a control_res message.
 	Relayed bool
 	// Connected returns error 3023 if a worker has no master. It is nil on a master.
 	Connected func() error

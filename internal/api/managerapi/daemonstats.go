@@ -75,7 +75,7 @@ func (a *API) daemonStats(ctx context.Context, c *dapi.Call, args daemonStatsArg
 func addStats(ctx context.Context, r *result.Affected, daemon statsDaemon, item result.Object, err error) error {
 	if err == nil {
 		convertTimestamp(item, "timestamp")
-		if !item.Has("agents") { // Wazuh doesn't convert uptime in per-agent replies
+		if !item.Has("agents") { // like Wazuh, leave "uptime" as a number in replies that list agents
 			convertTimestamp(item, "uptime")
 		}
 		return r.Add(item)
@@ -214,9 +214,9 @@ func (a *API) statsOfAgents(ctx context.Context, daemon statsDaemon, ids []agent
 	return first, first.Set("agents", append([]json.RawMessage{}, all...))
 }
 
-// activeAgents returns the agents in s that have statistics: all active ones except the
-// manager. If the request listed agents explicitly, those without statistics are
-// recorded in r as failed items.
+// activeAgents returns the agents in s for which daemons keep statistics: all active
+// agents except the manager (id 0). If the request listed agents explicitly (named is
+// true), it adds the other agents to r as failed items.
 func activeAgents(r *result.Affected, s scope, named bool) (ids []agent.ID) {
 	if named {
 		s.failUnknown(r)

@@ -83,8 +83,9 @@ func splitNodeID(t *testing.T, kwargs json.RawMessage) (node string, rest json.R
 	return node, kept.JSON()
 }
 
-// firstWithCom is a line number in the recording. From this line on, the nodes had log
-// files and a running wazuh-execd, which serves the "com" socket.
+// firstWithCom is the first line of the recording that was made while wazuh-execd was
+// running and serving its socket, "com". From that line on, the nodes also had log
+// files.
 const firstWithCom = 28
 
 // TestRecorded replays requests recorded from Wazuh nodes and compares the replies.

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// With Table.Plain, statements return the same rows but use neither JSON functions nor
-// concat_ws.
+// If Table.Plain is set, statements avoid SQLite's JSON functions and concat_ws, but
+// return the same rows.
 func TestPlain(t *testing.T) {
 	db := animalDB(t)
 	both := func(name, want string, make func(t *Table) (Statement, error)) {

@@ -31,8 +31,8 @@ type Field struct {
 	Name    string
 	Column  string // SQL expression
 	Kind    Kind
-	Order   []string // SQL expressions to sort by before Column
-	Epoch   bool     // in a Timestamp filter, a bare number is Unix time, not a duration
+	Order   []string // SQL expressions that take precedence over Column when sorting by this field
+	Epoch   bool     // for a Timestamp: read a bare number in a filter as Unix time, not as a duration
 	Version *Version // set if the field is text that holds a version number
 	Hidden  bool     // the field can only be used for sorting
 }

@@ -27,7 +27,8 @@ var (
 		Select: []string{"filename", "relative_dirname", "status"},
 		Always: []string{"filename"},
 	}
-	// stringQueryRules apply to items that are plain strings.
+	// stringQueryRules is for results that are lists of plain strings, which have no
+	// fields to sort by.
 	stringQueryRules = query.Rules{Sort: []string{}}
 )
 

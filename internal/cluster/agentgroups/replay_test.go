@@ -85,7 +85,7 @@ func TestRecording_MasterToOurWorker(t *testing.T) {
 				}
 				continue
 			}
-			if f.At > 70 && seen[cmdFull] == 0 && seen["broken"] == 0 { // the recorded worker's groups were changed at this point
+			if f.At > 70 && seen[cmdFull] == 0 && seen["broken"] == 0 { // in the recording, the worker's groups were changed locally at this time
 				seen["broken"]++
 				dst.set(agents[0].ID, "web")
 			}
@@ -101,7 +101,8 @@ func TestRecording_MasterToOurWorker(t *testing.T) {
 	})
 }
 
-// untimed returns a result without its duration.
+// untimed returns a worker's result message with its duration set to zero, so that
+// results can be compared.
 func untimed(t *testing.T, report string) string {
 	t.Helper()
 	command, text, _ := strings.Cut(report, " ")
@@ -113,8 +114,8 @@ func untimed(t *testing.T, report string) string {
 	return command + " " + string(r.JSON())
 }
 
-// Replays the recorded worker to our master. With the same groups, our master must send
-// the same bytes as the recorded one.
+// This test plays a recorded Wazuh worker's messages to our master. Given the same
+// groups, our master must send the same bytes as the recorded master did.
 func TestRecording_WorkerToOurMaster(t *testing.T) {
 	frames := groupStrings(t)
 	inBubble(t, func(t *testing.T) {

@@ -50,16 +50,17 @@ func newWorkerLink(m *Master, s *session.Session) *workerLink {
 
 func (c *workerLink) isTestudo() bool { return c.s.PeerHas(session.FeatureAgents) }
 
-// confirmed reports whether the worker has stored a message, and whether it has failed
-// too often to be waited for.
+// confirmed reports in "has" whether the worker has stored the message with the given
+// number. "behind" is true if the worker has failed so often that the master no longer
+// waits for it.
 func (c *workerLink) confirmed(number uint64) (has, behind bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.lastStored >= number, c.failures >= maxFailures
 }
 
-// newest returns the number of the newest message that the worker has stored, or 0 if
-// it needs a full sync.
+// newest returns the sequence number of the last message that the worker has stored, or
+// 0 if the worker needs a full sync.
 func (c *workerLink) newest() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -135,7 +136,7 @@ func (c *workerLink) run(ctx context.Context) {
 	}
 }
 
-// done marks the worker as free.
+// done records that the transfer to the worker has ended, and notifies the master.
 func (c *workerLink) done() {
 	c.mu.Lock()
 	c.busy = false
@@ -143,8 +144,9 @@ func (c *workerLink) done() {
 	wakeup.Notify(c.m.progress)
 }
 
-// take returns the next thing to do: send msg, run a full sync, or sleep for wait. It
-// allows at most one full sync per interval.
+// take tells run what to do next: send msg if it isn't nil, run a full sync if full is
+// true, and otherwise sleep for the duration wait. It allows at most one full sync per
+// configured interval.
 func (c *workerLink) take() (msg *message, full bool, wait time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -171,7 +173,7 @@ func (c *workerLink) send(ctx context.Context, msg *message) {
 	c.last = Status{Started: time.Now()}
 	text, n := msg.text, msg.chunks
 	if c.storedDigest == msg.digest && msg.checksumOnly != nil && msg.digest != [sha256.Size]byte{} {
-		text, n = msg.checksumOnly, 1 // the worker has these changes; they are repeated for other workers
+		text, n = msg.checksumOnly, 1 // the worker already has these changes, so send only the checksum
 	}
 	c.mu.Unlock()
 	log.Debug("Sending chunks.")
@@ -179,7 +181,7 @@ func (c *workerLink) send(ctx context.Context, msg *message) {
 	if ctx.Err() != nil {
 		return
 	}
-	missed := ok && c.m.settledAfter(c.newest()) && c.isBehind() // changes were confirmed without waiting for this worker
+	missed := ok && c.m.settledAfter(c.newest()) && c.isBehind() // the master has moved on without this failing worker, which needs a full sync
 	c.mu.Lock()
 	c.last.Ended, c.last.Chunks = time.Now(), r.Chunks
 	if ok {

@@ -15,7 +15,7 @@ type NodeState struct {
 	ConnectedSince time.Time // start of the current or last connection
 	LastCheck      time.Time // end of the last comparison
 	LastSync       time.Time // end of the last file transfer
-	InStepSince    time.Time // since when the files equal the master's; zero while they differ
+	InStepSince    time.Time // when the node's files became equal to the master's; zero while they differ
 
 	Lag         time.Duration   // delay behind the master; stored in milliseconds
 	Files       int             // number of files in the node's manifest

@@ -70,9 +70,10 @@ func (s *Store) openChecked(ctx context.Context) (*sqlitedb.DB, nodeTable, error
 	return db, nodes, nil
 }
 
-// refill is called after another program has overwritten the database; path is a copy
-// of the overwritten file. refill deletes the copy unless it is a valid cluster.db, and
-// tells the writer goroutine to fill the database again.
+// refill implements [sqlitedb.Protection.Refill]. It is called after another program
+// has overwritten the database file. path holds whatever data could be rescued; refill
+// deletes that file unless it is a valid cluster.db. It also tells the writer goroutine
+// to fill the database again.
 func (s *Store) refill(ctx context.Context, path string) error {
 	s.overwritten.Store(true)
 	wakeup.Notify(s.kick)
@@ -83,8 +84,9 @@ func (s *Store) refill(ctx context.Context, path string) error {
 	return db.Close()
 }
 
-// rewriteNodes restores the node states after the database was overwritten. It advances
-// the epoch, which makes callers send their snapshots again.
+// rewriteNodes writes the node states from memory again if another program has
+// overwritten the database. It deletes the file states and increments s.epoch, which
+// tells the Store's users to pass in each node's file states again.
 func (s *Store) rewriteNodes(ctx context.Context) error {
 	if !s.overwritten.Swap(false) {
 		return nil

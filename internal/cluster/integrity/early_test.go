@@ -13,8 +13,9 @@ import (
 	"testudo/internal/testkit/clustertest"
 )
 
-// If the master uploads two files, the worker applies the one that the master finally
-// names as the package, even if it has already started to unpack the other.
+// The master uploads two archives, and then names the second in the command that ends
+// the sync. The worker must apply that one, even if it has already started to unpack
+// the first.
 func TestEarly_AnotherFileArrivesFirst(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		const decoy, real = "/queue/cluster/1/decoy.zip", "/queue/cluster/1/real.zip"

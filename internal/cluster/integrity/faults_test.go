@@ -178,7 +178,7 @@ func TestCluster_CancelledPackageShrinksTheLimit(t *testing.T) {
 		for i := range 6 {
 			master.Write(fmt.Sprintf("etc/lists/list%d", i), "small")
 		}
-		for i := range 12 { // fast transfers
+		for i := range 12 { // a series of fast transfers makes the master raise the limit again
 			master.Write("etc/lists/list0", fmt.Sprint(i))
 			c.WaitEqual(inStep)
 		}
@@ -243,8 +243,9 @@ func (p *peer) received(atLeast int64) string {
 	return ""
 }
 
-// If a worker refuses a package (command syn_m_c), the master marks the worker's files
-// as failed, logs that once, and still answers the worker's next check.
+// If a worker refuses the command that starts a file transfer (syn_m_c), the master
+// marks the worker's files as failed and logs that once. It still answers the worker's
+// next integrity check.
 func TestCluster_RefusedSync(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		master := c.Node(clustertest.MasterName)

@@ -28,7 +28,7 @@ func TestShrinkGuard_KeysThatAreLost(t *testing.T) {
 		removed bool // the agents were removed on purpose
 		want    string
 	}{
-		{all[:len(all)/5], false, ""}, // having fewer keys is not suspicious
+		{all[:len(all)/5], false, ""}, // losing keys isn't suspicious unless the file becomes empty
 		{"", true, ""},
 		{"", false, "has become empty"},
 		{all[:len(all)/10], false, "most of its keys are still missing"},

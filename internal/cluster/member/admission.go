@@ -87,7 +87,8 @@ type visitor struct {
 // already been evicted.
 func (v *visitor) protect() bool { return v.admission.conns.MarkBusy(v) }
 
-// known records that the connection's hello was accepted.
+// known records that the connection's hello was accepted, so that it stops counting
+// towards AdmissionLimits.StrangersPerAddress.
 func (v *visitor) known() {
 	v.admission.mu.Lock()
 	defer v.admission.mu.Unlock()

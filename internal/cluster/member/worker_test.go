@@ -186,7 +186,7 @@ func TestWorker_BackOff(t *testing.T) {
 func TestWorker_BackOffAfterASession(t *testing.T) {
 	for name, c := range map[string]struct {
 		lasts       time.Duration
-		least, most time.Duration // expected range of the pause after twenty sessions
+		least, most time.Duration // expected range of the pause before the twentieth connection
 	}{
 		"lasting sessions": {time.Minute, 500 * time.Millisecond, 1500 * time.Millisecond},
 		"short sessions":   {time.Second, 3 * time.Second, 10 * time.Second},

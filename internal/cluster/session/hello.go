@@ -22,7 +22,8 @@ type Hello struct {
 
 const cmdHello = "hello"
 
-// FieldsError is the number of fields in a hello that does not have exactly four.
+// FieldsError is the error for a hello message that doesn't have exactly four fields.
+// Its value is the number of fields found.
 type FieldsError int
 
 func (e FieldsError) Error() string {

@@ -23,14 +23,19 @@ type Limits struct {
 	UploadBytes int64         // size of one uploaded file
 	UploadAge   time.Duration // time an upload may stay without progress
 
-	Strings     int           // number of long strings that are incomplete or not yet processed
-	StringBytes int64         // total announced size of these strings
-	StringAge   time.Duration // time a string may stay without progress
+	Strings     int           // number of "strings" (payloads sent in chunks) that are incomplete or not yet processed
+	StringBytes int64         // total size that the peer has announced for those payloads
+	StringAge   time.Duration // time such a payload may stay incomplete without progress
 
 	QueueBytes int64 // size of each queue: unsent requests, unsent replies, received requests
-	Requests   int   // number of queued received requests; half that limits our unanswered ones
+	// Requests is the maximum number of entries in each queue. We send at most half as
+	// many requests before we wait for a reply.
+	Requests int
 
-	TokenAge time.Duration // largest clock difference in a Fernet timestamp, and the window of replay detection; 0 disables both
+	// TokenAge protects against replays. An encrypted message is refused if its
+	// timestamp differs from our clock by more than TokenAge, or if the same message
+	// has already arrived within that time. 0 disables both checks.
+	TokenAge time.Duration
 }
 
 // DefaultLimits returns limits that are far above the needs of the largest Wazuh

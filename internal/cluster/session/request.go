@@ -104,7 +104,7 @@ func (c *call) wait(ctx context.Context) ([]byte, error) {
 	}
 	err := c.s.closedOr(context.Cause(ctx))
 	if isTimeout(err) {
-		return nil, err // Wazuh's error text already names the command
+		return nil, err // a timeout error already names the command
 	}
 	return nil, fmt.Errorf("%s: %w", c.command, err)
 }

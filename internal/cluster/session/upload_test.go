@@ -34,7 +34,7 @@ func TestUpload_WholeFile(t *testing.T) {
 	if got := fx.p.OK("file_end", upload+" "+digest(text)); got != "File received correctly" {
 		t.Errorf("file_end: %q", got)
 	}
-	u, err := fx.uploads.take(upload[1:]) // the command that ends a package omits the leading slash
+	u, err := fx.uploads.take(upload[1:]) // the command that ends a file sync gives this path without its leading slash
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +90,7 @@ func TestUpload_Refused(t *testing.T) {
 		{"file_end", "/queue/cluster/w1/other.zip " + digest(""), ErrUnknownUpload.Error()},
 		{"file_end", upload, "expected"},
 		{"file_end", upload + " " + strings.Repeat("0", 64), "File wasn't correctly received. Checksums aren't equal."},
-		{"file_upd", upload + " x", ErrUnknownUpload.Error()}, // the wrong digest above deleted the upload
+		{"file_upd", upload + " x", ErrUnknownUpload.Error()}, // the upload was deleted because of the wrong digest in the previous case
 	} {
 		fx.p.Refused(c.command, c.payload, c.want)
 	}

@@ -296,8 +296,8 @@ func TestBuffers_KeepOnlyTheirSizes(t *testing.T) {
 	}
 }
 
-// The callbacks run once each for a frame that arrives in parts, and not for other
-// frames.
+// The two callbacks passed to OnProgress run once each for a frame that arrives in
+// several reads. They don't run for a frame that arrives in one read.
 func TestDecoder_OnProgress(t *testing.T) {
 	first := raw(1, "one", "abc", false) + raw(2, "two", "", false)
 	third := raw(3, "three", strings.Repeat("x", 30_000), false)

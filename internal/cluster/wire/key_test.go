@@ -83,8 +83,9 @@ func TestKey_NeverPrinted(t *testing.T) {
 	}
 }
 
-// Encrypting and decrypting round-trips for every length near the boundary of an AES
-// block or of a processing step (see the constant step).
+// Open returns the payload that was passed to Seal. The test tries all lengths near the
+// boundaries of AES blocks and of the chunks in which Key processes data (the constants
+// step and firstStep).
 func TestKey_OpensWhatItSeals(t *testing.T) {
 	k := newKey(t, exampleKey)
 	payload := make([]byte, 3*step)

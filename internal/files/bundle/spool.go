@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	generations   = 4    // approximate number of files in a full spool
+	generations   = 4    // a full spool is split into about this many generations (see Spool)
 	entryCost     = 1024 // an entry counts as at least this many bytes, to limit the index's memory
 	copyBuffer    = 64 << 10
 	spoolPrefix   = "packed-"
@@ -54,7 +54,8 @@ type Spool struct {
 	closed   bool
 }
 
-// generation is one file of the spool. Spool.mu guards all fields except file.
+// generation is one of the spool's files on disk. It holds many compressed entries.
+// Spool.mu guards all fields except file.
 type generation struct {
 	file    *os.File
 	name    string
@@ -211,8 +212,9 @@ func (s *Spool) leadLocked(ctx context.Context, d manifest.Digest, open func() (
 	return &Packed{spool: s, entry: e}, nil
 }
 
-// packLocked compresses the content into the current spool file. On success that file's
-// user count has been incremented for the caller. It releases s.mu while it compresses.
+// packLocked compresses the content into the newest generation. On success it leaves
+// that generation's "users" count incremented, and the caller must release it later. It
+// unlocks s.mu while it compresses.
 func (s *Spool) packLocked(ctx context.Context, d manifest.Digest, open func() (io.ReadCloser, error)) (*entry, error) {
 	if s.closed {
 		return nil, ErrSpoolClosed

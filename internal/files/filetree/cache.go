@@ -84,7 +84,7 @@ func (t *Tree) saveCache() {
 	}
 	t.cacheBroken = err != nil
 	if t.cacheBroken {
-		t.unsaved = 1 // makes maybeSave try again after saveEvery
+		t.unsaved = 1 // keep the cache marked as changed, so that maybeSave retries after saveEvery
 	}
 }
 

@@ -20,7 +20,7 @@ func TestStage_Put(t *testing.T) {
 	defer stage.Close()
 	_, err = h.open().NewStage("queue/cluster/w1/x")
 	if want := "making a stage in queue/cluster/w1: file exists"; !errors.Is(err, fs.ErrExist) || err.Error() != want {
-		t.Errorf("the same stage again: %v, want %s", err, want) // it must omit the stage's name, which differs each time
+		t.Errorf("the same stage again: %v, want %s", err, want) // the error must omit the staging directory's name, which varies in real use
 	}
 	for _, dir := range []string{"../x", "/x", "queue/../../x", ""} {
 		if _, err := h.open().NewStage(dir); !errors.Is(err, fs.ErrInvalid) {

@@ -2,9 +2,9 @@ package config
 
 import "path/filepath"
 
-// LoadAnalysis reads the settings of the analysis, even if the node is configured to
-// leave the analysis to an external daemon. Invalid values get their defaults. ok is
-// false if confFile can't be read or the cluster is disabled.
+// LoadAnalysis reads the settings for event analysis. It does so even if the node
+// leaves analysis to an external daemon. Invalid values get their defaults. ok is false
+// if confFile can't be read or the cluster is disabled.
 func LoadAnalysis(home, confFile string) (a *Analysis, ok bool) {
 	c := Default(home)
 	conf := &report{file: confFile}

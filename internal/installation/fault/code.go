@@ -10,7 +10,7 @@ const (
 	Unspecified         Code = 1000 // any unexpected error; the extra message gives the reason
 	SocketMissing       Code = 1013 // a daemon's Unix socket is unreachable
 	SocketTalk          Code = 1014 // communication with a daemon's socket failed
-	DaemonsNotReady     Code = 1017 // the extra message is an object with "node_name" and "not_ready_daemons"
+	DaemonsNotReady     Code = 1017 // daemons aren't ready; Error.Extra has "node_name" and "not_ready_daemons"
 	UnknownComponent    Code = 1101 // the component is unknown or its configuration is unreadable
 	SectionAbsent       Code = 1106 // a section is not in the configuration
 	OptionsFile         Code = 1107 // the file of internal options is missing
@@ -51,7 +51,7 @@ const (
 	Directory        Code = 3015
 	ErrorResponse    Code = 3016
 	SendRequest      Code = 3018
-	MasterTool       Code = 3019 // the extra message is an object with "EXECUTABLE_NAME" and "MASTER_IP"
+	MasterTool       Code = 3019 // the tool runs only on the master; Error.Extra has "EXECUTABLE_NAME" and "MASTER_IP"
 	RequestTimeout   Code = 3020
 	APITimeout       Code = 3021
 	UnknownNode      Code = 3022

@@ -30,7 +30,7 @@ const (
 	InvalidConfig     Code = 1125
 	ConfigWrite       Code = 1126
 	ProtectedSection  Code = 1127
-	ConfigNotOf       Code = 1128 // the configuration does not belong to the component
+	ConfigNotOf       Code = 1128 // the requested configuration section doesn't belong to that daemon
 	HigherVersions    Code = 1129
 	BadStatus         Code = 1202
 	BadLevel          Code = 1203

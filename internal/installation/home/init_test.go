@@ -356,7 +356,7 @@ func TestInit_AddsAMissingRuleset(t *testing.T) {
 	}
 	shipped := shippedNames(t)
 	for _, test := range []struct{ removed, want []string }{
-		{removed: shipped[:1], want: nil}, // one missing file is taken as the operator's choice
+		{removed: shipped[:1], want: nil}, // a single missing file isn't restored: the operator may have deleted it
 		{removed: shipped, want: shipped},
 	} {
 		for _, name := range test.removed {

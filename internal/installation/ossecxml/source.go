@@ -17,8 +17,9 @@ type source struct {
 	pos  int
 	line int // line number at pos, starting at 1
 
-	// lastClose is the position of the last '>' in the line that ends at lineEnd, or
-	// -1. Caching it keeps parsing linear in the length of a line.
+	// lineEnd and lastClose are a cache for closesOnLine, which would otherwise take
+	// quadratic time on a long line. lineEnd is the end of the cached line. lastClose
+	// is the position of that line's last '>', or -1.
 	lineEnd, lastClose int
 }
 

@@ -46,8 +46,8 @@ func (s *show) showTable(ctx context.Context) {
 	s.out.Linef("\n%s", nodeTable(states, 0))
 }
 
-// nodeRow is one node in the table. The pid comes from the fleet; the sync state comes
-// from the master's database.
+// nodeRow is one node in the table. The pid is that of the node's process; the sync
+// state comes from the master's database.
 type nodeRow struct {
 	name, role string
 	pid        int // 0 if the node isn't running

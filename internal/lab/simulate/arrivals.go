@@ -29,7 +29,7 @@ type arrivals struct {
 	tails []*tail
 
 	mu         sync.Mutex
-	agents     [][]uint64 // per agent, a bit set of the event numbers seen
+	agents     [][]uint64 // for each agent, a bit set in which bit n means that its event n has arrived
 	count      int64
 	duplicates int64 // number of events that were seen more than once
 	took       timings

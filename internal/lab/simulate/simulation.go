@@ -28,7 +28,7 @@ type Simulation struct {
 	nodes     []node      // all nodes, with the master first
 	root      confine.Dir // the master's directory; nil if only its socket was given
 	reporting []*node     // the nodes that agents report to
-	sync      string      // sync_status to write for the agents
+	sync      string      // value to write to the agents' sync_status column
 	members   []member
 
 	stateProbe  *probe // polls the master; nil if the agents report directly to the master
@@ -183,7 +183,7 @@ func (s *Simulation) Run(ctx context.Context) error {
 		p.queues = append(p.queues, queue)
 		s.startWriters(working, g, n, queue, s.o.Connections)
 	}
-	probing, endProbes := context.WithCancel(whole) // not derived from "working", which ends when the writers do
+	probing, endProbes := context.WithCancel(whole) // derived from "whole", not "working", so that the probes outlive the writers
 	defer endProbes()
 	probes, probing := errgroup.WithContext(probing)
 	s.startProbes(probing, probes)
@@ -230,7 +230,8 @@ func (s *Simulation) startProbes(ctx context.Context, g *errgroup.Group) {
 	}
 }
 
-// awaited returns how many sampled writes the probes still wait for.
+// awaited returns how many of the writes that the probes track haven't yet appeared on
+// the other nodes.
 func (s *Simulation) awaited() (sum int) {
 	for _, p := range s.probes() {
 		sum += p.pending()

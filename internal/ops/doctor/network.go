@@ -55,14 +55,14 @@ func (x *exam) ownSocket(ctx context.Context, name string) {
 	path := filepath.Join(x.Home, name)
 	info, err := os.Lstat(path)
 	if err != nil {
-		return // no such file, or the "files" check reports the error
+		return // the file doesn't exist, or the error is one that the "files" check reports
 	}
 	err = x.dial(ctx, "unix", path)
 	switch {
 	case info.Mode().Type() != fs.ModeSocket && filepath.Dir(name) == home.QueueDir: // harmless: a starting node empties that directory
 	case info.Mode().Type() != fs.ModeSocket:
 		x.fail("Move it away.", "%s is not a socket, and the node does not start while it is there.", name)
-	case err == nil && x.pid() == 0: // if a node serves it, the "process" check reports that
+	case err == nil && x.pid() == 0: // no node is running, so another program has answered
 		x.fail("Stop that program, or leave the service to it: see services in "+config.SettingsPath+".",
 			"Another program answers at %s, and the node does not start while it does.", name)
 	case errors.Is(err, fs.ErrPermission), err != nil && !x.accountMayWrite(info):
@@ -143,7 +143,7 @@ func (x *exam) master(ctx context.Context, address string) {
 // otherwise.
 func (x *exam) port(ctx context.Context, what, address string, severity Severity, remedy string) {
 	if x.stuck {
-		return // the kernel still accepts connections, so dialling proves nothing
+		return // a hung node's kernel still accepts connections, so dialling proves nothing
 	}
 	if x.Running {
 		if err := x.dial(ctx, "tcp", dialAddress(address)); err != nil {

@@ -77,7 +77,7 @@ func AppendColumn(dst []byte, s *Stmt, col int) []byte {
 	dst = slices.Grow(dst, typicalTextSize)
 	room := dst[len(dst):cap(dst)]
 	n := s.ColumnBytes(col, room)
-	if n == len(room) { // may be truncated; checking the length only in this case is faster
+	if n == len(room) { // the text may not have fitted; only then pay for a call to ColumnLen
 		n = s.ColumnLen(col)
 		dst = slices.Grow(dst, n)
 		s.ColumnBytes(col, dst[len(dst):len(dst)+n])

@@ -25,7 +25,7 @@ type rebuild struct {
 	path    string // path of the main file
 
 	lossy bool   // the copy may be missing data
-	aside string // new path of the file that another program put there; "" if none
+	aside string // where we moved the main file that another program wrote; "" if there was none
 }
 
 // run rebuilds the files, closes the write connection old, and returns a write
@@ -73,7 +73,7 @@ func (r *rebuild) run(ctx context.Context, old *Conn) (*Conn, error) {
 	// and doesn't touch the new write-ahead log.
 	for _, c := range append([]*Conn{old}, readers...) {
 		if c != nil {
-			_ = c.Close() // ignore the error: the copy already has all their data
+			_ = c.Close() // ignore the error: the new files already hold all the data
 		}
 	}
 	clear(readers)
@@ -154,7 +154,7 @@ func verifyCopy(path string) error {
 // the copy, install removes it first, so that SQLite can't apply it to the copy after a
 // crash.
 func (r *rebuild) install(copied string) error {
-	r.changes, _ = r.p.files.Load().detectTampering() // a file may have appeared during the copy
+	r.changes, _ = r.p.files.Load().detectTampering() // check again: another program may have created a file while we copied
 	aside := r.path + ".overwritten"
 	if slices.Contains(r.changes[:], replaced) { // the new file may be the user's only copy, so keep it under a unique name
 		aside = r.path + time.Now().UTC().Format(".replaced-20060102T150405.000Z")

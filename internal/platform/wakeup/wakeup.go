@@ -32,7 +32,8 @@ func (b *Broadcast) Next() <-chan struct{} {
 	return b.next
 }
 
-// Notify closes the channels that Next has returned so far.
+// Notify wakes all waiting goroutines, by closing the channel that Next returned to
+// them.
 func (b *Broadcast) Notify() {
 	if b.next != nil {
 		close(b.next)

@@ -233,9 +233,10 @@ func (c *Conn) waitHalfOpen(d Direction) error {
 	}
 }
 
-// waitOnce blocks until the deadline "at" passes (never, if it is zero), the connection
-// is closed, or the channel "moved" is signalled. The result "over" is false only in
-// the last case.
+// waitOnce blocks until the deadline "at" passes or the connection is closed, and then
+// returns the error with over set to true. A zero deadline never passes. If the channel
+// "moved" is signalled first, over is false, and the caller must read the deadline
+// again and retry.
 func (c *Conn) waitOnce(at time.Time, moved <-chan struct{}) (err error, over bool) {
 	var timeout <-chan time.Time
 	if !at.IsZero() {

@@ -30,8 +30,9 @@ const (
 	Unknown Outcome = iota
 	// Done means that the answer confirmed the request.
 	Done
-	// Refused means that the request was rejected. If a worker tried several times,
-	// this says only that its last attempt had no effect.
+	// Refused means that the request was rejected. A worker may have sent the request
+	// to the master several times. Then only the last attempt is known to have had no
+	// effect.
 	Refused
 )
 
