@@ -78,7 +78,7 @@ func (h *hints) complete(text string) string {
 	if h == nil || !strings.Contains(text, "testudo ") {
 		return text
 	}
-	text = strings.ReplaceAll(text, "\n  testudo ", "\n  "+h.program+" ") // a whole command on an indented line
+	text = strings.ReplaceAll(text, "\n  testudo ", "\n  "+h.program+" ") // an unquoted command on an indented line of its own
 	return hintPattern.ReplaceAllStringFunc(text, func(hint string) string {
 		parts := hintPattern.FindStringSubmatch(hint)
 		command, place := parts[1], parts[2]
@@ -123,5 +123,5 @@ func (w hintWriter) Write(p []byte) (int, error) {
 // terminal.
 func (w hintWriter) Fd() uintptr {
 	file, _ := w.w.(*os.File)
-	return file.Fd() // a nil file returns an invalid descriptor
+	return file.Fd() // if w.w isn't a file, file is nil and Fd returns an invalid descriptor
 }

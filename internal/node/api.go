@@ -41,7 +41,7 @@ type api struct {
 	keys     *sendsync.Watch    // worker only: sends enrolment requests to the master
 
 	manager    *managerapi.API
-	execSocket *unixsock.Listener // nil unless the node stands in for wazuh-execd
+	execSocket *unixsock.Listener // wazuh-execd's socket, if this node serves it instead; otherwise nil
 }
 
 // requests is the part of the distributed API that [dapi.Master] and [dapi.Worker] have
@@ -51,9 +51,10 @@ type requests interface {
 	Close()
 }
 
-// masterAPI builds the master's handlers for requests from local programs. It returns
-// the components that also answer such requests when a worker forwards them. members is
-// called only while the node runs.
+// masterAPI builds the master's handlers for requests from local programs. Workers
+// forward such requests to the master too, so masterAPI returns the components that
+// must handle them on each worker's connection. The members callback isn't called until
+// the node is running.
 func (n *Node) masterAPI(files *integrity.Master, members func() []member.Member) ([]member.Exchange, error) {
 	cfg, set := n.cfg, n.cfg.Testudo
 	info := nodeinfo.NewMaster(nodeinfo.MasterConfig{

@@ -135,7 +135,7 @@ func (c *startCheck) mayWrite(path string, isDir bool) error {
 		}
 		isHomeDirectory := slices.ContainsFunc(home.Directories(), func(d home.Directory) bool { return filepath.Join(c.cfg.Home, d.Path) == path })
 		if c.dropsRoot && isHomeDirectory {
-			return nil // the node creates it while it is still root
+			return nil // the node will create this directory before it drops root privileges
 		}
 		return c.mayWrite(filepath.Dir(path), true)
 	case err != nil:

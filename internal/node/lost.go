@@ -31,7 +31,7 @@ func (n *Node) trackLostNodes(ctx context.Context, master *member.Master) {
 		if s.Role == string(config.Worker) && s.Node != n.cfg.Cluster.NodeName {
 			lastSeen := slices.MaxFunc([]time.Time{s.ConnectedSince, s.LastCheck, s.LastSync}, time.Time.Compare)
 			workers = append(workers, member.Departure{Name: s.Node, Version: s.Version, Address: s.Address, Connected: s.ConnectedSince, Ended: lastSeen})
-			s.InStepSince = time.Time{} // clear it: it is still set if the master was killed
+			s.InStepSince = time.Time{} // an absent worker isn't in step; the time is still set if the master was killed
 			n.states.SetNode(s)
 		}
 	}

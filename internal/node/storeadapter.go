@@ -30,7 +30,7 @@ func (g groupSource) Changed() <-chan struct{} { return g.GroupsChanged() }
 // infoSink stores the agent info that workers send in the master's embedded database.
 type infoSink struct {
 	*agentdb.Store
-	complete func() bool // reports whether the database has caught up with client.keys once
+	complete func() bool // reports whether the database has been filled from client.keys at least once
 }
 
 // SetSyncInfo implements agentinfo.Sink. It normally ignores unknown agents, because a

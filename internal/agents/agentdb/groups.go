@@ -38,7 +38,8 @@ func (s *Store) GroupNames(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// FindGroup returns the page [{"id":…}] for a group, or [] if it doesn't exist.
+// FindGroup looks up a group's id by name. The page's JSON is [{"id":…}], or [] if the
+// group doesn't exist.
 func (s *Store) FindGroup(ctx context.Context, name string) (Page, error) {
 	return s.rows(ctx, "SELECT id FROM `group` WHERE name = ?1", name)
 }

@@ -37,7 +37,8 @@ type GroupChange struct {
 	Data []AgentGroups
 }
 
-// setBatch is how many agents have their groups changed in one operation.
+// setBatch is the maximum number of agents whose groups are changed in one queued
+// write. Larger changes are split into several writes.
 const setBatch = 2048
 
 // SetGroups changes the groups of agents. It returns ErrSetGroups if the change has an
@@ -172,8 +173,9 @@ func (g *groupWriter) set(a *AgentGroups) error {
 	return g.replace(a.ID, old, now)
 }
 
-// validate reports whether all names are valid and the agent would have at most
-// agent.MaxGroups groups. It records a failure if not.
+// validate reports whether the names in a.Groups are valid, and whether adding them
+// leaves the agent with at most agent.MaxGroups groups. had is the number of groups
+// that the agent keeps. If a check fails, validate records that with g.fail.
 func (g *groupWriter) validate(a *AgentGroups, had int) bool {
 	for _, name := range a.Groups {
 		if name != "" && agent.CheckGroupName(name) != nil {
@@ -188,9 +190,9 @@ func (g *groupWriter) validate(a *AgentGroups, had int) bool {
 	return true
 }
 
-// addGroups appends the named groups to the membership list "now". A group that is
-// already in the list moves to the end. missing is true if one of the groups doesn't
-// exist.
+// addGroups appends the named groups to an agent's current memberships (now). A group
+// that is already in the list moves to the end. missing is true if one of the groups
+// doesn't exist.
 func (g *groupWriter) addGroups(names []string, now []relation) (_ []relation, missing bool, err error) {
 	next := int64(0)
 	if n := len(now); n > 0 {

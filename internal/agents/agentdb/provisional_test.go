@@ -16,8 +16,9 @@ import (
 
 func asMaster(o *Options) { o.Master = true }
 
-// Enrolment writes a key and then inserts the agent. The insert must succeed even if
-// FollowAgent has added the agent in between.
+// Enrolment writes a key to client.keys and then calls InsertAgent. That call must
+// succeed even if the node has noticed the new key in between and has already added the
+// agent with FollowAgent.
 func TestInsertAgent_AfterFollowAgent(t *testing.T) {
 	s := start(t, asMaster)
 	add := func(f func(NewAgent) error, a NewAgent, taken bool) {
@@ -127,8 +128,9 @@ func followUntilKilled(t *testing.T, path string, acks int) (last agent.ID) {
 	return last
 }
 
-// Deleting an agent with an SQL statement also removes the mark that FollowAgent set,
-// so the id can be inserted only once.
+// FollowAgent marks an agent as provisional, which lets one later InsertAgent succeed
+// for the same id. Deleting the agent with an SQL statement must remove that mark, or
+// the id could be inserted twice.
 func TestProvisional_DeletedBySQL(t *testing.T) {
 	s := start(t, asMaster, func(o *Options) { o.AllowWrites = true })
 	if err := s.FollowAgent(t.Context(), NewAgent{ID: 1, Name: "a"}); err != nil {
@@ -180,8 +182,8 @@ func TestProvisional_Expires(t *testing.T) {
 	}
 }
 
-// Workers don't enrol agents, so on a worker InsertAgent must fail for an agent that
-// FollowAgent has added.
+// On a master, InsertAgent may complete an agent that FollowAgent has added from
+// client.keys. Workers don't enrol agents, so there the same call must fail.
 func TestFollowAgent_OnAWorker(t *testing.T) {
 	s := start(t)
 	if err := s.FollowAgent(t.Context(), NewAgent{ID: 1, Name: "web"}); err != nil {

@@ -86,8 +86,9 @@ func firstRows() []string {
 	}
 }
 
-// provisionalTable creates the table that persists provisionalAgents. Wazuh ignores the
-// table; the foreign key removes an agent's row if Wazuh deletes the agent.
+// provisionalTable creates the table that stores [provisionalAgents]: the agents that
+// were found in client.keys before enrolment inserted them. Wazuh ignores this table.
+// If Wazuh deletes an agent, the foreign key deletes the agent's row here too.
 const provisionalTable = "CREATE TABLE IF NOT EXISTS t_foreseen" +
 	" (id INTEGER PRIMARY KEY REFERENCES agent (id) ON DELETE CASCADE, since INTEGER NOT NULL)"
 

@@ -23,8 +23,9 @@ const (
 	// fileMode is the mode of new database and backup files.
 	fileMode = 0o640
 
-	// logPages is the size of the write-ahead log that triggers a checkpoint, in pages.
-	// These 16 MiB are enough to update the full rows of roughly ten thousand agents.
+	// logPages is the size of the write-ahead log that triggers a checkpoint, in pages
+	// (16 MiB). That leaves room to update every column of roughly ten thousand agents
+	// between two checkpoints.
 	logPages = 4096
 
 	// maxCheckedSize is the largest file whose integrity Open checks. At this size the
@@ -85,7 +86,7 @@ type Store struct {
 	hashCache   hashCache // the last result of GroupsHash
 
 	rowPool sync.Pool          // holds *[]infoRow buffers for SetSyncInfo
-	recent  sqlitedb.StmtCache // prepared statements of Query
+	recent  sqlitedb.StmtCache // caches the prepared statements that Query uses
 
 	infoSignal, groupsSignal, replacedSignal signal
 
@@ -97,7 +98,7 @@ type Store struct {
 	provisional provisionalAgents
 	clocks      nodeClocks
 	cursor      agent.ID // the last id that SyncInfo returned
-	groupsSeq   uint32   // the latest record.groupsSeq
+	groupsSeq   uint32   // counts group changes; the last value assigned to a record.groupsSeq
 	diskFull    diskFull
 }
 
@@ -200,7 +201,7 @@ func (s *Store) reopen(ctx context.Context, replace func() error) error {
 	if err == nil {
 		err = replace()
 	}
-	// Open the file even if replace failed, so that the store stays usable.
+	// Call load even if replace failed, so that the store stays usable.
 	s.cursor = 0
 	s.groupsEpoch.Add(1)
 	return errors.Join(err, s.load(ctx))

@@ -169,8 +169,9 @@ func (s *Store) PendingInfo(ctx context.Context, limit int) (chunks [][]byte, mo
 		return nil, false, nil, err
 	}
 	if len(pending) > 0 {
-		// Read the rows only after making the list, so that the data sent is at least
-		// as new as the seq values that confirm will compare.
+		// Read the rows only after listing the pending agents. The data sent is then at
+		// least as new as the change counters (seq) in the list, which confirm uses to
+		// detect later changes.
 		err = s.read(ctx, func(c *sqlitedb.Conn) (err error) {
 			chunks, err = pendingChunks(c, pending, false)
 			return err
@@ -180,7 +181,8 @@ func (s *Store) PendingInfo(ctx context.Context, limit int) (chunks [][]byte, mo
 	return chunks, more, confirm, err
 }
 
-// flushPending copies the listed agents' keep-alives from the journal to their rows.
+// flushPending brings the rows of the listed agents up to date. Their latest
+// keep-alives may so far be stored only in the keep-alive journal.
 func (s *Store) flushPending(ctx context.Context, pending []pendingAgent) error {
 	var ids []agent.ID
 	for _, d := range pending {
@@ -204,7 +206,7 @@ func (s *Store) confirmEach(ctx context.Context, pending []pendingAgent, fn func
 		err := s.write(ctx, false, func(t *tx) error {
 			for _, d := range batch {
 				if _, changed := t.changed[d.id]; changed {
-					continue // changed earlier in this transaction
+					continue // changed again in this transaction, so it stays unsynced
 				}
 				if r, ok := t.s.roster.get(d.id); ok && r.syncreq && r.seq == d.seq {
 					fn(t, d)
@@ -284,8 +286,8 @@ func (r *reportWriter) lookUp(pending []pendingAgent, k *chunker) error {
 	return nil
 }
 
-// scan reads the listed agents in one pass over the agent table, merging in the labels
-// from a second cursor.
+// scan adds the JSON of the listed agents to k. It reads them in one pass over the
+// agent table, and steps through a second query alongside to get their labels.
 func (r *reportWriter) scan(pending []pendingAgent, k *chunker) (err error) {
 	labels, err := r.c.Prepare(scanLabels)
 	if err != nil {

@@ -17,13 +17,13 @@ type tx struct {
 	c    *sqlitedb.Conn
 	time int64 // start of the transaction, in seconds since 1970
 
-	changed        map[agent.ID]int // index into records; -1 for a removed agent
+	changed        map[agent.ID]int // each changed agent's index in records; -1 if it was removed
 	records        []record
 	fullRowQueries [8]string // cached results of fullRowQuery
 	journal        journalChanges
-	provisional    map[agent.ID]bool // changes made by setProvisional
+	provisional    map[agent.ID]bool // "provisional" marks set (true) or removed; see provisionalAgents
 	groupsChanged  bool              // the global group hash may have changed
-	reload         bool              // reload the roster after the commit
+	reload         bool              // reload all in-memory records after the commit
 }
 
 func newTx(s *Store) *tx {

@@ -65,8 +65,8 @@ func (h *Handler) write(ctx context.Context) {
 // enrolled, perhaps at another node.
 var errNoRow = errors.New("the database doesn't have the agent yet")
 
-// maxMissing limits how many times we look again for an agent that has no row in the
-// database. There is one lookup per batchInterval.
+// maxMissing is how many times we retry, once per batchInterval, for an agent that has
+// no row in the database yet (see errNoRow).
 const maxMissing = 60
 
 // apply writes an agent's changes. If the database is unavailable, it returns the
@@ -79,9 +79,9 @@ func (h *Handler) apply(ctx context.Context, m *trackedAgent, peer listener.Peer
 		}
 	}()
 	if !h.line.IsCurrent(peer) {
-		// The agent's connection has ended, and it may have moved to another node. Drop
-		// all changes except a shutdown, so as not to overwrite that node's newer
-		// state.
+		// The agent's connection has ended, and the agent may have moved to another
+		// node. Drop all changes except a shutdown message, so that they don't
+		// overwrite the newer state that the other node has written.
 		all := len(changes)
 		changes = slices.DeleteFunc(changes, func(c change) bool { return c.kind != traffic.Shutdown })
 		h.orphaned.Add(uint64(all - len(changes)))

@@ -26,7 +26,7 @@ type Request struct {
 	Name    string
 	Version string   // the agent's version as it was sent; "" if absent
 	Groups  []string // nil if no groups are requested
-	Address string   // "", AddressOfPeer or an address; ParseLine resolves it to an Address.Asked
+	Address string   // "", AddressOfPeer or an address; after ParseLine, in the form of Address.Asked
 	KeyHash string   // KeyHash of the agent's current key; "" if it has none
 }
 
@@ -89,8 +89,9 @@ func CheckName(name string) error {
 	return nil
 }
 
-// plainWord reports whether text is 2 to 128 letters, digits, '-', '_' and '.'. Names
-// must follow this rule, and agents apply it to the key they receive.
+// plainWord reports whether text consists of 2 to 128 characters that are letters,
+// digits, '-', '_' or '.'. Agent names must have this form. Agents also require it of
+// the key that they receive.
 func plainWord(text string) bool {
 	if len(text) < minName || len(text) > maxName {
 		return false

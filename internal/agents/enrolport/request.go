@@ -22,8 +22,9 @@ const (
 var errNothing = errors.New("no request received")
 
 // readRequest reads one request, which may arrive in several pieces. If the request is
-// still incomplete at the time given by end, it returns the data read so far. It calls
-// until() to set the read deadline, and heard() after each piece.
+// still incomplete at the deadline (end), it returns the data read so far. The callback
+// until must set the connection's read deadline. The callback heard is called whenever
+// data has arrived.
 func readRequest(in io.Reader, end time.Time, until func(time.Time) error, heard func()) ([]byte, error) {
 	if err := until(end); err != nil {
 		return nil, err
@@ -120,8 +121,9 @@ func extentOf(line []byte) extent {
 	return extentOfParts(after)
 }
 
-// extentOfParts is the second half of extentOf. rest is the text after the opening
-// quote of the agent's name.
+// extentOfParts returns how much of a request has arrived, judging by the agent's name
+// and the optional fields that follow it. rest is the text after the name's opening
+// quote.
 func extentOfParts(rest string) extent {
 	for {
 		_, tail, closed := strings.Cut(rest, "'")

@@ -15,10 +15,12 @@ import (
 const maxText = 16 << 20
 
 // vetConf keeps a broken or accidentally deleted agent.conf from reaching a group's
-// agents. If the file is invalid or missing, it uses the last version that the master
-// accepted (Config.Released) instead. Once the master has accepted a deletion, there is
-// no such version. vetConf logs nothing, because the master already warns the operator
-// about both cases.
+// agents. If the file is invalid or missing, vetConf substitutes the last version that
+// the master accepted, which Config.Released returns. After the master has accepted the
+// file's deletion, there is nothing to substitute.
+//
+// vetConf logs nothing, because the master already warns the operator about invalid and
+// missing files.
 func (s *scan) vetConf(group string, t *tree) error {
 	at, found := t.find(agentConf)
 	if s.cfg.CheckConf == nil || found && (t.files[at].vetted || t.files[at].stamp.size > maxText) {
@@ -40,7 +42,7 @@ func (s *scan) vetConf(group string, t *tree) error {
 		t.files = slices.Delete(t.files, at, at+1)
 	}
 	t.held, t.frozen = found || known, found && !known
-	if known { // leave the stamp empty, so that the next scan checks the file again
+	if known { // use the last accepted version; its empty stamp makes the next scan check again
 		t.files = slices.Insert(t.files, at, file{name: agentConf, vetted: true, text: string(released)})
 	}
 	return nil

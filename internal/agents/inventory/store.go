@@ -39,7 +39,7 @@ type Store struct {
 
 	mu     sync.Mutex
 	open   map[agent.ID]*handle
-	stamps map[agent.ID]stamp // last known state of each file that no request is using
+	stamps map[agent.ID]stamp // metadata of each idle file, to detect changes by other programs
 	clock  uint64             // counts uses, to find the least recently used handle
 	closed bool
 }
@@ -49,7 +49,7 @@ type handle struct {
 	ready chan struct{} // closed when db or err is set, or the removal is done
 	db    *sqlitedb.DB
 	err   error
-	gone  bool // true for a placeholder from Store.block; waiters must retry
+	gone  bool // this is only a placeholder (see Store.block); ask for the handle again
 
 	// Guarded by Store.mu.
 	users int
@@ -131,8 +131,11 @@ func (s *Store) withDB(ctx context.Context, id agent.ID, fn func(context.Context
 }
 
 // acquire opens the agent's database if necessary and returns its handle, which the
-// caller must release. The caller must hold one of s.slots. There are MaxOpen of those,
-// so if MaxOpen files are open, at least one is idle and can be closed.
+// caller must release.
+//
+// The caller must hold the semaphore s.slots. It admits at most MaxOpen requests,
+// including this one, so when MaxOpen files are open, at least one of them is idle and
+// can be closed to make room.
 func (s *Store) acquire(ctx context.Context, id agent.ID) (*handle, error) {
 	for {
 		h, victim, mine, err := s.enter(id)

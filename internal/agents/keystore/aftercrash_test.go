@@ -47,7 +47,7 @@ func TestOpen_LastLineOfAnEditBeforeTheCrash(t *testing.T) {
 	}
 	f.Close()
 	s.refresh(t.Context()) // reloads the file
-	s.refresh(t.Context()) // the file is stable, so this appends the newline
+	s.refresh(t.Context()) // the file hasn't changed since, so this appends the missing newline
 	s.kill()
 	s, _ = start(t, root, Options{})
 	if _, ok := s.ByID("007"); !ok {
@@ -55,8 +55,9 @@ func TestOpen_LastLineOfAnEditBeforeTheCrash(t *testing.T) {
 	}
 }
 
-// An unterminated last line from an editor also survives if the first addition fails on
-// a full disk and the process then crashes.
+// An editor leaves the last line of client.keys without a newline. The store's first
+// addition then fails on a full disk, and the process crashes. The next start must not
+// remove that line as a partial write.
 func TestOpen_LastLineOfAnEditBeforeAFailedAddition(t *testing.T) {
 	root, dir := newHome(t)
 	mountSmallDisk(t, dir, 64)

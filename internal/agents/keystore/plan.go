@@ -9,8 +9,8 @@ import (
 type plan struct {
 	base    *table
 	fresh   *table       // the added lines
-	gone    map[int]bool // positions in base to remove; true to purge, leaving no "!" line
-	dropped map[int]bool // like gone, for positions in fresh
+	gone    map[int]bool // indices of the lines to remove from base; true to delete, false to mark with "!"
+	dropped map[int]bool // the same for the lines in fresh
 	highest int          // highest agent id assigned so far
 	now     time.Time
 }
@@ -135,7 +135,7 @@ func (p *plan) conflict(a *Addition) error {
 // come last, in order of removal, or are omitted if purge is true.
 func (p *plan) rewritten(purge bool) *table {
 	t := newTable(len(p.base.lines) + len(p.fresh.lines))
-	var before, now []line // lines of agents removed earlier, and by this plan
+	var before, now []line // lines of removed agents: removed before this plan, and removed by it
 	take := func(lines []line, gone map[int]bool) {
 		for at := range lines {
 			l := &lines[at]

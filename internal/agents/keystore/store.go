@@ -19,7 +19,7 @@ type Options struct {
 	Purge         bool // delete the lines of removed agents instead of marking them
 	UID, GID      int  // owner and group of new files; 0 or less to leave them unchanged
 	Log           *slog.Logger
-	ShortLived    bool             // set by tools, so that the next master still sees a crash (see Unclean)
+	ShortLived    bool             // for command-line tools: keep the record of a crash for the master (see Unclean)
 	NoSync        bool             // don't sync writes to disk
 	MaxQueued     int              // maximum number of queued operations; default 16,384
 	CheckInterval time.Duration    // how often Run checks for outside edits; default 2 s, negative for never
@@ -51,10 +51,10 @@ type Store struct {
 	closeErr  error
 	emptied   atomic.Bool // this store removed the last agent
 	unclean   bool
-	modified  time.Time // modification time of the file at the crash, if unclean
+	modified  time.Time // if unclean: when client.keys was last written before the crash
 
 	mu sync.RWMutex
-	t  *table // changed or replaced only by the writer goroutine, which then holds mu
+	t  *table // the parsed keys; only the writer goroutine changes them, while holding mu
 
 	// After Open, only the writer goroutine uses the remaining fields.
 	file              keysFile
@@ -64,12 +64,12 @@ type Store struct {
 	markedHighest     int  // highest agent id recorded in the state file
 	badLines          string
 	emptiedByOthers   bool              // another program emptied the file
-	missingFile       logging.Recurring // the file doesn't exist
-	timestampFailures logging.Recurring // enrolment times can't be written
-	checkFailures     logging.Recurring // the periodic check fails
+	missingFile       logging.Recurring // limits log messages about a missing client.keys
+	timestampFailures logging.Recurring // the same for failures to write the enrolment times
+	checkFailures     logging.Recurring // the same for failures of the periodic check for outside edits
 
 	unreadable error // why the file can't be parsed; while set, nothing is written to it
-	untidy     bool  // agent.CleanKeys would change the file
+	untidy     bool  // the file has CRs, extra blanks or the like; see agent.CleanKeys
 }
 
 // Open reads client.keys in the installation directory root, which must stay open as

@@ -59,8 +59,9 @@ func (c *conn) coalesce(size int) {
 // control messages are still handled.
 const submitTimeout = 250 * time.Millisecond
 
-// submitWindow holds the context that all Submit calls share as their timeout. It is
-// cancelled and replaced every submitTimeout. Sharing it avoids a timer per event.
+// submitWindow holds a context that all Submit calls share, which avoids creating a
+// timer for each event. The context is cancelled and replaced every submitTimeout, so
+// no call waits longer than that.
 type submitWindow struct {
 	ctx context.Context
 	end context.CancelFunc
@@ -86,7 +87,7 @@ func (l *Listener) newWindow() *submitWindow {
 // Limits in bytes on the events that connections buffer while the analysis engine can't
 // keep up. A connection that exceeds its limit stops reading from the agent.
 const (
-	maxBacklog      = 64 << 10 // limit per connection; the total below is also divided among them
+	maxBacklog      = 64 << 10 // limit per connection, unless its share of maxBacklogTotal is smaller
 	maxBacklogTotal = 256 << 20
 )
 

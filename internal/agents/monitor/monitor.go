@@ -61,7 +61,7 @@ type Monitor struct {
 	silent map[agent.ID]time.Time // when the event about each disconnected agent is due
 	names  map[agent.ID]listener.Peer
 
-	stepped   time.Duration // total of recent forward clock jumps; see noteStep
+	stepped   time.Duration // how far the system clock has recently jumped forward; see noteStep
 	steppedAt time.Time
 
 	failing logging.Recurring
@@ -107,8 +107,8 @@ const (
 	removeInterval = time.Minute
 )
 
-// location is the start of this package's events after the queue number. It names
-// Wazuh's monitor daemon as their source.
+// location names Wazuh's monitor daemon as the source of this package's events. An
+// event has the form "1:" + location + text.
 const location = "wazuh-monitord:ossec: "
 
 const managerStarted = "1:" + location + "Manager started."

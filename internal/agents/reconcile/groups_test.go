@@ -85,8 +85,9 @@ func TestGroups_NotRemovedWithoutTheDefault(t *testing.T) {
 	})
 }
 
-// While the removal of groups is delayed, the log must not claim that updating the
-// database works again.
+// The Reconciler delays the removal of groups whose directories may be missing by
+// mistake. During that delay, it must not log "Updating the agent database works
+// again".
 func TestGroups_HeldAreNotInStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, false)
@@ -212,7 +213,7 @@ func TestReady_WaitsForTheRowsOfGroups(t *testing.T) {
 		t.Errorf("ready, or no error (%v), while the database is away", err)
 	}
 	w.db.down = false
-	w.mkdir("web") // as if it arrived from the master after the comparison
+	w.mkdir("web") // as if the master had sent a new group directory after that Round
 	if w.Ready() {
 		t.Error("ready without the row of a group")
 	}

@@ -27,7 +27,7 @@ func TestRegister_LateAnswer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(2 * time.Second) // the port is delivering the key
+		time.Sleep(2 * time.Second) // simulates the enrolment port taking a while to send the key
 		if e, exists := w.keys.ByID(reg.Entry.ID); !exists || !e.Same(reg.Entry) {
 			t.Error("the key that the agent gets is gone")
 		}
@@ -35,8 +35,9 @@ func TestRegister_LateAnswer(t *testing.T) {
 	}, noReplacing)
 }
 
-// The agent is removed while its registration waits for the database. It gets a new key
-// instead of the removed one.
+// An agent's new key is removed while its registration is still waiting for the
+// database. The registration must then create another key, and not return the removed
+// one.
 func TestRegister_TooLate(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		w.db.gate = make(chan struct{})

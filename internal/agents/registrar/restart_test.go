@@ -14,7 +14,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// A master remembers its unconfirmed registrations across a restart.
+// A registration is unconfirmed until its key is known to have reached the agent. A
+// master remembers its unconfirmed registrations across a restart.
 func TestMaster_HoldsAfterRestart(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		w.addUnconfirmed(t, line("web-01"))
@@ -43,8 +44,9 @@ func TestMaster_HoldsAfterRestart(t *testing.T) {
 	}, noReplacing)
 }
 
-// Rows that were still queued at shutdown are inserted after the next start, with their
-// groups, which only the journal records.
+// If the database rows of new agents are still unwritten at shutdown, they are inserted
+// after the next start. Their groups must survive too: client.keys doesn't have them,
+// so they come from the file at journalPath.
 func TestMaster_SavesPendingRows(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		w.db.setError(errDown)
@@ -192,7 +194,8 @@ func TestMaster_EndlessConflicts(t *testing.T) {
 	}
 }
 
-// After a crash, only the agents that were added just before it count as unconfirmed.
+// After a crash, the master assumes that the agents added just before it may not have
+// received their keys. It must not assume that of any other agent.
 func TestMaster_AfterUncleanStart(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		entries := []keystore.Entry{
@@ -210,9 +213,9 @@ func TestMaster_AfterUncleanStart(t *testing.T) {
 	})
 }
 
-// After a clean shutdown, every later start restores exactly the saved unconfirmed
-// registrations, until they expire. This includes a start that follows a killed
-// process, which has saved nothing itself.
+// At a clean shutdown, the master saves the registrations whose keys may not have
+// reached their agents. Every later start restores exactly these until they expire,
+// even if the process before it was killed and saved nothing.
 func TestMaster_SavesHolds(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		lost := w.addUnconfirmed(t, line("web-01"))

@@ -24,7 +24,7 @@ type unconfirmed struct {
 	chunks []unconfirmedChunk // oldest first
 	bytes  int
 	last   uint64 // sequence number of the newest chunk
-	warned bool   // true once the method size has reported that the buffer is full
+	warned bool   // the buffer was already full at the last call of size
 }
 
 type unconfirmedChunk struct {
@@ -53,8 +53,9 @@ func (k *unconfirmed) add(text []byte, agents int) {
 	k.bytes += len(text)
 }
 
-// size returns the number of agents held, and whether another page might exceed the
-// limit. first is true if the buffer has become full since the previous call.
+// size returns the number of agents in the buffer. full is true if one more reply from
+// the database might exceed the buffer's limit. first is true if the buffer has become
+// full since the previous call.
 func (k *unconfirmed) size() (agents int, full, first bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -67,8 +68,9 @@ func (k *unconfirmed) size() (agents int, full, first bool) {
 	return agents, full, first
 }
 
-// deliver returns the oldest chunks, and adds no further chunk once it has maxAgents
-// agents; 0 means no limit. Calling confirm drops the returned chunks.
+// deliver returns chunks, oldest first, until they contain at least maxAgents agents; 0
+// means no limit. more is true if chunks are left. The returned chunks stay in the
+// buffer until the caller calls confirm.
 func (k *unconfirmed) deliver(maxAgents int) (texts [][]byte, more bool, confirm func(context.Context) error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -16,8 +16,9 @@ func isCompliance(field event.Named) bool { return strings.HasPrefix(field.Name,
 
 func hasCompliance(fields []event.Named) bool { return slices.ContainsFunc(fields, isCompliance) }
 
-// appendCompliance appends the arrays for a rule's groups, merged with the requirements
-// of an SCA check.
+// appendCompliance appends the JSON arrays that an alert derives from its rule's
+// groups. It adds to them the compliance requirements that the event's fields list for
+// an SCA check.
 func appendCompliance(dst []byte, groups string, fields []event.Named) []byte {
 	all := splitGroups(groups)
 	for _, field := range fields {

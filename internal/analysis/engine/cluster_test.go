@@ -19,7 +19,7 @@ func TestCorrelator(t *testing.T) {
 	tests := []struct {
 		name, rules string
 		nodes       string // one login per second; each letter names the node that gets it
-		want        string // each alert as "second:node:rule", except those of rule 10
+		want        string // the expected alerts as "SECOND:NODE:RULE", leaving out the single logins (rule 10)
 	}{
 		{"spread over four nodes", counting("", ask+global), "abcdabcd", "3:master:11 7:master:11"},
 		{"at one node there is one alert", counting("", ask+global), "aaaaaaaa", "3:a:11 7:a:11"},

@@ -22,11 +22,12 @@ const nameBits = 12
 // fieldSlot locates a dynamic field that some rule refers to.
 type fieldSlot struct {
 	sequence uint32 // sequence number of the last event that had the field
-	next     int32  // next slot with the same hash, encoded as in texts.byHash
+	next     int32  // index plus 1 of the next slot whose name has the same hash; 0 if none
 	at       int32  // index in that event's Dynamic
 }
 
-// scanned caches the literals found in one field other than the log.
+// scanned caches which literals (fixed strings from rule patterns) occur in one field
+// of an event. It is used for all fields except the log text.
 type scanned struct {
 	sequence uint32 // sequence number of the event that was scanned
 	ok       bool

@@ -9,9 +9,10 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// Condition describes a condition and the event's value for it.
+// Condition describes one condition of a rule, together with the value from the event
+// that it was tested against.
 type Condition struct {
-	Test    string  `json:"test"` // an element such as "decoded_as", or the language of a rule's pattern
+	Test    string  `json:"test"` // kind of test: a rule element such as "decoded_as", or a pattern's language
 	Field   string  `json:"field,omitempty"`
 	Pattern string  `json:"pattern,omitempty"`
 	Negate  bool    `json:"negate,omitempty"`
@@ -23,7 +24,8 @@ type Condition struct {
 	Timeframe int64 `json:"timeframe,omitempty"`
 }
 
-// failure describes a condition that doesn't hold.
+// failure explains why the event doesn't meet a rule's condition. It returns the
+// explanation both as data and as text.
 func (t *inquiry) failure(c *rule.Condition) (*Condition, string) {
 	e := t.event
 	d := &Condition{Pattern: c.Text, Negate: c.Negate}
@@ -119,7 +121,7 @@ func (t *inquiry) count(r *rule.Rule, counted int) (*Condition, string) {
 	return d, strings.Join(parts, ", ")
 }
 
-// maxValue is the maximum number of bytes of a field that a step shows.
+// maxValue is the maximum number of bytes of a field's value that an explanation shows.
 const maxValue = 200
 
 func clip(text string) string {

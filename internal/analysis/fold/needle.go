@@ -7,8 +7,8 @@ import "strings"
 type Needle struct {
 	text   string
 	rarest int  // index of the rarest character in text
-	lower  byte // that character in lower case
-	upper  byte // that character in upper case, if it is a letter
+	lower  byte // the rarest character in lower case
+	upper  byte // the rarest character in upper case; same as lower if it isn't a letter
 }
 
 // fromFrequent lists the characters in log lines by descending frequency. Characters

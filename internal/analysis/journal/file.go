@@ -24,37 +24,38 @@ type folder struct {
 	progress time.Time // time of the last successful write, or when the buffer became non-empty
 	failing  *file     // the file that can't be written, or nil
 	err      error     // the error from writing the failing file
-	dropping bool      // records have been dropped since the failure began
+	dropping bool      // records have been dropped since writing began to fail
 
 	written, dropped uint64 // numbers of records written and dropped
 }
 
 func (f *folder) full(limit int) bool { return f.waiting >= limit }
 
-// file is one of the files of the journal.
+// file is one of the journal's output files, such as alerts.json, with its write
+// buffers. It outlives rotations, which replace the file on disk.
 type file struct {
 	kind          Files
 	folder        *folder
 	tag, ext      string // name parts: "alerts" and "json" in ossec-alerts-18.json
 	link          string // name of the hard link to the current file, such as "alerts.json"
-	counts        bool   // this file's records count towards the folder's statistics
-	givesPosition bool   // alert ids end with the alert's offset in this file
+	counts        bool   // records are counted for the folder; set for one of its files only
+	givesPosition bool   // alert ids are built from the alert's byte offset in this file
 
 	// Guarded by Journal.io.
 	open    *os.File
 	id      fs.FileInfo // identity of the open file
 	path    string
-	opened  time.Time // arrival time of the last event before the file was opened
+	opened  time.Time // when the file was opened, going by event arrival times; decides rotation
 	number  int       // number of the current file within its day, starting at 0
-	openErr error     // why the next file couldn't be opened
-	writing []byte    // the buffer being written, taken over from the field waiting
+	openErr error     // why the last attempt to rotate or reopen the file failed, or nil
+	writing []byte    // data that is being written to the file; new data goes to waiting
 	written int       // how many bytes of that buffer have reached the file
-	pending records   // summary of the records in that buffer
+	pending records   // summary of the records in f.writing
 
 	// Guarded by Journal.mu.
 	size    int64 // file size in bytes, including data that is still buffered
 	waiting []byte
-	queued  records // summary of the records in the buffer waiting
+	queued  records // summary of the records in f.waiting
 }
 
 // records summarises the records in one buffer.
@@ -76,7 +77,8 @@ func (f *file) append(text string) {
 	f.added(len(text))
 }
 
-// added accounts for n more buffered bytes.
+// added updates the sizes of the file and its folder after n bytes have been appended
+// to f.waiting.
 func (f *file) added(n int) {
 	if f.folder.waiting == 0 {
 		f.folder.progress = time.Now()
@@ -85,8 +87,9 @@ func (f *file) added(n int) {
 	f.size += int64(n)
 }
 
-// layout returns all folders, and the files to open. These are the files selected by
-// use, plus all .log files, which exist even if they are unused.
+// layout returns all folders, and the files to open. It includes the files that the
+// argument selects, and also every .log file, because those must exist even if nothing
+// is written to them.
 func layout(use Files) ([]*folder, []*file) {
 	alerts, archives, firewall := &folder{name: "alerts"}, &folder{name: "archives"}, &folder{name: "firewall"}
 	files := []*file{
@@ -174,7 +177,7 @@ func (j *Journal) openFile(f *file, now time.Time, number int) error {
 		}
 	}
 	f.open, f.id, f.path, f.opened, f.number, f.size = open, id, path, now, number, size
-	if missing != "" { // buffer the newlines instead of writing them: the disk may still be full
+	if missing != "" { // end a partial record through the buffer, since the disk may still be full
 		f.append(missing)
 		wakeup.Notify(j.wake)
 	}

@@ -23,7 +23,8 @@ type Options struct {
 }
 
 const (
-	// maxAgents is the maximum number of agents in the cache. One more clears it.
+	// maxAgents is the maximum number of agents in the cache. When it is exceeded, the
+	// whole cache is cleared.
 	maxAgents = 1 << 17
 	// maxID is the maximum length of an agent id.
 	maxID = 10
@@ -80,8 +81,8 @@ func (c *Cache) Labels(agent string, now time.Time) *alert.Labels {
 	} else {
 		old = &entry{}
 	}
-	// After a database error, don't query until retryAt. If retryAt is further away
-	// than any pause could make it, the clock was set back, so query anyway.
+	// After a database error, don't query again until retryAt. But if the remaining
+	// wait is implausibly long, the clock must have been set back, so query anyway.
 	if left := time.Duration(c.retryAt.Load() - now.UnixNano()); left > 0 && left <= 2*timeoutRetryTime {
 		return old.labels
 	}

@@ -6,8 +6,8 @@ import (
 	"testudo/internal/analysis/fold"
 )
 
-// unset marks an unknown text position. It isn't -1 because that is a valid end of an
-// empty match.
+// unset marks an unknown text position. It can't be -1, because an empty match at the
+// start of the text has -1 as the index of its last character.
 const unset = -2
 
 // maxBacktracks is the number of backtrack points that a search remembers.
@@ -17,8 +17,9 @@ const maxBacktracks = 4
 // up. Nested backtracking could otherwise take n^4 steps on a text of n characters.
 const maxReread = 2_000_000
 
-// backtrack is a backtrack point: the repetition at step could have continued after
-// position at.
+// backtrack is a point to which a failed search can return, to let a repetition (* or
+// +) consume more characters. step is the repetition's index in the pattern's steps,
+// and at is the text position where it stopped.
 type backtrack struct{ step, at int }
 
 // history is the backtracking state of a search. It is one large struct so that the
@@ -28,8 +29,8 @@ type history struct {
 	reread     int // characters read again
 }
 
-// goBack accounts for moving from position s back to at, and returns at. It returns ok
-// == false once the search exceeds maxReread.
+// goBack moves the search back from position s to position at, and adds the distance to
+// h.reread. ok is false once that total exceeds maxReread.
 func (h *history) goBack(s, at int) (position int, ok bool) {
 	h.reread += s - at
 	return at, h.reread <= maxReread
@@ -45,14 +46,14 @@ func (h *history) goBack(s, at int) (position int, ok bool) {
 // reference_test.go for the same algorithm without optimisations.
 func (a *alternative) run(text string, capturing bool, marks []int32) (last int, ok bool) {
 	var h history
-	restart, repeating := unset, false // where the first item matched; whether a repetition has begun
+	restart, repeating := unset, false // text position where this attempt began; whether a * or + has begun to match
 	p, s, backs := 0, 0, 0             // step index, text position, number of backtrack points
 	for ok = true; ok && s < len(text); {
 		if p == 0 && a.prefix != "" {
 			if restart = a.findPrefix(text, s); restart < 0 {
 				return 0, false
 			}
-			repeating = repeating && (restart == s || a.steps[0].kind == stepLetter) // for a leading class, skipping characters clears repeating
+			repeating = repeating && (restart == s || a.steps[0].kind == stepLetter) // if the pattern starts with a class, skipped text ends the repetition
 			p, s = len(a.prefix), restart+len(a.prefix)
 			last = s - 1
 			continue
@@ -91,7 +92,7 @@ func (a *alternative) run(text string, capturing bool, marks []int32) (last int,
 			continue
 		case st.kind == stepEnd && !a.end:
 			return last, true
-		case st.class == 0: // a letter or the end of the pattern didn't match
+		case st.class == 0: // the step is a literal character or the pattern's end: backtrack below
 		case repeating && last != unset && st.tail:
 			last, repeating = s, false
 			if !a.end {
@@ -150,8 +151,9 @@ func setMark(marks []int32, mark int16, at int) {
 	}
 }
 
-// setFirst is called when a class with + has matched its first character, at s. It
-// records the position of the parenthesis that follows the +, if there is one.
+// setFirst is called when a character class with + has matched its first character, at
+// text position s. If a parenthesis follows the +, setFirst records its position in
+// marks. length is the length of the text.
 func (st *step) setFirst(marks []int32, s, length int) {
 	if s+1 == length {
 		s++
@@ -159,10 +161,10 @@ func (st *step) setFirst(marks []int32, s, length int) {
 	setMark(marks, st.mark, s)
 }
 
-// repeat consumes the characters from s on that the step's class accepts. If one of
-// them is also accepted by the next item, it stops there and returns that position with
-// next == true. Otherwise it returns the position of the first character outside the
-// class.
+// repeat runs a repetition (* or +): starting at position s, it consumes characters of
+// the step's class. If it reaches one that the pattern's next item also accepts, it
+// returns that position with next == true. Otherwise it returns the position of the
+// first character outside the class.
 func (st *step) repeat(text string, s int, marks []int32) (end int, next bool) {
 	if st.open {
 		for s < len(text) && st.class.accepts(text[s]) {
@@ -176,7 +178,7 @@ func (st *step) repeat(text string, s int, marks []int32) (end int, next bool) {
 		if i < 0 {
 			return len(text), false
 		}
-		s += i // the loop below returns in its first iteration
+		s += i // skip to the character at which the loop below stops
 	}
 	for ; s < len(text); s++ {
 		c := text[s]
@@ -192,8 +194,8 @@ func (st *step) repeat(text string, s int, marks []int32) (end int, next bool) {
 	return s, false
 }
 
-// finish is called when the text runs out while the search is at step p. It reports
-// whether the alternative matches nevertheless. The length is that of the text.
+// finish reports whether the alternative matches although the text has ended while the
+// search is still at step p. length is the length of the text.
 func (a *alternative) finish(p, length int, repeating, capturing bool, marks []int32) bool {
 	st := &a.steps[p]
 	ends := &st.ends

@@ -19,9 +19,9 @@ import (
 type Scanner struct {
 	count   int // number of literals
 	short   []shortLiteral
-	filter  [filterSize]uint64 // a bit for each hash in use
-	rank    [filterSize]uint16 // number of set bits before each word of filter
-	buckets []bucket           // one for each hash in use, in ascending order
+	filter  [filterSize]uint64 // bitmap with a bit set for the hash of each entry's key
+	rank    [filterSize]uint16 // number of set bits before each word of filter; maps a bit to its bucket
+	buckets []bucket           // one for each bit set in filter, in the same order
 	entries []entry            // sorted by hash
 }
 
@@ -46,7 +46,7 @@ type shortLiteral struct {
 
 // bucket locates the entries that share a hash.
 type bucket struct {
-	key   uint32 // their common key; 0 if their keys differ
+	key   uint32 // the key, if all of these entries have the same one; otherwise 0
 	first uint32 // index of the first entry; the bucket ends where the next one starts
 }
 
@@ -91,7 +91,7 @@ func (e *entry) chooseKey(users map[uint32]int) {
 	}
 }
 
-// fill builds the tables over the sorted entries.
+// fill builds filter, buckets and rank from s.entries, which must be sorted by hash.
 func (s *Scanner) fill() {
 	for i := range s.entries {
 		key := s.entries[i].keyText()

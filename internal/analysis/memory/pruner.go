@@ -1,15 +1,15 @@
 package memory
 
-// pruner decides whether an old entry of a chain can be dropped, because enough newer
-// entries would always be counted before it. It collects statistics on those newer
-// entries.
+// pruner decides whether a frequency rule can forget an old event (an entry of a
+// [chain]). It can if enough newer entries would always be counted first, so the pruner
+// collects statistics on the newer entries.
 //
-// If the rule has no different_* fields, their number is all that matters. Otherwise
-// counting skips entries that share a value with the current event, so the pruner also
-// tracks how often each value occurs.
+// If the rule has no different_* fields, only the number of newer entries matters. If
+// it has such fields, the rule skips entries that share a value with the current event,
+// so the pruner also tracks how often each value occurs.
 type pruner struct {
 	entries int
-	tuples  map[uint64]int // number of entries for each combination of values, by its hash
+	tuples  map[uint64]int // number of entries with each combination of field values, keyed by its hash
 	fields  []histogram
 }
 
@@ -17,7 +17,7 @@ type pruner struct {
 type histogram struct {
 	counts        map[uint64]int
 	mode          uint64 // most frequent value
-	first, second int    // count of the mode, and highest count of any other value
+	first, second int    // how often the most frequent and the second most frequent value occur
 }
 
 func (p *pruner) reset(fields int) {
@@ -43,9 +43,9 @@ func (p *pruner) add(values []uint64) {
 	}
 }
 
-// accepted takes the field values of an older entry. It returns how many of the newer
-// entries, at the least, would be counted for any future event that would also count
-// the older entry.
+// accepted returns a lower bound on the number of newer entries that the rule would
+// count whenever it would also count an older entry. values holds the older entry's
+// values of the different_* fields.
 func (p *pruner) accepted(values []uint64) int {
 	accepted := p.entries
 	for i, value := range values {

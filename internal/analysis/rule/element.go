@@ -10,9 +10,9 @@ import (
 	"testudo/internal/analysis/rulexml"
 )
 
-// maxText is the maximum length in bytes of an element's text. If an element is
-// repeated, Wazuh allows one byte more. It then checks the new text and the text
-// concatenated so far separately, not their sum.
+// maxText is the maximum length in bytes of an element's text. The texts of repeated
+// elements are concatenated. In that case we do as Wazuh does: the earlier text and the
+// new text may each have maxText+1 bytes, and their sum isn't checked.
 const maxText = 2047
 
 // textElements lists the elements that hold a pattern, in the order in which Wazuh
@@ -63,7 +63,7 @@ func (f *file) elements(d *draft, elements []*rulexml.Element) (use bool, err er
 		f.Line = e.Line
 		if e.Is("mitre") && len(e.Children) == 0 {
 			f.Warn("Empty Mitre information for rule '%d'", d.id)
-			i++ // Wazuh also skips the element that follows
+			i++ // as Wazuh does, also skip the element after the empty <mitre>
 			continue
 		}
 		if use, err = f.element(d, e); err != nil {
@@ -106,7 +106,7 @@ func (f *file) element(d *draft, e *rulexml.Element) (use bool, err error) {
 	return true, f.description(d, name, e)
 }
 
-// text reads an element that holds a pattern.
+// text parses an element that holds a pattern. i is its index in textElements.
 func (f *file) text(d *draft, i int, e *rulexml.Element) {
 	t := &d.texts[i]
 	f.require(d, &t.text, e.Text)
@@ -149,7 +149,8 @@ func (f *file) negate(d *draft, e *rulexml.Element) bool {
 	return strings.EqualFold(value, "yes")
 }
 
-// language returns the language of a pattern, and whether it is the default.
+// language returns the pattern language that the element's type attribute names. If the
+// attribute is missing or invalid, it returns normal, with isDefault set.
 func (f *file) language(d *draft, e *rulexml.Element, normal match.Language) (language match.Language, isDefault bool) {
 	value, ok := e.Attr("type")
 	if !ok {

@@ -19,8 +19,8 @@ func (c *checker) checkElements(d *definition) {
 	c.checkAgents(d)
 }
 
-// checkValues reports values that look as if they meant one thing, but that the loader
-// reads as another.
+// checkValues reports values that the rule loader interprets differently from what the
+// author probably meant, such as a timeframe with too many digits.
 func (c *checker) checkValues(d *definition) {
 	for name, digits := range map[string]int{"timeframe": 5, "ignore": 6, "maxsize": 4} {
 		if value := attribute(d.Element, name); len(value) > digits && strings.Trim(value, "0123456789") == "" {

@@ -15,9 +15,9 @@ import (
 type limiter struct {
 	mu       sync.Mutex
 	credits  int
-	used     []int            // credits taken in each second of the window; the current one is last
+	used     []int            // credits used in each second of the window, oldest second first
 	refilled wakeup.Broadcast // notified when credits are returned
-	held     status.Stopwatch // measures how long workers wait for credits
+	held     status.Stopwatch // measures how long the analysis goroutines wait for credits
 }
 
 // newLimiter returns a limiter. If maximum is 0 it returns nil; a nil limiter can be
@@ -29,8 +29,9 @@ func newLimiter(maximum, timeframe int) *limiter {
 	return &limiter{credits: maximum * timeframe, used: make([]int, timeframe)}
 }
 
-// take takes up to n credits and returns how many it got. If there are none, it calls
-// idle and blocks. Once ctx ends it returns n, so that shutdown isn't delayed.
+// take consumes up to n credits and returns how many it got. If none are available, it
+// calls the idle callback and waits for some. Once ctx ends it returns n, so that
+// shutdown isn't delayed.
 func (l *limiter) take(ctx context.Context, n int, idle func()) int {
 	if l == nil {
 		return n

@@ -17,7 +17,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// fakeForeign is a Foreign database with a limit on its reply size.
+// fakeForeign implements [Foreign], the interface to an agent database that another
+// process serves. It refuses replies larger than maxReply.
 type fakeForeign struct {
 	*agentdb.Store
 	maxReply int // maximum reply size in bytes

@@ -81,8 +81,9 @@ func (x *Changes) resolveScope(ctx context.Context, c *dapi.Call, action, kind s
 	return s, nil
 }
 
-// finish finalises the failed items of r. If the user named the agents or groups, it
-// adds the denied ones. If the user asked for all, it instead drops the failures whose
+// finish adjusts the failed items of r at the end of a request. If the user named
+// specific agents or groups, it adds a failure for those that the user has no
+// permission for. If the user asked for all of them, it removes the failures whose
 // error code is listed in hidden.
 func (s *scope) finish(r *result.Affected, hidden ...fault.Code) {
 	if !s.named {

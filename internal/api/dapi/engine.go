@@ -20,7 +20,7 @@ import (
 // Config configures a Master or a Worker.
 type Config struct {
 	Node     string    // name of this node
-	Ready    Readiness // state of the daemons that functions depend on
+	Ready    Readiness // tells whether the daemons that API functions need are running
 	Fallback Fallback  // runs functions that aren't in the registry; may be nil
 	Single   bool      // run every request on this node (distributed_api.enabled is false)
 
@@ -68,7 +68,7 @@ func NewWorker(cfg Config, r *Registry) *Worker { return &Worker{newEngine(cfg, 
 // Special names for the sender of a request (the "asker"). Other senders go by their
 // node name.
 const (
-	local      = ""       // any program on this node
+	local      = ""       // the sender is a program on this node
 	masterName = "master" // a worker's name for the master, whatever its real node name
 )
 
@@ -134,7 +134,7 @@ func (e *engine) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		<-ctx.Done()
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		if e.links[name] == l { // if it differs, the peer has reconnected already
+		if e.links[name] == l { // otherwise the peer has reconnected, and its new link must stay
 			delete(e.links, name)
 		}
 	}
@@ -150,7 +150,8 @@ func (e *engine) link(node string) *link {
 // limits returns the limits for decoding an answer.
 func (e *engine) limits() result.Limits { return result.Limits{Bytes: int(e.cfg.AnswerBytes)} }
 
-// origin identifies this node in errors, and records whether the user may see its name.
+// origin returns the identity under which this node appears in errors for r. It
+// includes whether the user has permission to see the node's name.
 func (e *engine) origin(r *Request) result.Origin {
 	return result.Origin{Node: e.cfg.Node, Readable: r.Permissions.Allows("cluster:read", "node:id:"+e.cfg.Node)}
 }
@@ -166,7 +167,8 @@ func (e *engine) failed(r *Request, err error) result.Outcome {
 	return result.Outcome{Err: e.origin(r).Blame(err)}
 }
 
-// logBadAnswer logs an unusable answer of another node or of the fallback process.
+// logBadAnswer logs that the answer from another node, or from Config.Fallback,
+// couldn't be used.
 func (e *engine) logBadAnswer(j *job, what string, err error) {
 	e.refusals.Log(e.cfg.Log, slog.LevelError, "Error in distributed API: "+what+": "+logging.Quote(err.Error()),
 		slog.String("function", logging.Cut(j.Function.Key())))

@@ -43,8 +43,8 @@ func TestFanOut_MergesInOneAnswer(t *testing.T) {
 		if got := failures(t, onMaster); got != "1701 [077] 3022 [w9] " {
 			t.Errorf("failed %s", got)
 		}
-		// As in Wazuh, the failed item has class WazuhError and the title of a cluster
-		// error.
+		// As in Wazuh, the error for the unknown node w9 has the class WazuhError but
+		// the title "Wazuh Cluster Error".
 		for _, f := range read(t, onMaster).Result.(*result.Affected).Failed {
 			if f.Err.Code == fault.UnknownNode && (f.Err.Class != fault.ClassBadRequest || f.Err.Heading() != "Wazuh Cluster Error" || f.Err.Extra != "w9") {
 				t.Errorf("failed node: %s", f.Err.JSON())

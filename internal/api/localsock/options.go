@@ -18,7 +18,7 @@ type Options struct {
 
 	Connections  int           // maximum number of open connections, up to 524,288; default 1024
 	Requests     int           // maximum number of unfinished requests per client; default 16
-	MessageBytes int64         // size limit of a request or a client's chunked data; default 32 MiB
+	MessageBytes int64         // size limit of a request, and of data uploaded in chunks; default 32 MiB
 	MessageTime  time.Duration // timeout for reading or writing one frame; default 10 s
 	ReplyTime    time.Duration // timeout for a client's reply to our request; default 20 s
 	Idle         time.Duration // a client that is idle for this long is closed; default 2 min

@@ -96,7 +96,7 @@ type rules struct {
 	kind      string
 	byDefault bool // result if no entry matches
 	entries   []entry
-	last      map[string]int // maps a resource to the last entry that names it or its group
+	last      map[string]int // for each resource, index of the last entry that names it or its group
 	wildcard  int            // index of the last wildcard entry, or -1
 	joined    []int          // indices of the entries that join several resources with '&'
 	groups    map[string]map[string]struct{}

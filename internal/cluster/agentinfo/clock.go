@@ -23,9 +23,10 @@ func clockPayload(s *session.Session) []byte {
 	return strconv.AppendInt(nil, time.Now().UnixMilli(), 10)
 }
 
-// measureLead returns how far a worker's clock is ahead of ours. It uses the time in
-// the payload of the worker's request for permission, or else the Fernet timestamp. It
-// returns 0 if there is neither.
+// measureLead returns how far a worker's clock is ahead of ours. A Testudo worker sends
+// its time in payload (see clockPayload). Otherwise measureLead uses the timestamp that
+// Fernet encryption puts into the worker's last frame. It returns 0 if there is
+// neither.
 func measureLead(s *session.Session, payload []byte) time.Duration {
 	if millis, err := strconv.ParseInt(string(payload), 10, 64); err == nil {
 		return time.Until(time.UnixMilli(millis))
@@ -48,8 +49,9 @@ func (c *workerClock) lead() int64 {
 	return int64(slices.Max(*c).Round(time.Second) / time.Second)
 }
 
-// These expressions capture the timestamps in a chunk of complete rows and in a chunk
-// of brief rows (docs/protocol/extensions.md).
+// These expressions capture the timestamps in a chunk of agent data. wholeTimes is for
+// complete rows in JSON. briefTimes is for the compact rows that hold only the fields
+// that change often (docs/protocol/extensions.md).
 var (
 	wholeTimes = regexp.MustCompile(`"(?:last_keepalive|disconnection_time)": ?(\d+)`)
 	briefTimes = regexp.MustCompile(`\d+ (\d+|-) [a-z] (\d+|-) [^;]*;`)

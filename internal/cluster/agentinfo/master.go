@@ -29,13 +29,14 @@ const (
 	// overlap is how many uploads a Testudo worker may have in flight: it sends the
 	// second while the master stores the first.
 	overlap = 2
-	// maxStrings is how many uploads of one worker may be queued or in progress. It is
-	// greater than overlap because an upload still counts for a moment after we send
-	// its result, and the worker may already send the next one.
+	// maxStrings is how many uploads (Wazuh calls them "strings") of one worker may be
+	// queued or in progress. It has room for one extra, because the worker may send its
+	// next upload as soon as it gets a result, just before we release the finished one.
 	maxStrings = overlap + 1
 )
 
-// Master is the master's end of the exchange.
+// Master is the master's end of the agent-info exchange. It receives agent data from
+// the workers and stores it in a [Sink].
 type Master struct {
 	cfg     MasterConfig
 	sink    Sink
@@ -125,7 +126,7 @@ func (c *workerLink) storeBrief(ctx context.Context, log *slog.Logger, sink Brie
 	return r, err
 }
 
-// run keeps the worker registered until its session ends.
+// run keeps c in the master's map of connected workers until the session ends.
 func (c *workerLink) run(ctx context.Context) {
 	name := c.s.Name()
 	c.m.mu.Lock()

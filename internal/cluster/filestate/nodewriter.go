@@ -16,8 +16,9 @@ type nodeChange struct {
 	write  *NodeState
 }
 
-// writeNodes writes the node states and deletions of a batch in one transaction. A node
-// that has only file rows gets an empty state.
+// writeNodes writes a batch's changes to node states, including deletions of nodes, in
+// one transaction. If the batch has file rows for a node that has no state yet, that
+// node gets an empty state.
 func (s *Store) writeNodes(ctx context.Context, names []string, batch map[string]*update) error {
 	now := time.Now()
 	after := maps.Clone(s.nodes) // replaces s.nodes after the commit
@@ -38,7 +39,8 @@ func (s *Store) writeNodes(ctx context.Context, names []string, batch map[string
 	return nil
 }
 
-// planNode appends the changes for one node and applies them to r.
+// planNode appends to steps the database changes that the update o requires for the
+// named node. It also makes the same changes to the in-memory table r.
 func (s *Store) planNode(steps []nodeChange, r nodeTable, name string, o *update, now time.Time) []nodeChange {
 	if o.forget {
 		steps = append(steps, nodeChange{forget: name})

@@ -52,7 +52,7 @@ func TestGate_BrokenFile(t *testing.T) {
 		master.Write(ruleA, "good\r")
 		settles(t, worker, map[string]string{ruleA: "good"})
 
-		master.Store.AcceptShrink() // accepting in advance must not let the broken files below through
+		master.Store.AcceptShrink() // approving deletions in advance must not also approve the broken files below
 		master.Write(ruleA, "broken")
 		master.Write(ruleB, "broken")
 		master.Write(someList, "travels")
@@ -145,7 +145,7 @@ func TestGate_OnlyFileOfADirectory(t *testing.T) {
 		master.Write(ruleA, "later")
 		settles(t, worker, map[string]string{ruleA: "later", ruleB: "renamed and edited"})
 
-		master.Stop() // simulate a period as a worker
+		master.Stop() // simulate a spell as a worker, which calls ForgetReleased
 		home, err := os.OpenRoot(master.Home)
 		if err != nil {
 			t.Fatal(err)

@@ -26,9 +26,9 @@ import (
 type generation struct {
 	number   uint64
 	manifest *manifest.Manifest
-	withheld map[string]string // unreadable or held-back paths, with the reason; workers keep their versions
-	standIns edits             // entries in which manifest differs from the files on disk
-	at       time.Time         // when the change was noticed
+	withheld map[string]string // reason for each path that is unreadable or held back; workers keep their copies
+	standIns edits             // last good entry of each held-back file, used in manifest; nil if none
+	at       time.Time         // when the master noticed that its files had changed
 }
 
 func (g *generation) spare(d manifest.Difference) manifest.Difference {
@@ -54,7 +54,7 @@ type localTree struct {
 	absent     absentWorkers
 	unreadable logging.Recurring
 	failed     logging.Recurring
-	last       lastScan // set only if no file was held back or unreadable; used only by run
+	last       lastScan // the last scan, if reusable (no file held back or unreadable); only run uses it
 	throttle   scanThrottle
 
 	mu      sync.Mutex
@@ -186,7 +186,8 @@ func (l *localTree) latest() *generation {
 	return l.current
 }
 
-// subscribe notifies wake of each new generation until cancel is called.
+// subscribe arranges for wake to receive a value whenever a new version of the master's
+// files (a generation) is published, until cancel is called.
 func (l *localTree) subscribe(wake chan<- struct{}) (cancel func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -15,7 +15,8 @@ import (
 
 const twoKeys = "001 aa any 1\n002 bb any 2\n"
 
-// archives returns the contents of a series of archives, oldest first.
+// archives returns the files in each of a node's backup archives whose name starts with
+// series, oldest archive first.
 func archives(t *testing.T, n *clustertest.Node, series string) (all []map[string]string) {
 	t.Helper()
 	entries, _ := os.ReadDir(filepath.Join(n.Home, "backup/db"))
@@ -65,7 +66,7 @@ func TestRescue(t *testing.T) {
 		settles(t, worker, empty)
 
 		var newer map[string]string
-		for i := range 6 { // a master from a backup lacks the newest key
+		for i := range 6 { // each time, simulate a master restored from a backup that lacks the newest key
 			newer = map[string]string{keys: fmt.Sprintln(twoKeys+"003 cc any", i)}
 			master.Write(keys, newer[keys])
 			settles(t, worker, newer)

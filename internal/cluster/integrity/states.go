@@ -65,8 +65,8 @@ func (c *masterSession) inStep(g *generation) {
 	member.RecordLag(c.m.cfg.Metrics, n.Node, true, n.Lag)
 }
 
-// differs records that the worker's files differ from the master's files in g, when it
-// isn't yet known which ones.
+// differs records that the worker's files differ from the master's files in g. It is
+// used when the master doesn't know yet which files differ.
 func (c *masterSession) differs(g *generation) {
 	now := time.Now()
 	c.mu.Lock()
@@ -118,7 +118,8 @@ type pendingSync struct {
 	leftOut    map[string]string // files that can't be sent: path to reason
 }
 
-// recordPendingLocked submits the file states of a worker that is behind.
+// recordPendingLocked writes to the file state store which files the worker has yet to
+// update, with the reason for each file that failed or can't be sent.
 func (c *masterSession) recordPendingLocked() {
 	if c.pending == nil {
 		return
@@ -141,9 +142,10 @@ func (c *masterSession) recordLeftOut(left map[string]string) {
 	}
 }
 
-// refused marks all files of a package as failed if the worker refused it, for example
-// because its disk is full. It ignores cancelled and interrupted transfers, which are
-// retried soon.
+// refused handles an error from sending the archive p to the worker. If the worker
+// refused the archive, for example because its disk is full, all files in it are marked
+// as failed. Cancelled and interrupted transfers are ignored, because they are retried
+// soon.
 func (c *masterSession) refused(err error, p *outgoing) {
 	var cancelled *session.CancelledError
 	var remote *session.RemoteError
@@ -201,7 +203,7 @@ func (c *masterSession) report(_ context.Context, _ *session.Session, payload []
 	return session.OK("Thanks"), nil
 }
 
-// send transfers a package to the worker.
+// send transfers an archive of file changes (a package) to the worker.
 func (c *masterSession) send(ctx context.Context, p *outgoing) (session.Sent, error) {
 	sent, err := c.s.SendPackage(ctx, cmdSync, func(w io.Writer) error { return p.writeTo(ctx, w, c.m.cfg.Level) })
 	c.m.cfg.Metrics.Add(bundleBytesTotal, sent.Bytes)

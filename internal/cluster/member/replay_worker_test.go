@@ -11,7 +11,9 @@ import (
 	"testudo/internal/cluster/session"
 )
 
-// recordedFiles returns an exchange that accepts packages like the recorded worker.
+// recordedFiles returns an Exchange that stands in for file synchronisation. It accepts
+// the master's file archives, as the worker in the recording did, and counts them in
+// *packages.
 func recordedFiles(packages *int) Exchange {
 	return exchangeFunc(func(_ *session.Session, mux *session.Mux) func(context.Context) {
 		mux.Handle("syn_m_c_ok", func(context.Context, *session.Session, []byte) (session.Reply, error) {
@@ -108,7 +110,7 @@ func TestRecording_RefusalsOfARealMaster(t *testing.T) {
 				if strings.Contains(base, "wrong-key") {
 					g.Close()
 				} else {
-					g.WantClosed() // our worker closes; a real master would not
+					g.WantClosed() // our worker must close the connection, because a real master wouldn't
 				}
 				synctest.Wait()
 				worker.lines.Want(t, text)

@@ -70,7 +70,8 @@ func (s *requestGroup) join(q requestKey) *waiters {
 	return w
 }
 
-// work repeats the request until no caller is waiting.
+// work sends q to the master and gives the answer to the callers that are waiting for
+// it. If more callers have arrived in the meantime, it sends q again for them.
 func (s *requestGroup) work(ctx context.Context, q requestKey) {
 	for {
 		s.mu.Lock()

@@ -78,7 +78,7 @@ func TestAsk_Fails(t *testing.T) {
 func TestAsk_DaemonMisbehaves(t *testing.T) {
 	home := newHome(t)
 	startDaemon(t, home, "remoted", func(context.Context, string) string { return strings.Repeat("x", 100) })
-	startDaemon(t, home, "authd", func(context.Context, string) string { return strings.Repeat("x", 1<<21) }) // too large for the daemon's own server, which closes the connection
+	startDaemon(t, home, "authd", func(context.Context, string) string { return strings.Repeat("x", 1<<21) }) // the fake daemon can't send so large a reply, so it closes the connection
 	m, _ := master(home, func(c *MasterConfig) { c.MessageBytes = 99 })
 	w, _, _ := worker(t, m, "w1")
 	for name, want := range map[string]string{

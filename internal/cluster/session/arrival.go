@@ -19,10 +19,12 @@ type Arrival struct {
 	at    int64
 }
 
-// Follow returns a reader of the first upload that the peer starts after announcing the
-// delivery. This is normally the delivery's package; to be sure, compare the paths of
-// the Arrival and the Upload. Follow fails if ctx ends, or if the delivery ends before
-// an upload starts. Stop reading before you close the Upload.
+// Follow returns a reader for the delivery's file while it is still being uploaded. It
+// picks the first upload that the peer starts after announcing the delivery, which is
+// normally the right one. To be sure, compare Arrival.Path with the path of the Upload
+// that Wait returns. Stop reading before you close that Upload.
+//
+// Follow fails if ctx ends, or if the delivery ends before an upload starts.
 func (d *Delivery) Follow(ctx context.Context) (*Arrival, error) {
 	st := &d.session.uploads
 	for {
@@ -71,8 +73,8 @@ func (a *Arrival) Read(p []byte) (int, error) {
 	}
 }
 
-// afterLocked returns the oldest open upload whose number is greater than begun, or
-// nil.
+// afterLocked returns the first open upload that started after the first begun uploads
+// of the session, or nil if there is none.
 func (st *uploadStore) afterLocked(begun uint64) *Upload {
 	var first *Upload
 	for _, u := range st.files {

@@ -120,7 +120,7 @@ func TestDelivery_TimesOut(t *testing.T) {
 		fx := newFixture(t, Config{}).run(waitForPackage(2*time.Minute, got, open()))
 		began := time.Now()
 		task := fx.p.OK("syn_i_w_m", "")
-		// Each chunk restarts the timeout.
+		// Each piece of the file that arrives restarts the two-minute timeout.
 		path := "/queue/cluster/w1/slow.zip"
 		fx.p.OK("new_file", path)
 		for range 3 {
@@ -135,7 +135,8 @@ func TestDelivery_TimesOut(t *testing.T) {
 		if took := time.Since(began); took != 390*time.Second {
 			t.Errorf("cancelled after %v", took)
 		}
-		// The sender finishes the upload, but the task is already gone.
+		// The sender finishes the upload, but the delivery has already timed out, so
+		// its final command is refused.
 		fx.p.OK("file_end", path+" "+digest("xxx"))
 		fx.p.Refused("syn_i_w_m_e", task+" "+path[1:], `"code": 3027`)
 		fx.p.Send(f.Counter, "ok", "Request received correctly")
@@ -148,7 +149,7 @@ func TestDelivery_TimesOut(t *testing.T) {
 	})
 }
 
-// A package is deleted if its handler returns without calling Wait.
+// An uploaded file is deleted if the delivery's handler returns without calling Wait.
 func TestDelivery_NobodyWaits(t *testing.T) {
 	arrived := make(chan struct{})
 	fx := newFixture(t, Config{}).run(func(m *Mux) {
@@ -205,7 +206,7 @@ func TestDelivery_OneAfterTheOther(t *testing.T) {
 		for range 100 {
 			task := fx.p.OK("syn_i_w_m", "")
 			fx.p.OK("syn_i_w_m_e", task+" "+uploaded(fx.p, "between.zip", "between"))
-			fx.p.OK("syn_i_w_m", "") // deletes the previous package
+			fx.p.OK("syn_i_w_m", "") // a new announcement deletes the file that was just uploaded
 		}
 		last := fx.p.OK("syn_i_w_m", "")
 		fx.p.OK("syn_i_w_m_e", last+" "+uploaded(fx.p, "last.zip", "last"))

@@ -13,8 +13,9 @@ import (
 	"testudo/internal/cluster/wire"
 )
 
-// Between two Testudo nodes, files and long strings travel in sealed (AES-GCM) frames.
-// All other frames are encrypted with Fernet, as in Wazuh
+// Between two Testudo nodes, files and large payloads (which the protocol calls
+// "strings") travel in frames that are encrypted with AES-GCM. We call these frames
+// "sealed". All other frames are encrypted with Fernet, as in Wazuh
 // (docs/protocol/extensions.md).
 const (
 	cmdSealedUpdate = "t_file_upd"

@@ -98,7 +98,7 @@ func FuzzText(f *testing.F) {
 		got := make([]byte, k.text.DecodedLen(len(text)))
 		gotN, err := k.text.Decode(got, text)
 		if bytes.ContainsAny(text, "/\n\r") {
-			return // rawSize refuses these first
+			return // in real use, rawSize rejects these characters before decoding
 		}
 		if (err == nil) != (wantErr == nil) {
 			t.Fatalf("%q: %v, standard %v", text, err, wantErr)

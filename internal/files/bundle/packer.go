@@ -56,7 +56,7 @@ type packer struct {
 	seg    []byte    // uncompressed bytes of the current segment
 	out    bytes.Buffer
 	tail   []byte // the last separatorSize-1 bytes written to w
-	skip   int    // segments left to store without trying to compress
+	skip   int    // number of upcoming segments to write without trying to compress them
 	misses int    // number of consecutive segments that compression didn't shrink
 
 	packed int64

@@ -125,7 +125,7 @@ func (t *Tree) setEntry(d *directory, f *file, h hashResult, key string) {
 	if f.entry != nil {
 		path = f.entry.Path
 	}
-	f.name = lastName(path) // a substring of path, to save memory
+	f.name = lastName(path) // share the bytes of path instead of keeping a second string
 	f.entry = &manifest.Entry{Path: path, ItemKey: key, ModTime: mod, Digest: h.digest, Size: h.stamp.size}
 	t.dirty = true
 }

@@ -42,10 +42,13 @@ func (s stamp) modTime() float64 {
 	return float64(t.Unix()) + 1e-9*float64(t.Nanosecond())
 }
 
-// racyWindows holds, for each file system, the period after a write in which another
-// write may leave the file's times unchanged. The kernel's clock ticks every 4 to 10
-// ms, network file systems use another machine's clock, and old file systems store
-// whole seconds. The next scan reads a file again if it was hashed within this period.
+// racyWindows holds the timestamp uncertainty of each file system: for this long after
+// a write, a second write may leave the file's times unchanged. If a file was hashed
+// that soon after a write, the next scan reads it again.
+//
+// The uncertainty has several causes. The kernel's clock ticks only every 4 to 10 ms,
+// network file systems use another machine's clock, and old file systems store whole
+// seconds.
 type racyWindows struct {
 	mu    sync.Mutex
 	byDev map[uint64]time.Duration

@@ -12,7 +12,7 @@ type Analysis struct {
 	JSONArchives bool // <logall_json>: write archives.json
 
 	StatsLevel        int           // <stats>: level of the "too many events" alert; 0 turns statistics off
-	MemorySize        int           // <memory_size>: events that frequency rules must have room for; 2048 or more
+	MemorySize        int           // <memory_size>: number of past events that frequency rules need room for; at least 2048
 	WhiteList         []string      // <white_list>: addresses and host patterns that active responses never block
 	RotateInterval    time.Duration // <rotate_interval>: time between log rotations; 0 means daily
 	MaxOutputSize     ByteSize      // <max_output_size>: rotate a log at this size; 0 means no limit
@@ -102,7 +102,7 @@ type AnalysisOptions struct {
 	StatsMinDiff     int
 	StatsPercentDiff int
 	FTSListSize      int
-	FTSMinSize       int // the option fts_min_size_for_str
+	FTSMinSize       int // fts_min_size_for_str: <fts> values with a longer common prefix count as alike
 	LogFirewall      bool
 	DecoderOrderSize int // maximum number of decoded fields in one event
 	LabelCacheAge    time.Duration

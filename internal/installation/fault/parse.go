@@ -102,8 +102,9 @@ func toCode(v any) (code Code, ok bool) {
 	return Code(n), err == nil
 }
 
-// fromFields builds an error from the members of `__object__`. ok is false if the code
-// is missing or invalid. Unknown keys are ignored, since newer peers may send more.
+// fromFields builds an error from the members of the JSON object `__object__`, keeping
+// at most ids of the error's IDs. ok is false if the code is missing or invalid.
+// Unknown keys are ignored, since newer peers may send more.
 func fromFields(class Class, fields map[string]any, ids int) (e *Error, ok bool) {
 	code, ok := toCode(fields["code"])
 	if !ok {

@@ -101,9 +101,10 @@ func ClearPIDs(dir string) (removed []int, err error) {
 	return removed, nil
 }
 
-// daemonsBut returns the daemons whose pid files for this pid may be removed. That is
-// all of otherDaemons, except one that is really running with this pid: after a reboot,
-// a Wazuh daemon can get the same pid as the crashed node had.
+// daemonsBut returns the daemons whose pid files may be removed after the node with
+// this pid has crashed. It returns otherDaemons, but leaves out a daemon that is really
+// running with this pid. That can happen after a reboot, when a Wazuh daemon gets the
+// pid that the node had.
 func daemonsBut(pid int) []string {
 	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)) // empty if there is no such process
 	return slices.DeleteFunc(slices.Clone(otherDaemons), func(daemon string) bool { return daemon+"\n" == string(name) })

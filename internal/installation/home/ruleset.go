@@ -13,9 +13,10 @@ import (
 // rulesetDirs returns the directories of the shipped decoders and rules.
 func rulesetDirs() []string { return []string{"ruleset/decoders", "ruleset/rules"} }
 
-// needsRuleset reports whether Init should add the shipped ruleset files. It should if
-// there is no ruleset, or only the part that an interrupted Init left. If an earlier
-// Init has finished, a partial ruleset is assumed to be the operator's choice.
+// needsRuleset reports whether Init should install the ruleset that Testudo ships. That
+// is the case if dir has no ruleset files, or has only shipped files that an
+// interrupted Init left behind. finished is true if an earlier Init completed; missing
+// files are then assumed to be the operator's choice.
 func needsRuleset(dir string, shipped []starterFile, finished bool) bool {
 	for _, part := range rulesetDirs() {
 		entries, _ := os.ReadDir(filepath.Join(dir, part)) // a missing directory counts as empty

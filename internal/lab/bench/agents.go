@@ -60,15 +60,15 @@ type AgentReport struct {
 // nodes.
 type ExchangeReport struct {
 	Workers   int    `json:"workers"`
-	Wall      Figure `json:"wall"`   // time until the receivers have all changes and have confirmed them
+	Wall      Figure `json:"wall"`   // time until the receiving nodes have confirmed all changes
 	Logged    Figure `json:"logged"` // duration of the exchange according to the workers' logs
 	MasterCPU Figure `json:"master_cpu"`
 	WorkerCPU Figure `json:"worker_cpu"` // CPU time of the busiest worker
 
-	// The First fields hold the peak memory from startup until the workers have sent
-	// all their agents to the master once. The other two hold the peak during the
-	// measured exchanges. That peak includes memory left over from the benchmark's
-	// UPDATE of all agents, which a real node never runs.
+	// FirstMasterPeak and FirstWorkerPeak are the peak memory from startup until the
+	// workers have sent all their agents to the master once. MasterPeak and WorkerPeak
+	// are the peak memory during the measured exchanges. These two include memory left
+	// over from the benchmark's SQL UPDATE of all agents, which a real node never runs.
 	FirstMasterPeak int64 `json:"first_master_peak_rss"`
 	FirstWorkerPeak int64 `json:"first_worker_peak_rss"`
 	MasterPeak      int64 `json:"master_peak_rss"`

@@ -28,10 +28,11 @@ type Checker struct {
 }
 
 // New returns the Checker of a node. Set foreignMerger if another program writes the
-// merged.mg files, which may then contain a broken agent.conf.
+// groups' merged.mg files. The Checker then checks those files too, because that
+// program may have merged a broken agent.conf into them.
 func New(cfg *config.Config, foreignMerger bool) *Checker {
 	c := &Checker{cfg: cfg, foreignMerger: foreignMerger, settings: service.RulesetSettings(&cfg.Analysis)}
-	if cfg.AnalysisEmbedded() { // otherwise cfg has no <ruleset>: leave conf zero, so Select loads it
+	if cfg.AnalysisEmbedded() { // otherwise cfg lacks <ruleset>, and a zero c.conf makes Select load it
 		c.conf = ruleset.NewFileStamp(cfg.ConfFile)
 	}
 	return c
@@ -75,7 +76,7 @@ func (c *Checker) Check(ctx context.Context, changes []*integrity.Change) {
 			change.Err = checkMerged(change.Content)
 		case c.kindOf(change.Path) == ruleset.List:
 			change.Err = checkList(change.Content)
-			if change.Err != nil { // only a broken list can affect whether the rules compile
+			if change.Err != nil { // a valid list can't keep the rules from compiling, so don't pass it on
 				ofRuleset = append(ofRuleset, change)
 			}
 		default:

@@ -57,7 +57,7 @@ func (c *Checker) checkSyntax(change *integrity.Change) error {
 		if !refused {
 			return nil
 		}
-		if ours.Line != problem.Line { // if the lines agree, keep the strict parser's shorter message
+		if ours.Line != problem.Line { // if both parsers blame the same line, keep ParseStrict's shorter message
 			problem = ours
 		}
 	}

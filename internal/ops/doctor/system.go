@@ -62,9 +62,10 @@ func (x *exam) limits(context.Context) {
 	}
 }
 
-// openFiles returns the running node's limit on open files, or else the limit that a
-// node started from this process would have. The result of says which of the two it is,
-// worded as the subject of a sentence.
+// openFiles returns the running node's limit on open files. If no node is running or
+// its limit can't be read, it returns the limit that a node started from this process
+// would have. The second result names the node for use in messages: "The node" or "A
+// node started from here".
 func (x *exam) openFiles() (limit uint64, of string) {
 	if pid := x.pid(); pid > 0 {
 		if text, err := os.ReadFile(fmt.Sprintf("/proc/%d/limits", pid)); err == nil {

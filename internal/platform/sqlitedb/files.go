@@ -49,8 +49,8 @@ func (f fileState) stat() fileState {
 
 func (f fileState) sameFile(g fileState) bool { return f.device == g.device && f.inode == g.inode }
 
-// fileSet describes the files that the connections have open. In rollback journal mode,
-// that is only the main file.
+// fileSet records the expected state of the files that the connections have open: the
+// main, -wal and -shm files. In rollback journal mode, only the main file is open.
 type fileSet struct {
 	states   [3]fileState
 	position logPosition
@@ -91,10 +91,12 @@ func (s *fileSet) hasLog() bool { return s.index != nil }
 // detectTampering compares the recorded states with the files on disk. found is false
 // if all files are intact.
 //
-// Other SQLite programs may legitimately write to the database. In WAL mode their
-// commits only append to the log, which isn't reported. Their checkpoints are reported
-// as tampering until the method advance has recorded them. In rollback journal mode
-// their commits change the main file, so only deletion and replacement are reported.
+// Other SQLite programs may legitimately write to the database:
+//   - In WAL mode, their commits only append to the log, which isn't reported. Their
+//     checkpoints change the main file, and are reported as tampering until
+//     [fileSet.advance] has recorded them.
+//   - In rollback journal mode, every commit changes the main file, so only deleted and
+//     replaced files are reported.
 func (s *fileSet) detectTampering() (changes [3]tampering, found bool) {
 	for i, was := range s.states {
 		if was.inode == 0 {
@@ -127,19 +129,20 @@ func (s *fileSet) afterWrite(logPages int) *fileSet {
 		return s
 	}
 	now := s.readPosition()
-	// Treat any change of the salt as a restart of the log. A restart normally
-	// increments it, but our write may have picked a random salt if it had to wait for
-	// another program's checkpoint.
+	// SQLite changes the write-ahead log's salt when it restarts the log from the
+	// beginning. Treat any change as a restart, not only the usual increment: our write
+	// may have picked a random salt if it had to wait for another program's checkpoint.
 	restarted := now.salt != s.position.salt
-	// Also assume a checkpoint if the log is full. That triggers one, and if it fails
-	// halfway it changes the main file without a trace in the -shm file.
+	// Also assume a checkpoint if the log has reached logPages, because SQLite then
+	// starts one. A checkpoint that fails halfway changes the main file but leaves no
+	// trace in the -shm file.
 	checkpointed := restarted || now.checkpointedSince(s.position) || int(now.frames) >= logPages
 	return s.advance(now, restarted, checkpointed)
 }
 
 // advance returns the file states to expect once the write-ahead log has reached a
-// later position. It takes over only those changes on disk that a log restart or a
-// checkpoint explains, so that detectTampering still reports any others.
+// later position. It accepts only those changes on disk that new commits, a log restart
+// or a checkpoint explain, so that detectTampering still reports any others.
 func (s *fileSet) advance(to logPosition, restarted, checkpointed bool) *fileSet {
 	if to.rewoundSince(s.position) {
 		return s

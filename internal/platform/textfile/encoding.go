@@ -50,10 +50,11 @@ func detect(data []byte) *wideEncoding {
 }
 
 // fits reports whether a sample without a byte-order mark appears to be in this
-// encoding. It requires that no code unit is zero and that at least an eighth of the
-// units are ASCII characters. It also rejects a sample in which a single-byte line feed
-// comes before the first two such units, which is the case for a UTF-8 file with UTF-16
-// appended.
+// encoding. It requires that:
+//   - no code unit is zero;
+//   - at least two units, and at least an eighth of all units, are ASCII characters;
+//   - no single-byte line feed comes before the second ASCII unit. This rules out a
+//     UTF-8 file to which UTF-16 text was appended.
 func (e *wideEncoding) fits(sample []byte) bool {
 	size := len(e.mark)
 	units, ascii := len(sample)/size, 0

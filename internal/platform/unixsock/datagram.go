@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// maxUnread is the maximum number of old sockets that are kept after a Renew because
-// their datagrams haven't been read yet.
+// maxUnread limits how many old sockets stay open after Renew has replaced them. An old
+// socket stays open until its datagrams have been read.
 const maxUnread = 8
 
 var errUnread = errors.New("too many replaced sockets still have unread datagrams")
@@ -96,8 +96,9 @@ func (d *Datagrams) next(done *net.UnixConn) *net.UnixConn {
 	return d.sockets[0]
 }
 
-// Each calls take with every datagram, truncated to limit bytes, until ctx ends. Then
-// it closes d. A datagram is valid only during the call.
+// Each calls the take callback for every datagram that arrives, truncated to limit
+// bytes. The callback must not keep the slice. When ctx ends, Each closes d and
+// returns.
 func (d *Datagrams) Each(ctx context.Context, limit int, take func([]byte)) error {
 	buffer := make([]byte, limit)
 	return d.Serve(ctx, func(socket *net.UnixConn) error {

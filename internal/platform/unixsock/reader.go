@@ -14,7 +14,7 @@ type reader struct {
 	src     io.Reader
 	framing Framing
 	limit   int // maximum size of a body
-	keep    int // maximum size of the buffer between messages
+	keep    int // a buffer larger than this is shrunk between messages
 
 	buf        []byte
 	start, end int // bounds of the unconsumed data in buf
@@ -47,8 +47,10 @@ func (r *reader) next(began func()) ([]byte, error) {
 	}
 }
 
-// take consumes a complete message from the buffer. If there is none, it returns nil
-// and the number of bytes needed, as far as that is known.
+// take removes the next complete message from the buffer and returns it. If the message
+// is incomplete, take returns nil, and size is the number of bytes that the buffer must
+// hold: the whole message's length, or the header's length while the header is
+// incomplete.
 func (r *reader) take() (message []byte, size int, err error) {
 	have := r.buf[r.start:r.end]
 	head := r.framing.Header
@@ -91,9 +93,9 @@ func (r *reader) fill(size int) error {
 	return io.EOF
 }
 
-// grow makes room after the buffered data, by moving the data to the front of the
-// buffer or into a new buffer of twice its length. It doesn't allocate more than the
-// current message needs, whose length is size.
+// grow makes room for more data. It moves the unconsumed data to the front of the
+// buffer, or into a new buffer twice as long as that data. size is the length of the
+// current message; grow doesn't allocate more than that message needs.
 func (r *reader) grow(size int) {
 	have := r.buf[r.start:r.end]
 	want := max(2*len(have), firstBuffer)

@@ -212,8 +212,8 @@ func (r *generator) line(n int) string {
 			b.WriteString(r.mostly(" ", "", "  ", "\t") + name + ":" + r.quoted(values...))
 		}
 	}
-	// Leave out longer version strings that lack a second dot: they make wazuh-authd
-	// read out of bounds.
+	// The version strings (V) avoid long values that lack a second dot, because those
+	// make wazuh-authd read out of bounds.
 	part("V", "", "v4.7.5", "v4.7.9", "4.7", "v4.8.0", "v5", "junk", "v 5.0", "v.5", "..5.1", "v4.7.5-rc1", "v4.10", "-1", long(".", 2048), long(".", 2049))
 	part("G", "", "default", "a,b,a", "a,,b", ",", ",,", "a,", "a b", "a,b c", "a@b", "x.y", "nope", "a/b", "a,b?", "é",
 		long("a,", 200)+"a", long("a,b,", 40)+"web", long("g", 256), long("g", 256)+",a", "a,"+long("g", 256), long("no,", 4000)+"no")

@@ -27,8 +27,8 @@ const (
 	worker = "worker"
 )
 
-// node returns the value for [explanation]'s "who" field that matches all nodes of this
-// implementation.
+// node returns "our " or "their ". As the "who" field of an [explanation], this selects
+// all nodes of the implementation.
 func (m impl) node() string { return string(m) + " " }
 
 // node is one node of a cluster: its installation directory, and its process while it
@@ -51,7 +51,7 @@ type node struct {
 	database *database // nil unless the test runs a separate database server
 
 	sentMu sync.Mutex
-	sent   []string // messages for agents; see listenToAgents
+	sent   []string // messages that the node has sent to agents; see listenToAgents
 }
 
 // process is one run of a node.
@@ -109,7 +109,8 @@ func (n *node) command() *exec.Cmd {
 	return cmd
 }
 
-// environment returns the environment variables for the reference programs.
+// environment returns the environment variables for running Wazuh's programs on this
+// node (docs/protocol/interop.md).
 func (n *node) environment() []string {
 	env := append(os.Environ(), "REFERENCE_DAEMONS=fake")
 	if n.isServed() || n.isInstalled() {
