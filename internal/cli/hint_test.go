@@ -64,7 +64,7 @@ func TestMessagesNameRealCommands(t *testing.T) {
 	verbs, count := model(), 0
 	eachString(t, func(file, text string) {
 		if file == "../cli/completion.go" || file == "../installation/config/reference.go" || strings.HasPrefix(text, "<!--") {
-			return // these strings go into files, not messages
+			return // skip text that is written to generated files rather than shown in messages
 		}
 		for _, m := range mention.FindAllStringSubmatch(text, -1) {
 			count++

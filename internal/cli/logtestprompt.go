@@ -60,7 +60,8 @@ func newLineEditor(keys io.Reader, screen io.Writer) *term.Terminal {
 		io.Reader
 		io.Writer
 	}{keys, screen}, "log> ")
-	// Logs have tabs, which the editor would drop.
+	// The line editor drops tab characters by default, but log lines may contain them.
+	// Use the completion callback to insert them.
 	editor.AutoCompleteCallback = func(line string, at int, key rune) (string, int, bool) {
 		if key != '\t' {
 			return "", 0, false

@@ -18,7 +18,7 @@ func endTrial(dir string) (warnings []config.Problem, err error) {
 	}
 	lock, err := home.Reserve(dir)
 	if _, inUse := errors.AsType[*home.InUseError](err); inUse {
-		return nil, nil // the caller reports this when it fails to lock dir itself
+		return nil, nil // a node is running; the caller reports that when it tries to lock dir
 	} else if err != nil {
 		return nil, err
 	}

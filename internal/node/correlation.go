@@ -19,7 +19,7 @@ func (n *Node) masterSightings() []member.Exchange {
 		return nil
 	}
 	return []member.Exchange{sightings.NewMaster(func(records [][]byte, skew time.Duration) error {
-		return n.analysis.service.CountSightings(records, skew) // the service doesn't exist yet, so look it up on each call
+		return n.analysis.service.CountSightings(records, skew) // the analysis service is created later, so look it up on each call
 	})}
 }
 

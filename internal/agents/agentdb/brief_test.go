@@ -80,7 +80,7 @@ func TestBrief_CarriesVolatileColumns(t *testing.T) {
 	ctx := t.Context()
 	must(t, worker.write(ctx, false, func(t *tx) error { return t.setKeepalive(1, 1800000000, true) }))
 	must(t, worker.UpdateConnectionStatus(ctx, 2, "disconnected", syncReq, 3))
-	reportData(t, worker, 3, "w1", "Ubuntu") // a new OS name needs a full row
+	reportData(t, worker, 3, "w1", "Ubuntu") // the OS name changes, so agent 3 must be sent in full
 	sent, refused := sendBrief(t, worker, master)
 	if sent != "[001 002]" || len(refused) > 0 {
 		t.Error(sent, refused)
@@ -194,9 +194,10 @@ func FuzzReadBrief(f *testing.F) {
 	})
 }
 
-// An agent without a node name has the same fingerprint on every worker. The
-// fingerprint then can't reveal outdated data, so the master must compare the
-// keep-alive times.
+// The fingerprint in a brief report is a hash of the agent's rarely changing columns.
+// Without a node name it is the same on every worker, so it can't show that a report
+// comes from a worker that the agent has left. The master must then compare the
+// keep-alive times to detect an outdated report.
 func TestBrief_WithoutNode(t *testing.T) {
 	const row = "SELECT last_keepalive, connection_status FROM agent WHERE id = 1"
 	for before, want := range map[int64]string{

@@ -48,9 +48,9 @@ type flushTimer struct {
 	failing logging.Recurring
 }
 
-// arm starts the timer if there is unflushed data, unless it is running already.
-// Without unflushed data it stops the timer. more tells whether the current flush has
-// batches left.
+// arm starts the timer if there is unflushed data and the timer isn't running yet. It
+// stops the timer if there is no unflushed data. The argument "more" is true if a flush
+// is in progress and has batches left to write.
 func (l *flushTimer) arm(unflushed, more bool) {
 	switch {
 	case !unflushed:
@@ -207,9 +207,10 @@ func (n *readGuard) mayRead(table, column string) bool {
 	return n.flushed
 }
 
-// flushDirectly brings all rows up to date through the connection c, and empties the
-// keep-alive journal table. It doesn't update the state in memory: unless the store is
-// closing, the caller must reload s.roster and clear s.journal.
+// flushDirectly writes all unflushed keep-alives and sync_status values to the agents'
+// rows, using the connection c, and empties the keep-alive journal table. It doesn't
+// update the state in memory. Unless the store is closing, the caller must then reload
+// the agents' records (s.roster) and clear s.journal.
 func (s *Store) flushDirectly(c *sqlitedb.Conn) error {
 	for _, id := range s.journal.allBehind() {
 		if r, ok := s.roster.get(id); ok {

@@ -65,7 +65,7 @@ func TestSyncStatus_ReadersSeeCurrentValue(t *testing.T) {
 
 func TestSyncStatus_FlushedByNextWrite(t *testing.T) {
 	s := startConfirmed(t)
-	must(t, s.UpdateKeepalive(t.Context(), 2, "active", syncReq)) // the row still has syncreq
+	must(t, s.UpdateKeepalive(t.Context(), 2, "active", syncReq)) // sets "syncreq", which the unflushed row still contains
 	if r, _ := s.roster.get(2); !r.syncreq || r.syncDirty || rowSyncStatus(t, s, 2) != syncReq {
 		t.Error(r)
 	}
@@ -152,7 +152,7 @@ func TestSQL_SeesJournalledKeepalives(t *testing.T) {
 		{"SELECT * FROM labels", `[]`, false},
 		{"SELECT id, 'last_keepalive' AS x FROM agent WHERE id = 2", `[{"id":2,"x":"last_keepalive"}]`, false},
 	} {
-		for _, at := range []int64{first - 1, first} { // the second keep-alive goes to the journal
+		for _, at := range []int64{first - 1, first} { // report twice: the second keep-alive goes to the journal table
 			must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", at, agent.Active)))
 		}
 		s.journal.pausedUntil.Store(0)

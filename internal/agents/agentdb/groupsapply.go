@@ -138,7 +138,7 @@ func (t *tx) assign(part []assignment) (failed, err error) {
 		case a.list.bad != "":
 			g.fail(a.id, a.list.bad)
 		default:
-			a.list.resolved = false // an earlier transaction may have resolved it
+			a.list.resolved = false // group ids looked up in an earlier transaction may be stale
 			good = append(good, a)
 			ids = append(ids, a.id)
 		}
@@ -228,15 +228,16 @@ func (g *groupWriter) resolve(l *groupList) error {
 	return nil
 }
 
-// reassign replaces an agent's memberships with those of l, writing only the
-// difference.
+// reassign changes an agent's group memberships from old to those in l. It writes only
+// the rows that differ.
 func (g *groupWriter) reassign(id agent.ID, old []relation, l *groupList) error {
 	for _, r := range old {
 		if slices.Contains(l.relations, r) {
 			continue
 		}
-		// If a new group gets this group's priority, change the row with one UPDATE
-		// instead of a DELETE and an INSERT.
+		// If a group that the agent is joining takes this group's position (priority)
+		// in the agent's list, change the row with one UPDATE instead of a DELETE and
+		// an INSERT.
 		i := slices.IndexFunc(l.relations, func(n relation) bool { return n.priority == r.priority })
 		var err error
 		if i >= 0 && !slices.ContainsFunc(old, func(o relation) bool { return o.group == l.relations[i].group }) {
@@ -253,7 +254,7 @@ func (g *groupWriter) reassign(id agent.ID, old []relation, l *groupList) error 
 			return o == r || o.priority == r.priority &&
 				!slices.ContainsFunc(old, func(o relation) bool { return o.group == r.group })
 		}) {
-			continue // the row exists, or the loop above has written it
+			continue // the row is unchanged, or the loop above has already updated it
 		}
 		if err := g.t.insertRelation(id, r); err != nil {
 			return err
@@ -262,7 +263,8 @@ func (g *groupWriter) reassign(id agent.ID, old []relation, l *groupList) error 
 	return g.t.writeGroupText(id, l.text, g.sync)
 }
 
-// changeRelation replaces the group that an agent has at r's priority.
+// changeRelation puts r.group at position r.priority in an agent's group list,
+// replacing the group that was there.
 func (t *tx) changeRelation(id agent.ID, r relation) error {
 	return t.execInts("UPDATE belongs SET id_group = ?2 WHERE id_agent = ?1 AND priority = ?3", int64(id), r.group, r.priority)
 }

@@ -48,7 +48,7 @@ const journalTable = "CREATE TABLE IF NOT EXISTS t_keepalive" +
 // changes it. Other goroutines may use the atomic fields, and may read the agents map
 // while holding mu.
 type journal struct {
-	lastNumber int64 // number of the last entry
+	lastNumber int64 // sequence number of the newest journal entry
 	idCount    int   // total number of agent ids in all entries, counting repeats
 
 	// State of the current flush. queue holds the agents still to be flushed. Once it
@@ -62,24 +62,24 @@ type journal struct {
 	agents      map[agent.ID]journalState
 	behind      atomic.Int64 // number of agent rows older than their journal entry
 	inUse       atomic.Bool  // true if the agents map is not empty
-	pausedUntil atomic.Int64 // end of the pause (see accepts), in seconds since 1970
+	pausedUntil atomic.Int64 // keep-alives bypass the journal until this Unix time (seconds)
 }
 
 // journalState describes an agent that has entries in the journal.
 type journalState struct {
-	last   int64 // number of the agent's last entry
-	behind bool  // the row is older than that entry
+	last   int64 // sequence number of the agent's newest journal entry
+	behind bool  // that entry hasn't been copied to the agent's row yet
 }
 
 // journalChanges collects a transaction's changes to the journal until the commit.
 type journalChanges struct {
-	deferred map[agent.ID]struct{} // agents whose keep-alive goes to the journal only
+	deferred map[agent.ID]struct{} // agents whose keep-alive is written to the journal, not to their row
 	flushed  map[agent.ID]struct{} // agents whose rows were brought up to date
 	entered  []agent.ID
-	behind   []bool // behind[i] is true if the row of entered[i] is out of date
+	behind   []bool // behind[i] is true if the row of agent entered[i] is out of date
 	number   int64
 	popped   int  // number of agents taken from journal.queue
-	cut      bool // the entries up to journal.cutNumber were deleted
+	cut      bool // the transaction deleted the entries up to journal.cutNumber
 }
 
 func newJournal() *journal { return &journal{agents: make(map[agent.ID]journalState)} }
@@ -98,7 +98,7 @@ func (n *journalChanges) reset(number int64) {
 // neither paused nor full.
 func (j *journal) accepts(now int64) bool {
 	left := j.pausedUntil.Load() - now
-	paused := left > 0 && left <= journalPauseSeconds // a longer pause means that the clock was set back
+	paused := left > 0 && left <= journalPauseSeconds // more time left than a whole pause: the clock was set back
 	return !paused && j.idCount < maxJournalIDs
 }
 

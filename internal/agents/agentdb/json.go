@@ -22,7 +22,7 @@ func appendColumn(dst []byte, s *sqlitedb.Stmt, col int) []byte {
 		if f := s.ColumnFloat(col); f != 0 {
 			return jsontext.AppendFloat(dst, f)
 		}
-		return append(dst, '0') // also for -0
+		return append(dst, '0') // write negative zero as 0 too
 	default:
 		return appendColumnText(dst, s, col)
 	}

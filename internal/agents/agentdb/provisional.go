@@ -20,8 +20,9 @@ const provisionalTTL = 24 * time.Hour
 // uses it.
 type provisionalAgents map[agent.ID]int64
 
-// isProvisional reports whether an agent is provisional (see provisionalAgents), taking
-// this transaction's changes into account.
+// isProvisional reports whether an agent was added from client.keys and enrolment
+// hasn't inserted it yet (see provisionalAgents). It includes this transaction's
+// changes.
 func (t *tx) isProvisional(id agent.ID) bool {
 	_, exists := t.get(id)
 	if provisional, changed := t.provisional[id]; changed {
@@ -49,7 +50,8 @@ func (t *tx) setProvisional(id agent.ID, provisional bool) error {
 	return nil
 }
 
-// publishProvisional applies a committed transaction's changes to s.provisional.
+// publishProvisional updates the in-memory set of provisional agents, s.provisional,
+// with the changes of a committed transaction.
 func (s *Store) publishProvisional(t *tx) {
 	for id, provisional := range t.provisional {
 		if provisional {
@@ -60,8 +62,9 @@ func (s *Store) publishProvisional(t *tx) {
 	}
 }
 
-// loadProvisional creates the table t_foreseen if it is missing, deletes its expired
-// and orphaned rows, and loads the rest. Only a master has the table, because only a
+// loadProvisional loads the provisional agents (see provisionalAgents) from the table
+// t_foreseen, which it creates if necessary. It first deletes the rows that have
+// expired or whose agent doesn't exist. Only a master has the table, because only a
 // master enrols agents.
 func (s *Store) loadProvisional(c *sqlitedb.Conn) error {
 	clear(s.provisional)
@@ -85,8 +88,9 @@ func (s *Store) loadProvisional(c *sqlitedb.Conn) error {
 	return nil
 }
 
-// enrolProvisional overwrites a provisional agent's row with the values from its
-// enrolment. Data that the agent has reported in the meantime is kept.
+// enrolProvisional completes the enrolment of an agent that was already added from
+// client.keys (a provisional agent). It overwrites the agent's row with the values in
+// a, but keeps the data that the agent has reported in the meantime.
 func (t *tx) enrolProvisional(a NewAgent) error {
 	err := t.exec("UPDATE agent SET name = ?1, ip = coalesce(?2, ip), register_ip = ?3, internal_key = ?4, date_add = ?5,"+
 		" `group` = coalesce(?6, `group`) WHERE id = ?7",

@@ -158,9 +158,11 @@ func endsTransaction(statement string) bool {
 }
 
 // setsOnlyStates reports whether a statement is an UPDATE that only assigns simple
-// values to agents' status and time columns. Other programs use such updates to mark
-// agents for sending to the master. The fingerprints in the in-memory records don't
-// cover these columns, so they stay valid. In doubt it returns false.
+// values to agents' status and time columns. If in doubt, it returns false.
+//
+// Other programs use such updates to mark agents for sending to the master. The cached
+// hash of each agent's data (record.fingerprint) doesn't cover these columns, so it
+// stays valid after such an update.
 func setsOnlyStates(statement string) bool {
 	rest, ok := strings.CutPrefix(statement, "UPDATE agent SET ")
 	if !ok {

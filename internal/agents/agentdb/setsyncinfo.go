@@ -37,8 +37,8 @@ func (s *Store) SetSyncInfo(ctx context.Context, array []byte) error {
 	})
 }
 
-// UnknownAgentError is returned by SetSyncInfo if a report has labels for an agent that
-// doesn't exist. The other agents were stored.
+// UnknownAgentError is returned by SetSyncInfo if a worker's report contains labels for
+// an agent that doesn't exist. The other agents in the report have still been stored.
 type UnknownAgentError struct{ error }
 
 // Unwrap returns the QueryError.
@@ -78,22 +78,23 @@ func (s *Store) setReport(ctx context.Context, array []byte, admit admission) er
 // reportBatch is how many rows of a report are written in one operation.
 const reportBatch = 128
 
-// borrowRows returns an empty slice with a capacity of reportBatch from a pool. The
-// pool halves the bytes allocated in BenchmarkSetSyncInfo.
+// borrowRows takes an empty slice with a capacity of reportBatch from a pool; release
+// puts it back. Pooling halves the bytes allocated in BenchmarkSetSyncInfo.
 func (s *Store) borrowRows() (rows []infoRow, release func()) {
 	p, _ := s.rowPool.Get().(*[]infoRow)
 	if p == nil {
 		p = new(make([]infoRow, 0, reportBatch))
 	}
 	return *p, func() {
-		clear((*p)[:reportBatch]) // or their strings would keep the whole report in memory
+		clear((*p)[:reportBatch]) // the rows' strings point into the report and would keep it in memory
 		s.rowPool.Put(p)
 	}
 }
 
-// setInfo applies rows in order and stops at the first error. The exception is an error
-// for an unknown agent's labels, because a worker may still have agents that this node
-// has removed. The first such error is stored in *unknown.
+// setInfo stores the reported rows in order and stops at the first error. However, it
+// continues if a row fails because it has labels for an unknown agent: a worker may
+// still report agents that this node has removed. The first error of that kind is
+// stored in *unknown.
 func (t *tx) setInfo(rows []infoRow, admit admission, unknown *error) error {
 	for i := range rows {
 		r := &rows[i]
@@ -179,8 +180,8 @@ func isConnected(s agent.Status) bool { return s == agent.Active || s == agent.P
 const volatileQuery = "UPDATE agent SET last_keepalive = ?1, connection_status = ?2, disconnection_time = ?3," +
 	" status_code = ?4, sync_status = 'synced' WHERE id = ?5"
 
-// writeVolatile writes only the columns in volatileQuery. It is for a row whose other
-// columns haven't changed.
+// writeVolatile writes only an agent's frequently changing columns, which are listed in
+// volatileQuery. Use it if the other columns haven't changed.
 func (t *tx) writeVolatile(id agent.ID, r *infoRow) error {
 	st, err := t.c.Prepare(volatileQuery)
 	if err != nil {
@@ -219,8 +220,9 @@ func (r *infoRow) differs(col int, ours *record) bool {
 	}
 }
 
-// fullRowQuery returns the UPDATE for a full row. The argument is a bit mask: if bit i
-// is set, the statement also writes the column costlyColumns()[i].
+// fullRowQuery returns the UPDATE statement for writeFullRow. The argument is a bit
+// mask that selects the optional columns: if bit i is set, the statement also writes
+// costlyColumns()[i].
 func fullRowQuery(which int) string {
 	query := fullRowColumns
 	for i, assignment := range [...]string{", name = ?1", ", ip = ?2", ", connection_status = ?19"} {
@@ -231,7 +233,8 @@ func fullRowQuery(which int) string {
 	return query + " WHERE id = ?22"
 }
 
-// writeFullRow writes all columns of a reported row, except unchanged costly ones.
+// writeFullRow writes all columns of a row that a worker reported. It skips the columns
+// that are slow to write (costlyColumns) if they haven't changed.
 func (t *tx) writeFullRow(ours *record, r *infoRow) error {
 	which, same := 0, [allColumns]bool{}
 	for i, col := range costlyColumns() {

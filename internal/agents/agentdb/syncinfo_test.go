@@ -191,7 +191,8 @@ func TestPendingInfo_ReloadVoidsConfirm(t *testing.T) {
 	}
 }
 
-// A range scan and a query per agent produce the same chunks.
+// There are two ways to read the agents that must be sent to the master: one range
+// scan, or one query per agent. Both must produce the same JSON chunks.
 func TestPendingInfo_ScanAndLookUp(t *testing.T) {
 	s := start(t)
 	insert(t, s, 300)

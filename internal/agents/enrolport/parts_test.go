@@ -27,7 +27,7 @@ type clientCertificate struct {
 	name       string
 	template   *x509.Certificate // nil to send no certificate
 	untrusted  bool              // signed by a CA that the server doesn't trust
-	ok, strict bool              // whether the agent gets a key without VerifyHost, and with it
+	ok, strict bool              // the agent gets a key if VerifyHost is off (ok) or on (strict)
 }
 
 func clientCertificates() []clientCertificate {

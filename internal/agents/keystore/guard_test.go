@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// A Guard excludes other writers and reports whether a Store is open.
+// The Guard that Lock returns keeps other writers away from client.keys. Guard.Open
+// tells whether a Store has the file open.
 func TestLock_BesideAStore(t *testing.T) {
 	dir := t.TempDir()
 	for _, below := range []string{"etc", "queue/db", "var/run"} {

@@ -273,7 +273,7 @@ func TestListener_TalksToAgents(t *testing.T) {
 					c := n.dial(network, line(threeKeys, number))
 					c.cipher = cipher
 					if number == 3 {
-						c.id = "" // identified by its address
+						c.id = "" // send no id: the listener identifies this agent by its IP address
 					}
 					c.startUp()
 					if got := next(t, n.controls); !strings.HasSuffix(got, ` agent startup {"version":"v4.7.5"}`) {

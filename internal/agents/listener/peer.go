@@ -51,7 +51,7 @@ func (l *Listener) IsCurrent(p Peer) bool {
 	}
 	a := l.keys.byID([]byte(p.ID))
 	if a == nil {
-		return false // removed since the first lookup
+		return false // the agent's key was removed after the call to l.Peer above
 	}
 	k := a.link.Load()
 	return k == nil || k.conn == nil || !k.conn.throttled.Load() || !k.conn.isClosedByPeer()

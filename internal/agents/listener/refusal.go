@@ -15,7 +15,7 @@ type refusal struct {
 	reason Reason
 	level  slog.Level
 	text   string // the log line
-	query  string // argument for Config.UnknownKey; "" if it isn't to be called
+	query  string // "id:…" or "ip:…" to pass to Config.UnknownKey; "" to skip the call
 	// undecrypted is set if decryption failed. Over TCP, a second log line then names
 	// the connection.
 	undecrypted bool
@@ -36,7 +36,7 @@ const (
 	UnknownAgent               // the id or address isn't in client.keys
 	WrongAddress               // the agent isn't allowed to connect from this address
 	WrongKey                   // the message was encrypted with a different key
-	Repeated                   // the counter isn't new (Config.VerifyCounters only)
+	Repeated                   // replayed message; detected only if Config.VerifyCounters is set
 	InUse                      // another connection is using the agent's key
 	reasons
 )

@@ -174,7 +174,7 @@ type Outcome int
 const (
 	Added  Outcome = iota
 	Kept           // the agent already has this key
-	Failed         // the error passed with this outcome gives the reason
+	Failed         // the agent wasn't added; Import reports the reason as an error
 )
 
 // Import registers agents with their existing ids and keys. Afterwards it calls report

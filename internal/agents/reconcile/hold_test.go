@@ -16,7 +16,7 @@ import (
 func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
-		mends  func(w *fixture) // runs after the first warning
+		mends  func(w *fixture) // tries to fix the problem after the first warning
 		worst  status.Severity
 		logged []string
 	}{

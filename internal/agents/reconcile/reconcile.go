@@ -49,8 +49,9 @@ const (
 	Grace = time.Minute
 	// debounce is the delay between a change notification and the comparison.
 	debounce = 50 * time.Millisecond
-	// maxCooldown limits the pause after a slow comparison, during which change
-	// notifications don't start another one.
+	// maxCooldown is the longest pause after a comparison. The pause grows with the
+	// time that the comparison took. Change notifications don't start a new comparison
+	// until the pause is over.
 	maxCooldown = 5 * time.Second
 	// retryDelay is the time until the next attempt after a failure.
 	retryDelay = 5 * time.Second
@@ -95,7 +96,7 @@ type Reconciler struct {
 	mu         sync.Mutex  // held during a comparison
 	selfDone   bool        // agent 0 is up to date
 	started    bool        // agents have been compared at least once
-	file       keysFile    // client.keys at the last comparison
+	file       keysFile    // metadata of client.keys at the last comparison
 	lastMatch  fingerprint // checksum of the agents when client.keys and the database last agreed
 	badBefore  int         // number of malformed lines when client.keys and the database last agreed
 	missing    mismatches  // agents in client.keys but not in the database
@@ -137,7 +138,7 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	defer timer.Stop()
 	full := time.Now() // time of the next full comparison
 	due := full
-	var rest time.Time // notifications wait until then, so comparing takes about 10% of the time
+	var rest time.Time // end of the cooldown, which limits comparisons to about 10% of the time
 	for {
 		select {
 		case <-ctx.Done():
@@ -166,9 +167,9 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	}
 }
 
-// next runs one comparison and returns the time at which the next full one is due. The
-// argument "full" is the due time so far. If it hasn't been reached, only the files
-// that have changed are compared.
+// next runs one comparison and returns the time at which the next full comparison is
+// due. The argument "full" is the time for which it is currently scheduled. If that
+// time is still in the future, next compares only the files that have changed.
 func (r *Reconciler) next(ctx context.Context, full time.Time) time.Time {
 	hinted := time.Now().Before(full)
 	result, err := r.round(ctx, hinted)
@@ -194,7 +195,7 @@ func (r *Reconciler) logRound(ctx context.Context, hinted bool, result Result, e
 	case ctx.Err() != nil:
 	case err != nil:
 		r.failing.Fail(r.log, slog.LevelError, "Can't update the agent database from client.keys and the group directories; retrying.", slog.Any("error", err))
-	case !hinted: // only a full comparison proves recovery
+	case !hinted: // a partial comparison may have skipped the part that failed
 		r.failing.Recovered(r.log, "Updating the agent database works again.")
 	}
 }
@@ -214,7 +215,7 @@ func (r *Reconciler) Ready() bool {
 		return true
 	}
 	if !r.mu.TryLock() {
-		return false // a comparison is under way
+		return false // a comparison is running and holds the lock; don't wait for it
 	}
 	defer r.mu.Unlock()
 	if r.started && r.groupsDone && !r.directoriesChanged() {
@@ -228,9 +229,11 @@ func (r *Reconciler) Ready() bool {
 // error joins the failures.
 func (r *Reconciler) Round(ctx context.Context) (Result, error) { return r.round(ctx, false) }
 
-// round runs one comparison. hinted means that a change notification triggered it, and
-// makes it skip the groups or agents if their files haven't changed. That saves time,
-// because a notification can be about any file that the cluster synchronises, and
+// round compares the database with the files once and updates it.
+//
+// hinted is true if a change notification triggered the comparison. round then skips
+// the groups if their directories are unchanged, and the agents if client.keys is
+// unchanged. This saves time: a notification can be about any synchronised file, and
 // reading all agents is slow.
 func (r *Reconciler) round(ctx context.Context, hinted bool) (Result, error) {
 	r.mu.Lock()

@@ -13,8 +13,8 @@ import (
 	"testudo/internal/agents/keystore"
 )
 
-// The connection breaks after the master has added the agent. The worker's retry gets a
-// key.
+// The connection breaks after the master has added the agent, so its answer is lost.
+// The worker repeats the request and gets a valid key for the agent.
 func TestWorker_AnswerLost(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		cut := true
@@ -208,7 +208,7 @@ func TestWorker_Learns(t *testing.T) {
 	var learnt []keystore.Entry
 	worker := NewWorker(WorkerConfig{Ask: w.ask, Learn: func(e keystore.Entry) error {
 		learnt = append(learnt, e)
-		return errors.New("disk full") // must not fail the registration
+		return errors.New("disk full") // the registration must succeed despite this error
 	}})
 	reg, err := worker.Register(t.Context(), request(t, line("web-01", "IP:'10.0.0.0/255.0.0.0'")), "")
 	if err != nil {

@@ -230,7 +230,7 @@ func TestLoadErrors(t *testing.T) {
 			loader := NewLoader(Options{})
 			loaded := loader.Read(r.File, []byte(r.Text)) && loader.Set() != nil
 			var messages []string
-			refused := false // rejected by logtest sessions, although a node would start
+			refused := false // true if logtest rejects the file, even if a node would accept it
 			for _, p := range loader.Problems() {
 				if p.OwnText {
 					continue

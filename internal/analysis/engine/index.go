@@ -13,11 +13,12 @@ import (
 // minIndexed is the minimum number of children for which a node gets an index.
 const minIndexed = 6
 
-// node is one occurrence of a rule in the tree.
+// node is one position of a rule in the rule tree. A rule with several parents has
+// several nodes.
 type node struct {
 	rule     *rule.Rule
 	children []*node
-	index    *index // nil: all children are tried
+	index    *index // selects the children to try; if nil, all of them are tried
 }
 
 // index finds the children of a node that an event could match, so that the others
@@ -26,7 +27,7 @@ type node struct {
 type index struct {
 	always   bitmap // children without keys, which are always tried
 	decoders map[string]positions
-	subjects []subjectIndex // sorted by subject, which puts dynamic fields last
+	subjects []subjectIndex // one per event field, sorted by rule.Subject (dynamic fields last)
 }
 
 // subjectIndex is the part of an index for the keys on one field of the event.

@@ -73,8 +73,8 @@ func chooseKeys(siblings []*rule.Node) [][]key {
 	return chosen
 }
 
-// possibleKeys returns one set of keys for each condition that the rule could be
-// indexed by.
+// possibleKeys returns the alternative ways to index a rule: one set of index keys for
+// each of its suitable conditions.
 func possibleKeys(r *rule.Rule) (choices [][]key) {
 	for i := range r.Conditions {
 		switch c := &r.Conditions[i]; c.Test {
@@ -83,7 +83,7 @@ func possibleKeys(r *rule.Rule) (choices [][]key) {
 		case rule.Fits, rule.Equals, rule.InNetworks, rule.InList:
 			choices = append(choices, keysOf(c))
 		case rule.Diff, rule.FirstSeen:
-			return choices // these tests have side effects, so don't index by later conditions
+			return choices // has side effects, so it must run even if a later condition fails
 		}
 	}
 	return choices

@@ -2,7 +2,7 @@ package event
 
 // Decoder holds the properties of a decoder that rules and alerts need.
 type Decoder struct {
-	Name       string // as shown in alerts: a child has its parent's name unless it sets use_own_name
+	Name       string // name in alerts; a child decoder uses its parent's unless it sets use_own_name
 	Parent     string // "" for top-level decoders
 	Type       string // selects the category of rules: "syslog", "firewall", "web-log" ...
 	FTSComment string
@@ -22,28 +22,28 @@ type FTS struct {
 type Rule struct {
 	ID          int
 	Level       int
-	Description string  // before $(field) is substituted
+	Description string  // text of <description>, with $(field) placeholders not yet expanded
 	Groups      string  // comma-separated, as in "syslog,sshd,"
 	CVE, Info   *string // texts of the <cve> and <info> elements; nil without them
 	Mitre       []Technique
 
-	Context   bool // a frequency rule (it has if_matched_*); alerts show Frequency
+	Context   bool // true for a frequency rule (if_matched_*), whose alerts include Frequency
 	Frequency int  // the "frequency" attribute; 2 if not given
 	Timeframe int  // the "timeframe" attribute, in seconds
 
-	Mail      bool // alert_by_email
-	NoMail    bool // no_email_alert
-	AlwaysLog bool // log_alert
-	NoLog     bool // no_log
-	NoAR      bool // no_ar
-	NoFullLog bool // no_full_log
-	NoCounter bool // no_counter
+	Mail      bool // option alert_by_email: mark alerts for email at any level
+	NoMail    bool // option no_email_alert: never mark alerts for email
+	AlwaysLog bool // option log_alert: write alerts even below log_alert_level
+	NoLog     bool // option no_log: never write an alert
+	NoAR      bool // option no_ar (no active response); parsed, but not used
+	NoFullLog bool // option no_full_log: leave full_log out of alerts
+	NoCounter bool // option no_counter: leave firedtimes out of alerts
 }
 
 // Technique is one <mitre> entry of a rule: <id>, or <tacticID> with <techniqueID>.
 type Technique struct {
 	ID     string
-	Tactic string // "" for entries made of <id>
+	Tactic string // text of <tacticID>; "" if the entry is an <id>
 }
 
 // Verdict is the result of applying the rules to an event.
@@ -52,11 +52,11 @@ type Verdict struct {
 
 	Rule        *Rule  // nil if no rule fired
 	Description string // the rule's description with $(field) expanded
-	Fired       int    // hits of the rule in the current hour, including this one; 0 for forwarded alerts
-	Ignored     bool   // test sessions only: the "ignore" attribute suppresses the alert
-	IsParent    bool   // "ignore" suppressed the rule that matched, so Rule is its parent
+	Fired       int    // times the rule has fired this hour, including now; 0 for forwarded alerts
+	Ignored     bool   // the rule's "ignore" attribute suppresses the alert; set only in logtest
+	IsParent    bool   // Rule is the parent of the matching rule, which "ignore" suppressed
 
 	Earlier     []string // lines of previous_output: the logs that a frequency rule counted, or check_diff's previous log
-	HasPrevious bool     // check_diff found a different previous log
-	Previous    string   // that previous log
+	HasPrevious bool     // the rule has <check_diff>, and the log differs from the previous one
+	Previous    string   // the previous log, if HasPrevious is set
 }

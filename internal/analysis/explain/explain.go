@@ -14,13 +14,13 @@ import (
 
 // Question selects the optional parts of a Report.
 type Question struct {
-	Steps bool `json:"steps,omitempty"` // the decoders and rules that were tried
-	Rule  *int `json:"rule,omitempty"`  // why this rule fired or didn't
+	Steps bool `json:"steps,omitempty"` // list the decoders and rules that were tried
+	Rule  *int `json:"rule,omitempty"`  // id of a rule: explain why it fired or didn't
 }
 
 // Report explains the verdict on one event.
 type Report struct {
-	Alert       bool   `json:"alert"` // a node would alert; unlike Wazuh's logtest, honours no_log and log_alert
+	Alert       bool   `json:"alert"` // a node would write an alert; unlike Wazuh's logtest, this considers no_log and log_alert
 	AlertReason string `json:"alert_reason"`
 
 	Reason      string        `json:"reason,omitempty"` // why this rule fired, or why none did
@@ -52,11 +52,11 @@ func (p Place) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) }
 // Explainer explains the events of one test session.
 type Explainer struct {
 	Worker   *engine.Worker
-	Tree     *rule.Tree         // the worker's rules
-	Problems []*ruleset.Problem // warnings from loading them
+	Tree     *rule.Tree         // the rules that Worker applies
+	Problems []*ruleset.Problem // warnings from loading the ruleset
 
 	IsAlert      func(*event.Rule) bool
-	LogLevel     int  // log_alert_level
+	LogLevel     int  // minimum rule level for writing an alert (log_alert_level)
 	DropFirewall bool // engine.Options.DropFirewall of the node; test sessions ignore it
 }
 
@@ -69,7 +69,8 @@ type inquiry struct {
 	size   int // JSON size of the report's steps, in bytes
 }
 
-// Process analyses an event as the worker's Process does, and answers the question.
+// Process analyses an event like engine.Worker.Process. It also returns a report with
+// the explanations that q asks for.
 func (x *Explainer) Process(e *event.Event, q Question) (v event.Verdict, report *Report) {
 	t := &inquiry{Explainer: x, event: e}
 	if q == (Question{}) {

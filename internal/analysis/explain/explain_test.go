@@ -31,7 +31,8 @@ func ruleXML(id, level int, attributes, elements string) string {
 	return fmt.Sprintf("<rule id=\"%d\" level=\"%d\" %s>%s<description>d</description></rule>\n", id, level, attributes, elements)
 }
 
-// child returns a child of rule 10, which matches every log from the program "app".
+// child returns the XML of a rule whose parent is rule 10. Rule 10 matches every log
+// from the program "app".
 func child(id, level int, elements string) string {
 	return ruleXML(id, level, "", "<if_sid>10</if_sid>"+elements)
 }

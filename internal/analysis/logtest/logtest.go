@@ -41,7 +41,7 @@ type Config struct {
 // Settings holds the parts of ossec.conf that a session uses.
 type Settings struct {
 	Ruleset  ruleset.Settings
-	LogLevel int // log_alert_level
+	LogLevel int // minimum rule level for an alert (log_alert_level)
 }
 
 // Server serves the logtest socket.

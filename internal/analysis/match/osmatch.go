@@ -11,7 +11,7 @@ import (
 // match.
 type osMatch struct {
 	pieces   []piece
-	anywhere *anywhere // the unanchored alternatives, if there are enough for a combined search
+	anywhere *anywhere // searches for all unanchored alternatives at once; nil if they are few
 	negate   bool      // a leading ! inverts the result
 	literals []string
 }

@@ -27,7 +27,8 @@ func count(m *Memory, now int64, p Place) string {
 	return strings.Join(texts, " ")
 }
 
-// A chain gives the same counts as a list of all events, yet stays short.
+// Memory keeps only some of a rule's events, in a list called a chain. Count must give
+// the same result as a search through all events, and the chain must stay short.
 func TestMemory_CountsLikeAList(t *testing.T) {
 	for seed := range uint64(120) {
 		random := rand.New(rand.NewPCG(seed, 1))

@@ -11,7 +11,7 @@ import (
 const (
 	maxTexts   = 32 // maximum number of strings in need.exact
 	maxLists   = 4  // maximum number of lists that need.lists returns
-	maxMembers = 6  // size of the largest set that is expanded into its characters
+	maxMembers = 6  // largest character class that is expanded into one literal per character
 )
 
 // need describes the literals that any match of a subpattern must contain. All strings
@@ -31,7 +31,8 @@ func (n need) lists() [][]string {
 	return lists[:min(len(lists), maxLists)]
 }
 
-// texts returns the most selective list, nil if nothing is known.
+// texts returns the first, most selective, of n.lists. It returns nil if no literal is
+// known to be required.
 func (n need) texts() []string {
 	if lists := n.lists(); len(lists) > 0 {
 		return lists[0]
@@ -61,8 +62,8 @@ func (n *node) needs() (needs [][]string) {
 	return needs
 }
 
-// literalsOf returns the search strings for a list of required texts, or nil if one of
-// them is too common to filter on.
+// literalsOf converts texts that a pattern requires into strings to search logs for
+// (see fold.Literal). It returns nil if any text is too common to be a useful filter.
 func literalsOf(texts []string) []string {
 	var literals []string
 	for _, text := range texts {
@@ -77,9 +78,9 @@ func literalsOf(texts []string) []string {
 	return literals
 }
 
-// needed returns the literals that a match of n must contain. A character class is
-// expanded into one literal per character if it has at most the number of characters
-// given by members.
+// needed returns the literals that a match of n must contain. The argument "members" is
+// the size of the largest character class that is expanded into one literal per
+// character.
 func (n *node) needed(members int) need {
 	empty := need{exact: []string{""}}
 	switch n.kind {
@@ -158,8 +159,8 @@ func join(a, b []string) []string {
 	return joined
 }
 
-// neededInChoice returns the literals that an alternation requires, by merging those of
-// all its alternatives.
+// neededInChoice returns the literals that a match of an alternation such as a|b must
+// contain. It combines the literals of all the alternatives in subs.
 func neededInChoice(subs []*node, members int) need {
 	var all need
 	var some []string

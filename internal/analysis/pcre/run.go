@@ -11,7 +11,7 @@ type matcher struct {
 	regexp    *Regexp
 	text      string
 	slots     []int32 // positions of groups and loops, -1 if unset
-	saveFrom  int32   // first slot to save; lower slots are groups that the caller doesn't want
+	saveFrom  int32   // first slot to record; lower slots belong to unwanted capture groups
 	stack     []frame
 	steps     int
 	memoising bool
@@ -37,13 +37,13 @@ type frameKind uint8
 const (
 	frameSplit frameKind = iota // resume at instruction frame.at and text position frame.pos
 	frameSlot                   // restore slot frame.at to the value frame.pos
-	frameFewer                  // retry a greedy opRun with fewer characters, from pos down to end
+	frameFewer                  // retry a greedy repetition (opRun) with fewer characters, from pos down to end
 	frameMore                   // retry a lazy opRun with more characters, from pos up to end
 )
 
 // Limits on the steps of a search.
 const (
-	freeSteps = 2_000     // steps before a search starts memoising
+	freeSteps = 2_000     // steps before a search starts to remember visited states (memoising)
 	maxSteps  = 1_000_000 // steps before a search that can't memoise gives up
 )
 
@@ -155,7 +155,7 @@ func (m *matcher) rare(in *instruction, pc int32, pos int) (next int32, at int, 
 		}
 		return in.to, pos, ok
 	}
-	return 0, 0, false // opFail
+	return 0, 0, false // the instruction is opFail, which never matches
 }
 
 // save sets a slot and pushes a frame that restores it on backtracking.
@@ -166,7 +166,8 @@ func (m *matcher) save(slot int32, pos int) {
 	}
 }
 
-// take executes an opRun.
+// take executes an opRun instruction, a repetition of a character class such as [a-z]*.
+// It returns the text position at which matching continues.
 func (m *matcher) take(in *instruction, pc int32, pos int) (int, bool) {
 	text := m.text
 	limit := len(text)
@@ -187,8 +188,8 @@ func (m *matcher) take(in *instruction, pc int32, pos int) (int, bool) {
 	return m.takeFewer(in, pc, end, pos)
 }
 
-// takeOne executes an unbounded opRun one character at a time. It is used while
-// memoising, so that the visit method records every position.
+// takeOne executes an unbounded repetition (opRun) one character at a time. It replaces
+// take while the matcher is memoising, so that matcher.visit records every position.
 func (m *matcher) takeOne(in *instruction, pc int32, pos int) (int32, int) {
 	switch {
 	case pos == len(m.text) || !in.set.has(m.text[pos]):
@@ -287,8 +288,9 @@ func (m *matcher) forget(size int) {
 	m.stack = m.stack[:kept]
 }
 
-// limit handles a search that has exceeded freeSteps. It turns on memoising if the
-// pattern allows that, and otherwise ends the search after maxSteps.
+// limit keeps a search from backtracking without end. It is called once the search has
+// taken more than freeSteps steps. If the pattern allows it, limit turns on memoising,
+// so that no state is tried twice. Otherwise it aborts the search after maxSteps steps.
 func (m *matcher) limit() {
 	if !m.regexp.pure {
 		m.exhausted = m.steps > maxSteps

@@ -1,7 +1,8 @@
 package rule
 
-// overwrite replaces the rule old with d, but keeps old's position in the tree and the
-// events that it counts.
+// overwrite replaces the rule "old" with the rule d. The new rule keeps the old one's
+// position in the tree and, if it is a frequency rule, counts the events of the same
+// rules.
 func (f *file) overwrite(old, d *draft) {
 	retained := func(element string) {
 		f.Warn("(7605): It is not possible to overwrite '%s' value in rule '%d'. The original value is retained.", element, old.id)
@@ -53,9 +54,9 @@ func (f *file) watch(d *draft) {
 	}
 }
 
-// watchGroup makes d count the events of the rules whose groups match its
-// if_matched_group. As in Wazuh, each event counts once per occurrence of its rule in
-// the tree.
+// watchGroup links the frequency rule d to every rule in or below places whose groups
+// match d's <if_matched_group>, so that d counts their events. As in Wazuh, if a rule
+// occurs n times in the tree, each of its events counts n times.
 func (f *file) watchGroup(places []*place, d *draft) {
 	for _, p := range places {
 		if d.group.Match(p.groups) {

@@ -63,7 +63,7 @@ type trap struct {
 	name            Name
 	about           string
 	decoders, rules string
-	intent          string // test case in ruletest format: what the rule's author meant to happen
+	intent          string // a ruletest test case with the behaviour that the rule's author intended
 	options         Options
 }
 

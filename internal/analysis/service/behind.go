@@ -14,8 +14,9 @@ const analysisBehind = "analysis-behind"
 const (
 	// examineTime is the interval between two checks of whether the analysis keeps up.
 	examineTime = time.Minute
-	// A check is bad if senders were blocked for at least muchWaiting during the
-	// interval. It is good if they were blocked for less than littleWaiting.
+	// A check counts as bad if the senders of events had to wait for at least
+	// muchWaiting during the interval. It counts as good if they waited for less than
+	// littleWaiting.
 	muchWaiting   = examineTime / 10
 	littleWaiting = examineTime / 60
 	// checksToChange is the number of bad checks needed to raise analysisBehind, and

@@ -18,12 +18,12 @@ type Statistics struct {
 	Undecoded map[string]uint64 // events that had no decoder and were only archived, per module name
 	Files     journal.Stats
 
-	Waiting int           // events that no worker has taken yet
-	Behind  time.Duration // time during which senders waited for a worker
+	Waiting int           // events queued for the analysis goroutines
+	Behind  time.Duration // time during which senders were blocked because the analysis was behind
 	Limited time.Duration // time during which the EPS limit held workers back
 
 	MemoryBytes int64   // size of the events stored for frequency rules
-	MemoryUsed  float64 // how full the fullest event store of frequency rules is, from 0 to 1
+	MemoryUsed  float64 // highest usage of any event store for frequency rules, from 0 to 1
 	Evicted     uint64  // stored events that were dropped early for lack of memory
 }
 

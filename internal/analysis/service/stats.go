@@ -158,7 +158,7 @@ func (s *Service) usage() float64 {
 		messages, limit := w.inbox.waiting()
 		waiting, room = waiting+messages, room+limit
 	}
-	return float64(waiting) / float64(max(room, 1)) // the capacity is 0 until the inboxes are opened
+	return float64(waiting) / float64(max(room, 1)) // avoid dividing by 0 before the workers' queues are opened
 }
 
 type agentStats struct {

@@ -122,7 +122,7 @@ func TestDeleteAgents_SilentDaemon(t *testing.T) {
 // Removals run concurrently, so that the daemon can batch its writes to client.keys.
 func TestDeleteAgents_Concurrent(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
-	var together sync.WaitGroup // a barrier for all requests except the first
+	var together sync.WaitGroup // blocks the last three requests until all of them have arrived
 	together.Add(3)
 	w.enrolment(func(request string) string {
 		if !strings.Contains(request, `"001"`) {

@@ -19,8 +19,8 @@ var errNoDatabase = fault.New(fault.Unspecified, "this node has no agent databas
 type permit struct {
 	all     bool       // all agents are permitted; ids is then empty
 	ids     []agent.ID // the permitted agents, all of which exist
-	except  []agent.ID // agents not in ids, if the request named none; shortens the SQL
-	unknown []string   // named in the request but nonexistent
+	except  []agent.ID // all other agents, for a shorter NOT IN clause; nil if the request named agents
+	unknown []string   // IDs in the request that belong to no agent
 	denied  []string   // named in the request but not permitted
 }
 

@@ -60,7 +60,7 @@ func (x *Changes) removeFromGroup(ctx context.Context, c *dapi.Call, a removeArg
 		return nil, err
 	}
 	defer w.unlock()
-	if len(w.ids) == 0 { // happens if a broadcast request names an agent that is denied
+	if len(w.ids) == 0 { // a request broadcast to all nodes named an agent that the user may not change
 		return nil, fault.New(fault.UnknownAgent, nil)
 	}
 	if !x.isGroup(group) {

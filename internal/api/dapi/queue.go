@@ -84,15 +84,16 @@ func (e *engine) admit(asker string, size int) (leave func(), err error) {
 	return leave, err
 }
 
-// answers limits the total size of the answers in memory. The answers for one sender
-// may use half of the limit; only a single large answer may use more.
+// answers limits the total size of the answers held in memory. The answers for one
+// sender may together use half of the limit. A larger answer is allowed only if that
+// sender has no other answer in memory.
 type answers struct {
 	admit.Quota[string]
 	limit int64
 }
 
-// hold counts an answer's size against the limit until release is called. It returns
-// fault.Busy if the answer doesn't fit.
+// hold reserves size bytes of the memory limit for an answer to asker, until release is
+// called. It returns fault.Busy if the answer doesn't fit.
 func (a *answers) hold(asker string, size int) (release func(), err error) {
 	n := int64(size)
 	return a.Take(asker, n, func(own, total admit.Usage) error {

@@ -126,7 +126,7 @@ func TestReplay_Errors(t *testing.T) {
 					if got := items(t, answer); !strings.Contains(got, strings.Trim(string(r.Args.Get("node_id")), `"`)) {
 						t.Errorf("got %s", got)
 					}
-				case r.Args.Has("sort"), r.Function.Name == "get_nodes_info" && r.Async: // not compared: the test functions' data differs from the recording
+				case r.Args.Has("sort"), r.Function.Name == "get_nodes_info" && r.Async: // skip the comparison: our stub functions return other data than Wazuh did
 				default:
 					// If a worker sends an unknown request type, Wazuh's error names
 					// the worker, but Testudo's names the master.
@@ -143,7 +143,7 @@ func TestReplay_Errors(t *testing.T) {
 // When a node disconnects, Wazuh waits for 200 s or for ever. Testudo answers at once.
 func TestReplay_NodeGone(t *testing.T) {
 	want := []fault.Code{fault.UnknownNode, fault.NodeAbsent, fault.UnknownNode, fault.UnknownNode, 0}
-	gone := map[int]bool{0: true, 1: true, 4: true} // cases where w4 disconnects before the request, not during it
+	gone := map[int]bool{0: true, 1: true, 4: true} // indexes of the cases in which worker w4 disconnects before the request
 	for i, e := range recorded(t, "node-gone.jsonl") {
 		t.Run(fmt.Sprintf("%d %s %s", i, e.Node, e.function()), func(t *testing.T) {
 			forBothPeers(t, func(t *testing.T, plain bool) {

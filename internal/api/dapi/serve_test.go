@@ -10,8 +10,9 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// fakeTestudoWorker connects a Testudo worker that the test controls. The channel
-// receives the answers that the master sends as separate requests.
+// fakeTestudoWorker connects a Testudo worker that the test controls. The master may
+// deliver an API result later, in a message of its own rather than in its immediate
+// reply. The returned channel receives those messages.
 func (w *world) fakeTestudoWorker(features ...string) (*pairtest.End, chan string) {
 	got := make(chan string, 1)
 	_, far, _ := pairtest.Connect(w.t, "w3", false, pairtest.Of(w.Offer), func(e *pairtest.End) {

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// The IDs in the records trace a call from one worker through the master to another
-// worker, with the time at each hop.
+// Each node's Status lists its recent requests. Their IDs let an operator follow one
+// call from a worker through the master to another worker, and show how long it took on
+// each node.
 func TestRecords_LeadFromNodeToNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)

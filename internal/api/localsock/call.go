@@ -18,12 +18,12 @@ type clientCall struct {
 	c        *Client
 	command  string
 	counter  uint32 // frame counter of the request, which its reply repeats
-	echo     uint32 // frame counter of the last keep-alive (echo-c)
-	deferred bool   // the result arrives as a separate request from the node
+	echo     uint32 // frame counter of the last keep-alive request that we sent
+	deferred bool   // the node sends the result in a request of its own, not in its reply
 	replied  bool
 
 	began    time.Time
-	due      time.Time // deadline of the current step
+	due      time.Time // deadline for the node's reply or, if deferred is set, for the result
 	nextEcho time.Time // when to send the next keep-alive
 
 	done   bool
@@ -36,7 +36,7 @@ func newCall(c *Client, command string) clientCall {
 	w.nextEcho = w.began.Add(c.o.KeepAlive)
 	switch command {
 	case cmdDAPI, cmdForward, cmdFile, cmdAsync, cmdSync:
-		w.deferred = true // for these commands, the result may come without a reply before it
+		w.deferred = true // the node may send the result without replying to the request first
 	}
 	w.due = w.began.Add(c.o.ReplyTime)
 	if w.deferred {
@@ -86,7 +86,7 @@ func (w *clientCall) read() (wire.Frame, error) {
 			return wire.Frame{}, err
 		case !now.Before(w.due):
 			return wire.Frame{}, fault.New(fault.RequestTimeout, w.command)
-		case now.Before(w.nextEcho): // timed out in the middle of a frame
+		case now.Before(w.nextEcho): // neither deadline has passed, so the read timed out within a frame
 			return wire.Frame{}, err
 		}
 		w.nextEcho = w.nextEcho.Add(w.c.o.KeepAlive)
@@ -172,7 +172,7 @@ func (w *clientCall) request(f wire.Frame) (session.Reply, error) {
 // finish completes the call. Only the first result counts.
 func (w *clientCall) finish(result []byte, err *fault.Error) {
 	if w.done || !w.deferred && !w.replied {
-		return // a result before the node's reply can't belong to this call
+		return // already finished, or a stale result that arrived before our reply
 	}
 	w.done, w.result = true, result
 	if err != nil {

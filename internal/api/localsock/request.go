@@ -15,7 +15,7 @@ import (
 type pending struct {
 	command string
 	counter uint32
-	reply   chan wire.Frame // buffered; closed if the connection ends first
+	reply   chan wire.Frame // receives the reply (buffered); closed if the connection ends first
 }
 
 // counter returns the frame counter for the next request.

@@ -35,7 +35,7 @@ type Config struct {
 	// Starting reports whether a daemon listed in Embedded is still starting. If
 	// Starting is nil, all of them count as running.
 	Starting func(daemon string) bool
-	StandIns []string // daemons that don't run, although this process wrote pid files for them
+	StandIns []string // daemons that aren't installed, but for which this process writes pid files
 
 	Key     config.Secret // the cluster key that the running node uses
 	HideKey bool          // replace the cluster key with *** in replies

@@ -178,9 +178,9 @@ const maxParts = 200_000
 // at maxParts. It is negative once the limit is exceeded.
 type budget int
 
-// split calls f for each comma-separated part of text. The parameter "values" is how
-// much each part costs from the budget. If the total exceeds the budget, split doesn't
-// call f at all.
+// split calls f for each comma-separated part of text. It subtracts "values" from the
+// budget for each part. If the budget isn't enough for all parts, split doesn't call f
+// at all.
 func (b *budget) split(text string, values int, f func(part string)) {
 	*b -= budget(values * (1 + strings.Count(text, ",")))
 	if *b < 0 {

@@ -66,10 +66,11 @@ type Request struct {
 	Q        string
 }
 
-// Request validates the arguments and converts them to a [Request]. The parameter is
-// the default for the "limit" argument, or 0 for no limit. Errors are fault.BadOffset,
-// BadLimit, LimitTooHigh, LimitZero and BadSortOrder, and DatabaseRefused if the offset
-// overflows int64.
+// Request validates the arguments and converts them to a [Request]. If they don't
+// include a limit, it uses the given one, where 0 means unlimited.
+//
+// The errors are fault.BadOffset, BadLimit, LimitTooHigh, LimitZero and BadSortOrder.
+// An offset that overflows int64 gives fault.DatabaseRefused.
 func (a *Args) Request(limit int) (Request, error) {
 	r := Request{Limit: limit, Sort: a.Sort, Search: a.Search, Select: a.Select, Distinct: a.Distinct, Q: a.Q}
 	if len(r.Select) == 0 {

@@ -27,7 +27,7 @@ const (
 	maxBytes   = 16 << 20
 	maxActions = 1000
 	maxEntries = 200000
-	maxJoined  = 1000 // maximum number of '&' in resources; such entries can't be indexed
+	maxJoined  = 1000 // maximum total of '&' that join resources; such entries can't be indexed
 )
 
 // Permissions holds the permissions of one user. The zero value allows nothing.

@@ -42,9 +42,9 @@ var cleanFiles = map[string]string{
 	"etc/lists/staff": "jürg:\nadmin:\n",
 }
 
-// loadBothWays writes cleanFiles, each transformed by the callback, and loads them with
-// both the analysis engine and the API. It returns the description of the engine's
-// alert and the items that the API lists.
+// loadBothWays passes the text of each of cleanFiles through save and writes the result
+// to disk. It then loads the files with both the analysis engine and the API. It
+// returns the description of the engine's alert and the items that the API lists.
 func loadBothWays(t *testing.T, save func(string) string) (description, answers string) {
 	t.Helper()
 	w := newFixture(t)

@@ -57,7 +57,7 @@ func TestExchange_ChangesReachTheWorkers(t *testing.T) {
 				pairtest.Quiet(2 * time.Second)
 				a.same(t, src)
 				b.same(t, src)
-				read := 0 // a new Testudo worker first gets a full sync
+				read := 0 // expected reads of all agents' groups: 1 for a new Testudo worker's full sync
 				if !plain {
 					read = 1
 				}
@@ -72,7 +72,7 @@ func TestExchange_ChangesReachTheWorkers(t *testing.T) {
 				src.set(3, "db")
 				pairtest.Quiet(10 * time.Second)
 				a.same(t, src)
-				pairtest.Quiet(10 * time.Second) // the next message carries only the checksum
+				pairtest.Quiet(10 * time.Second) // nothing has changed, so the next message has only the groups' checksum
 				if n := worker.Log.Count("The checksum of both databases match. "); n != 4-read || a.sets != 3 || src.full != read {
 					t.Errorf("%d checksums compared, %d lists stored, everything read %d times", n, a.sets, src.full)
 				}
@@ -129,7 +129,8 @@ func TestMaster_WaitsForAllWorkers(t *testing.T) {
 	})
 }
 
-// A worker that keeps failing does not stop changes from being confirmed.
+// If one worker keeps failing to store group changes, the master stops waiting for it
+// and marks the changes as sent.
 func TestMaster_DoesNotWaitForEver(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, good, bad := newSource(), newSink(1), newSink(1)
@@ -176,8 +177,8 @@ func TestMaster_SlowWorker(t *testing.T) {
 	})
 }
 
-// The master builds no message while all workers are busy, and builds one as soon as a
-// worker is free.
+// The master doesn't read new group changes while all workers are still storing the
+// previous message. It reads them as soon as one worker has finished.
 func TestMaster_MakesNothingForBusyWorkers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, slow := newSource(), newSink(1, 2)

@@ -158,7 +158,7 @@ func TestStore_RetriesFailedWrites(t *testing.T) {
 	if s.Waiting() != 1 {
 		t.Error("the unwritten update was dropped")
 	}
-	s.Set("w1", tree(20, Pending, "a")) // replaces the snapshot that failed
+	s.Set("w1", tree(20, Pending, "a")) // replaces the 10 rows that couldn't be written
 	mkdir()
 	mustFlush(t, s)
 	if n := len(mustQuery(t, path, Filter{})); n != 20 {

@@ -35,9 +35,9 @@ func (s *Store) write(ctx context.Context) {
 	}
 }
 
-// waitForWork blocks until there is something to write. hurried is true if Flush is
-// waiting, in which case no snapshot may be delayed. more is false if the store is
-// closing.
+// waitForWork blocks until there is something to write. hurried is true if a call to
+// Flush is waiting, so that even delayed updates must be written immediately. more is
+// false if the store is closing.
 func (s *Store) waitForWork(ctx context.Context, failing bool) (hurried, more bool) {
 	pause := batchDelay
 	if failing {
@@ -67,8 +67,9 @@ func (s *Store) waitForWork(ctx context.Context, failing bool) (hurried, more bo
 	}
 }
 
-// heldDue returns a channel that fires when the first delayed snapshot is due. The
-// channel is nil if no snapshot is delayed.
+// heldDue returns a channel that fires when it is time to write the oldest delayed
+// snapshot. A snapshot is the full set of one node's file states; large ones are
+// delayed by s.holdBack. The channel is nil if no snapshot is delayed.
 func (s *Store) heldDue() (due <-chan time.Time, stop func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -147,8 +148,8 @@ func (s *Store) attempt(ctx context.Context, all bool) error {
 
 func (o *update) empty() bool { return !o.forget && o.node == nil && o.rows == nil }
 
-// putBackLocked queues an unwritten update again. Parts that were submitted in the
-// meantime take precedence.
+// putBackLocked queues an update again after it wasn't written. If a newer update for
+// the same node is already queued, the two are merged, and the newer one's fields win.
 func (s *Store) putBackLocked(node string, old *update) {
 	newer := s.waiting[node]
 	if newer == nil {
@@ -181,7 +182,8 @@ func (s *Store) writeBatch(ctx context.Context, batch map[string]*update, all bo
 	if err := s.writeNodes(ctx, names, batch); err != nil {
 		return nil, err
 	}
-	// Write the master first: workers can inherit only rows that are already stored.
+	// Write the master's rows first. To save space, a worker's file states can refer to
+	// the master's rows (see inherit.go), which must therefore already be stored.
 	if i := slices.Index(names, s.nodes.master()); i > 0 {
 		names[0], names[i] = names[i], names[0]
 	}

@@ -27,8 +27,9 @@ func (s nodeStates) SetNode(n filestate.NodeState) {
 	}
 }
 
-// On a busy master, a worker's first check can finish before masterSession.run starts.
-// The worker must still be shown as in step.
+// On a busy master, a worker's first integrity check can finish before the goroutine
+// for masterSession.run has started. The worker must still be recorded as being in
+// sync.
 func TestMaster_CheckBeforeSessionTask(t *testing.T) {
 	key, err := wire.NewKey(strings.Repeat("k", 32))
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 
 // Checker validates the content of files. It is called by one goroutine at a time.
 type Checker interface {
-	// Select returns a function that reports whether Check can currently validate a
-	// file.
+	// Select returns a function that reports whether Check validates the file at path.
+	// The set of such files can change with the configuration.
 	Select() func(path string) bool
 	// Check validates the files that differ from their last good versions. It sets Err
 	// for each broken file.
@@ -69,7 +69,7 @@ func describe(reasons map[string]string) (paths, texts []string) {
 // name NAME:PATH.
 type brokenCondition struct {
 	name, detail, remedy string
-	ofKeys               status.Severity // severity for client.keys; other files are warnings
+	ofKeys               status.Severity // severity if the file is client.keys; other files get status.Warning
 }
 
 // update raises the condition for each file that is broken now, and clears it for files

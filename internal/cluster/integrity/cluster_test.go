@@ -119,7 +119,8 @@ func TestCluster_ConnectionIsCutAtEachPlace(t *testing.T) {
 		for i := range 40 {
 			master.Write(fmt.Sprintf("etc/shared/default/file%d", i), strings.Repeat(fmt.Sprint(i), 500))
 		}
-		// Each connection breaks a little later than the one before.
+		// Reset each of the first connections, each one after more bytes than the one
+		// before.
 		c.Faults.Script(func(n int) []faultnet.Fault {
 			if n > 30 {
 				return nil

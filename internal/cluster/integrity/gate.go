@@ -30,7 +30,7 @@ func newGate(cfg *MasterConfig, tree Tree, log *slog.Logger) *gate {
 		log.Warn("Can't read the last accepted state of the files; starting without it", "error", err)
 	}
 	g.copies.load(g.guard.accepted)
-	if keys, ok := g.copies.lookup(keysFile); ok { // the saved manifest has no file sizes; take this one from the copy
+	if keys, ok := g.copies.lookup(keysFile); ok { // the saved manifest lacks sizes; get that of client.keys from its saved copy
 		g.guard.accepted = edits{keysFile: &keys.Entry}.apply(g.guard.accepted)
 	}
 	return g
@@ -63,8 +63,8 @@ func (ed edits) apply(m *manifest.Manifest) *manifest.Manifest {
 type inspection struct {
 	selected  func(path string) bool
 	changes   []*Change
-	versions  map[string]released // changed files, and files whose content the Checker replaced
-	broken    map[string]string   // path to reason
+	versions  map[string]released // by path: versions of files that changed or that the Checker converted
+	broken    map[string]string   // maps the path of each invalid file to the reason
 	unsettled []string            // files that have changed since the scan
 }
 
@@ -104,9 +104,10 @@ func (g *gate) inspect(ctx context.Context, files *manifest.Manifest) *inspectio
 	return in
 }
 
-// candidate returns the manifest that shrinkGuard examines for accidental deletions. A
-// file that is broken, unreadable or still changing is listed with its last accepted
-// version; kept maps the path of each such file to the reason.
+// candidate returns the file list that shrinkGuard checks for accidental deletions. It
+// is the result of the scan, except that a file that is broken, unreadable or still
+// changing appears in its last accepted version. The result "kept" maps the path of
+// each such file to the reason.
 func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.Manifest, kept map[string]string) {
 	kept, changed := map[string]string{}, edits{}
 	for path, v := range in.versions {
@@ -149,9 +150,10 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 	if g.cfg.HoldShrink {
 		lost = g.guard.losses(state)
 	}
-	// An operator's confirmation applies to the deletions if there are any, and
-	// otherwise to the broken files. That way, confirming a deletion doesn't also send
-	// a broken file.
+	// The operator can release held-back changes with "testudo files --accept-shrink".
+	// If deletions are held back, that releases only the deletions, so that a broken
+	// file isn't sent along with them by accident. Otherwise it releases the broken
+	// files.
 	switch {
 	case !g.report.isOverruled(ctx, lost, in.broken):
 	case len(lost) > 0:
@@ -182,9 +184,9 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 	return g.publish(scan, in, held)
 }
 
-// publish builds the generation for the workers. For files that are held back, or whose
-// content the Checker converted, it lists the saved copy instead of the file on disk. A
-// held-back file without a copy is left out.
+// publish builds the version of the master's files that workers get. If a file is held
+// back, or the Checker converted its content, workers get the saved copy instead of the
+// file on disk. A held-back file without a saved copy is left out.
 func (g *gate) publish(scan *filetree.Scan, in *inspection, held map[string]string) *generation {
 	standIns := edits{}
 	for path, v := range in.versions {

@@ -39,10 +39,10 @@ type MasterConfig struct {
 
 	HoldShrink  bool
 	ShrinkRatio float64
-	Decision    func(ctx context.Context) (accepted bool, err error) // reads and consumes the operator's decision on held-back files
-	Held        func(ctx context.Context, h *filestate.Held) error   // records the held-back change, or clears it for nil; may be nil
+	Decision    func(ctx context.Context) (accepted bool, err error) // reports, only once, that the operator has accepted the held-back changes
+	Held        func(ctx context.Context, h *filestate.Held) error   // records the change that is held back from workers (h == nil: none); may be nil
 	KeysRemoved func() bool                                          // reports whether all agents were removed on purpose; may be nil
-	Members     func(hash string) []string                           // returns the groups of a multigroup, or nil if unknown; may be nil
+	Members     func(hash string) []string                           // returns the groups that a multigroup combines (nil if unknown); may be nil
 
 	Checker Checker // finds broken files to hold back; may be nil
 
@@ -53,7 +53,7 @@ type MasterConfig struct {
 	Log     *slog.Logger
 }
 
-// Master is the master's end of the exchange.
+// Master is the master's side of file synchronisation.
 type Master struct {
 	cfg   MasterConfig
 	local *localTree
@@ -97,27 +97,28 @@ type masterSession struct {
 	m        *Master
 	s        *session.Session
 	limit    sizeLimit
-	arrival  sync.Once         // runs arrived once, from run or from the first check, whichever is earlier
+	arrival  sync.Once         // calls c.arrived at the start of run or of the first check, whichever comes first
 	changed  chan struct{}     // signalled when the master's files change
-	failing  logging.Recurring // failed checks
-	unsent   logging.Recurring // failed packages
+	failing  logging.Recurring // logs failed integrity checks without repeating itself
+	unsent   logging.Recurring // likewise for packages of files that couldn't be sent
 	leftOut  logging.Recurring // files that are too large or unreadable
-	unsteady atomic.Int32      // consecutive packages that left files out
+	unsteady atomic.Int32      // number of consecutive packages from which files had to be left out
 
 	mu         sync.Mutex
 	status     Status
 	faults     status.Tracker     // failures since the worker was last in step
-	behind     time.Time          // since when the worker is known to be behind
+	behind     time.Time          // when the worker was found to be out of sync; zero while in sync
 	busy       time.Time          // start of the running check; zero if there is none
-	inStepWith *manifest.Manifest // the worker's files while they equal the master's; otherwise nil
+	inStepWith *manifest.Manifest // the master's file list while the worker matches it; otherwise nil
 	node       filestate.NodeState
-	recorded   snapshotID        // identifies the rows last given to States; zero while the worker is behind
-	failed     map[string]string // path to reason, for files that the worker refused or could not apply
+	recorded   snapshotID        // identifies the file states last passed to States.Set; zero if out of sync
+	failed     map[string]string // files that the worker refused or couldn't apply: the reason, by path
 	pending    *pendingSync      // how the worker's files differ from the master's; nil while in step
 }
 
-// snapshotID identifies the file states given to States, by the version of the master's
-// files (generation) and States.Epoch.
+// snapshotID identifies a set of file states that was passed to States.Set, so that the
+// same set isn't passed again. generation is the version number of the master's files.
+// epoch is States.Epoch, which changes if the stored states are lost.
 type snapshotID struct{ generation, epoch uint64 }
 
 // Offer implements member.Exchange.
@@ -293,8 +294,10 @@ func (c *masterSession) digest(_ context.Context, _ *session.Session, payload []
 	case g == nil || !free:
 		return session.OK(answerBusy), nil
 	case g.manifest.Sum() != sum:
-		// While the master withholds files, the worker keeps its own versions of them.
-		// Its digest then differs even though it may be in step.
+		// If the master is holding back some files, the worker keeps its own versions
+		// of them, so its digest can differ although nothing needs to be sent. In that
+		// case, don't mark the worker as out of sync if its last check found it in sync
+		// with g.
 		if len(g.withheld) == 0 || !c.wasInStep(g) {
 			c.differs(g)
 		}
@@ -375,8 +378,8 @@ func refusal(err error) error {
 // before the master warns.
 const maxUnsteady = 10
 
-// warn logs the files that couldn't be put into a package. It logs them once, not for
-// every package.
+// warn logs a warning if files had to be left out of the package p for a worker. It
+// doesn't repeat the warning for every package.
 func (c *masterSession) warn(log *slog.Logger, p *outgoing) {
 	if len(p.leftOut) == 0 {
 		c.unsteady.Store(0)

@@ -24,14 +24,16 @@ type damage struct {
 	files   *manifest.Manifest // the worker's versions of the files that are deleted or replaced
 	keys    int                // number of agent keys removed
 	deleted int                // number of files deleted
-	most    bool               // the majority of the keys, or of a directory's files, is removed
+	most    bool               // more than half of the keys, or of a directory's files, are removed
 }
 
 // rescue archives the files that a package from the master is about to delete or
-// replace, if the worker may have the only copy. That is the case when most keys or
-// files would be lost, and for the first package of a connection, because the master
-// may be new or restored from a backup. If rescue fails, the package must not be
-// applied. The caller must hold w.apply.
+// replace, in case the worker has the only copy. It does so in two cases:
+//   - most of the worker's keys or files would be lost;
+//   - it is the first package of a connection, and the master may be new or restored
+//     from a backup.
+//
+// If rescue fails, the package must not be applied. The caller must hold w.apply.
 func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *filetree.Stage, diff manifest.Difference) error {
 	c.mu.Lock()
 	w, own := c.w, c.own
@@ -44,8 +46,9 @@ func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *fil
 	if d.files.Len() == 0 || !first && !d.most || d.files.Sum() == w.rescued {
 		return nil
 	}
-	// Two cases are no cause for alarm: a worker without keys is new, and after its
-	// first package a Testudo master sends only deletions that were intended.
+	// Decide whether to alert the operator to a large loss. Don't if the worker has no
+	// keys, because then it is new. Also don't for a Testudo master's later packages,
+	// because they contain only intended deletions.
 	alarming := d.most && d.keys+d.deleted > 1 && hasKeys(own) && (first || !c.s.PeerIsTestudo())
 	series := seriesReplaced
 	if alarming {
@@ -99,10 +102,10 @@ func (w *Worker) forgetLoss() {
 	}
 }
 
-// assess returns the keys and files that a package would remove or replace. Comparing
-// keys is expensive and each enrolment changes client.keys. So, except for the first
-// package of a connection, assess compares the keys only if that file shrinks by more
-// than half.
+// assess returns the keys and files that a package from the master would remove or
+// replace. Comparing keys is expensive, and client.keys changes with every enrolment.
+// assess therefore compares them only for the first package of a connection, or if
+// client.keys shrinks by more than half.
 func (w *Worker) assess(own *manifest.Manifest, stage *filetree.Stage, diff manifest.Difference, first bool) (d damage) {
 	doomed, changes, shrinks := edits{}, edits{}, false
 	for i, e := range slices.Concat(diff.Extra, diff.Shared, diff.Missing) {

@@ -56,7 +56,7 @@ type Status struct {
 	Check         Span // the last completed comparison of files
 	Sync          Span // the last transfer of files
 	Files         Files
-	AgentInfoFree bool // the master isn't storing agent data from this worker
+	AgentInfoFree bool // false while the master is storing a batch of agent data from this worker
 	AgentInfo     Transfer
 	Groups        Transfer // last transfer of group changes (docs/protocol/agent-sync.md#agent-groups)
 	FullGroups    Transfer // last transfer of the groups of all agents

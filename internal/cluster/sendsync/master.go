@@ -149,9 +149,9 @@ func (c *workerSession) handleAsk(_ context.Context, s *session.Session, payload
 	return session.OK(textQueued), nil
 }
 
-// failLater acknowledges a request and reports its failure in the background. If the
-// worker has too many unacknowledged error reports, failLater returns fault.Busy
-// instead.
+// failLater acknowledges a request that can't be served, and sends the error to the
+// worker in the background. If too many such error messages are still waiting for the
+// worker's acknowledgement, it returns fault.Busy instead.
 func (c *workerSession) failLater(client, daemon string, why error) (session.Reply, error) {
 	leave, err := c.failing.Take(struct{}{}, 0, func(own, _ admit.Usage) error {
 		if own.Requests >= c.m.cfg.Failing {

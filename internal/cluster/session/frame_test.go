@@ -62,7 +62,8 @@ func TestRun_FrameInTime(t *testing.T) {
 	})
 }
 
-// pieceOf returns the first frame of a divided message.
+// pieceOf returns a frame that is flagged as one piece of a larger message, with more
+// to follow.
 func pieceOf(p *peertest.Peer, counter uint32, command, text string) []byte {
 	b, _ := wire.AppendFrame(nil, nil, wire.Frame{Counter: counter, Command: command, Payload: []byte(text)})
 	b[wire.HeaderSize-1] = 'd'
@@ -223,7 +224,8 @@ func TestRun_EndsWithItsContext(t *testing.T) {
 	fx.p.WantClosed()
 }
 
-// Run cancels its tasks and waits for them.
+// When the session ends, Run cancels the goroutines started with Session.Go and waits
+// for them.
 func TestRun_WaitsForItsTasks(t *testing.T) {
 	fx := newFixture(t, Config{})
 	release, heard := make(chan struct{}), make(chan struct{})

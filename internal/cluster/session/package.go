@@ -122,9 +122,10 @@ func (s *Session) SendPackage(ctx context.Context, kind string, write func(io.Wr
 	return Sent{f.bytes, took}, err
 }
 
-// abandon makes the peer close and delete a partly sent file. It finishes the transfer
-// as usual, because a 4.7.5 node deletes the file only when it receives the end command
-// (kind+"_e") for a task that it has already dropped.
+// abandon makes the peer close and delete a partly sent file. To do so, it sends the
+// same final commands as for a complete file. This is necessary because a 4.7.5 node
+// deletes the file only when it receives the end command (kind+"_e") for a transfer
+// that it has already given up.
 func (s *Session) abandon(ctx context.Context, kind, task string, f *outgoing) {
 	if !f.created || f.announced || s.ctx.Err() != nil || ctx.Err() != nil {
 		return
@@ -170,16 +171,16 @@ type outgoing struct {
 	prefix   int
 	buf      []byte // payload being built: path, space, chunk
 	window   []*call
-	ahead    int // chunks that may be in flight when the next one is sent
+	ahead    int // how many earlier chunks may be unanswered when the next one is sent
 	timeouts int // chunks in a row that timed out
 	digest   hash.Hash
 	sealed   bool // the peer accepts sealed (AES-GCM) frames
 	bytes    int64
 	started  time.Time
 
-	created   bool // new_file was sent and not refused
+	created   bool // the command "new_file" was sent and the peer didn't refuse it
 	ended     bool // file_end was sent
-	announced bool // the command that ends the package was sent
+	announced bool // the final command, kind+"_e", was sent
 }
 
 func (s *Session) newOutgoing(ctx context.Context) *outgoing {
@@ -250,8 +251,9 @@ func (f *outgoing) flush() error {
 	return nil
 }
 
-// settle waits until at most n chunks are unanswered. A timeout is tolerated, because
-// TCP still delivers the chunk (docs/protocol/wire.md#files).
+// settle waits until at most n of the chunks sent are still waiting for a reply. A
+// reply that times out is tolerated, because TCP still delivers the chunk
+// (docs/protocol/wire.md#files). settle fails after maxUnanswered timeouts in a row.
 func (f *outgoing) settle(ctx context.Context, n int) error {
 	for len(f.window) > n {
 		c := f.window[0]
@@ -294,8 +296,8 @@ func (f *outgoing) finish(ctx context.Context) error {
 	return nil
 }
 
-// frame builds a frame for this file. If the peer supports sealed (AES-GCM) frames, it
-// uses the command named by sealed instead of command.
+// frame builds a frame for this file. It takes two command names: "sealed" is used if
+// the peer supports sealed (AES-GCM) frames, and "command" otherwise.
 func (f *outgoing) frame(command, sealed string, payload []byte) wire.Frame {
 	if f.sealed {
 		return wire.Frame{Command: sealed, Payload: payload, Sealed: true}

@@ -36,8 +36,8 @@ func (c *tap) holds(text string) bool {
 	return bytes.Contains(c.written.Bytes(), []byte(text))
 }
 
-// couple runs two connected sessions. Both accept packages of the kind "parcel" and
-// send their content to arrived.
+// couple runs two connected sessions, a worker's and a master's. Both accept file
+// transfers of the kind "parcel" and send each file's content to the channel "arrived".
 func couple(t *testing.T) (w, m *Session, wire [2]*tap, arrived chan string) {
 	t.Helper()
 	ours, theirs := memnet.Pipe()
@@ -175,8 +175,9 @@ func TestSealed_Refused(t *testing.T) {
 	}
 }
 
-// An introduction with an invalid key seed is refused. After a valid one, a further
-// introduction does not change the keys.
+// Each node sends a random seed for the AES-GCM keys along with its capabilities. An
+// invalid seed is refused. Once a valid seed is accepted, sending another one doesn't
+// change the keys.
 func TestSealed_Agreement(t *testing.T) {
 	fx := newFixture(t, Config{}).run()
 	fx.p.Refused(introduce, `{"features": ["sealed"], "seed": "00"}`, "seed")
@@ -213,8 +214,8 @@ func TestSealed_LongStrings(t *testing.T) {
 	}
 }
 
-// Until the nodes have exchanged their capabilities, long strings are encrypted with
-// Fernet, and the commands for sealed (AES-GCM) frames are refused.
+// Until the nodes have exchanged their capabilities, SendString encrypts with Fernet,
+// and the commands for sealed (AES-GCM) frames are refused.
 func TestSealed_NotBeforeItIsAgreed(t *testing.T) {
 	w, m, wires, _ := couple(t)
 	id, err := w.SendString(t.Context(), []byte("text"))

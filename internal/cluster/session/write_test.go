@@ -178,7 +178,8 @@ func TestInbox_IsBounded(t *testing.T) {
 	}
 }
 
-// Large replies don't use the queue for control frames, which has no size limit.
+// Large replies must go through the size-limited send queue. They must not use the
+// priority queue for control frames, which has no size limit.
 func TestAnswer_LargeEchoKeepsToTheBudget(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		fx := newFixture(t, Config{Limits: Limits{QueueBytes: 1 << 20}}).run()

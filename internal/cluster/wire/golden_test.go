@@ -115,8 +115,8 @@ func replay(t *testing.T, k *Key, sent []byte, dir string, records []recorded) {
 	}
 }
 
-// Encoding a 5,300,000-byte message reproduces the recorded token and its division into
-// frames.
+// A 5,300,000-byte message is too large for one frame. Encoding it must give the same
+// Fernet ciphertext as in the recording, split into the same frames.
 func TestRecordings_Divided(t *testing.T) {
 	k := goldenKey(t)
 	records := recording.Lines[recorded](t, "golden/divided/divided.jsonl")

@@ -196,7 +196,7 @@ func TestApply_EmptiedDirectories(t *testing.T) {
 		"etc/shared/excluded/a", "1", "etc/shared/excluded/ar.conf", "x", // removed: only an excluded file is left
 		"etc/shared/edited/a", "1", "etc/shared/edited/.a.swp", "x", // stays because of the swap file
 		"etc/shared/parent/a", "1", "etc/shared/parent/child/b", "2", // both directories are removed, whichever is emptied first
-		"etc/rules/empty/a", "1", // stays: etc/rules keeps empty directories
+		"etc/rules/empty/a", "1", // stays: empty directories below etc/rules are never removed
 		"var/multigroups/g/merged.mg", "1", // removed, but var/multigroups stays
 	)
 	p.worker.must(os.MkdirAll(p.worker.path("etc/shared/withdir/d"), 0o770))

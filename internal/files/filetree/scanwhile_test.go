@@ -75,7 +75,8 @@ func TestScan_FileThatChangesWhileRead(t *testing.T) {
 	s = scan(t, tree)
 	wantFiles(t, s.Manifest, "etc/rules/calm", "etc/rules/log")
 	wantProblems(t, s.Unreadable)
-	// A file that was scanned before keeps its previous entry while it changes.
+	// If a file changes while it is being read, the manifest keeps its entry from the
+	// previous scan.
 	known := s.Manifest
 	n = 100
 	h.write("etc/rules/log", "changed")

@@ -25,7 +25,7 @@ type Auth struct {
 	VerifyHost       bool   // an agent's certificate must match its address
 	Certificate      string // path of the node's certificate; absolute or relative to the installation
 	CertificateKey   string // path of the certificate's private key
-	AutoNegotiate    bool   // accept TLS older than 1.2
+	AutoNegotiate    bool   // also accept TLS versions older than 1.2
 	HigherVersions   bool   // agents may be newer than their manager
 	Force            AuthForce
 	KeyRequest       AuthKeyRequest

@@ -31,8 +31,8 @@ func (f *field) set(c *Config, n *node, numericSeconds bool) error {
 	case *string:
 		return f.setText(at, n)
 	case *bool:
-		// In cluster.json (numericSeconds), accept only real booleans. Wazuh would
-		// treat any string there as true, even "no".
+		// numericSeconds is set when reading cluster.json. There, accept only JSON
+		// booleans, because Wazuh would treat any string as true, even "no".
 		value, ok := n.flag()
 		if !ok || numericSeconds && n.kind != kindBool {
 			return fmt.Errorf("must be true or false, not %s", n.describe())

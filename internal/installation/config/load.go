@@ -28,7 +28,7 @@ type LoadOptions struct {
 	// names in the "services" section of testudo.yaml. Each is Embedded or External;
 	// empty means Embedded.
 	AgentDB, Enrolment, Analysis string
-	Listener                     string // default for services.listener, like the three above
+	Listener                     string // default for services.listener: Embedded (or empty) or External
 }
 
 // Load reads all configuration files of an installation. It always returns a Config,

@@ -129,7 +129,7 @@ func define(c Code) (d definition, ok bool) {
 	}
 	d = definition{class: ClassInternal, text: "The upgrade of the agent was refused"}
 	if n := c - Upgrade; n >= 9 && n <= 13 {
-		d.class = ClassBadRequest // these errors are caused by the agent, not by the module
+		d.class = ClassBadRequest // codes 9 to 13 blame the agent, not Wazuh's upgrade module
 	}
 	return d, true
 }

@@ -56,7 +56,7 @@ func CleanQueue(dir string) error {
 	var failed []error
 	for _, e := range entries {
 		if e.Name() == Socket && e.Type() == fs.ModeSocket {
-			continue // keep it: the code that listens on it checks whether it is still in use
+			continue // keep the socket: a stale one is replaced when the node starts listening
 		}
 		if err := queue.RemoveAll(e.Name()); err != nil {
 			failed = append(failed, fmt.Errorf("clean %s: %w", QueueDir, err))

@@ -54,8 +54,9 @@ func (b *agentBench) info(ctx context.Context, f *fleet.Fleet) error {
 		return err
 	}
 	last := time.Now().Unix()
-	// The master needs the agents' full data first, so InfoFull runs at least once. Its
-	// result is dropped if only InfoKeepalive was requested.
+	// Keep-alive updates (InfoKeepalive) can only be measured once the master has the
+	// agents' full data. InfoFull therefore always runs at least once, but its result
+	// is reported only if it was requested.
 	for _, part := range []string{InfoFull, InfoKeepalive} {
 		runs := b.o.Runs
 		if !b.wants(part) {

@@ -15,7 +15,7 @@ import (
 type CPUCost struct {
 	Master float64 `json:"master"`
 	Worker float64 `json:"worker"` // the worker that receives the requests
-	Client float64 `json:"client"` // this program
+	Client float64 `json:"client"` // the benchmark process itself
 }
 
 // plus returns c + factor*other.

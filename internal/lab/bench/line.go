@@ -27,7 +27,7 @@ type LineOptions struct {
 	Agents  int           // number of agents that send events
 	Idle    int           // number of extra agents that send only keep-alives; 0 skips that part
 	Time    time.Duration // duration of each run
-	Rounds  int           // repetitions of all runs
+	Rounds  int           // how often to repeat the two runs, at full rate and at half rate
 	Dir     string        // directory in which the node is installed; "" for a temporary one
 
 	Progress func(text string) // may be nil

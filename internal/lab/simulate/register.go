@@ -85,8 +85,9 @@ func (s *Simulation) registerKeys(ctx context.Context) (map[agent.ID]agent.Secre
 	return s.homeKeys(ctx, highest)
 }
 
-// homeKeys adds the missing keys to the master's client.keys and returns all simulated
-// keys. New ids are higher than the parameter "above".
+// homeKeys adds keys for the simulated agents that are missing from the master's
+// client.keys, and returns the keys of all simulated agents. New agents get ids greater
+// than "above".
 func (s *Simulation) homeKeys(ctx context.Context, above agent.ID) (map[agent.ID]agent.Secret, error) {
 	guard, err := lockKeys(ctx, s.nodes[0].home, s.root)
 	if err != nil {
@@ -197,7 +198,7 @@ func (s *Simulation) parallel(ctx context.Context, n *node, what string, count i
 }
 
 // await polls a node until statement, an SQL count query, returns want. It gives up
-// after Options.Setup.
+// after the timeout Options.Setup.
 func (s *Simulation) await(ctx context.Context, n *node, what string, want int, statement string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Setup)
 	defer cancel()

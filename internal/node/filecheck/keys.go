@@ -12,16 +12,17 @@ import (
 // checkKeys validates client.keys. If the file is valid, it also normalises the
 // content, so that Wazuh 4.7.5 workers read it correctly.
 //
-// It accepts a few bad lines, because all readers skip them. It also accepts damage
-// that was already in the version last sent to the workers. Otherwise the operator
-// would have to approve the same damage again after every enrolment.
+// It tolerates a few malformed lines, because all programs that read the file skip
+// them. It also tolerates defects that were already in the version last sent to the
+// workers. Otherwise the operator would have to approve the same defects again after
+// every enrolment.
 func checkKeys(change *integrity.Change) error {
 	text := string(change.Content)
 	if err := agent.CheckKeysEncoding(text); err != nil {
 		return err
 	}
 	if text = agent.CleanKeys(text); strings.TrimSpace(text) == "" {
-		text = "" // so that the master's check for emptied files sees it as empty
+		text = "" // treat blank text as empty, so that the master notices an emptied file
 	}
 	previous, _ := change.Previous()
 	appended := len(previous) > 0 && len(text) >= len(previous) && text[:len(previous)] == string(previous)
@@ -60,10 +61,10 @@ func countKeys(text string) (keys int, bad []agent.LineError, err error) {
 	return keys, bad, err
 }
 
-// cutAt detects a truncated key: a line of text that is only a prefix of the same line
-// in previous. It returns the index in text at which that line ends, or 0 if there is
-// no such line. It looks at the first difference only, and finds the cut even if more
-// lines follow.
+// cutAt detects a truncated key by comparing the new content (text) with the old one
+// (previous). It looks only at the first line that differs. If that line of text is a
+// prefix of the old line and the key is affected, cutAt returns the index in text at
+// which the line ends, even if more lines follow. Otherwise it returns 0.
 func cutAt(text, previous string) int {
 	at := 0
 	for at < min(len(text), len(previous)) && text[at] == previous[at] {

@@ -159,7 +159,7 @@ func (q *Queue[T]) Fill(batch []T) []T {
 	for {
 		before := len(batch)
 		runtime.Gosched()
-		for len(batch) < cap(q.ops) && len(q.ops) > 0 { // can't block: the writer is the only receiver
+		for len(batch) < cap(q.ops) && len(q.ops) > 0 { // the receive can't block, because only the writer reads q.ops
 			batch = append(batch, <-q.ops)
 		}
 		if len(batch) == before || len(batch) >= cap(q.ops) {

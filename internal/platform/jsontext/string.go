@@ -26,7 +26,7 @@ func (s *Scanner[T]) RawString() (raw T, escaped bool) {
 		if len(rest)-n < unitLength && s.fill() {
 			continue
 		}
-		switch rest = s.text[s.pos:]; { // fill may have moved the text
+		switch rest = s.text[s.pos:]; { // reslice, because s.fill may have moved the buffered text
 		case n < len(rest) && rest[n] < ' ' && s.dialect == Lenient:
 			n++
 		case n+1 < len(rest) && rest[n] == '\\' && (s.dialect != Strict || isEscape(rest[n:])):
@@ -73,7 +73,7 @@ func (s *Scanner[T]) appendContent(dst []byte) []byte {
 		case len(rest) > 0 && rest[0] == '"':
 			s.pos++
 			return dst
-		case len(rest) < 2*unitLength && s.fill(): // the stream's buffer may have ended within an escape
+		case len(rest) < 2*unitLength && s.fill(): // an escape may be cut off at the end of the buffer: read more and retry
 		case codeUnit(s.Rest()) >= 0: // an unpaired surrogate
 			dst = utf8.AppendRune(dst, utf8.RuneError)
 			s.pos += unitLength
@@ -119,7 +119,7 @@ func unescape[T Text](dst []byte, text T, stopAtControl bool) (out []byte, rest 
 			dst, text = utf8.AppendRune(dst, r), text[size:]
 		case text[0] < ' ' && !stopAtControl:
 			dst, text = append(dst, text[0]), text[1:]
-		case len(dst) == cap(dst): // unescapeSimple may have stopped for lack of space
+		case len(dst) == cap(dst): // unescapeSimple may have stopped because dst is full
 			dst = slices.Grow(dst, 1)
 		default:
 			return dst, text

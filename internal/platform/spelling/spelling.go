@@ -15,7 +15,7 @@ const maxSuggestions = 3
 func Closest(word string, known []string) []string {
 	word = strings.ToLower(word)
 	allowed := min((len(word)+1)/3, 2)
-	best := allowed + 1 // a name that merely has word as a prefix ranks worst
+	best := allowed + 1 // start with the worst rank, that of a name that merely begins with word
 	var found []string
 	for _, name := range known {
 		lower := strings.ToLower(name)

@@ -183,7 +183,7 @@ func TestProtect_RefillsAfterFailedRebuild(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, log := protected(t, nil)
 		db.protector.Load().Refill = func(context.Context, string) error {
-			if os.Remove(db.Path()) == nil { // the next attempt sees only a deleted file
+			if os.Remove(db.Path()) == nil { // fail the first rebuild and leave no file for the second one
 				return errors.New("disk is full")
 			}
 			return nil

@@ -12,10 +12,11 @@ import (
 const placeholder = "…"
 
 // checkLogLines reports log lines that a Markdown page quotes but that don't exist in
-// the code. It checks the code spans in the first column of each table whose first
-// heading is "Line". The text between placeholders must occur in literals, the string
-// literals of the code. A span that ends in "=", such as `name=`, names a log attribute
-// and isn't checked.
+// the code. The argument "literals" holds all string literals of the code.
+//
+// It checks the code spans in the first column of each table whose first heading is
+// "Line". It splits each span at "…", and each part must occur in some literal. A span
+// that ends in "=", such as `name=`, names a log attribute and isn't checked.
 func checkLogLines(name, text string, literals []string) (problems []string) {
 	code := strings.Join(literals, "\n")
 	inTable, quoted := false, 0

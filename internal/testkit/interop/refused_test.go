@@ -30,7 +30,8 @@ func refusals() []refusal {
 	}
 }
 
-// refused returns a refusal whose reason the master sends to the worker.
+// refused returns the test case for a misconfiguration that the master explains to the
+// worker, so that both of them log the given reason.
 func refused(name, reason string, spoil, repair func(*cluster, *node)) refusal {
 	return refusal{
 		name: name, spoil: spoil, repair: repair,
