@@ -27,7 +27,7 @@ type generation struct {
 	number   uint64
 	manifest *manifest.Manifest
 	withheld map[string]string // reason for each path that is unreadable or held back; workers keep their copies
-	standIns edits             // last good entry of each held-back file, used in manifest; nil if none
+	standIns edits             // saved copies that manifest lists for held-back or converted files; nil omits a file
 	at       time.Time         // when the master noticed that its files had changed
 }
 
