@@ -109,8 +109,8 @@ func startErrors(problems []config.Problem) (findings []why.Finding) {
 	return findings
 }
 
-// silentReport returns a report on the named node for the case that the local node in
-// dir accepts the request but doesn't answer.
+// silentReport returns the report to show for the named node when the local node in dir
+// accepts our request but doesn't answer it.
 func silentReport(dir, name string) []why.Report {
 	return []why.Report{localReport(name, fmt.Sprintf("The node in %s doesn't answer, so the state of %s is unknown.", dir, name), why.Finding{
 		Severity: why.Critical, Text: "The local node accepts requests but doesn't answer them.", Code: fault.RequestTimeout,

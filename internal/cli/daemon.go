@@ -86,7 +86,7 @@ func adoptDaemon(e *env) *daemonReport {
 
 // up reports a successful start to the parent and closes the pipe.
 func (r *daemonReport) up() {
-	_, _ = io.WriteString(r.pipe, daemonUp) // the parent may have exited
+	_, _ = io.WriteString(r.pipe, daemonUp) // ignore the error: the parent may have exited
 	r.close()
 }
 

@@ -61,7 +61,7 @@ func backupFile(ctx context.Context, dir string) (path string, err error) {
 		return "", fmt.Errorf("%s does not exist; the node has never run", nodedb.FilePath)
 	}
 	if errors.Is(err, agentdb.ErrNewSchema) || err == nil && version >= 0 && version < agentdb.SchemaVersion {
-		path, err = agentdb.BackupFile(ctx, file) // back up without upgrading the schema: its release may still need the file
+		path, err = agentdb.BackupFile(ctx, file) // don't upgrade the schema: another release may still use the file
 		return path, errors.Join(err, handOverIfRoot(dir))
 	}
 	err = withFile(ctx, dir, func(s *agentdb.Store) error {

@@ -95,8 +95,9 @@ func (c *filesCmd) accept(e *env, path string, v *fileView) error {
 	return err
 }
 
-// view reads the per-node summaries, and any loss of files that awaits the operator's
-// approval. The rows for individual files are read later.
+// view reads each node's summary from the file state database at path. It also reads
+// the change that the master is holding back for the operator's approval, if any. The
+// rows for individual files are read later.
 func (c *filesCmd) view(ctx context.Context, path string) (*fileView, error) {
 	v := &fileView{path: path, summary: c.Summary}
 	v.filter = filestate.Filter{Node: c.Node, State: filestate.State(c.State), FilePrefix: c.Prefix, Limit: c.Limit}

@@ -50,8 +50,8 @@ type Options struct {
 	UID     int              // the owner of new files; -1 keeps the process's user
 	GID     int
 	Lock    *home.Hold // the caller's lock file, which the node restores if deleted; may be nil
-	// SteppedAside lists the services whose sockets other processes have taken since
-	// this process started. The node treats them as external.
+	// SteppedAside lists the services that the node must treat as external, because
+	// another process has taken over their socket since this process started.
 	SteppedAside []*upkeep.TakenError
 }
 
@@ -76,10 +76,10 @@ type Node struct {
 	monitor  *monitor.Monitor // nil if the agent database or the analysis is external
 	listen   listenerParts
 
-	standIns []string // daemons that aren't installed but get a pid file; see missingDaemons
+	standIns []string // uninstalled daemons whose pid files the API needs; see missingDaemons
 	pidFiles []string // daemons whose pid files this node has written
 
-	cluster net.Listener // master only: the cluster port
+	cluster net.Listener // listener of the port that workers connect to; master only
 	group   *lifecycle.Group
 	ready   func() bool
 }
@@ -247,7 +247,7 @@ func (n *Node) addMaster(ctx context.Context, key *wire.Key, db database) (err e
 		return fmt.Errorf("Could not start master: %w", err) //nolint:staticcheck // a line that people search (docs/logs.md)
 	}
 	n.master, n.cluster = master, listener
-	n.ready = func() bool { return files.Ready() && n.partsReady() } // in this order: partsReady needs the groups from the files
+	n.ready = func() bool { return files.Ready() && n.partsReady() } // files first: partsReady depends on the groups in etc/shared
 	n.group.Add("integrity", files.Run)
 	n.group.Add("cluster", func(ctx context.Context) error { return master.Serve(ctx, listener) })
 	return nil
@@ -273,7 +273,7 @@ func (n *Node) addWorker(key *wire.Key, db database) error {
 		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry,
 		Log: n.log, Metrics: n.metrics,
 	}, slices.Concat(exchanges, apiExchanges, n.workerSightings())...)
-	n.ready = func() bool { return files.Ready() && n.partsReady() } // in this order: partsReady needs the groups from the files
+	n.ready = func() bool { return files.Ready() && n.partsReady() } // files first: partsReady depends on the groups in etc/shared
 	n.worker = worker
 	n.group.Add("integrity", files.Run)
 	n.group.Add("cluster", worker.Run)
@@ -288,7 +288,8 @@ func (n *Node) partsReady() bool {
 	return n.agents.ready() && n.listen.ready() && (n.analysis.ready() || !n.agentsConnect())
 }
 
-// ready reports whether the agents' port is being served, or isn't configured.
+// ready reports whether the embedded listener is serving agents. It is also true if the
+// node has no embedded listener.
 func (l *listenerParts) ready() bool { return l.listener == nil || l.listener.Serving() }
 
 // ready reports whether the embedded analysis is running, or the analysis is external.

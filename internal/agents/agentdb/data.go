@@ -86,8 +86,8 @@ func (t *tx) keepaliveTime(id agent.ID) int64 {
 	return t.time
 }
 
-// updateSeen is the part of UpdateData for unchanged data: it writes only the time and
-// the status.
+// updateSeen does the work of UpdateData when the agent's data hasn't changed. It
+// writes only the last keep-alive, the connection status and the sync status.
 func (t *tx) updateSeen(d *Data, sync string, before agent.Status) error {
 	if orEmpty(d.ConnectionStatus) == string(before) && (sync == synced || sync == syncReq) {
 		return t.setKeepalive(d.ID, t.keepaliveTime(d.ID), sync == syncReq)

@@ -107,10 +107,11 @@ func (s *Store) importGroupFiles(ctx context.Context, dir string) error {
 	return nil
 }
 
-// importable returns those groups in wanted that exist. It returns nil if the agent is
-// unknown or must keep its current groups. That is the case if they were assigned in a
-// database of Wazuh 4.4 or later, since they are then newer than the agent's group
-// file.
+// importable returns the groups to import for an agent: those in wanted (from its group
+// file) that are also in known. It returns nil if the agent doesn't exist.
+//
+// It also returns nil if a database of Wazuh 4.4 or later already assigns other groups
+// to the agent, because that assignment is newer than the file.
 func (s *Store) importable(id agent.ID, wanted, known []string) []string {
 	r, exists := s.roster.get(id)
 	assigned := r.group != "" && r.group != agent.DefaultGroup && r.group != agent.GroupsText(wanted)

@@ -162,7 +162,7 @@ func TestSetGroups_Limits(t *testing.T) {
 		{GroupsRemove, 0, 27, false, `[{"n":101,"p":127}]`},
 		{GroupsAppend, 0, 27, false, `[{"n":128,"p":154}]`},
 		{GroupsRemove, 0, 28, false, `[{"n":100,"p":127}]`},
-		{GroupsAppend, 28, 56, false, `[{"n":100,"p":155}]`}, // groups that the agent already has move to the end
+		{GroupsAppend, 28, 56, false, `[{"n":100,"p":155}]`}, // appending groups that the agent already has moves them to the end
 		{GroupsAppend, 28, 57, true, `[{"n":100,"p":155}]`},
 		{GroupsEmptyOnly, 0, 129, false, `[{"n":100,"p":155}]`},
 		{GroupsOverride, 0, 0, false, `[{"n":0}]`},

@@ -34,8 +34,8 @@ type GroupsQuery struct {
 }
 
 const (
-	// groupsOverhead is how many bytes Wazuh reserves in a page of groups, in addition
-	// to the two brackets.
+	// groupsOverhead is subtracted from the size limit of a page of groups, in bytes.
+	// Wazuh reserves that much in addition to the page's two brackets.
 	groupsOverhead = 7
 
 	// groupsCandidates is how many agents groupsPage fetches from memory at once. The
@@ -196,8 +196,8 @@ func (w *groupPage) add(id agent.ID, of []relation) bool {
 	})
 }
 
-// end closes the page and adds the hash, if one is given. If the hash doesn't fit, end
-// sets More instead.
+// end finishes the page's JSON and appends hash, unless it is empty. If the hash
+// doesn't fit, end sets Page.More, so that the client asks for another page.
 func (w *groupPage) end(hash []byte) Page {
 	page := Page{JSON: append(w.p.buf, ']'), More: w.p.full}
 	if len(hash) > 0 && len(page.JSON)+len(hash)+2 < pageLimit {
@@ -285,7 +285,7 @@ func (s *Store) AllGroups(ctx context.Context) (chunks [][]byte, err error) {
 		return nil, err
 	}
 	q := GroupsQuery{Condition: GroupsAll}
-	ids := s.roster.groupCandidates(agent.Manager, q, math.MaxInt64, -1) // "now" is the maximum so that no agent is skipped as too new
+	ids := s.roster.groupCandidates(agent.Manager, q, math.MaxInt64, -1) // MaxInt64 as the current time: don't skip recently added agents
 	if len(ids) == 0 {
 		return nil, nil
 	}
@@ -346,9 +346,9 @@ func (t *tx) confirmRange(sent []sentGroups) (whole bool, err error) {
 	return true, nil
 }
 
-// pendingGroupsEqual reports whether list is still up to date. Within its id range, it
-// must contain exactly the agents whose groups wait to be sent to the workers, and
-// their groups must not have changed since the list was made.
+// pendingGroupsEqual reports whether list, an earlier result of pendingGroups, is still
+// up to date. Between its first and last id, the same agents must still have groups
+// waiting to be sent, and those groups must be unchanged.
 func (r *roster) pendingGroupsEqual(list []sentGroups) bool {
 	i := 0
 	for a := range r.after(list[0].id - 1) {

@@ -69,8 +69,8 @@ func (p *model) kill(t *rapid.T, inBetween func(*sqlitedb.Conn) error) {
 	p.open(t, path)
 }
 
-// recordKeepalive checks that the store's keep-alive for an agent is between the time
-// "since" and the current time, and copies it to the model.
+// recordKeepalive copies an agent's last keep-alive from the store to the model. It
+// first checks that the value lies between "since" and the current time.
 func (p *model) recordKeepalive(t *rapid.T, since int64, id agent.ID, status agent.Status) {
 	was, exists := p.agents[id]
 	if !exists {
@@ -106,7 +106,7 @@ func (p *model) limitPages(t *rapid.T, n int) {
 
 // checkMemory checks that the store's in-memory records match the model.
 func (p *model) checkMemory(t *rapid.T) {
-	p.s.journal.pausedUntil.Store(0) // end any pause, so that the journal is exercised
+	p.s.journal.pausedUntil.Store(0) // make keep-alives go through the journal even if it was paused
 	got := map[agent.ID]agentModel{}
 	for r := range p.s.roster.after(agent.Manager) {
 		got[r.id] = agentModel{r.keepalive, r.status, r.name}
@@ -281,7 +281,7 @@ func (p *model) report(ctx context.Context, t *rapid.T) {
 		want, exists := p.agents[id]
 		stale := !placed[id] && want.keepalive != nullTime && at < want.keepalive && want.keepalive <= time.Now().Unix()
 		if r, _ := p.s.roster.get(id); stale && want.keepalive > before {
-			stale = r.keepalive == want.keepalive // the outcome depends on when the clock ticked
+			stale = r.keepalive == want.keepalive // depends on the second in which the store read its clock, so accept both
 		}
 		if exists && !stale {
 			p.agents[id] = agentModel{at, status, fmt.Sprintf("agent-%06d", id)}

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// nullTime stands for a time that is NULL.
+	// nullTime represents SQL NULL in a time field of a record.
 	nullTime = math.MinInt64
 
 	// nullCode stands for a status code that is NULL.
@@ -31,13 +31,14 @@ const (
 type record struct {
 	id            agent.ID
 	hasIP         bool  // the column ip is not NULL
-	syncreq       bool  // the agent must be sent to the master (sync_status)
+	syncreq       bool  // the agent's data must be sent to the master (sync_status)
 	groupsPending bool  // its groups must be sent to the workers (group_sync_status)
-	syncDirty     bool  // the row's sync_status is the opposite of syncreq; see flush.go
+	syncDirty     bool  // syncreq has changed, but isn't written to the row yet; see flush.go
 	code          int32 // status_code, or nullCode
-	heardAt       int32 // steady.Seconds when keepalive last changed
+	heardAt       int32 // when keepalive last changed, as a value of steady.Seconds
 
-	// groupsSeq changes with every group change that must be sent to the workers.
+	// groupsSeq is a version number of the agent's groups. It changes with every group
+	// change that must be sent to the workers.
 	groupsSeq uint32
 
 	status  agent.Status
@@ -49,13 +50,15 @@ type record struct {
 
 	keepalive      int64 // seconds since 1970, or nullTime
 	addedAt        int64 // seconds since 1970
-	disconnectedAt int64 // seconds since 1970; 0 while connected, or nullTime
+	disconnectedAt int64 // seconds since 1970, or nullTime; 0 while connected
 
-	// seq grows with every transaction that changes the record.
+	// seq is the record's version number. It grows with every transaction that changes
+	// the record.
 	seq uint64
 
-	// fingerprint is a hash of the rarely changing columns and the labels, from the
-	// last time they were written together; 0 if unknown.
+	// fingerprint is a hash of the agent's labels and rarely changing columns, used to
+	// avoid writing the same data again. It is set when they are all written together,
+	// and is 0 if unknown.
 	fingerprint uint64
 
 	// ackedFingerprint is the hash of the agent's row as the master last acknowledged
@@ -169,8 +172,9 @@ func (r *roster) visitBatch(after agent.ID, visit func(*record)) (last agent.ID,
 	return last, len(records) > scanBatch
 }
 
-// apply stores new and changed records, at most one for each id, and drops the removed
-// agents. It moves no record more than twice, however many agents are added or removed.
+// apply stores the records in changed, which must have distinct ids, and drops the
+// agents in removed. However many agents are added or removed, each element of
+// r.records is moved at most twice.
 func (r *roster) apply(changed []*record, removed []agent.ID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -180,7 +184,7 @@ func (r *roster) apply(changed []*record, removed []agent.ID) {
 			r.storeLocked(&r.records[i], c)
 		} else {
 			added = append(added, record{id: c.id, heardAt: steady.Seconds()})
-			r.countLocked(&added[len(added)-1], 1) // count the empty record; storeLocked corrects that
+			r.countLocked(&added[len(added)-1], 1) // storeLocked expects the record that it overwrites to be counted
 			r.storeLocked(&added[len(added)-1], c)
 		}
 	}

@@ -89,7 +89,7 @@ func (l *lineReader) part(prefix, word string, size int, ends string) (value str
 		}
 		value = value[:min(len(value), size)]
 	} else {
-		value = "" // like Wazuh, skip one byte as if it were the opening quote
+		value = "" // no opening quote: like Wazuh, skip one byte in its place
 	}
 	end := len(prefix) + 1 + len(value)
 	if end >= len(l.rest) || l.rest[end] != '\'' {

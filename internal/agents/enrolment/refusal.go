@@ -70,7 +70,7 @@ var codeTexts = map[int]string{
 // Refusal is the error that a client receives when its request is refused.
 type Refusal struct {
 	Text string // reason, without ErrorPrefix; may quote arbitrary bytes of the request
-	Code int    // 9001 or above on the local socket; 0 on the enrolment port
+	Code int    // a Code constant for the local socket; 0 for the enrolment port
 }
 
 // Error returns the refusal with its text quoted, so that it is safe to log.

@@ -15,9 +15,10 @@ import (
 // to download from a URL.
 const downloadsFile = "files.yml"
 
-// readDownloads updates s.downloaded, the set of groups whose merged.mg is downloaded
-// according to files.yml. If files.yml is broken, no group is removed from the set:
-// overwriting a downloaded merged.mg would cost the group's agents their configuration.
+// readDownloads reads files.yml and updates s.downloaded, the set of groups whose
+// merged.mg is downloaded from a URL. If files.yml is broken, no group is removed from
+// the set. Otherwise we could overwrite a downloaded merged.mg, and the group's agents
+// would lose their configuration.
 func (s *scan) readDownloads() {
 	text, err := readText(s.shared, downloadsFile)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, openfile.ErrNotRegular) {
@@ -41,15 +42,15 @@ func (s *scan) readDownloads() {
 	if !strings.Contains(string(text), mergedName) {
 		return
 	}
-	for line := range strings.Lines(string(text)) { // s.downloaded may be empty, so assume that every YAML key names a group
+	for line := range strings.Lines(string(text)) { // to be safe, treat every key in the broken YAML as a group name
 		key, _, _ := strings.Cut(line, ":")
 		s.downloaded[strings.Trim(key, " \t\r\n\"'")] = true
 	}
 }
 
 // isDownloaded reports whether the merged.mg of a group may have been downloaded, and
-// so must not be overwritten. It returns false if this Builder wrote the current file;
-// the Builder then keeps it up to date until a download replaces it.
+// so must not be overwritten. It returns false if we wrote the current merged.mg
+// ourselves. We then keep that file up to date until a download replaces it.
 func (s *scan) isDownloaded(group string) bool {
 	if !s.downloaded[group] {
 		return false

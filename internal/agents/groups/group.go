@@ -72,9 +72,9 @@ func (s *scan) readGroup(name string) (*tree, error) {
 	return t, nil
 }
 
-// mergeGroup updates the merged.mg of a group. It does nothing while files are being
-// deleted from the group. It also keeps an existing merged.mg that was downloaded, or
-// if the group has no usable agent.conf (tree.frozen).
+// mergeGroup updates the merged.mg of a group. It does nothing if files were recently
+// deleted from the group (see mustWait). It also leaves an existing merged.mg alone if
+// that file was downloaded, or if the group has no usable agent.conf (t.frozen).
 func (s *scan) mergeGroup(name string, t *tree) error {
 	_, err := s.shared.Lstat(name + "/" + mergedName)
 	present := err == nil

@@ -35,7 +35,7 @@ func (m *member) size() (n int64) {
 
 // plan lists the contents of a merged.mg (docs/protocol/agent-messages.md#mergedmg).
 type plan struct {
-	title   string // name of the group, or hash of the multigroup
+	title   string // name of the group, or the hash that names a combination of groups
 	members []member
 }
 

@@ -163,7 +163,8 @@ func TestAdd_Replace(t *testing.T) {
 	want := "003 c any cc\n004 b 10.0.0.7 key-of-b\n001 !a 10.0.0.7 aa\n002 !b any bb\n"
 	wantFile(t, dir, keysPath, want)
 
-	// An entry that has changed since it was read isn't replaced, so it conflicts.
+	// Add doesn't replace an entry that differs from the stored one (here in its key),
+	// so the name is still taken.
 	three, _ := s.ByID("003")
 	three.Secret = agent.NewSecret("another")
 	a = newcomer("c", "any")
@@ -171,8 +172,8 @@ func TestAdd_Replace(t *testing.T) {
 	if _, err := s.Add(t.Context(), a); !errors.Is(err, ErrDuplicateName) {
 		t.Error(err)
 	}
-	// An entry listed in Replace is kept if the addition fails because of a conflict
-	// with a different entry.
+	// If Add fails, it keeps the entries listed in Replace. Here the name "b" belongs
+	// to an entry that isn't listed.
 	three, _ = s.ByID("003")
 	a = newcomer("b", "any")
 	a.Replace = []Entry{three}
@@ -220,8 +221,8 @@ func TestOutsideEdits(t *testing.T) {
 		t.Error("b is still there")
 	}
 
-	// The file is replaced, by a rename, with one that lacks the highest id. That id
-	// still isn't reused.
+	// Rename another file over client.keys. It lacks agent 051, but that id must not be
+	// reused.
 	write(t, dir, "etc/new", "001 a any aa\n")
 	if err := os.Rename(filepath.Join(dir, "etc/new"), filepath.Join(dir, keysPath)); err != nil {
 		t.Fatal(err)

@@ -5,9 +5,9 @@ import "hash/maphash"
 // index is a chained hash table for looking up lines of client.keys by id, name or
 // address. It stores only the lines' positions, and so takes about ten bytes per line.
 type index struct {
-	key   func(*line) string // returns "" for a line that isn't indexed
+	key   func(*line) string // extracts a line's lookup key; "" leaves the line out of the index
 	seed  maphash.Seed
-	heads []int32 // for each hash: 1 + position of the last line with it; 0 if none
+	heads []int32 // for each hash: 1 + position of the last line with that hash, or 0
 	next  []int32 // for each line: 1 + position of the previous line with the same hash
 	count int
 }
@@ -63,7 +63,7 @@ func (x *index) find(lines []line, key string, gone map[int]bool) int {
 	}
 	for at := int(x.heads[x.hash(key)]) - 1; at >= 0; at = int(x.next[at]) - 1 {
 		if _, left := gone[at]; !left && x.key(&lines[at]) == key {
-			found = at // chains run backwards, so keep going to find the first line
+			found = at // lines are visited last to first, so an earlier match may follow
 		}
 	}
 	return found

@@ -26,7 +26,7 @@ const (
 	checkInterval = time.Second      // time between checks of the file
 	maxRestores   = 3                // maximum number of times that one key is restored
 	maxLearned    = 10_000           // maximum number of keys remembered; further ones aren't restored
-	localTail     = 64 << 10         // number of bytes at the end of the file to search for duplicates
+	localTail     = 64 << 10         // bytes at the end of the file that are searched for a key before appending it
 )
 
 // Local is a worker's copy of client.keys. File synchronisation replaces this copy with
@@ -41,8 +41,8 @@ type Local struct {
 
 	mu         sync.Mutex
 	learned    map[string]*learned // keys added by Learn, indexed by agent id
-	seen       fs.FileInfo         // file info from when the file last had all the learned keys
-	appendedTo fs.FileInfo         // the file that we last appended to
+	seen       fs.FileInfo         // state of client.keys when it last contained all keys in learned
+	appendedTo fs.FileInfo         // identifies the client.keys that we last appended to
 }
 
 // learned is a key added by Learn, which the master's client.keys may not have yet.
@@ -71,7 +71,7 @@ func (l *Local) Learn(e Entry) error {
 		return err
 	}
 	if len(l.learned) == 0 || filetree.Unchanged(l.seen, before) {
-		l.seen = after // safe only if the file had all earlier learned keys
+		l.seen = after // the file had all earlier keys from Learn, so it needs no new check
 	}
 	if len(l.learned) < maxLearned {
 		l.learned[e.ID] = &learned{entry: e, until: time.Now().Add(learnedTime)}
@@ -79,7 +79,8 @@ func (l *Local) Learn(e Entry) error {
 	return nil
 }
 
-// Forget stops restoring the key of an agent that didn't receive it.
+// Forget undoes the tracking that Learn began: the agent's key is not restored if it
+// goes missing. Call it if the key couldn't be delivered to the agent.
 func (l *Local) Forget(id string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -145,7 +146,8 @@ func (l *Local) expireLocked(now time.Time) {
 	maps.DeleteFunc(l.learned, func(_ string, k *learned) bool { return now.After(k.until) || k.restores >= maxRestores })
 }
 
-// checkLocked restores missing keys if the file has changed since we last saw it.
+// checkLocked restores the keys added by Learn that are missing from client.keys. It
+// does nothing if the file hasn't changed since it last had them all.
 func (l *Local) checkLocked() {
 	if len(l.learned) == 0 {
 		return
@@ -172,7 +174,7 @@ func (l *Local) restoreLocked() error {
 	missing := make([]Entry, 0, len(l.learned))
 	for _, id := range slices.Sorted(maps.Keys(l.learned)) {
 		if numericID(id) < newest {
-			delete(l.learned, id) // the file has a higher id, so the master has removed this agent
+			delete(l.learned, id) // the master's file has later ids but not this one: the agent was removed
 			continue
 		}
 		l.learned[id].restores++

@@ -48,7 +48,7 @@ type Listener struct {
 	failing  logging.Recurring
 	serving  atomic.Bool
 
-	keyRefusal atomic.Pointer[string] // latest log line about an unknown or wrong key
+	keyRefusal atomic.Pointer[string] // why a message was last refused for an unknown or wrong key
 }
 
 // withDefaults returns c with defaults for its zero fields.

@@ -27,7 +27,7 @@ type udpServer struct {
 	conn    *net.UDPConn
 	waiting *eventqueue.Queue
 	text    []byte // reusable buffer for decrypted messages
-	full    bool   // a full queue has been logged
+	full    bool   // we have already logged that the queue is full
 }
 
 func newUDPServer(l *Listener, conn *net.UDPConn) *udpServer {

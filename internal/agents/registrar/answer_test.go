@@ -143,7 +143,8 @@ func TestRefusals_WhenNothingCanBeStored(t *testing.T) {
 	}
 }
 
-// The reply and client.keys show addresses differently (docs/protocol/enrolment-messages.md).
+// An agent's address can have a different form in the reply, in client.keys and in the
+// database (docs/protocol/enrolment-messages.md).
 func TestRegister_Addresses(t *testing.T) {
 	w := newFixture(t)
 	w.cfg.Settings.UseSourceIP = false

@@ -13,13 +13,14 @@ import (
 )
 
 const (
-	// maxConfirms limits the queued confirmations. Beyond it the oldest are dropped;
-	// their agents keep their keys.
+	// maxConfirms limits the number of queued confirmations. If the queue is full, the
+	// oldest are dropped. The agents concerned still keep their keys.
 	maxConfirms = 10_000
 	// confirmBatch is the maximum number of agent ids in one message.
 	confirmBatch = 1000
-	// confirmDelay is how long ids are collected before they are sent. It must be much
-	// shorter than settleTime.
+	// confirmDelay is how long agent ids are collected, so that one message confirms
+	// many. It must be much shorter than settleTime, the time allowed for delivering
+	// and confirming a key.
 	confirmDelay = 100 * time.Millisecond
 	// confirmTimeout limits one request. confirmPause is the delay before a retry.
 	confirmTimeout = 10 * time.Second

@@ -50,7 +50,7 @@ func (s *Server) listAgents(ctx context.Context, args string) reply {
 		body = agents[i].AppendJSON(body)
 		if i == 0 && len(body) > listBytes {
 			shorten(&agents[i])
-			body = agents[i].AppendJSON(body[:before]) // it must fit: an empty page would make the client loop forever
+			body = agents[i].AppendJSON(body[:before]) // always send one agent: the client would repeat an empty page forever
 		}
 		if len(body) > listBytes {
 			body, more = body[:before], true

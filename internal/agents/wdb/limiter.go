@@ -18,9 +18,9 @@ type limiter struct {
 	unknown atomic.Int64                // source of unique negative ids for clients whose pid is unknown
 }
 
-// newLimiter returns a limiter that lets total requests run at once. A quarter of the
-// slots, and at least one, is always kept from any single process, unless there is only
-// one slot. A request waits for at most maxWait; 0 means until its context ends.
+// newLimiter returns a limiter that lets total requests run at once. One process may
+// use about three quarters of these slots, and never all of them unless total is 1. A
+// request waits for at most maxWait; 0 means until its context ends.
 func newLimiter(total int, maxWait time.Duration) *limiter {
 	cfg := admit.SlotsConfig{Total: total, PerClient: max(total-max(total/4, 1), 1), MaxWait: maxWait}
 	return &limiter{slots: admit.NewSlots[int64](cfg), peer: peerPID}
@@ -35,8 +35,8 @@ func peerPID(ctx context.Context) int32 {
 	return 0
 }
 
-// acquire waits for a slot and holds it until release is called. Only the total limit applies
-// to a request of an unknown process.
+// acquire waits for a slot and holds it until release is called. If the client's
+// process id is unknown, the per-process limit doesn't apply.
 func (t *limiter) acquire(ctx context.Context) (release func(), err error) {
 	client := int64(t.peer(ctx))
 	if client == 0 {

@@ -51,7 +51,7 @@ func agentlessDevice(e *event.Event) (script, user, host string, ok bool) {
 // 12:00:00 web sshd: hello". Alerts show this word as predecoder.hostname, even if it
 // differs from the event's Hostname.
 func stampedHost(full string) (host string, ok bool) {
-	const form = "Aaa dn nn:nn:nn " // A, a: a letter; n: a digit; d: a space or 0 to 3
+	const form = "Aaa dn nn:nn:nn " // A: upper case; a: lower case; n: digit; d: space or 0 to 3
 	if len(full) <= len(form) {
 		return "", false
 	}

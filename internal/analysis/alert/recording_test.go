@@ -231,7 +231,7 @@ func (r *recorded) parseRule(t *testing.T, members, all object) {
 				continue // this member comes from the log of a rootcheck event
 			}
 			values := decode[[]string](t, m.value)
-			for _, f := range r.event.Dynamic { // remove the values that came from SCA fields rather than the rule
+			for _, f := range r.event.Dynamic { // drop the values that came from the event's compliance fields, not the rule
 				if f.Name == complianceField+m.name {
 					values = values[:len(values)-len(strings.Split(f.Value, ","))]
 				}
@@ -367,7 +367,7 @@ func TestLive_Recorded(t *testing.T) {
 				r.labels = NewLabels([]Label{{Key: "site", Value: "hq"}}, false)
 			}
 			if slices.ContainsFunc(r.event.Dynamic, func(f event.Named) bool { return f.Value[0] == '[' }) {
-				return // alerts.log keeps the array's original spacing, which the JSON has lost
+				return // can't compare alerts.log: it shows arrays with spacing that the JSON lacks
 			}
 			r.event.Full = full
 			head, _, _ := strings.Cut(want.AlertsLog, "\n")

@@ -30,7 +30,7 @@ type ruleText struct {
 	middle    []byte // `","id":"5760","mitre":{...},"frequency":3`
 	isMail    []byte // `,"mail":false`
 	groups    []byte // `,"groups":[...],"pci_dss":[...]`
-	counter   bool   // alerts include firedtimes
+	counter   bool   // alerts include "firedtimes", the number of times the rule has fired
 	rootcheck bool   // the rule is in the "rootcheck" group, whose logs may hold compliance data
 
 	mail     string // "mail " or ""

@@ -6,8 +6,8 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// leading is the number of bytes at the start of a log that the decoder index examines.
-// Eight are enough to distinguish most timestamp formats.
+// leading is how many bytes at the start of a log are used to rule out decoders (see
+// choices). Eight are enough to distinguish most timestamp formats.
 const leading = 8
 
 // choices is an index of top-level decoders. It rules out decoders whose prematch can't
@@ -55,8 +55,9 @@ func (g *choiceGroup) add(n *node) {
 	}
 }
 
-// append appends the decoders worth trying for a log, in file order. If found is nil,
-// it appends all decoders.
+// append appends to dst the decoders that may match log, in the order of their
+// definition. The set found holds the fixed strings that occur in log; if it is nil,
+// all decoders are appended.
 func (c choices) append(dst []*node, log string, found *match.Set) []*node {
 	for _, g := range c {
 		if found == nil {

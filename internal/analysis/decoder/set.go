@@ -42,7 +42,7 @@ type node struct {
 	file string
 	line int
 
-	ownName bool // has use_own_name
+	ownName bool // <use_own_name>: alerts show this decoder's name, not its parent's
 
 	program  *match.Pattern // nil if the decoder has no <program_name>
 	prematch *pattern       // nil if the decoder has no <prematch>
@@ -71,26 +71,27 @@ type offset uint8
 
 const (
 	wholeLog      offset = iota
-	afterParent          // after the parent's prematch
-	afterPrematch        // after the decoder's own prematch
-	afterRegex           // after the last regex that matched
+	afterParent          // the text after the match of the parent's <prematch>
+	afterPrematch        // the text after the match of the decoder's own <prematch>
+	afterRegex           // the text after the match of the last <regex> that matched
 )
 
 // target is the field that receives a capture group.
 type target struct {
 	static  event.Field
-	dynamic string // "" for a static field
+	dynamic string // name of a dynamic field; "" if the target is a static field
 }
 
-// pattern is a compiled pattern, together with fixed strings ("literals") of which
-// every matching text contains at least one.
+// pattern is a compiled pattern with a list of fixed strings ("literals"). Every text
+// that matches contains at least one of them, so the pattern needn't be run on other
+// texts.
 type pattern struct {
 	*match.Pattern
-	literals []int // the literals' numbers from Options.Literal; nil if unknown
+	literals []int // numbers that Options.Literal assigned to the strings; nil if unknown
 }
 
-// possible reports whether the pattern can match a text that contains the literals in
-// found.
+// possible reports whether the pattern may match a text, given the set of fixed strings
+// that were found in that text.
 func (p *pattern) possible(found *match.Set) bool {
 	if found == nil || p.literals == nil {
 		return true

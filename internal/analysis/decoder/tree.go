@@ -44,7 +44,7 @@ func (d *draft) node() (*node, error) {
 		n.reader.offset = d.from
 	}
 	if d.ownName || !d.parent.present {
-		n.info.Name = d.name // other children get their parent's name in Loader.Set
+		n.info.Name = d.name // otherwise Loader.Set fills in the parent's name later
 	}
 	var err error
 	if d.prematch.present {
@@ -81,7 +81,7 @@ func (d *draft) checkElements() error {
 func (d *draft) checkOffsets() error {
 	hasParent := d.parent.present
 	if d.regex.from == afterPrematch && !hasParent {
-		d.regex.from = afterParent // without a parent, after_parent also means the decoder's own prematch
+		d.regex.from = afterParent // in a top-level decoder, both offsets select the same text
 	} else if err := d.checkOffset(d.regex.from); err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (d *draft) checkOffsets() error {
 		return d.Refuse(d.misconfigured())
 	}
 	if d.from == afterRegex {
-		return nil // accepted, although the JSON plugin reads nothing with this offset
+		return nil // valid for a plugin, although the JSON plugin then extracts nothing
 	}
 	return d.checkOffset(d.from)
 }

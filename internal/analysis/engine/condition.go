@@ -13,7 +13,7 @@ func (w *Worker) matches(r *rule.Rule) (held int, matched bool) {
 		}
 	}
 	if r.Counts != nil && !w.count(r.Counts) {
-		w.earlier = w.earlier[:0] // also discards the logs that a parent frequency rule collected
+		w.earlier = w.earlier[:0] // on failure, drop all collected logs, including those of a parent rule
 		return len(r.Conditions), false
 	}
 	return len(r.Conditions), true
@@ -53,9 +53,10 @@ func (w *Worker) holds(r *rule.Rule, c *rule.Condition) bool {
 	return c.InList(text)
 }
 
-// fits reports whether text matches the condition's pattern. Most patterns needn't be
-// run: it is enough to know whether the earlier scan of the text found one of the
-// pattern's fixed strings.
+// fits reports whether text matches the condition's pattern. It avoids running the
+// pattern where it can: a text that contains none of the pattern's fixed strings
+// (c.Literals) can't match. If c.Decisive is set, a text that contains one of them
+// always matches.
 func (w *Worker) fits(c *rule.Condition, text string) bool {
 	if c.Literals == nil || w.noIndex || !w.isScanned(c.Subject) {
 		return c.Pattern.Match(text)

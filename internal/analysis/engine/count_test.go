@@ -7,7 +7,7 @@ func TestCount(t *testing.T) {
 <rule id="20" level="3"><match>y</match><group>gy,</group><description>y</description></rule>`
 	tests := []struct {
 		name, rules string
-		logs        []string // a second apart
+		logs        []string // log lines, which arrive one second apart
 		want        string
 	}{
 		{

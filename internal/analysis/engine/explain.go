@@ -24,8 +24,8 @@ type Step struct {
 	Held    int // number of conditions that were met before the first one failed
 	Counted int // events that a frequency rule counted, including this one; 0 if a same_* field is missing
 
-	// Children holds the steps for a prefix of Node.Children. The remaining children
-	// weren't tried.
+	// Children holds one step for each child rule that was tried, in the order of
+	// Node.Children. It is shorter than Node.Children if the later ones weren't tried.
 	Children []*Step
 }
 
@@ -48,10 +48,12 @@ func (w *Worker) Explain(e *event.Event) (v event.Verdict, x *Explanation) {
 	return v, &r.Explanation
 }
 
-// record adds a step with the result of Worker.matches for rule r. It finds r's
-// position in the tree from the order of the calls. The tree is walked depth first
-// without skipping children, so r is the next untried child of the last matched rule
-// or, if that has none left, of its nearest ancestor that has one.
+// record adds a step with the result of Worker.matches for rule r.
+//
+// The caller doesn't say where r is in the tree, so record infers that. The tree is
+// walked depth first and no child is skipped. So r is the next untried child of the
+// last rule that matched. If all its children have been tried, the same applies to its
+// parent, and so on upwards.
 func (w *Worker) record(r *rule.Rule, held int, matched bool) {
 	x := w.recorder
 	parent := x.last

@@ -23,14 +23,15 @@ const (
 	maxSeen = 1 << 18 // maximum number of keys in one file
 )
 
-// seen is the set of keys that <if_fts> rules have seen. It appends the keys to a file
-// and keeps only their hashes in memory. A full file is rotated, and the keys in the
-// previously rotated file are forgotten.
+// seen is the set of keys that <if_fts> rules have seen. A key is a combination of an
+// event's field values. The set appends the keys to a file and keeps only their hashes
+// in memory. When the file is full it is rotated, and the keys of the previous rotation
+// are forgotten.
 type seen struct {
 	path    string // "" to keep the keys in memory only
 	owner   owner
 	recent  int // number of recent keys from decoders of type "ids" to compare with
-	minSize int // two such keys are alike if their common prefix is longer than this
+	minSize int // two "ids" keys are similar if they share a prefix of more bytes than this
 	limit   int // maximum number of keys in one file
 
 	mu    sync.Mutex
@@ -139,8 +140,9 @@ func (s *seen) has(key string) bool {
 	return s.keys[hash] || s.old[hash]
 }
 
-// shorten truncates key to minSize bytes if at least three recent keys start with the
-// same minSize+1 bytes. Otherwise it returns key unchanged.
+// shorten makes similar keys equal by truncating them to minSize bytes. It does so only
+// if at least three recent keys share their first minSize+1 bytes with key. Otherwise
+// it returns key unchanged.
 func (s *seen) shorten(key string) string {
 	common := 0
 	for _, other := range slices.Backward(s.alike) {

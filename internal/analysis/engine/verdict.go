@@ -8,8 +8,9 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// verdict returns a verdict without a rule. It includes the previous log that
-// <check_diff> found, even if another condition of that rule failed.
+// verdict returns a new verdict in which no rule is set yet. If a <check_diff>
+// condition found that the log has changed, the verdict includes the previous log, even
+// if the rule with that condition didn't match in the end.
 func (w *Worker) verdict() event.Verdict {
 	if w.previous == nil {
 		return event.Verdict{}
@@ -17,8 +18,9 @@ func (w *Worker) verdict() event.Verdict {
 	return event.Verdict{HasPrevious: true, Previous: *w.previous}
 }
 
-// conclude builds the verdict for a rule that fired and remembers the event for
-// frequency rules. The hits are how often the rule has fired in the current hour.
+// conclude builds the verdict for a rule that fired, and remembers the event for
+// frequency rules. The argument hits is the number of times that the rule has fired in
+// the current hour.
 func (w *Worker) conclude(r *rule.Rule, hits uint32) event.Verdict {
 	v := w.verdict()
 	v.Fired = int(hits)
@@ -53,10 +55,10 @@ func (w *Worker) ignored(r *rule.Rule) bool {
 		return true
 	}
 	if since != 0 && w.engine.options.TestSession {
-		began.Store(0) // like Wazuh's logtest, begin the new period only with the next event
+		began.Store(0) // like Wazuh's logtest: the next match, not this one, starts a new period
 		return false
 	}
-	return !began.CompareAndSwap(since, w.now) // if another worker began the period first, suppress this event
+	return !began.CompareAndSwap(since, w.now) // if another worker has just started the period, suppress this event
 }
 
 // describe returns the rule's description with the event's fields substituted. If the

@@ -10,7 +10,7 @@ type stamp struct {
 	log    int
 	header bool // a host and a program name follow the timestamp
 	start  int  // the time stamp is text[start:end]
-	end    int  // if 0, complete sets it to log-1
+	end    int  // may be left 0; the function complete then sets it to log-1
 }
 
 // stamps lists the timestamp formats that Wazuh knows, in the order it tries them. Only
@@ -22,7 +22,7 @@ var stamps = complete([]stamp{
 	{form: parseForm("????-??-??T??:??:?????:?? "), size: 33, log: 26, header: true},       // 2007-06-14T15:48:55-04:00 host
 	{form: parseForm("????-??-??T??:??:??.??????:"), size: 33, log: 30, header: true},      // 2022-12-19T15:02:53.288+00:00 host
 	{form: parseForm("????-??-??T??:??:??.?????????:"), size: 33, log: 33, header: true},   // 2009-05-22T09:36:46.214994-07:00 host
-	{form: parseForm("????-??-??T??:??:??."), size: 33, log: 32, header: true},             // other fraction lengths; may swallow the start of the log
+	{form: parseForm("????-??-??T??:??:??."), size: 33, log: 32, header: true},             // any other number of decimals; the fixed offset may cut into the log
 	{form: parseForm("#??? ??? ?? ??:??:?? "), size: 21, log: 21, header: true},            // 2015 Dec 29 10:00:01 host
 	{form: parseForm("#???-??-?? ??:??:??.??????-???? "), size: 33, log: 32, header: true}, // 2021-04-21 10:16:09.404756-0700 host
 	{form: parseForm("#???-??-?? ??:??:??.??????+???? "), size: 33, log: 32, header: true}, // 2021-04-21 10:16:09.404756+0200 host

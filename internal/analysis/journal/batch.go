@@ -25,14 +25,16 @@ type Batch struct {
 
 type record struct {
 	files Files
-	end   int // offset in Batch.Text
-	gap   int // offset at which to insert the alert's position, or -1
+	end   int // offset in Batch.Text at which the record ends
+	gap   int // where in Batch.Text to insert the end of the alert id, or -1; see End
 }
 
 // End completes a record, which consists of the bytes appended to Text since the last
-// End, including the newline. The record is written to each of files. Unless gap is -1,
-// the alert's position (the file offset that ends its id) is inserted in decimal at
-// index gap of Text.
+// End, including the newline. The record is written to each of files.
+//
+// An alert's id ends with a file offset, called its position, which the caller doesn't
+// know yet. The position is inserted later, in decimal, at index gap of Text. Pass -1
+// as gap to insert nothing.
 //
 // An alert is a record for AlertsLog followed by one for AlertsJSON; both get the same
 // position. Archive records get the position of the preceding alert.

@@ -8,12 +8,12 @@ type machine struct {
 	*alternative
 	text      string
 	capturing bool  // the pattern has groups, and the caller wants them
-	set       []int // text position of each mark
+	set       []int // position in text of each parenthesis of the pattern
 
 	p          int  // position in items
-	last       int  // end of the match so far, or unset
+	last       int  // index in text of the last character matched so far, or unset
 	repeating  bool // a repetition has begun
-	restart    int  // where the first item matched, or unset
+	restart    int  // index in text at which the pattern's first item matched, or unset
 	backtracks [maxBacktracks]backtrack
 	backCount  int
 }
@@ -39,7 +39,7 @@ func (m *machine) run() bool {
 type result uint8
 
 const (
-	goOn result = iota // continue after the returned position
+	goOn result = iota // undecided: continue after the text position that step returned
 	plainMatched
 	plainRefused
 )
@@ -204,7 +204,8 @@ func (m *machine) canEnd() bool {
 	return m.skip(classItem) && m.skip(starItem) && m.atEnd()
 }
 
-// atEnd skips a parenthesis and reports whether no item is left.
+// atEnd reports whether the pattern is used up, after skipping one parenthesis if that
+// is the current item.
 func (m *machine) atEnd() bool {
 	m.skip(markItem)
 	return m.p >= len(m.items)
@@ -230,8 +231,8 @@ func (m *machine) kind(p int) itemKind {
 	return m.items[p].kind
 }
 
-// endsAfter reports whether item p is the last, or is followed by just one item that
-// isn't a class.
+// endsAfter reports whether item p is the last of the pattern, or is followed only by
+// one item that isn't a character class.
 func (m *machine) endsAfter(p int) bool {
 	return p+1 == len(m.items) || p+2 == len(m.items) && m.items[p+1].kind != classItem
 }

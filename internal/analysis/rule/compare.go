@@ -6,7 +6,7 @@ import "testudo/internal/analysis/event"
 type comparison struct {
 	subject   Subject
 	different bool
-	exact     bool // Wazuh accepts the element's name only in lower case
+	exact     bool // the element's name is case-sensitive, as it is in Wazuh
 }
 
 // comparisons maps the names of same_* and different_* elements to their meaning.

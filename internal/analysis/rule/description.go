@@ -38,8 +38,9 @@ func (s *subjects) parts(description string) []Part {
 	}
 }
 
-// described returns the field that $(name) refers to in a description. Unlike in
-// conditions, "location" and "user" are ordinary dynamic fields there.
+// described returns the field that $(name) refers to in a rule's description. The names
+// "location" and "user" have a special meaning in conditions, but here they are
+// ordinary dynamic fields.
 func (s *subjects) described(name string) Subject {
 	switch name {
 	case "program_name":

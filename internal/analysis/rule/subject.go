@@ -44,7 +44,8 @@ type subjects struct {
 	names   []string
 }
 
-// dynamic returns the subject of a dynamic field.
+// dynamic returns the Subject number of the named dynamic field, and assigns one if the
+// name is new.
 func (s *subjects) dynamic(name string) Subject {
 	name = fold.ToLower(name)
 	if number, ok := s.numbers[name]; ok {

@@ -12,8 +12,9 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// family describes the fields and types that events can have if they match a given
-// <decoded_as> name. It combines a top-level decoder and all its children.
+// family describes which fields and event types a top-level decoder and its children
+// can produce together. It tells what a rule with a given <decoded_as> name can expect
+// of its events.
 type family struct {
 	types     []string
 	static    map[rule.Subject]bool
@@ -76,15 +77,16 @@ func (f *family) lacks(s rule.Subject, name string) bool {
 	return s < rule.Subject(event.FieldCount) && !f.static[s]
 }
 
-// isStaticOnly reports whether a rule looks up s as a dynamic field although events
-// only have a static field of that name.
+// isStaticOnly reports whether s refers to a dynamic field whose name belongs to a
+// static field, such as "srcip". A rule never finds such a field, unless one of the
+// family's decoders also extracts a dynamic field of that name.
 func (f *family) isStaticOnly(s rule.Subject, name string) bool {
 	_, isStatic := event.FieldByName(name)
 	return s >= rule.FirstDynamic && isStatic && name != "system_name" && (f == nil || !f.dynamic[name])
 }
 
-// fields returns the family's field names as a list for messages. Names that share the
-// longest prefix with wanted come first.
+// fields returns the family's field names as text for a message to the user. The names
+// most similar to wanted, judged by their common prefix, come first.
 func (f *family) fields(wanted string) string {
 	common := func(name string) (n int) {
 		for name = strings.ToLower(name); n < min(len(name), len(wanted)) && name[n] == wanted[n]; {

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/analysis/match"
 )
 
-// Marker bytes in the outlines of a shape.
+// Bytes that stand for wildcards and anchors in a simplified pattern; see shape.
 const (
 	gap       = "\x00" // any text, possibly empty
 	textStart = "\x01"
@@ -98,10 +98,11 @@ func (k patternKey) alternatives() (all []string) {
 	return append(all, k.text[from:])
 }
 
-// outline returns the outline of an alternative of OS_Match or OS_Regex.
+// outline simplifies one alternative of an OS_Match or OS_Regex pattern to literal
+// text, anchors and gaps; see shape.
 func outline(language match.Language, text string) string {
 	if language == match.OSRegex && text == "$" {
-		return gap // in OS_Regex, unlike the other languages, "$" doesn't match every text
+		return gap // a lone "$" matches every text in the other languages, but not here
 	}
 	var o strings.Builder
 	for i := 0; i < len(text); i++ {
@@ -117,9 +118,9 @@ func outline(language match.Language, text string) string {
 		case c == '\\':
 			o.WriteString(gap)
 			i++
-			// Make the next character part of the gap if it is a quantifier, or if it
-			// is the last of the pattern: OS_Regex doesn't always require a final
-			// character after a class.
+			// Extend the gap over the next character if that is a quantifier. Do the
+			// same if it is the last character of the pattern, because OS_Regex doesn't
+			// always require that one to match after a character class.
 			if rest := strings.TrimSuffix(text[i+1:], "$"); rest != "" && rest[0] != '\\' && (len(rest) == 1 || rest[0] == '+' || rest[0] == '*') {
 				i++
 			}
@@ -152,8 +153,8 @@ func (s *shape) implies(other *shape) bool {
 }
 
 // beginsWithMatchOf reports whether other is an OS_Regex pattern that matches every
-// text that s matches. It decides this from the literal prefixes of s alone: other must
-// match each prefix, whatever follows it.
+// text that s matches. It looks only at the literal text with which each alternative of
+// s starts: other must find a match within that text, whatever follows it.
 func (s *shape) beginsWithMatchOf(other *shape) bool {
 	if other.pattern.Language() != match.OSRegex || strings.Contains(other.pattern.String(), "$") {
 		return false
@@ -194,8 +195,8 @@ func prefix(outline string) string {
 	return fixed
 }
 
-// lacksPartOf reports whether outline a stands for exactly one text, and that text is
-// missing a literal part that outline b requires.
+// lacksPartOf reports whether outline a matches only one text, and that text lacks one
+// of the literal parts of outline b. No text can then match both.
 func lacksPartOf(a, b string) bool {
 	return strings.HasSuffix(prefix(a), textEnd) &&
 		slices.ContainsFunc(strings.Split(b, gap), func(part string) bool { return !strings.Contains(a, part) })

@@ -22,8 +22,8 @@ type Mistake struct {
 // maxRepeat is the largest value allowed for the "repeat" key.
 const maxRepeat = 100_000
 
-// firstLog holds the default location, time and repeat count with which each case
-// starts. The date is a Wednesday.
+// firstLog holds the settings with which each test case starts: the location, arrival
+// time and repeat count of a log. The date is a Wednesday.
 var firstLog = log{location: "/var/log/test", at: time.Date(2025, time.January, 1, 12, 0, 0, 0, time.UTC), count: 1}
 
 // Parse returns the cases of a test file. It leaves out sections that have mistakes.
@@ -57,7 +57,7 @@ type parser struct {
 type section struct {
 	Case
 	cases   []Case
-	last    int // index of the case that got the last log
+	last    int // index in cases of the case to which a log was last added
 	next    log // settings for the next log
 	pending int // line number of a setting still waiting for a log to apply to; 0 if none
 	broken  bool
@@ -161,7 +161,8 @@ func (s *section) repeat(value string) error {
 	return nil
 }
 
-// set applies a setting for the source or arrival time of later logs.
+// set applies a KEY = VALUE line that sets the source or the arrival time of the logs
+// that follow it.
 func (l *log) set(key, value string) error {
 	switch key {
 	case "location":

@@ -15,9 +15,9 @@ const (
 	// settleTime is how long the ruleset files must stay unchanged before they are
 	// loaded.
 	settleTime = 200 * time.Millisecond
-	// maxSettling limits the wait for the files to settle, so that a script that keeps
-	// replacing a list doesn't block all changes. It doesn't apply while a file is
-	// being written in place.
+	// maxSettling is the longest time to wait for the files to stop changing. Without
+	// it, a script that keeps replacing one list would prevent all reloads. The limit
+	// doesn't apply while a file is being written in place.
 	maxSettling = time.Second
 	// pollInterval is the time between two checks of the files. It bounds the delay for
 	// a change that Config.Watch misses.
@@ -28,7 +28,7 @@ const (
 type loader struct {
 	c       *Config
 	log     *slog.Logger
-	quiet   time.Duration // settleTime, except in tests
+	quiet   time.Duration // how long files must stay unchanged; settleTime, except in tests
 	changed chan struct{} // signalled by Config.Watch
 
 	settings  ruleset.Settings
@@ -118,18 +118,19 @@ func (l *loader) poll() (rules *ruleset.Ruleset, changing bool) {
 	case l.tried != nil && now.equal(*l.tried):
 		l.changingSince = time.Time{}
 		return nil, false
-	// Replacing must be called after l.stamp. If files start being replaced after this
-	// call, they no longer match the stamp, and compile notices that.
+	// The order matters: l.stamp above runs before Replacing. If a replacement of files
+	// begins after Replacing returns, the files differ from the snapshot "now", and
+	// compile detects that.
 	case !settled, l.c.Replacing != nil && l.c.Replacing():
 		return nil, true
 	case !now.conf.Equal(l.confStamp):
 		a, err := l.c.Reload()
 		if err != nil {
-			l.tried, l.changingSince = nil, time.Time{} // keep retrying: the error may be in a file that isn't watched
+			l.tried, l.changingSince = nil, time.Time{} // retry at every poll: the error may be in a file that isn't watched
 			return l.fallBack([]*ruleset.Problem{{Text: err.Error()}}), false
 		}
 		l.settings, l.confStamp = RulesetSettings(a), now.conf
-		return nil, true // the new settings may select other files
+		return nil, true // poll again: the new settings may name other ruleset files
 	}
 	c := l.compile(now)
 	if c == nil {

@@ -65,8 +65,10 @@ func (techniques) Technique(id string) (string, []alert.Tactic, bool) {
 	return "One", []alert.Tactic{{ID: "TA1", Name: "First"}}, id == "T1"
 }
 
-// In a logtest reply, the "alert" flag depends only on the rule's level, an empty
-// program name is shown, and unknown MITRE ids cause a warning.
+// TestLogtest_Output checks three details of a logtest reply:
+//   - the "alert" flag depends only on the rule's level;
+//   - a program name is included even if it is empty;
+//   - unknown MITRE ids cause a warning.
 func TestLogtest_Output(t *testing.T) {
 	home := newHome(t)
 	rules := `<group name="syslog,">

@@ -23,17 +23,17 @@ const (
 	hourlyDir = "hourly-average"
 	weeklyDir = "weekly-average"
 
-	// daysFile is the name of the file that holds averages.days. It is stored next to
-	// the files "0" to "23" for the hours. In the weekly directories it always holds 0,
-	// because Wazuh never updates it there.
+	// daysFile is the name of the file that stores the number of days that the averages
+	// are based on. The files "0" to "23" beside it store the hourly averages. In the
+	// weekly directories it always holds 0, because Wazuh never updates it there.
 	daysFile = "24"
 
-	maxWeight = 7 // maximum weight of the old average against a new day
+	maxWeight = 7 // the old average counts at most this many times as much as a new day
 )
 
-// learn adds a day's hourly event counts to the averages. The flag excessive means that
-// the day had the maximum number of alerts about too many events (maxDaily). The day
-// then has more weight, so that the averages catch up faster.
+// learn adds a day's hourly event counts to the averages. Set excessive if the day
+// reached the limit of maxDaily alerts about unusually many events. Such a day gets
+// more weight, so that the averages catch up faster.
 func (a *averages) learn(day time.Weekday, hours [24]int64, excessive bool) {
 	a.days++
 	for hour, n := range hours {

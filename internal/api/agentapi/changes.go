@@ -14,7 +14,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// moduleResponse is the Python module of run_command.
+// moduleResponse is the Python module that prefixes the name of the API function
+// run_command in requests.
 const moduleResponse = "wazuh.active_response"
 
 // RBAC resources and actions of the functions in Changes.

@@ -169,7 +169,7 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 }
 
 // fileType returns the requested file type or, if none was requested, derives it from
-// the file name. The file ar.conf has a type of its own, named like the file.
+// the file name. The type of the file ar.conf is "ar.conf".
 func fileType(name string, asked stringList) (string, error) {
 	if len(asked) > 0 && asked[0] != "" {
 		known := []string{typeConf, typeFiles, typeTrojans, typeRCL}

@@ -54,7 +54,7 @@ func (e External) Rows(ctx context.Context, s query.Statement, each func(Row) er
 // by page.
 type pagedSource struct{ SQLQuerier }
 
-// Rows implements source.
+// Rows runs the statement and calls each for every row of its result.
 func (e pagedSource) Rows(ctx context.Context, s query.Statement, each func(Row) error) error {
 	text, err := inlineArgs(s)
 	if err != nil {
@@ -114,7 +114,7 @@ func inlineArgs(s query.Statement) (string, error) {
 			return b.String(), nil
 		case at < 0 || rest[at] == '?' && used == len(s.Args):
 			return "", fmt.Errorf("the statement's placeholders don't match its %d arguments", len(s.Args))
-		case rest[at] == '\'': // skip a string literal; ours contain no escaped quotes
+		case rest[at] == '\'': // copy a string literal unchanged; our SQL has no escaped quotes
 			at += 1 + strings.IndexByte(rest[at+1:], '\'')
 			b.WriteString(rest[:at+1])
 		default:

@@ -56,7 +56,8 @@ type overviewCounts struct {
 	last                     agent.ID // the most recently added agent; the lowest ID wins a tie
 }
 
-// groupCount counts rows by the values of some columns, in order of first appearance.
+// groupCount counts rows for each distinct combination of column values, like SQL's
+// GROUP BY. The combinations are kept in the order in which they first appear.
 type groupCount struct {
 	index  map[string]int
 	counts []int

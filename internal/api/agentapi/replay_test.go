@@ -103,7 +103,8 @@ func TestCommands_Recorded(t *testing.T) {
 	worlds := map[string]*fixture{}
 	for _, node := range []string{"m3", "w3", "w4"} {
 		worlds[node] = newFixture(t, node, all)
-		// In the earliest recordings, the workers' databases had no agents.
+		// The earliest requests were recorded while the workers' databases had no
+		// agents, so they need a second set of fixtures.
 		worlds[node+" at first"] = newFixture(t, node, func(int) bool { return node == "m3" })
 	}
 	for _, w := range worlds {
@@ -125,7 +126,8 @@ func TestCommands_Recorded(t *testing.T) {
 	}
 }
 
-// replayParts replays the sub-requests of r and returns the number of replies compared.
+// replayParts replays the requests that the recorded master sent to its workers on
+// behalf of r. It returns the number of replies that it compared with the recording.
 func replayParts(t *testing.T, r recorded, world func(node string) *fixture) (compared int) {
 	t.Helper()
 	whole := apiCall{r.Function, string(r.Arguments), string(r.Options.Permissions), r.Options.Broadcasting, false}
@@ -199,7 +201,8 @@ func arguments(t *testing.T, ids []string) string {
 	return string(text)
 }
 
-// ownPart returns the agents of a request that the master handled itself.
+// ownPart returns the agents named in r that the master handled itself, which are those
+// not listed in elsewhere.
 func ownPart(t *testing.T, r recorded, elsewhere []string) (own []string) {
 	var a struct {
 		Agents nameList `json:"agent_list"`

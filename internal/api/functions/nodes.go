@@ -60,8 +60,8 @@ func (f *clusterFunctions) nodes(ctx context.Context, c *dapi.Call, a nodesArgs)
 	return r, f.list(ctx, r, names, a)
 }
 
-// list fills r with the nodes that match the arguments. It considers only the nodes in
-// names, or all if names is nil.
+// list fills r with the nodes that match the arguments in a. If names isn't nil, it
+// considers only the nodes with those names.
 func (f *clusterFunctions) list(ctx context.Context, r *result.Affected, names []string, a nodesArgs) error {
 	var wanted query.Request
 	if a.Q != "" {

@@ -13,10 +13,10 @@ import (
 const (
 	// stringBytes is the maximum payload size of one frame of a chunked transfer.
 	stringBytes = 512 << 10
-	// inOneWrite is the maximum size of an answer that is sent in one write with the
-	// dapi_res frame that follows it. Wazuh's clients fail unless each frame header
-	// arrives in a single read (docs/protocol/wire.md#never-send-a-header-alone), so
-	// the write must be small enough for them to read at once.
+	// inOneWrite is the size limit for sending an answer and the dapi_res frame that
+	// follows it in a single write. Wazuh's clients fail if a frame header is split
+	// across two reads (docs/protocol/wire.md#never-send-a-header-alone), so the write
+	// must be small enough for them to read at once.
 	inOneWrite = keptBytes - 256
 )
 

@@ -109,7 +109,7 @@ func FuzzParseList(f *testing.F) {
 				t.Fatalf("%q: entry %q", text, e)
 			}
 			if strings.Contains(e.key, `"`) {
-				continue // such a key cannot be quoted
+				continue // the check below quotes the key, which fails if it contains a quote
 			}
 			again, quoted, err := parseEntry(`"` + e.key + `":"` + e.value + `"`)
 			if err != nil || !quoted || again != e {

@@ -28,7 +28,7 @@ func TestMaster_WorkerThatWasAway(t *testing.T) {
 				stop()
 				_, _, again := pairtest.Connect(t, "w2", true, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
 				pairtest.Quiet(15 * time.Second)
-				if src.full != 0 { // the worker has missed nothing
+				if src.full != 0 { // nothing changed while w2 was away, so no full sync is needed
 					t.Errorf("everything was read %d times", src.full)
 				}
 				again()
@@ -50,8 +50,8 @@ func TestMaster_WorkerThatWasAway(t *testing.T) {
 	}
 }
 
-// A worker that is new to the master and has also missed changes gets only one full
-// sync.
+// A worker can have two reasons for a full sync: the master has never seen it, and it
+// has missed changes. It still gets only one.
 func TestMaster_StrangerThatHasMissedSomething(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, late := newSource(), newSink(1)
@@ -70,8 +70,9 @@ func TestMaster_StrangerThatHasMissedSomething(t *testing.T) {
 	})
 }
 
-// A worker that connects before the other workers have stored a change gets the change
-// with the next message. Only then does the master mark the change as sent.
+// A new worker connects while another worker is still storing a group change. The new
+// worker must get that change with the master's next message, and the master must not
+// mark the change as sent before then.
 func TestMaster_WorkerThatComesBetween(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, slow, comes := newSource(), newSink(1), newSink(1)

@@ -49,7 +49,7 @@ func TestRecording_WorkerToOurMaster(t *testing.T) {
 				if err != nil || theirErr != nil || got.Chunks != theirs.Chunks || len(got.Errors) != 0 || got.String != "" {
 					t.Errorf("result %+v, %v, recorded %+v, %v", got, err, theirs, theirErr)
 				}
-				synctest.Wait() // the recorded frames had a pause here
+				synctest.Wait() // let the master become idle, as during the pause in the recording
 			}
 		}
 		str, err := chunks.Decode([]byte(want))

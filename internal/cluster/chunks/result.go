@@ -25,7 +25,7 @@ type Result struct {
 	Chunks int      // number of chunks stored
 	Errors []string // messages for the chunks that failed; at most maxErrors
 	Took   time.Duration
-	String string     // ID of the upload that this answers; sent only between Testudo nodes
+	String string     // ID of the upload that is reported on; sent only between Testudo nodes
 	Whole  []agent.ID // agents whose full record the receiver needs; sent only between Testudo nodes
 }
 
@@ -87,7 +87,8 @@ func (r *Result) addError(text string) {
 	}
 }
 
-// Line returns the log line that ends an exchange, and whether to log it as an error.
+// Line returns the log line that summarises a finished synchronisation, and whether to
+// log it as an error.
 func (r Result) Line(took time.Duration) (line string, bad bool) {
 	line = fmt.Sprintf("Finished in %.3fs. Updated %d chunks.", took.Seconds(), r.Chunks)
 	if len(r.Errors) == 0 {

@@ -9,9 +9,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// shrink is the only value of the column "kind", whatever the reason for holding a
-// change back. The name refers to one such reason: the master has lost many files at
-// once.
+// shrink is the value of the column "kind" for every held-back change, whatever its
+// cause. It is named after one cause: the master has lost many files at once.
 const shrink = "shrink"
 
 // Held describes a file change that the master doesn't send to its workers until an

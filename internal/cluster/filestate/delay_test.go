@@ -12,7 +12,7 @@ import (
 func openDelaying(t *testing.T, path string, back time.Duration) *Store {
 	t.Helper()
 	s := mustOpen(t, path)
-	s.pageRows, s.holdBack = 3, back // no race: the writer reads these only after the first Set
+	s.pageRows, s.holdBack = 3, back // no data race: the store's goroutine reads these only after a Set
 	return s
 }
 
@@ -24,7 +24,8 @@ func fourRows(state State) []Row {
 	return rows
 }
 
-// afterAttempt calls do and waits for the writer's next attempt.
+// afterAttempt calls do, and then waits until the store's background goroutine has made
+// its next attempt to write.
 func afterAttempt(s *Store, do func()) {
 	s.mu.Lock()
 	turn := s.turn.Next()
@@ -38,7 +39,7 @@ func TestSet_LargeSnapshotIsDelayed(t *testing.T) {
 	path := newPath(t)
 	s := openDelaying(t, path, time.Hour)
 	afterAttempt(s, func() {
-		s.mu.Lock() // submit all updates for the same attempt
+		s.mu.Lock() // queue both updates under one lock, so one write attempt sees both
 		s.waiting["w1"] = &update{rows: snapshotOf(fourRows(Pending)...), since: time.Now(), node: &NodeState{Node: "w1", Connected: true}}
 		s.waiting["w2"] = &update{rows: snapshotOf(fourRows(Pending)[:2]...), since: time.Now()}
 		s.submitted += 2

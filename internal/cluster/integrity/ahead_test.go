@@ -25,9 +25,10 @@ func manifestWith(t *testing.T, rule, keys string) *manifest.Manifest {
 	return m
 }
 
-// If the worker has only appended to client.keys, the manifest that it compares with
-// the master's still lists the master's version. That ends when another program changes
-// the file. Other files are unaffected.
+// Keys that a worker has appended to client.keys must not count as a difference from
+// the master. For the comparison, the worker's manifest therefore lists the master's
+// version of that file, until another program changes it. Other files are listed as
+// they are.
 func TestAhead(t *testing.T) {
 	added := true
 	a := aheadTracker{Ahead: Ahead{Path: "etc/client.keys", Is: func() bool { return added }}}

@@ -53,8 +53,8 @@ const (
 	maxThrottle = time.Second
 )
 
-// after delays the next scan in proportion to the number of bytes that the last scan
-// has read.
+// after is called after a scan that has read the given number of bytes. It delays the
+// next scan in proportion to that number.
 func (r *scanThrottle) after(bytes int64) {
 	d := min(time.Duration(float64(bytes)/throttleBytes*float64(time.Second)), maxThrottle)
 	r.until.Store(time.Now().Add(d))
@@ -71,7 +71,7 @@ func follow(ctx context.Context, tree Tree, throttle *scanThrottle, wake chan<- 
 	go func() { done <- tree.Watch(ctx, changed) }()
 	quiet := time.NewTimer(time.Hour)
 	quiet.Stop()
-	var first time.Time // time of the oldest change not yet sent to wake
+	var first time.Time // time of the first change since wake was last notified; zero if none
 	for {
 		select {
 		case <-changed:

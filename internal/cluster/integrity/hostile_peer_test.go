@@ -164,8 +164,9 @@ func sends(members ...member) attack {
 	}
 }
 
-// hostileMaster accepts any worker and answers each check with the next attack. After
-// the last attack it confirms that the worker is in step.
+// hostileMaster accepts any worker and answers each of its integrity checks with the
+// next attack. After the last attack, it answers that the worker's files are up to
+// date.
 type hostileMaster struct {
 	t        *testing.T
 	attacks  chan attack

@@ -18,8 +18,8 @@ import (
 	"testudo/internal/testkit/clustertest"
 )
 
-// attacked starts a master with one file and runs assault as a hostile worker. It then
-// verifies that the master still answers a valid check.
+// attacked starts a master with one file, connects to it as a hostile worker and calls
+// assault. It then verifies that the master still answers a valid integrity check.
 func attacked(t *testing.T, assault func(t *testing.T, c *clustertest.Cluster, p *peer)) *clustertest.Node {
 	t.Helper()
 	var master *clustertest.Node
@@ -64,7 +64,8 @@ func mismatch(want, got string) string {
 	return ""
 }
 
-// check sends a package as the worker's metadata.
+// check starts an integrity check by sending the master a package with these members,
+// in place of a worker's list of files.
 func (p *peer) check(members ...member) {
 	p.t.Helper()
 	if _, err := p.SendPackage(p.t.Context(), "syn_i_w_m", pack(members...)); err != nil {
@@ -160,8 +161,9 @@ func TestHostile_Row29_TamperingThatKeepsTheTime(t *testing.T) {
 	})
 }
 
-// A receiver that splits packages at every separator, as Wazuh does, can read files
-// whose compressed form would normally contain the separator.
+// Wazuh splits a package wherever the file separator occurs, even inside compressed
+// data. The master must therefore compress files so that the separator never appears in
+// the output, even if the files contain it.
 func TestHostile_Row30_SeparatorInsideCompressedData(t *testing.T) {
 	chance := rand.NewChaCha8([32]byte{30})
 	random := func(n int) string {

@@ -95,7 +95,8 @@ func TestMaster_RemembersStrangers(t *testing.T) {
 	})
 }
 
-// Each table of the history is bounded and drops its oldest entry.
+// The master remembers a limited number of departed workers and of each kind of
+// rejected peer, and forgets the oldest first.
 func TestMemory_Bound(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := newHistory()

@@ -20,11 +20,12 @@ func CheckName(name string) error {
 	return nil
 }
 
-// check validates a hello against the master's configuration, in the same order as
-// Wazuh (docs/protocol/wire.md#hello). If the hello has a wrong cluster or version and
-// its name is also in use, check reports the name, as Wazuh does. A name in use is not
-// an error here if the hello is otherwise valid: register decides that by probing the
-// old connection.
+// check validates a worker's hello message against the master's configuration, in the
+// same order as Wazuh (docs/protocol/wire.md#hello).
+//
+// As in Wazuh, a name that is already in use is reported in preference to a wrong
+// cluster or version. But if the hello is otherwise valid, check accepts such a name:
+// register later probes the old connection to decide which one keeps it.
 func (m *Master) check(h session.Hello) error {
 	if h.Name == m.cfg.NodeName {
 		return fault.New(fault.SameAsMaster, nil)

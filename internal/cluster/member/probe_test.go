@@ -96,7 +96,7 @@ func TestProbe_ManyNewcomers(t *testing.T) {
 						switch f.Command {
 						case "ok":
 							welcomed.Add(1)
-						case "echo-m": // the accepted connection is then probed on behalf of the others
+						case "echo-m": // once accepted, we are probed too, since others still claim the name
 							newcomer.Send(f.Counter, "ok-c", "keepalive")
 						}
 					}

@@ -84,7 +84,7 @@ func TestHostile_Row37_SocketsAreNotInherited(t *testing.T) {
 // Close reaches the peer even if another descriptor of the socket stays open.
 func TestHostile_Row37_CloseReachesThePeer(t *testing.T) {
 	near, far := accepted(t)
-	inherited, err := near.File() // as a child process would have it
+	inherited, err := near.File() // a duplicate descriptor, like one inherited by a child process
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,7 +45,8 @@ type answer struct {
 	err  error
 }
 
-// NewWorker returns the worker's end of the exchange.
+// NewWorker returns a Worker. It can send requests once Offer has attached it to a
+// session.
 func NewWorker(cfg WorkerConfig) *Worker {
 	cfg.Timeout, cfg.Open = cmp.Or(cfg.Timeout, 2*time.Minute), cmp.Or(cfg.Open, 1024)
 	if cfg.Log == nil {
@@ -167,7 +168,7 @@ func (w *Worker) handleAnswer(_ context.Context, s *session.Session, payload []b
 	a.data, a.err = s.TakeString(string(id))
 	switch {
 	case a.err == nil:
-	case strings.HasPrefix(string(id), "Error "): // if its upload failed, a 4.7.5 master sends the error in place of the ID
+	case strings.HasPrefix(string(id), "Error "): // a 4.7.5 master sends an error text as the ID if its upload failed
 		a.err = session.PlainError(id)
 	default:
 		a.err = fault.Wrap(fault.StringAbsent, nil, a.err)

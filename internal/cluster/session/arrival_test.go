@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// following registers a delivery handler that reads its package while it arrives. It
-// closes found when the first upload starts.
+// following returns a function that registers a delivery handler. The handler reads the
+// package while it is still being uploaded, and closes found when the upload starts.
 func following(got chan<- received, release <-chan struct{}, found chan<- struct{}) func(*Mux) {
 	return func(m *Mux) {
 		m.HandleDelivery("syn_i_w_m", func(ctx context.Context, d *Delivery) {
@@ -42,7 +42,7 @@ func TestFollow_ReadsWhatArrives(t *testing.T) {
 	got, found := make(chan received, 1), make(chan struct{})
 	fx := newFixture(t, Config{}).run(following(got, open(), found))
 	before := "/queue/cluster/w1/before.zip"
-	fx.p.OK("new_file", before) // this upload starts before the announcement, so it isn't the package
+	fx.p.OK("new_file", before) // starts before syn_i_w_m announces the package, so Follow must skip it
 	task := fx.p.OK("syn_i_w_m", "")
 	path := "/queue/cluster/w1/a.zip"
 	fx.p.OK("new_file", path)

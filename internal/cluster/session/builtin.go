@@ -48,10 +48,10 @@ func (c *Capabilities) has(feature string) bool { return slices.Contains(c.Featu
 
 // Features that every Testudo node offers.
 const (
-	FeaturePush   = "push"   // the master announces a change with t_changed
-	FeatureDigest = "digest" // a worker may send t_in_step instead of its manifest
-	FeatureLarge  = "large"  // packages have no size limit
-	FeatureAgents = "agents" // a second batch of agent data may be sent before the first is stored; each result names its batch
+	FeaturePush   = "push"   // the master tells workers at once that files have changed (t_changed)
+	FeatureDigest = "digest" // a worker may send a hash of its file list (t_in_step) instead of the list
+	FeatureLarge  = "large"  // a file above the size limit of a package is sent alone in one
+	FeatureAgents = "agents" // a worker may send more agent data before its previous batch is stored
 	FeatureSealed = "sealed" // file contents travel in sealed (AES-GCM) frames
 )
 

@@ -28,7 +28,7 @@ type Delivery struct {
 	session *Session
 	kind    string
 	task    string
-	begun   uint64        // number of uploads started before the announcement
+	begun   uint64        // the session's upload count at the announcement; Follow skips those
 	settled chan struct{} // closed when upload and err are final
 
 	// guarded by deliveries.mu
@@ -38,7 +38,7 @@ type Delivery struct {
 
 // deliveries holds a session's open deliveries by kind.
 type deliveries struct {
-	mu   sync.Mutex // lock before uploadStore.mu
+	mu   sync.Mutex // if both are needed, lock this before uploadStore.mu
 	open map[string]*deliveryQueue
 }
 
@@ -110,8 +110,9 @@ func (d *Delivery) giveUp(ctx context.Context) (*Upload, error) {
 	return nil, late
 }
 
-// claim returns the result of the delivery. If there is none yet, the delivery fails
-// with the given error.
+// claim returns the delivery's package or error, and passes ownership of the package to
+// the caller. If the delivery hasn't ended yet, claim ends it with the error
+// "otherwise".
 func (d *Delivery) claim(otherwise error) (*Upload, error) {
 	t := &d.session.inbound
 	t.mu.Lock()
@@ -142,7 +143,7 @@ func (d *Delivery) dropLocked(err error) {
 }
 
 // announce registers a new delivery. first is true if no other delivery of this kind is
-// open; the caller must then start process.
+// open; the caller must then run t.process for it.
 func (t *deliveries) announce(s *Session, kind string) (d *Delivery, first bool) {
 	d = &Delivery{session: s, kind: kind, task: uuid.NewString(), begun: s.uploads.count(), settled: make(chan struct{})}
 	t.mu.Lock()

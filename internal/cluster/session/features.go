@@ -8,6 +8,6 @@ const FeatureCalls = "calls"
 // (docs/protocol/extensions.md).
 const (
 	FeatureReplies = "replies" // the reply to a distributed API request may carry the result
-	FeatureEnrol   = "enrol"   // the master enrols agents itself and supports unconfirmed registrations
-	FeatureAnswers = "answers" // the worker accepts answers from the master's daemons in a single frame
+	FeatureEnrol   = "enrol"   // the master enrols agents and lets workers confirm each key's delivery
+	FeatureAnswers = "answers" // the worker accepts a master daemon's answer in one frame, without upload
 )

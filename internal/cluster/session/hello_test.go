@@ -141,8 +141,9 @@ func TestRefuse_AnswersAndCloses(t *testing.T) {
 	})
 }
 
-// Our request counter starts far from the peer's, because a 4.7.5 node mistakes our
-// request for a reply if it has a pending request with the same counter.
+// The two ends must number their requests from distant starting points. A 4.7.5 node
+// mistakes our request for a reply if one of its own pending requests has the same
+// number.
 func TestWelcome_CountersStartApart(t *testing.T) {
 	fx := newFixture(t, Config{})
 	got := acceptHello(fx)

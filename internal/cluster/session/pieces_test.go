@@ -33,8 +33,8 @@ func TestPieces(t *testing.T) {
 	}
 }
 
-// A received long string uses exactly as much memory as its length, whatever the size
-// of the chunks in which it arrives.
+// A payload received in chunks (a "long string") uses exactly as much memory as its
+// length, whatever the size of the chunks.
 func TestStrings_Memory(t *testing.T) {
 	const size = 4<<20 + 3
 	text := bytes.Repeat([]byte("abc"), size/3+1)[:size]

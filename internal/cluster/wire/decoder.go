@@ -22,12 +22,12 @@ type Decoder struct {
 	policy  *TokenPolicy
 	limits  atomic.Pointer[Limits]
 	sealed  atomic.Pointer[Stream]
-	lead    atomic.Int64 // see TokenLead
+	lead    atomic.Int64 // nanoseconds by which the peer's clock is ahead; see TokenLead
 	buffers *Buffers
 	busy    func()
 	idle    func()
 	head    [HeaderSize]byte
-	begun   bool // busy was called for the frame being read
+	begun   bool // the busy callback has been called for the frame being read
 	open    divided
 	err     error
 }
@@ -53,7 +53,7 @@ func (d *Decoder) SetLimits(l Limits) {
 		l.FrameBytes = MaxFrame
 	}
 	if now := d.limits.Load(); now == nil || *now != l {
-		stored := l // the copy keeps l off the heap when nothing changes
+		stored := l // storing &l instead would allocate on every call
 		d.limits.Store(&stored)
 	}
 }

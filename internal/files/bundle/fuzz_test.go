@@ -52,8 +52,9 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// FuzzPack compresses arbitrary content at any level, placed at the start of the stream
-// or near the end of a stored block or segment.
+// FuzzPack checks the compression of arbitrary content at every level. Filler data
+// moves the content to where boundary errors are likely: the start of the stream, or
+// just before the end of an uncompressed deflate block (maxStored) or of a segment.
 func FuzzPack(f *testing.F) {
 	f.Add([]byte(fileSeparator), uint8(1), uint8(4), true)
 	f.Add(joined(noise(40), fileSeparator, noise(500)), uint8(0), uint8(0), false)

@@ -18,8 +18,8 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// removeExtra deletes the file a.extra[i], unless that has already been done or
-// refused. A missing file is not a problem.
+// removeExtra deletes a.extra[i], a file that the master doesn't have. It does nothing
+// if that file has already been dealt with. A missing file is not an error.
 func (a *applier) removeExtra(i int) {
 	if a.handled[i] {
 		return
@@ -119,8 +119,8 @@ func (a *applier) onlyExcluded(parent *os.Root, name string) bool {
 		return false
 	}
 	defer f.Close()
-	// There is no need to list a large directory: if it has more entries than
-	// ExcludedFiles has names, one of them can't be excluded.
+	// Read only one entry more than there are names in ExcludedFiles. If the directory
+	// has that many, at least one of them is not an excluded file.
 	entries, err := f.ReadDir(len(a.opts.Items.ExcludedFiles) + 1)
 	return errors.Is(err, io.EOF) || err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
 		return e.IsDir() || !slices.Contains(a.opts.Items.ExcludedFiles, e.Name())
@@ -170,10 +170,10 @@ func temporaryName(name string) string {
 	return "." + name + ".tmp"
 }
 
-// CleanTemporary removes leftover temporary files and returns how many it removed.
-// These are the files .NAME.tmp, which Apply or Wazuh leaves next to a synchronised
-// file NAME when interrupted, and the temporary files of atomicfile.Write. Call it only
-// while none of those three is running.
+// CleanTemporary removes leftover temporary files and returns how many it removed. An
+// interrupted Apply or Wazuh leaves a file .NAME.tmp next to the synchronised file
+// NAME. The temporary files of atomicfile.Write are removed too. Don't call it while
+// Apply, Wazuh or atomicfile.Write may be writing.
 func (t *Tree) CleanTemporary(ctx context.Context) (int, error) {
 	removed := 0
 	var failed []error

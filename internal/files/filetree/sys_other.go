@@ -4,7 +4,7 @@ package filetree
 
 import "golang.org/x/sys/unix"
 
-// beneathOpener always fails here, because only Linux has openat2.
+// beneathOpener is a stub that never opens a file, because only Linux has openat2.
 type beneathOpener struct{}
 
 func (*beneathOpener) openBeneath(int, string, int) (fd int, ok bool) { return -1, false }

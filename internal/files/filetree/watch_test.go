@@ -257,7 +257,7 @@ func TestWatch_NotifiesAfterLostEvents(t *testing.T) {
 	go func() { w.run(ctx, changed); close(ended) }()
 	w.notify.Errors <- os.ErrDeadlineExceeded
 	<-changed
-	h.write("etc/rules/a", "1") // must be noticed, since the error makes the watcher renew its watches
+	h.write("etc/rules/a", "1") // the watcher re-adds its directories after an error, so it sees this
 	<-changed
 	cancel()
 	<-ended

@@ -132,7 +132,7 @@ type LogSettings struct {
 type IntegritySettings struct {
 	HoldBroken  bool     // don't distribute a broken client.keys, ruleset file or agent.conf
 	HoldShrink  bool     // if many files vanish from the master, don't delete them on workers yet
-	ShrinkRatio float64  // fraction of files that must vanish for HoldShrink; above 0, at most 1
+	ShrinkRatio float64  // fraction of lost files that triggers HoldShrink; above 0, at most 1
 	Watch       bool     // use file system notifications in addition to the periodic scan
 	CacheBytes  ByteSize // disk space for compressed files that several workers need
 }
@@ -141,7 +141,7 @@ type IntegritySettings struct {
 // frequency rules.
 type CorrelationSettings struct {
 	MemoryBytes ByteSize // memory limit per processor for the events that frequency rules remember
-	Cluster     bool     // rules in the group cluster_frequency count the events of all nodes
+	Cluster     bool     // rules in the group "cluster_frequency" count events from all nodes
 }
 
 // Limits is the "limits" section of testudo.yaml. It bounds the memory, disk space and
@@ -154,12 +154,12 @@ type Limits struct {
 	ConnectionsPerAddress int           // maximum number of authenticated connections from one address
 	StrangersPerAddress   int           // maximum number of unauthenticated connections from one address
 	DividedMessages       int           // maximum number of incomplete multi-frame messages from one peer
-	DividedBytes          ByteSize      // maximum total size of those messages
-	DividedAge            time.Duration // timeout for completing one of those messages
-	Uploads               int           // maximum number of files from one peer still being received or not yet used
-	UploadBytes           ByteSize      // maximum size of one such file
+	DividedBytes          ByteSize      // maximum total size of one peer's incomplete multi-frame messages
+	DividedAge            time.Duration // timeout for receiving all frames of a multi-frame message
+	Uploads               int           // maximum number of one peer's uploaded files, unfinished or unprocessed
+	UploadBytes           ByteSize      // maximum size of one uploaded file
 	UploadAge             time.Duration // an upload is dropped after this long without progress
-	Strings               int           // like Uploads, for "strings": payloads sent in chunks and kept in memory
+	Strings               int           // maximum number of one peer's chunked payloads held in memory
 	StringBytes           ByteSize      // maximum total size of one peer's chunked payloads
 	StringAge             time.Duration // a chunked payload is dropped after this long without progress
 	QueueBytes            ByteSize      // maximum number of bytes queued for sending to one peer

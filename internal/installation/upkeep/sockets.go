@@ -23,7 +23,7 @@ const rivalMemory = 10 * time.Minute
 type Socket struct {
 	unixsock.Named
 	Daemon  string // the Wazuh 4.7.5 daemon that normally serves this socket
-	Service string // the setting that leaves this service to Daemon; empty if there is none
+	Service string // the setting that can make it external, such as "services.agentdb", or ""
 }
 
 // TakenError reports that another process has taken a socket.

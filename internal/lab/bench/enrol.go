@@ -25,12 +25,12 @@ type EnrolOptions struct {
 	Rounds  int           // repetitions of all measurements
 	Dir     string        // directory in which the nodes are installed; empty for a temporary one
 
-	// Servers lists the enrolment addresses of running Testudo or Wazuh nodes to
-	// measure instead of new clusters. With a single server, PID may name its process,
-	// whose CPU time is then measured too.
+	// Servers lists the enrolment addresses of running Testudo or Wazuh nodes. If it is
+	// set, those nodes are measured and no cluster is started. If there is only one
+	// server, PID may be set to its process id to measure its CPU time too.
 	Servers  []string
 	PID      int
-	Password agent.Secret // enrolment password of the Servers
+	Password agent.Secret // enrolment password for the nodes listed in Servers
 
 	// Progress, if not nil, is called with a description of each step.
 	Progress func(text string)

@@ -45,7 +45,7 @@ type probe struct {
 	mu      sync.Mutex
 	awaited map[agent.ID]sample
 	lags    []time.Duration
-	late    int // number of writes that didn't appear before the timeout (patience)
+	late    int // number of writes that didn't appear within the time limit p.patience
 }
 
 type sample struct {

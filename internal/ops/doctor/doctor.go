@@ -219,7 +219,7 @@ func (x *exam) key(context.Context) {
 	const remedy = "Generate one with 'openssl rand -hex 16' and set it as <key> on all nodes of the cluster."
 	key := x.cfg.Cluster.Key.Reveal()
 	if key == "" && config.HasErrors(x.problems) {
-		return // the key wasn't loaded
+		return // the configuration is broken, which another check reports
 	}
 	if problem := badKey(key); problem != "" {
 		x.fail(remedy, "The cluster's key cannot be used: %s.", problem)

@@ -36,7 +36,7 @@ func (x *exam) start(ctx context.Context) {
 			severity = Error
 		}
 		isKnown := slices.ContainsFunc(own, func(f Finding) bool { return f.Check == check && f.Severity.rank() >= severity.rank() })
-		if isKnown || word == "services" { // other checks cover services; see isImplicitlyExternal
+		if isKnown || word == "services" { // other checks report on the "services" settings
 			continue
 		}
 		x.Findings = slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Check == check && f.Severity == Fine })

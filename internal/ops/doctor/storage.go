@@ -56,7 +56,7 @@ func (x *exam) directory(d home.Directory) {
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return // a starting node creates it
+		return // not a problem: the node creates the directory when it starts
 	case err != nil:
 		x.fail(chownRemedy(d.Path), "The directory %s cannot be accessed: %s.", d.Path, reason(err))
 		return
@@ -120,9 +120,9 @@ type space struct {
 	freeInodes, totalInodes int64 // totalInodes is 0 if the file system doesn't count them
 }
 
-// rateSpace returns the severity for the free space, or the free inodes, of a file
-// system. It considers both the share of the total that is free and the absolute
-// amount, which it compares with the thresholds warning and failure.
+// rateSpace returns the severity for the free bytes, or the free inodes, of a file
+// system. It considers both the free amount and its share of the total. The arguments
+// warning and failure are the thresholds for the amount.
 func rateSpace(free, total int64, warning, failure int64) Severity {
 	if total <= 0 {
 		return Fine

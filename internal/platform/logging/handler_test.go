@@ -151,7 +151,7 @@ func TestHandler_JSONLine(t *testing.T) {
 	if err := json.Unmarshal([]byte(got), &fields); err != nil {
 		t.Fatalf("%v: %s", err, got)
 	}
-	delete(fields, "bad") // its value is an address, which varies
+	delete(fields, "bad") // a func is logged as its address, which varies between runs
 	encoded, _ := json.Marshal(fields)
 	stamp := noon.Format(timeFormat)
 	want := `{"at":"` + stamp + `","err":"EOF","level":"WARNING","list":["a"],"msg":"say \"é\"","n":1,"tag":"Worker w1","task":"Main","time":"` + stamp + `","took":"1s"}`

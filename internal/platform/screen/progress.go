@@ -37,7 +37,7 @@ type Progress struct {
 
 	mu   sync.Mutex
 	done int64
-	next time.Time // earliest time of the next update
+	next time.Time // earliest time at which the progress is shown again
 }
 
 // Progress starts a progress display. total is 0 if unknown. The bar replaces the

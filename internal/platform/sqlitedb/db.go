@@ -15,7 +15,7 @@ import (
 // DB is an open database. It is safe for concurrent use.
 type DB struct {
 	o         Options
-	immutable bool // open readers with SQLite's immutable=1; set only while opening
+	immutable bool // open connections with SQLite's immutable=1; see openSnapshot
 
 	// closing is cancelled when Close begins, which interrupts all reads and writes.
 	closing context.Context
@@ -24,7 +24,7 @@ type DB struct {
 	err     error // result of Close
 
 	writer  chan *Conn  // holds the write connection while it is idle
-	level   Synchronous // the write connection's durability; only its holder may access this
+	level   Synchronous // durability setting of the write connection; guarded by holding it
 	readers chan *Conn  // pool of read connections; a nil entry hasn't been opened yet
 
 	protector atomic.Pointer[protector] // nil unless Protect was called
@@ -87,7 +87,7 @@ func (db *DB) Read(ctx context.Context, fn func(*Conn) error) error {
 	ctx, done := db.scope(ctx)
 	defer done()
 	c, err := db.takeReader(ctx)
-	for errors.Is(err, errJustVanished) { // the next attempt rebuilds the file or fails
+	for errors.Is(err, errJustVanished) { // retry: takeReader then either rebuilds the file or fails differently
 		c, err = db.takeReader(ctx)
 	}
 	if err != nil {
@@ -108,7 +108,7 @@ func (db *DB) takeReader(ctx context.Context) (c *Conn, err error) {
 	switch {
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
-	case c != nil: // an open connection still works after its files are deleted
+	case c != nil: // ignore filesErr: an open connection works even on deleted files
 	case filesErr != nil:
 		err = filesErr
 	default:
@@ -202,7 +202,7 @@ func (db *DB) scope(ctx context.Context) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	unhook := context.AfterFunc(db.closing, func() { cancel(ErrClosed) })
 	if db.closing.Err() != nil {
-		cancel(ErrClosed) // AfterFunc runs asynchronously, so it may be late
+		cancel(ErrClosed) // already closed: cancel at once, since AfterFunc is asynchronous
 	}
 	return ctx, func() {
 		unhook()

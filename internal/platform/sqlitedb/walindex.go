@@ -51,12 +51,13 @@ func (p logPosition) restartedSince(was logPosition) bool {
 	return p.salt != was.salt && p.salt-was.salt <= maxRestarts
 }
 
-// checkpointedSince reports whether a checkpoint has written to the main file.
+// checkpointedSince reports whether a checkpoint has copied pages from the log to the
+// main file since the earlier position was.
 func (p logPosition) checkpointedSince(was logPosition) bool {
 	switch p.salt - was.salt {
 	case 0:
 		return p.backfilled > was.backfilled
-	case 1: // one restart, which happens only after a complete checkpoint
+	case 1: // the log restarted once, so all its earlier frames were checkpointed
 		return p.backfilled > 0 || was.backfilled < was.frames
 	}
 	return p.restartedSince(was)

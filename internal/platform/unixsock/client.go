@@ -27,7 +27,7 @@ type Client struct {
 	conn   *net.UnixConn
 	limits Limits
 
-	turn        chan struct{} // a lock that can be waited for in a select; full while unlocked
+	turn        chan struct{} // mutex usable in a select: receive to lock, send to unlock
 	r           *reader
 	out         *sender
 	hasDeadline bool // a read deadline is set

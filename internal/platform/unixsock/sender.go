@@ -22,7 +22,7 @@ type sender struct {
 	timeout time.Duration // timeout for sending a message
 
 	buf     []byte
-	data    []byte // input of the attempt callback
+	data    []byte // bytes for s.attempt to write; it sets sent and failed
 	sent    int
 	failed  error
 	attempt func(fd uintptr) bool

@@ -283,8 +283,8 @@ func (s *enrolTest) administrate(remove, replace keyhistory.Entry) {
 	}
 }
 
-// verdict waits until the keys and databases of all nodes are consistent with the
-// history.
+// verdict waits until every node's client.keys and database agree with the enrolment
+// requests and answers that the test has recorded in s.h.
 func (s *enrolTest) verdict() {
 	s.t.Helper()
 	wait(s.t, waitTimeout, func() string {

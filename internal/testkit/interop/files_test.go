@@ -48,7 +48,7 @@ func testFiles(t *testing.T, p plan) {
 			}
 		}
 	}
-	c.master.remove(shared + "default/x.tmp") // the test created it; verify would report it as a leftover
+	c.master.remove(shared + "default/x.tmp") // remove the test's own file, or c.verify would report it as a leftover
 	c.explain(mergedAnew(), explanation{
 		who: "our master", line: `Changes are held back from all workers: |The operator has accepted the held-back files`,
 		why: "a thousand files were deleted at once, which an operator has to confirm",
@@ -59,7 +59,8 @@ func testFiles(t *testing.T, p plan) {
 	c.verify()
 }
 
-// mergedAnew returns the warning that a Testudo master may log when group files change.
+// mergedAnew describes a harmless warning that a Testudo master may log when group
+// files change, so that the check of the logs accepts it.
 func mergedAnew() explanation {
 	return explanation{
 		who: "our master", line: `'etc/shared/[^']+/merged\.mg': \['changed while it was read; the next round sends it'\]`,
