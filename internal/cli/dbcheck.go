@@ -114,7 +114,7 @@ func checkDatabase(ctx context.Context, dir string) (*dbReport, error) {
 
 func (r *dbReport) read(ctx context.Context) error {
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
-		Path: r.File, ReadOnly: true, Setup: sqlitedb.AnySchema, // checkContent examines the schema
+		Path: r.File, ReadOnly: true, Setup: sqlitedb.AnySchema, // accept any schema here; checkContent checks it later
 	})
 	if err != nil {
 		return err

@@ -41,9 +41,9 @@ func (n *Node) daemonsWithPIDFile() []string {
 }
 
 // missingDaemons returns the daemons that Wazuh's API expects to be running but that
-// aren't installed. The node writes pid files for them, so that the API works.
-// Installed daemons are excluded, because a pid file would keep the control script from
-// starting them.
+// aren't installed. The node writes pid files for them, so that the API works. It must
+// not do that for an installed daemon, because Wazuh's control script would then not
+// start that daemon.
 func (n *Node) missingDaemons() []string {
 	if !n.cfg.AgentDBEmbedded() {
 		return nil
@@ -55,8 +55,8 @@ func (n *Node) missingDaemons() []string {
 	return slices.DeleteFunc(demanded, managerapi.Daemons{Dir: n.cfg.Home}.Installed)
 }
 
-// starting reports whether the embedded replacement of a daemon isn't working yet, for
-// example because the ruleset is broken.
+// starting reports whether the node's own service that replaces the given Wazuh daemon
+// isn't ready yet, for example because the ruleset is broken.
 func (n *Node) starting(daemon string) bool {
 	return daemon == home.ListenerDaemon && !n.listen.ready() || daemon == home.AnalysisDaemon && !n.analysis.ready()
 }

@@ -40,7 +40,7 @@ func LimitGarbage() {
 // adjustAfterCollections updates the GC percentage after each collection. It uses a
 // finaliser that re-arms itself on a new object each time it runs.
 func adjustAfterCollections() {
-	type collected struct{ percent *int } // has a pointer to avoid the tiny allocator, which may skip finalisers
+	type collected struct{ percent *int } // the pointer keeps it out of Go's tiny allocator, which may skip finalisers
 	var found func(*collected)
 	found = func(c *collected) {
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}

@@ -13,7 +13,7 @@ import (
 // already provides it.
 type leftService struct {
 	setting string
-	value   *string // points to the setting's value
+	value   *string // points to the setting in the node's configuration
 	text    string  // the warning for the operator
 }
 
@@ -47,8 +47,8 @@ func leftToOthers(ctx context.Context, cfg *config.Config) (left []leftService) 
 }
 
 // leaveToOthers sets the listener and the analysis service to "external" if Wazuh
-// daemons already provide them. So a node that ran alongside those daemons before an
-// upgrade doesn't try to take over their work.
+// daemons already provide them. This keeps a node that has been running alongside those
+// daemons from taking over their work after an upgrade.
 func (n *Node) leaveToOthers(ctx context.Context) {
 	for _, service := range leftToOthers(ctx, n.cfg) {
 		*service.value = config.External

@@ -53,7 +53,7 @@ func TestReadAgain(t *testing.T) {
 	for name, test := range map[string]struct {
 		sections, settings string
 		listener           string // the value of services.listener that the node was started with
-		beside             bool   // an external analysis is running
+		beside             bool   // another program serves the analysis socket
 		errors             int
 	}{
 		"nobody else":            {sections: badAnalysis, errors: 1},

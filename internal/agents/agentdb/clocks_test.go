@@ -31,7 +31,7 @@ func TestSetRelayedInfo_MovesBetweenClocks(t *testing.T) {
 				report(0, 5, agent.Disconnected, 1)
 				time.Sleep(5 * time.Minute)
 				report(0, 305, agent.Active, 1) // a report delayed by five minutes
-				report(0, 0, agent.Active, 0)   // the agent has moved back
+				report(0, 0, agent.Active, 0)   // the agent has moved back to w0
 				checkRoster(t, s)
 			})
 		})

@@ -27,8 +27,8 @@ const (
 // value is a number or a string in a report.
 type value struct {
 	kind   kind
-	number int32  // truncated and clamped to 32 bits (docs/protocol/agentdb-socket.md#json)
-	text   string // cut at the first NUL
+	number int32  // the integer part, clamped to 32 bits (docs/protocol/agentdb-socket.md#json)
+	text   string // the string up to its first NUL byte
 }
 
 // value reads one JSON value that is nested at most depth levels deep. Arrays, objects

@@ -72,8 +72,9 @@ func (s *Store) probe() *op {
 	}}
 }
 
-// afterProbe clears the health condition if the probe succeeded and no write has failed
-// during the quiet period. Otherwise it schedules another probe.
+// afterProbe handles the result of a test write. If it succeeded and no write has
+// failed for quietPeriod, the database counts as writable again. Otherwise afterProbe
+// schedules another test write.
 func (s *Store) afterProbe(probe *op) {
 	if probe.err != nil || time.Since(s.diskFull.last) < s.diskFull.quiet {
 		s.diskFull.arm()

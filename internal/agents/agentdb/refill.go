@@ -43,7 +43,7 @@ func (s *Store) refill(ctx context.Context, path string) error {
 		return emptyJournal(c)
 	})
 	s.groupsEpoch.Add(1)
-	s.replacedSignal.notify() // the receiver adds empty groups and the manager's row again
+	s.replacedSignal.notify() // makes package reconcile restore empty groups and the manager's row
 	return errors.Join(err, db.Close())
 }
 
@@ -62,7 +62,8 @@ func (s *Store) unpackNewest(ctx context.Context, path string) (string, error) {
 	return "none", os.RemoveAll(path)
 }
 
-// writeRoster makes the agent table match the in-memory records.
+// writeRoster makes the agent table match the agent records that the store keeps in
+// memory (the roster).
 func (s *Store) writeRoster(c *sqlitedb.Conn) error {
 	var stale []agent.ID
 	s.roster.mu.Lock()

@@ -20,10 +20,11 @@ const (
 	maxMoves  = 1 << 16
 )
 
-// SetRelayedInfo is like SetSyncInfo for a worker's report that arrives through another
-// program, so that its times are still those of the worker's clock. To decide which
-// rows are stale, it estimates that clock's offset from the worker's newest
-// keep-alives. Times in the future are replaced by the current time.
+// SetRelayedInfo is like SetSyncInfo, for agent rows that a worker sent and another
+// program passed on. The times in those rows still come from the worker's clock, which
+// may differ from ours. To decide which rows are stale, SetRelayedInfo estimates that
+// difference from the worker's newest keep-alives. It replaces times in the future by
+// the current time.
 func (s *Store) SetRelayedInfo(ctx context.Context, array []byte) error {
 	return s.setReport(ctx, array, (*tx).admitRelayed)
 }
@@ -35,13 +36,15 @@ type nodeClocks struct {
 	previousNode map[agent.ID]string // the former node of agents that have moved
 }
 
-// nodeClock records how many seconds a node's keep-alive times were ahead of our clock.
-// It keeps the maximum for the current and the previous period; a period lasts at least
-// usualDelay. The maximum is the best estimate of the clock offset, because a delay in
-// transit can only lower the value.
+// nodeClock estimates how many seconds a node's clock is ahead of ours. Each keep-alive
+// time from the node gives one sample. The estimate is the largest recent sample,
+// because a delay in transit can only lower a sample.
+//
+// The fields current and previous hold the largest samples of the last two periods. A
+// period lasts at least usualDelay.
 type nodeClock struct {
 	current, previous int64
-	since             int32 // steady.Seconds at the start of the current period
+	since             int32 // start of the current period, as a steady.Seconds reading
 }
 
 // observe records that a keep-alive from node was lead seconds ahead of our clock.
@@ -68,14 +71,15 @@ func (c *nodeClocks) lead(node string) (seconds int64, known bool) {
 	return 0, false
 }
 
-// skew returns the seconds to subtract from a time sent by the node "reporting" to
-// compare it with a time in the database that came from the node "stored". It returns 0
-// if the difference is small or unknown.
+// skew returns how many seconds the clock of one node (reporting) is ahead of another's
+// (stored). Subtracting it from a time sent by the first node makes that time
+// comparable with a time in the database that came from the second. It returns 0 if the
+// difference is small or unknown.
 func (c *nodeClocks) skew(reporting, stored string) int64 {
 	theirs, known := c.lead(reporting)
 	ours, _ := c.lead(stored)
 	if ours >= usualDelay {
-		ours = 0 // that node's times were clamped to our clock when stored
+		ours = 0 // admitRelayed stored that node's future times as our current time
 	}
 	if d := theirs - ours; known && max(d, -d) >= usualDelay {
 		return d
@@ -102,7 +106,7 @@ func (t *tx) admitRelayed(ours record, r *infoRow) bool {
 		skew := clocks.skew(node, ours.node)
 		keepalive -= skew
 		if skew != 0 && node != ours.node && keepalive == ours.keepalive && clocks.previousNode[ours.id] == node {
-			return false // a tie, and skew is only an estimate: keep the agent's new node
+			return false // equal times after an estimated correction: the agent stays on its new node
 		}
 	}
 	if t.isStale(&ours, r, keepalive) {

@@ -147,7 +147,7 @@ func (r *recorded) command(t *testing.T, request, reply string) {
 		return
 	}
 	if before := r.commands[id]; c.verb == "set-agent-groups" && before[len(before)-1].verb != "select-agent-group" {
-		return // caused by a worker or the local socket, not by a keep-alive
+		return // skip it: a worker or the local socket set these groups, not a keep-alive
 	}
 	r.commands[id] = append(r.commands[id], c)
 }
@@ -335,9 +335,10 @@ func (s *script) UpdateSeen(_ context.Context, ids []agent.ID, _ string) error {
 	return nil
 }
 
-// Sum makes the Handler reach the same verdict as the recorded manager. If that manager
-// found the agent's files outdated, Sum returns a checksum that can't match. Otherwise
-// it reports that there is no file, which counts as up to date.
+// Sum makes the Handler agree with the recorded manager on whether the agent's shared
+// files are outdated. If that manager found them outdated, Sum returns a checksum that
+// can't match the agent's. Otherwise it reports that there is no merged.mg, which
+// counts as up to date.
 func (s *script) Sum(string) (sum string, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -42,7 +42,7 @@ func TestParseLine_AsRecorded(t *testing.T) {
 			t.Errorf("%q: %v", recorded.Request, err)
 			return
 		}
-		switch { // parsing resolves the address, so restore the form that was sent
+		switch { // ParseLine filled in the address; put back what the client sent
 		case strings.Contains(recorded.Request, "IP:'src'"):
 			r.Address = AddressOfPeer
 		case !strings.Contains(recorded.Request, "IP:"):

@@ -46,7 +46,7 @@ func TestBuilder_WritesOnlyWhatDiffers(t *testing.T) {
 		t.Errorf("the file was replaced: %v", err)
 	}
 	w.put("etc/shared/web/agent.conf", "<agent_config/>\n")
-	if r := w.scan(); r.Written != 2 { // the group and the multigroup
+	if r := w.scan(); r.Written != 2 { // the merged.mg of group "web" and that of its multigroup
 		t.Errorf("web changed: %+v", r)
 	}
 	w.put("etc/shared/ar.conf", arText)

@@ -97,7 +97,7 @@ type outbox struct {
 	writing bool // flush is running
 	closed  bool
 
-	current []byte // data for tryWrite to write; it stores the number of bytes written in n
+	current []byte // input of tryWrite, which stores the number of bytes written in n
 	n       int
 }
 

@@ -129,8 +129,9 @@ func (s *brokenStore) Query(ctx context.Context, statement string, args []any, e
 	return s.Store.Query(ctx, statement, args, each)
 }
 
-// TestMonitor_DatabaseFails checks that no event is lost if the database fails at a
-// moment when one agent's event is due and another agent's name is being looked up.
+// TestMonitor_DatabaseFails checks that no disconnection event is lost if the database
+// fails. The failure occurs while the monitor looks up the name of agent 2, at a time
+// when the event for agent 1 is due.
 func TestMonitor_DatabaseFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{Report: true, AlertAfter: 4 * time.Second})

@@ -246,8 +246,8 @@ func FuzzAppendJSON(f *testing.F) {
 	})
 }
 
-// Archives normally omit a rule of level 0. They show it only if it fired in place of a
-// child rule that its "ignore" attribute suppressed.
+// An archived event normally doesn't show a rule of level 0. The exception is a parent
+// rule that fired because its child was suppressed by the child's "ignore" attribute.
 func TestAppendJSON_ArchivedRule(t *testing.T) {
 	r := New(Options{})
 	for _, isParent := range []bool{false, true} {

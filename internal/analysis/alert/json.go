@@ -21,9 +21,9 @@ const (
 	Logtest
 )
 
-// AppendJSON appends e as a JSON object, without a newline. The alert's id lacks its
-// last part, the position in the file, which must be inserted at index gap of the
-// returned slice.
+// AppendJSON appends e as a JSON object, without a newline. An alert's id ends with the
+// alert's position in the file, which isn't known yet. The caller must insert it at
+// index gap of the returned slice, with [InsertPosition].
 func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labels *Labels, form Form) (_ []byte, gap int) {
 	m := r.moment(e.Received)
 	dst = append(append(dst, `{"timestamp":"`...), m.json...)

@@ -26,7 +26,7 @@ var accumulated = [...]event.Field{
 type Accumulator struct {
 	limit int
 	known map[string]*list.Element
-	order *list.List // of *idEntry, most recently used first
+	order *list.List // elements are *idEntry, most recently used first
 	key   []byte
 }
 
@@ -43,8 +43,9 @@ func NewAccumulator(limit int) *Accumulator {
 	return &Accumulator{limit: max(limit, 1), known: make(map[string]*list.Element), order: list.New()}
 }
 
-// Complete fills in the event's empty fields and remembers the non-empty ones. It does
-// nothing if the event's decoder has no <accumulate>.
+// Complete fills in the event's empty fields from earlier events with the same id, and
+// remembers its non-empty fields for later events. It does nothing if the event's
+// decoder has no <accumulate>.
 func (a *Accumulator) Complete(e *event.Event) {
 	if e.Decoder == nil || !e.Decoder.Accumulate || !e.Static.Has(event.ID) {
 		return

@@ -25,7 +25,7 @@ type answer struct {
 	T      float64 // seconds since the session began
 	Alert  *bool
 	Output *output
-	output // recordings of random rulesets put these fields at the top level
+	output // used instead of Output in the recordings of randomly generated rulesets
 }
 
 type output struct {
@@ -43,7 +43,7 @@ type shownRule struct {
 	Groups          []string
 }
 
-// session returns a worker of a fresh engine, like a logtest session.
+// session returns a worker of a new engine that behaves like a logtest session.
 func session(t testing.TB, rules *ruleset.Ruleset) *Worker {
 	t.Helper()
 	e, err := New(rules, Options{TestSession: true})
@@ -116,7 +116,7 @@ func check(t *testing.T, w *Worker, a answer) {
 		if r.NoCounter {
 			got.Rule.FiredTimes = 0
 		}
-		if r.Context && a.Output != nil { // recordings of random rulesets omit the frequency
+		if r.Context && a.Output != nil { // only recordings with an Output field include the frequency
 			got.Rule.Frequency = r.Frequency
 		}
 	}
@@ -159,7 +159,7 @@ func testSettings(lists ...string) ruleset.Settings {
 	return s
 }
 
-// custom is a recording with its own small ruleset.
+// custom holds a small ruleset and the answers that Wazuh gave with it.
 type custom struct {
 	Name    string
 	Files   map[string]string
@@ -243,7 +243,7 @@ var shippedSettings = ruleset.Settings{
 
 func TestProcess_ShippedRuleset(t *testing.T) {
 	rules := load(t, shippedFiles(t), shippedSettings)
-	if rules.Rules.Nodes != 6774 { // a new installation has 6775, because it adds an example rule
+	if rules.Rules.Nodes != 6774 { // a new installation has one more node: its example rule
 		t.Errorf("the tree has %d nodes", rules.Rules.Nodes)
 	}
 	replay(t, rules, recording.Lines[answer](t, "golden/analysis/ruleset-stock.jsonl"))

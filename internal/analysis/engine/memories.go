@@ -13,20 +13,21 @@ import (
 
 const (
 	// workerLateness is how long events are kept beyond a rule's timeframe, so that a
-	// worker that lags behind the others still counts them.
+	// [Worker] goroutine that lags behind the others still counts them.
 	workerLateness = 10 * time.Second
-	// NodeLateness is how long a Correlator keeps events beyond a rule's timeframe, so
-	// that it can still count them with events that another node delivers late. It is
-	// long because, after a master outage, the nodes send their backlogs one after
-	// another.
+	// NodeLateness is how long a Correlator keeps events beyond a rule's timeframe.
+	// Events that another node delivers late can then still be counted together with
+	// them. The time is long because, after a master outage, the nodes send their
+	// backlogs one after another.
 	NodeLateness = 10 * time.Minute
 )
 
-// memories holds the stores in which frequency rules remember recent events: one for
-// each worker, and a shared one for rules with global_frequency.
+// memories holds the event stores (memory.Memory) in which frequency rules keep recent
+// events. Each [Worker] has its own store, and rules with global_frequency share
+// another.
 type memories struct {
-	seed  maphash.Seed // seed of all hashes that the memories store
-	limit int64        // size of each memory in bytes
+	seed  maphash.Seed // seed of all hashes kept in the event stores
+	limit int64        // size limit of each event store, in bytes
 
 	globalMu sync.Mutex
 	global   *memory.Memory
@@ -89,7 +90,7 @@ func (m *memories) frequencies(t *rule.Tree) frequencies {
 	return all
 }
 
-// update applies the timeframes of a new ruleset to a memory.
+// update applies the timeframes of a new ruleset to the events already stored in m.
 func (all frequencies) update(m *memory.Memory) {
 	for _, f := range all {
 		if f != nil {

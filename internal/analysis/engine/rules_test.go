@@ -11,7 +11,8 @@ import (
 // countsX is a rule that counts three events of rule 10.
 const countsX = `<rule id="11" level="5" frequency="3" timeframe="60"><if_matched_sid>10</if_matched_sid><description>c</description></rule>`
 
-// The state of a rule survives a change of ruleset between two events.
+// What a rule remembers of earlier events, such as their count, survives a change of
+// ruleset.
 func TestUse_Remembers(t *testing.T) {
 	const one = `<rule id="10" level="3"><match>x</match><description>x</description></rule>
 `

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// Results of steps.
+// Values of Step.Result.
 const (
 	Fired   = "fired"
 	Matched = "matched"
@@ -23,7 +23,7 @@ type Step struct {
 	Depth     int        `json:"depth"` // 0 for top-level decoders and root rules
 	Result    string     `json:"result"`
 	Reason    string     `json:"reason,omitempty"`
-	Near      bool       `json:"near,omitempty"` // near miss: failed, but met other conditions
+	Near      bool       `json:"near,omitempty"` // near miss: the step failed, but some of its conditions were met
 	Condition *Condition `json:"condition,omitempty"`
 }
 

@@ -60,7 +60,8 @@ func Hash(text string) uint64 {
 	return ((first|caseBits)*odd + (last | caseBits) + uint64(len(text))) * odd
 }
 
-// Equal reports whether text, in lower case, equals literal.
+// Equal reports whether text equals literal, ignoring the case of text. literal must be
+// in lower case.
 func Equal(text, literal string) bool {
 	return len(text) == len(literal) && equal(text, literal)
 }
@@ -79,12 +80,14 @@ func EqualFold(a, b string) bool {
 	return true
 }
 
-// HasPrefix reports whether text, in lower case, starts with literal.
+// HasPrefix reports whether text starts with literal, ignoring the case of text.
+// literal must be in lower case.
 func HasPrefix(text, literal string) bool {
 	return len(text) >= len(literal) && equal(text[:len(literal)], literal)
 }
 
-// HasSuffix reports whether text, in lower case, ends with literal.
+// HasSuffix reports whether text ends with literal, ignoring the case of text. literal
+// must be in lower case.
 func HasSuffix(text, literal string) bool {
 	return len(text) >= len(literal) && equal(text[len(text)-len(literal):], literal)
 }
@@ -130,8 +133,8 @@ func load8(text string) uint64 {
 func lower8(bytes uint64) uint64 {
 	const each = 0x0101010101010101
 	seven := bytes & (0x7F * each)
-	fromA := seven + (0x80-'A')*each    // high bit set: at least A
-	afterZ := seven + (0x80-'Z'-1)*each // high bit set: above Z
+	fromA := seven + (0x80-'A')*each    // sets the high bit of each byte that is >= 'A'
+	afterZ := seven + (0x80-'Z'-1)*each // sets the high bit of each byte that is > 'Z'
 	capitals := (fromA ^ afterZ) & ^bytes & (0x80 * each)
 	return bytes | capitals>>2
 }

@@ -1,8 +1,8 @@
 package match
 
-// CanHave reports whether a matching text can have the byte c at the given index. It is
-// a prefilter for choosing among many patterns: true may be wrong, but false is
-// certain.
+// CanHave reports whether a text that matches p can have the byte c at the given index.
+// Callers use it to rule out patterns without running them. A result of false is
+// certain; true only means "possibly".
 func (p *Pattern) CanHave(at int, c byte) bool {
 	r, ok := p.program.(*osRegex)
 	if !ok {
@@ -16,8 +16,9 @@ func (p *Pattern) CanHave(at int, c byte) bool {
 	return false
 }
 
-// canHave implements CanHave by following the steps from the start while each consumes
-// exactly one character.
+// canHave implements CanHave for one alternative of the pattern. It walks along the
+// pattern's elements up to index at. If one of them has no fixed width, the position is
+// unknown and it returns true.
 func (a *alternative) canHave(at int, c byte) bool {
 	if !a.start {
 		return true

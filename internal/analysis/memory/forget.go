@@ -54,7 +54,8 @@ func (m *Memory) drop(w *window, c *chain) {
 	w.remove(c)
 }
 
-// release accounts for a record's removal from one chain.
+// release updates the byte counts after a record was removed from one chain. The record
+// counts towards m's size until no chain holds it.
 func (m *Memory) release(w *window, r *record) {
 	w.bytes -= r.size()
 	if r.chains--; r.chains == 0 {
@@ -74,9 +75,9 @@ func (m *Memory) prune(w *window, c *chain, r *Rule, now int64) {
 			m.release(w, e.record)
 			continue
 		}
-		// An entry is dropped once enough later entries can be counted in its place.
-		// An event that arrived out of order can't be such a replacement, because
-		// it may expire before the entry that it would replace.
+		// An entry is dropped once a rule would find enough newer entries to fire
+		// without it. Don't rely on an event that arrived out of order for this,
+		// because it may expire before the dropped entry would have.
 		if !e.late {
 			m.pruner.add(values)
 		}

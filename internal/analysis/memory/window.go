@@ -5,23 +5,23 @@ import "maps"
 // Heap sizes of the types in bytes, rounded up. TestMemory_CountsItsBytes compares them
 // with the runtime's figures.
 const (
-	recordBytes = 80  // including the value that Event.Mark points to
-	chainBytes  = 144 // including its slot in window.chains
+	recordBytes = 80  // a record, plus the counter that its Event.Mark points to
+	chainBytes  = 144 // a chain, plus its slot in the map window.chains
 	entryBytes  = 16
 	valueBytes  = 8
 )
 
-// record is an event stored in one memory.
+// record is an event that a [Memory] has stored. Several chains can share it.
 type record struct {
 	Event
-	chains int // number of chains that hold it
+	chains int // number of chains that contain this record
 }
 
 // size returns the record's heap size, allowing for the allocator rounding the text up
 // by at most an eighth.
 func (r *record) size() int64 { return int64(recordBytes + len(r.Text) + len(r.Text)/8) }
 
-// entry is a record in one chain.
+// entry is an element of a chain. It refers to a stored event.
 type entry struct {
 	*record
 	times int32
@@ -33,11 +33,11 @@ type entry struct {
 type chain struct {
 	key          uint64
 	entries      []entry
-	values       []uint64 // Place.Values of all entries, concatenated
+	values       []uint64 // the hashed different_* fields (Place.Values) of all entries, concatenated
 	older, newer *chain   // neighbours in the window's LRU ring
 }
 
-// size returns the bytes of the chain without its records.
+// size returns the chain's heap size in bytes, not counting its records.
 func (c *chain) size() int64 {
 	return int64(chainBytes + entryBytes*cap(c.entries) + valueBytes*cap(c.values))
 }
@@ -47,8 +47,8 @@ func (c *chain) valuesAt(i int) []uint64 {
 	return c.values[i*n : (i+1)*n]
 }
 
-// isSpent reports whether rule r can no longer count any of the chain's events, because
-// an alert has marked the newest one.
+// isSpent reports whether rule r can never count any of the chain's events again. That
+// is so if an alert has restarted the count at the newest event (see Event.Mark).
 func (c *chain) isSpent(r *Rule) bool {
 	return len(c.values) == 0 && int(c.entries[len(c.entries)-1].Mark.Load()) >= r.Level
 }
@@ -60,14 +60,14 @@ func (c *chain) markLate() {
 	}
 }
 
-// window holds the chains of one rule.
+// window holds all events stored for one frequency rule, grouped into chains.
 type window struct {
 	rule      int
 	timeframe int64
 	chains    map[uint64]*chain
-	peak      int   // largest size of the map chains since it was last copied
+	peak      int   // largest len(chains) since the map was last reallocated
 	ring      chain // sentinel: ring.newer is the least recently used chain
-	bytes     int64 // total size of its records, which other windows may share
+	bytes     int64 // total size of the records in chains; other windows may share them
 }
 
 func newWindow(r *Rule) *window {

@@ -127,7 +127,7 @@ func TestLive_Recorded(t *testing.T) {
 	rules, worker, want := e.Worker(), out.Worker(), map[string]string{}
 	for _, live := range events {
 		if live.Message == "" || strings.IndexByte("89pd3f5ue", live.Message[0]) >= 0 {
-			continue // messages from the agent's modules need built-in decoders
+			continue // skip messages from agent modules: they need the built-in decoders
 		}
 		var parsed event.Event
 		if err := parsed.Parse(strings.ReplaceAll(live.Message, "ÿþ", "\xff\xfe"), live.received(t), "vm"); err != nil {

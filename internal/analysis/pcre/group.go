@@ -146,10 +146,11 @@ func (p *parser) options(outer flags) (*node, error) {
 	return nil, errUnclosed
 }
 
-// lookBehind returns body with a step back inserted before each alternative. Each
+// lookBehind converts the body of a look-behind assertion, so that each alternative
+// first moves back in the text by its own length and then matches forwards. Each
 // alternative must have a fixed length.
 func lookBehind(body *node) (*node, error) {
-	alternatives := body.subs // parser.body wraps its result, so there is exactly one element
+	alternatives := body.subs // parser.body returns a sequence with exactly one element
 	if alternatives[0].kind == kindChoice {
 		alternatives = alternatives[0].subs
 	}
@@ -164,7 +165,8 @@ func lookBehind(body *node) (*node, error) {
 	return choice(subs...), nil
 }
 
-// until returns the text before the next end byte and advances past that byte.
+// until returns the text up to the next occurrence of the byte "end", and advances past
+// that byte.
 func (p *parser) until(end byte) (string, bool) {
 	text, _, found := strings.Cut(p.pattern[p.at:], string(end))
 	if found {

@@ -23,8 +23,8 @@ import (
 // Regexp is a compiled pattern. It is safe for concurrent use.
 type Regexp struct {
 	program   []instruction
-	starts    *[256]uint8 // for each byte, the bits isFirst and isSecond; nil if unknown
-	leading   *set        // S if the pattern starts with S* or S+, else nil
+	starts    *[256]uint8 // whether each byte can be first or second in a match; nil if unknown
+	leading   *set        // character class repeated by a leading * or +, as in \s+; else nil
 	prefix    fold.Needle // literal that every match starts with
 	hasPrefix bool
 	required  fold.Needle // literal that every match contains, used as a prefilter; "" if none
@@ -100,8 +100,8 @@ func startTable(first, second *set) *[256]uint8 {
 	return t
 }
 
-// leadingRun returns the character set S if the program starts with S* or S+. Otherwise
-// it returns nil.
+// leadingRun returns the character class that is repeated at the start of the pattern,
+// such as \d in \d*x or \d+x. It returns nil if the pattern starts in another way.
 func leadingRun(program []instruction) *set {
 	i := 0
 	for program[i].op == opSave {
@@ -157,7 +157,8 @@ func (r *Regexp) Find(text string, groups []string) (end int, found []string, ok
 	return end - 1, groups, ok
 }
 
-// matcher returns a matcher for text with its slots unset.
+// matcher returns a matcher for text, reset for a new search. It reuses one from the
+// pool if possible.
 func (r *Regexp) matcher(text string, capturing bool) *matcher {
 	m, _ := r.pool.Get().(*matcher)
 	if m == nil {

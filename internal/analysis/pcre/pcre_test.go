@@ -156,7 +156,7 @@ func TestSearch_IsBounded(t *testing.T) {
 		`(a|aa)+$`:          20 * length,
 		`(.*)(.*)(.*)(.*)b`: 20 * length,
 		`(a?){50}a{50}b`:    300 * length,
-		`(?=(a+)+b)a`:       maxSteps + 10, // gives up
+		`(?=(a+)+b)a`:       maxSteps + 10, // can't be memoised, so the search gives up at maxSteps
 		`(a+)+\1b`:          maxSteps + 10,
 		`(\S+)\s(\S+)\s\d+`: 20 * length,
 		`a[^;]++;`:          20 * length,
@@ -261,8 +261,9 @@ func TestCompile_Refuses(t *testing.T) {
 	}
 }
 
-// somePattern generates patterns that mean the same to package regexp. It never repeats
-// a group that can be empty, because the two engines differ there.
+// somePattern generates patterns that have the same meaning here and in Go's regexp
+// package. It never repeats a group that can be empty, because the two engines differ
+// there.
 func somePattern() *rapid.Generator[string] {
 	atoms := []string{"a", "b", "A", "-", ".", "[ab]", "[^a]", `\w`, `\W`, `\d`, "ab", "(?:a|b)", "(?:ab|a)", "(a|b)", "(ab?)", "(?i:a)", "(?i:ab)"}
 	marks := []string{"^", `\z`, `\b`, `\B`, "|", "(a*)", "(|b)", "(?:b|)"}

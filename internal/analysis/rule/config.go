@@ -13,7 +13,7 @@ import (
 )
 
 // Config returns the rules in the format of Wazuh's getconfig reply, ready for
-// encoding/json. The numbers map decoder names to their ids.
+// encoding/json. The parameter "numbers" maps decoder names to their ids.
 func (t *Tree) Config(numbers map[string]int) []any { return configs(t.Roots, numbers) }
 
 // object is the JSON object of one rule.
@@ -32,7 +32,7 @@ func configs(nodes []*Node, numbers map[string]int) []any {
 	return all
 }
 
-// addRule adds the members of a rule.
+// addRule adds the settings of rule r to the JSON object.
 func (o *object) addRule(r *Rule, numbers map[string]int) {
 	d := r.draft
 	frequency, decoder := d.frequency, 0
@@ -134,7 +134,8 @@ func (o *object) addAddresses(name string, a addresses) {
 	o.Add(name, list)
 }
 
-// shownAddress formats an address for getconfig, which writes IPv6 addresses in full.
+// shownAddress formats an address as in Wazuh's getconfig reply, where IPv6 addresses
+// aren't abbreviated.
 func shownAddress(text string) string {
 	text = match.WithoutMapping(strings.TrimPrefix(text, "!"))
 	address, length, _ := strings.Cut(text, "/")

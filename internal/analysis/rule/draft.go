@@ -17,7 +17,7 @@ type draft struct {
 
 	rank int // sort key among siblings, highest first
 
-	shown       event.Rule // only the flags from <options> and the MITRE entries are set
+	shown       event.Rule // holds only the flags from <options> and the MITRE entries
 	groups      string
 	description *string
 	info, cve   *string
@@ -35,8 +35,8 @@ type draft struct {
 
 	ifSID, ifLevel, ifGroup *string
 
-	counting        // the elements that make it a frequency rule
-	search   search // which events it counts
+	counting        // the elements that make this a frequency rule
+	search   search // which earlier events the rule counts
 	counted  *draft // the rule named in if_matched_sid, if search is searchSID
 
 	countedBySID   bool // some rule refers to this one in if_matched_sid
@@ -48,15 +48,15 @@ type draft struct {
 // patternText is the concatenated text of all elements with the same name.
 type patternText struct {
 	text     *string        // nil if there is no element
-	negate   bool           // taken from the last element
-	language match.Language // taken from the last element
+	negate   bool           // the "negate" attribute of the last element
+	language match.Language // the pattern syntax that the last element selects
 	plain    bool           // compare for equality instead of as a pattern
 }
 
 // addresses holds the srcip or dstip elements of a rule.
 type addresses struct {
 	texts  []string
-	negate bool // taken from the last element
+	negate bool // the "negate" attribute of the last element
 }
 
 // counting holds the elements of a rule that refer to earlier events.
@@ -67,12 +67,12 @@ type counting struct {
 	matchedGroup *string
 	matchedRegex *string
 
-	group *match.Pattern // matchedGroup, compiled
-	regex *match.Pattern // matchedRegex, compiled
+	group *match.Pattern // the compiled form of matchedGroup
+	regex *match.Pattern // the compiled form of matchedRegex
 
 	same, different             []Subject
-	sameFields, differentFields []string // dynamic names in same_field and different_field
-	otherComparison             bool     // compares a static field with same_* or different_*, except same_srcip
+	sameFields, differentFields []string // the field names given in same_field and different_field
+	otherComparison             bool     // has a same_* or different_* element for a static field, other than same_srcip
 }
 
 // search selects the earlier events that a rule counts. Overwriting a rule doesn't
@@ -86,8 +86,9 @@ const (
 	searchAll          // all events, for if_matched_regex
 )
 
-// groupCount is a frequency rule with <if_matched_group>, and the number of times that
-// it counts each event of one rule in that group.
+// groupCount is an element of draft.countedInGroup. It says that the frequency rule
+// "by" counts the draft's events through <if_matched_group>. As in Wazuh, each event
+// counts several times if the draft occurs several times in the rule tree.
 type groupCount struct {
 	by    *draft
 	times int

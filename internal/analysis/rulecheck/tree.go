@@ -21,16 +21,16 @@ type entry struct {
 	source  *definition
 	claims  []claim
 	parents []*entry
-	counted []*entry // the rules whose events it counts
+	counted []*entry // for a frequency rule, the rules whose events it counts
 
 	// Set by checkReach.
 	children []*entry // child rules, without those that can never match
 	decoders []string // decoder names that its events can have; "" means any decoder
 	reached  bool     // the rule can match in at least one position in the tree
-	wins     bool     // the rule can fire: in some position, no child takes all its events
+	wins     bool     // the rule can fire: in at least one position, no child always fires instead
 	obstacle func()   // reports why the rule can't match; nil if only an ancestor is at fault
-	depth    int      // conditions on the path that obstacle describes; the fewest are preferred
-	taker    *entry   // a sibling or child that fires for all of this rule's events instead
+	depth    int      // number of conditions on the path to obstacle; the shortest path is reported
+	taker    *entry   // a sibling or child rule that always fires instead of this one
 }
 
 // claim is a rule's condition in a form that can be compared with other conditions.
@@ -105,7 +105,7 @@ func (k claim) implies(other claim) bool {
 	return k.shape.implies(other.shape)
 }
 
-// excludes reports whether the two claims are known never to hold together.
+// excludes reports whether the two conditions are known to contradict each other.
 func (k claim) excludes(other claim) bool {
 	switch {
 	case k.Test == rule.DecodedAs && other.Test == rule.DecodedAs:
@@ -131,8 +131,7 @@ func (k claim) isSameTest(other claim) bool {
 		k.Text == other.Text && k.Size == other.Size && k.Lookup == other.Lookup && k.Pattern == other.Pattern
 }
 
-// follows reports whether all conditions of rule e must hold if the conditions in known
-// do.
+// follows reports whether the conditions in "known" imply all conditions of rule e.
 func (e *entry) follows(known []claim) bool {
 	for _, needed := range e.claims {
 		if !slices.ContainsFunc(known, func(k claim) bool { return k.implies(needed) }) {

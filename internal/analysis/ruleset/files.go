@@ -27,7 +27,7 @@ const defaultPattern = ".xml$"
 
 // selection holds the settings that select either the decoder files or the rule files.
 type selection struct {
-	defaultDir string // default directory
+	defaultDir string // used if dirs is empty, and for includes that name no directory
 	dirs       []Dir
 	includes   []string
 	excludes   []string

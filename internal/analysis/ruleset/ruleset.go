@@ -18,7 +18,7 @@ import (
 type Settings struct {
 	DecoderDirs     []Dir // default: ruleset/decoders
 	DecoderIncludes []string
-	DecoderExcludes []string // base names or paths; they don't apply to DecoderIncludes
+	DecoderExcludes []string // base names or paths of files to skip; DecoderIncludes overrides this
 
 	RuleDirs     []Dir // default: ruleset/rules
 	RuleIncludes []string
@@ -50,7 +50,7 @@ type Ruleset struct {
 	Rules    *rule.Tree
 
 	Scanner      *match.Scanner // searches a log for the fixed strings in decoder and rule patterns
-	FieldScanner *match.Scanner // does the same for rule patterns on other fields
+	FieldScanner *match.Scanner // like Scanner, for rule patterns on fields other than the log
 }
 
 // Load reads and compiles the ruleset of the installation in directory home. It can
@@ -71,7 +71,7 @@ func (s *Source) Compile() (*Ruleset, []*Problem, error) {
 	return r, l.problems, err
 }
 
-// loading is the state of Compile.
+// loading holds the intermediate results of one call of Compile.
 type loading struct {
 	source   *Source
 	problems rulexml.Problems

@@ -32,8 +32,9 @@ type Result struct {
 const (
 	Passed = "passed"
 	Failed = "failed"
-	// Skipped is the status of a "log N fail" case with an empty expectation. Wazuh's
-	// runner accepts any result for it, so it tests nothing.
+	// Skipped is the status of a case that must fail (written "log N fail") and that
+	// leaves an expected value empty. Wazuh's test runner accepts any result for such a
+	// case, so it tests nothing.
 	Skipped = "skipped"
 )
 

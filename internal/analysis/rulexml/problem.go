@@ -14,7 +14,7 @@ type Problem struct {
 	Warning      bool
 	FailsLogtest bool // a warning that makes logtest reject the ruleset, although a node starts with it
 	Unreadable   bool // the file exists but can't be read
-	OwnText      bool // Wazuh has no such message, so its logtest replies don't include it
+	OwnText      bool // Wazuh has no such message, so it is left out of logtest replies
 }
 
 // Error returns the text, prefixed with the file and line if they are known.

@@ -32,7 +32,8 @@ type Database interface {
 	Rows(ctx context.Context, s query.Statement, each func(Row) error) error
 }
 
-// sized is implemented by a Database that knows its number of agents without a query.
+// sized is an optional interface of a Database that can return the number of agents
+// without running a query.
 type sized interface{ Size() int }
 
 // Row is one row of a query result. It is valid only during the callback.

@@ -178,7 +178,7 @@ func TestChanges_Refused(t *testing.T) {
 		function, args, _ := strings.Cut(args, " ")
 		for _, broadcasting := range []bool{false, true} {
 			o := w.ask(apiCall{function: function, args: args, permissions: white, broadcasting: broadcasting})
-			if broadcasting && o.Err == nil { // a broadcast may succeed, but only with an empty result
+			if broadcasting && o.Err == nil { // a broadcast request may return an empty result instead of the error
 				if got := w.summary(o); got != "" {
 					t.Errorf("%s %s, of all nodes: got %s", function, args, got)
 				}

@@ -172,7 +172,7 @@ func (l *link) reply(ctx context.Context, id string, data session.Pieces, err er
 	}
 	l.e.refusals.Log(l.e.cfg.Log, slog.LevelError, "Error sending API response to "+logging.Quote(l.peer())+": "+logging.Quote(err.Error()))
 	var remote *session.RemoteError
-	refused := errors.As(err, &remote) && remote.Command != cmdNewString // the peer no longer waits for the answer
+	refused := errors.As(err, &remote) && remote.Command != cmdNewString // the peer rejected the answer, so it no longer waits
 	if l.e.master && !refused {
 		l.replyError(ctx, id, err)
 	}
@@ -224,22 +224,23 @@ func (l *link) sendString(ctx context.Context, data session.Pieces) (string, err
 const (
 	// textQueued acknowledges a request whose answer will follow in a separate message.
 	textQueued = "Added request to API requests queue"
-	// answerMark is the prefix of a reply that carries the answer itself instead of an
-	// acknowledgement (docs/protocol/extensions.md).
+	// answerMark is the prefix of an immediate reply that carries the API result
+	// instead of an acknowledgement (docs/protocol/extensions.md).
 	answerMark = "="
 	// replyWait is how long the acknowledgement is delayed, in the hope of sending the
 	// answer in its place.
 	replyWait = 100 * time.Millisecond
 )
 
-// firstReply sends the immediate reply to a t_dapi request. If the answer is short and
-// ready within replyWait, the reply carries it, which saves a round trip. Otherwise the
-// reply is the acknowledgement textQueued. A nil *firstReply behaves as if the reply
-// had been sent.
+// firstReply sends the immediate, protocol-level reply to a t_dapi request. Normally
+// that reply is only the acknowledgement textQueued, and the API result follows in a
+// separate message. If the result is short and ready within replyWait, the reply
+// carries it instead, which saves a round trip. A nil *firstReply behaves as if the
+// reply had been sent.
 type firstReply struct {
 	respond func(session.Reply, error)
 	sent    atomic.Bool
-	timer   *time.Timer // sends textQueued; nil if the peer doesn't accept answers in replies
+	timer   *time.Timer // sends textQueued after replyWait; nil if the reply can't carry the result
 }
 
 func newFirstReply(respond func(session.Reply, error), mayAnswer bool) *firstReply {
@@ -250,8 +251,9 @@ func newFirstReply(respond func(session.Reply, error), mayAnswer bool) *firstRep
 	return r
 }
 
-// accepted must be called with the result of link.accept. It replies at once if that is
-// an error, or if the peer doesn't support receiving the answer in the reply.
+// accepted must be called with the error that link.accept returned. If that isn't nil,
+// accepted sends it as the reply. Otherwise, if the peer can't receive the API result
+// in the reply, accepted sends the acknowledgement at once.
 func (r *firstReply) accepted(err error) {
 	switch {
 	case err != nil:
@@ -271,7 +273,7 @@ func (r *firstReply) send(reply session.Reply, err error) bool {
 	return first
 }
 
-// queued sends textQueued unless a reply has been sent already.
+// queued sends the acknowledgement textQueued, unless a reply has been sent already.
 func (r *firstReply) queued() {
 	if r != nil && !r.sent.Load() {
 		r.stop()
@@ -279,8 +281,9 @@ func (r *firstReply) queued() {
 	}
 }
 
-// answer tries to send the answer as the reply. If it returns false, the caller must
-// send the answer separately.
+// answer tries to send the API result in the immediate reply, in place of the
+// acknowledgement. If it returns false, the caller must send the result in a separate
+// message.
 func (r *firstReply) answer(data session.Pieces) bool {
 	size := data.Len()
 	if r == nil || r.timer == nil || size > maxInline || r.sent.Load() {

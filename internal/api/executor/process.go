@@ -19,8 +19,8 @@ import (
 // process is a running instance of the external program.
 type process struct {
 	cmd      *exec.Cmd
-	in       *os.File // its standard input
-	out      *os.File // its standard output
+	in       *os.File // pipe to the process's standard input
+	out      *os.File // pipe from the process's standard output
 	lastUsed time.Time
 
 	ended      chan struct{} // closed once the process has exited and been reaped

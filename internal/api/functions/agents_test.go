@@ -76,7 +76,7 @@ func checkAgents(t *testing.T, w *world) {
 		{"get_agents", `{"filters": {"ip": "10.0.0.4"}}`, "4 of 1"},
 		{"get_agents", `{"filters": {"registerIP": "any"}, "limit": 1}`, "1 of 12"},
 		{"get_agents", `{"filters": {"older_than": "0s"}, "limit": 1}`, "0 of 13"},
-		{"get_agents", `{"filters": {"older_than": "10d"}}`, "12 of 1"}, // 012 never connected, so its date added counts; 000 is exempt
+		{"get_agents", `{"filters": {"older_than": "10d"}}`, "12 of 1"}, // 012 never connected, so its registration date counts; the manager is exempt
 		{"get_agents", `{"q": "group=web;lastKeepAlive<100000d"}`, "1 3 6 8 11 of 5"},
 		{"get_agents", `{"q": "id!=001;(status=active;(node_name=m3,group=db));id!=000"}`, "2 3 4 8 of 4"},
 		{"get_agents", `{"q": "id!=0;group=null"}`, " of 0"},
@@ -236,7 +236,7 @@ func checkAgentsPlain(t *testing.T, w *world) {
 	}
 }
 
-// Denied nodes come last among the failed items.
+// Nodes that the user has no permission for are listed last among the failed items.
 func TestNodes_Permissions(t *testing.T) {
 	w := newWorld(t)
 	p, err := rbac.Parse(json.RawMessage(`{"rbac_mode": "black", "cluster:read": {"node:id:w3": "deny"}}`))

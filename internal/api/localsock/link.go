@@ -24,14 +24,14 @@ type link struct {
 	limits *limits
 	in     *input // decoder and write buffer; nil after release
 
-	writing   sync.Mutex  // serialises writes; guards the field "in", except for reading frames
+	writing   sync.Mutex  // serialises writes and guards the field "in"; reading frames doesn't need it
 	holdTimer *time.Timer // flushes frames delayed by the hold method; created on first use
 
 	mu        sync.Mutex
 	last      uint32                     // frame counter of the last request that we sent
 	open      map[uint32]chan wire.Frame // pending requests by frame counter; created on first use
 	strings   *session.Strings           // received chunked transfers; created on first use
-	readEnded bool                       // reading has ended
+	readEnded bool                       // no more replies can arrive, so new requests fail at once
 }
 
 // write sends the buffered frames, followed by the given ones, in a single write

@@ -58,7 +58,7 @@ func (r recorded) result() (data string, err error) {
 		case m.Command == cmdStringUpdate:
 			_, data, _ = strings.Cut(m.Text, " ")
 		case m.Command == nameErr && i > 0 && r.messages[0].Counter != m.Counter:
-			return "", session.PlainError(m.Text) // error of a daemon, after sendsync
+			return "", session.PlainError(m.Text) // the daemon that was asked through "sendsync" failed
 		case m.Command == nameErr:
 			return "", fault.Parse([]byte(m.Text))
 		case m.Command == nameOK, m.Command == cmdControlResult:

@@ -62,9 +62,9 @@ func mergeErrors(a, b *fault.Error) *fault.Error {
 	return &merged
 }
 
-// mergeFailure merges one node's result with another node's error. If r is an *Affected
-// and the error has IDs, the error is added to r's failed items. Otherwise the error
-// replaces the result.
+// mergeFailure merges one node's result with another node's error. If r is a list of
+// affected items (*Affected) and the error names the IDs that failed, they are added to
+// r's failed items. Otherwise the error replaces the result.
 func mergeFailure(r Result, e *fault.Error) Outcome {
 	a, lists := r.(*Affected)
 	if !lists || len(e.IDs) == 0 || !e.HasIDs() {

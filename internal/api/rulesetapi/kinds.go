@@ -17,7 +17,7 @@ type kind struct {
 	// Element names in the <ruleset> section of ossec.conf.
 	folder, include, exclude string
 
-	unreadable, forbidden, absent              fault.Code // error codes for problems with one file
+	unreadable, forbidden, absent              fault.Code // error codes for a file that can't be read
 	folderUnknown, folderShipped, folderAbsent fault.Code
 
 	uploaded, notUploaded, deleted, notDeleted string

@@ -22,9 +22,9 @@ import (
 type MasterConfig struct {
 	StartDelay time.Duration // delay before the first periodic message (agent_group_start_delay)
 	Interval   time.Duration // time between messages (sync_agent_groups); 0 means 10 s
-	// Early enables extra messages, sent to Testudo workers as soon as the Source
-	// changes. It is the minimum time since the previous message. 0 disables the extra
-	// messages.
+	// Early enables extra messages between the periodic ones. They go to Testudo
+	// workers as soon as groups change, but no sooner than Early after the previous
+	// message. 0 disables them.
 	Early time.Duration
 	// Patience is how long a worker may take to store one message; 0 means 2 minutes.
 	Patience time.Duration
@@ -44,7 +44,7 @@ const (
 	maxOpen = 16
 )
 
-// Master is the master's end of the exchange.
+// Master sends the agents' group assignments from the master to the workers.
 type Master struct {
 	cfg      MasterConfig
 	src      Source
@@ -59,7 +59,7 @@ type Master struct {
 	lastChange uint64                   // number of the last message with changes
 	settled    uint64                   // number of the newest confirmed message
 	away       map[string]uint64        // for each disconnected worker, the newest message it had stored
-	open       []unconfirmed            // oldest first
+	open       []unconfirmed            // messages not yet stored by all workers, oldest first
 }
 
 // message holds the master's pending changes at one moment. All workers get the same
@@ -68,12 +68,13 @@ type message struct {
 	number       uint64
 	text         []byte // the changes and the checksum
 	chunks       int
-	checksumOnly []byte            // the checksum alone; nil if there is none
+	checksumOnly []byte            // the message without its changes; nil if it has no checksum
 	digest       [sha256.Size]byte // hash of the changes; zero if there are none
 }
 
-// unconfirmed is a message that some of its recipients have not stored yet. Until they
-// have, every later message also includes the current groups of the agents in this one.
+// unconfirmed is a message that some workers have not stored yet. Until all have, the
+// agents in it stay pending, so later messages include them again with their current
+// groups.
 type unconfirmed struct {
 	number  uint64
 	workers []*workerLink
@@ -101,14 +102,16 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return c.run
 }
 
-// WorkerStatus is the state of the exchange with one worker, as the master sees it.
+// WorkerStatus is the state of the group synchronisation with one worker, as the master
+// sees it.
 type WorkerStatus struct {
 	Changes Status         // the last message with changed groups
-	Full    Status         // the last message with all groups
+	Full    Status         // the last full sync, which sends the groups of all agents
 	Problem status.Problem // the worker's failures to store a message completely
 }
 
-// Status returns the state of the exchange with a worker, or false if it isn't connected.
+// Status returns the state of the group synchronisation with a worker, or false if the
+// worker isn't connected.
 func (m *Master) Status(worker string) (WorkerStatus, bool) {
 	c := m.find(worker)
 	if c == nil {
@@ -130,12 +133,14 @@ func (m *Master) find(worker string) *workerLink {
 	return nil
 }
 
-// arrived registers a connected worker. If the worker missed changes while it was
-// disconnected, it gets a full sync. Comparing checksums is not enough: it takes
-// several messages to detect missed changes, and doesn't detect all of them.
+// arrived registers a worker that has connected. If the worker missed changes while it
+// was disconnected, it gets a full sync: the groups of all agents. Comparing checksums
+// is not enough, because that takes several messages to detect missed changes, and
+// doesn't detect all of them.
 //
-// A Testudo worker also gets a full sync when it first connects to this process. A
-// 4.7.5 worker then relies on the checksum.
+// When a worker connects to this process for the first time, it isn't known what it
+// missed. A Testudo worker then gets a full sync; a Wazuh 4.7.5 worker is left to
+// compare checksums.
 func (m *Master) arrived(c *workerLink) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -143,7 +148,7 @@ func (m *Master) arrived(c *workerLink) {
 	had, known := m.away[c.s.Name()]
 	c.setHistory(known, had < m.settled)
 	delete(m.away, c.s.Name())
-	for i := range m.open { // wait for this worker too; it gets these changes in the next message
+	for i := range m.open { // this worker must confirm them too; the next message repeats their changes
 		m.open[i].workers = append(slices.Clip(m.open[i].workers), c)
 	}
 }
@@ -188,7 +193,7 @@ func (m *Master) Run(ctx context.Context) error {
 	defer turn.Stop()
 	defer early.Stop()
 	early.Stop()
-	last, due := time.Now(), false // due: the early timer is running
+	last, due := time.Now(), false // time of the last message; whether the timer "early" is running
 	var late lateRound
 	for {
 		select {
@@ -217,19 +222,20 @@ func (m *Master) Run(ctx context.Context) error {
 	}
 }
 
-// lateRound records that a call of Master.round sent nothing because all workers were
-// busy, and must be repeated.
+// lateRound remembers that sending a message (Master.round) was postponed because all
+// workers were busy. Run tries again when a worker makes progress.
 type lateRound struct {
 	waits bool
-	early bool // all postponed calls were triggered by a change, not by the interval
+	early bool // only extra messages (see MasterConfig.Early) were postponed, no periodic one
 }
 
-// record notes the outcome of a call of Master.round: done, or postponed.
+// record notes whether a call of Master.round was done or postponed. early is true if
+// the call was for an extra message.
 func (l *lateRound) record(done, early bool) {
 	switch {
 	case !done:
 		l.waits, l.early = true, early && (l.early || !l.waits)
-	case early && !l.early: // a postponed periodic message is still due: an early one skips 4.7.5 workers
+	case early && !l.early: // keep waiting: an extra message skips 4.7.5 workers, so the periodic one is still due
 	default:
 		l.waits = false
 	}
@@ -284,7 +290,8 @@ func isEmptyChunk(chunk []byte) bool {
 // noAgents is the start of a chunk without agents.
 const noAgents = `[{"data":[]`
 
-// message builds the next message, and tracks it as unconfirmed if it has changes.
+// message builds the next message for the workers. If it has changes, it is added to
+// m.open until the workers have stored it.
 func (m *Master) message(list [][]byte, confirm func(context.Context) error, workers []*workerLink) *message {
 	msg := &message{text: chunks.Encode(setCommand, payload, list), chunks: len(list)}
 	last, err := chunks.ParseGroups(bytes.Clone(list[len(list)-1]))
@@ -313,7 +320,7 @@ func (m *Master) message(list [][]byte, confirm func(context.Context) error, wor
 	if changes {
 		m.lastChange = msg.number
 		m.open = append(m.open, unconfirmed{msg.number, workers, confirm})
-		if len(m.open) > maxOpen { // keep the oldest, which will be confirmed first
+		if len(m.open) > maxOpen { // drop the second oldest: the oldest will be confirmed first
 			m.open = slices.Delete(m.open, 1, 2)
 		}
 	}

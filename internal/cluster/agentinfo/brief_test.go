@@ -10,7 +10,8 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// briefSource is a source whose brief rows are one byte each: the agent's id.
+// briefSource is a fake BriefSource. Each of its brief (shortened) agent rows is a
+// single byte: the agent's id.
 type briefSource struct {
 	*source
 	brief []byte

@@ -16,7 +16,7 @@ type cursor struct {
 	size   int    // maximum number of rows per query
 
 	after string // the last file that has been read
-	end   bool   // no page follows
+	end   bool   // the last page has been read
 
 	page              []Row // rows not yet returned
 	own, base, merged []Row // buffers: the node's rows, the master's rows, and both merged
@@ -45,7 +45,7 @@ func (k *cursor) readPage(c *sqlitedb.Conn) error {
 	}
 	state := k.filter.State
 	if source != "" {
-		state = "" // read all states: any own row overrides an inherited one
+		state = "" // read rows in any state, because each overrides the inherited row for its file
 	}
 	if k.own, err = k.readRows(c, k.own[:0], k.filter.Node, state); err != nil {
 		return err
@@ -59,9 +59,10 @@ func (k *cursor) readPage(c *sqlitedb.Conn) error {
 	return nil
 }
 
-// mergePage merges the node's own rows and the master's rows (base) into the next page.
-// If one of the two lists has the maximum size, the page ends where that list ends,
-// because the database may hold more rows after it.
+// mergePage builds the next page from the node's own rows (k.own) and the rows that it
+// inherits from the master (k.base). If either list was cut off at k.size rows, the
+// page ends with that list's last file, because the database may hold more rows after
+// it.
 func (k *cursor) mergePage(batches map[int64]time.Time) {
 	own, base := k.own, k.base
 	moreOwn, moreBase := len(own) == k.size, len(base) == k.size
@@ -85,9 +86,10 @@ func (k *cursor) mergePage(batches map[int64]time.Time) {
 	k.page = k.merged
 }
 
-// readInherited returns the node from which this node inherits rows (see inherit.go),
-// and the time at which this node received each inherited batch of files. source is ""
-// if no inherited row can match the filter.
+// readInherited finds out which rows the cursor's node shares with another node instead
+// of storing its own copies (see inherit.go). source is that other node, or "" if no
+// shared row can match the filter. batches gives the time at which the cursor's node
+// received each batch of those files.
 func (k *cursor) readInherited(c *sqlitedb.Conn) (source string, batches map[int64]time.Time, err error) {
 	if k.filter.State != "" && k.filter.State != Synchronized {
 		return "", nil, nil
@@ -107,7 +109,7 @@ func (k *cursor) readInherited(c *sqlitedb.Conn) (source string, batches map[int
 // readRows appends a node's next stored rows that have the given state. An empty state
 // matches all rows.
 func (k *cursor) readRows(c *sqlitedb.Conn, rows []Row, node string, state State) ([]Row, error) {
-	from := max(k.after+"\x00", k.filter.FilePrefix) // the first name after k.after
+	from := max(k.after+"\x00", k.filter.FilePrefix) // the smallest possible name after k.after, or the prefix
 	var to any = []byte{0}                           // no upper bound: SQLite sorts a blob after all texts
 	if k.filter.FilePrefix != "" {
 		to = k.filter.FilePrefix + "\xff" // upper bound of the prefix: 0xff never occurs in UTF-8

@@ -22,7 +22,8 @@ const (
 	defaultNodeLimit = 4096
 
 	// pageRows is the number of rows read or written in one transaction. It is large
-	// enough to be fast, and small enough to save memory and not block AcceptShrink.
+	// enough to be fast. It is small enough to save memory, and not to hold up
+	// [AcceptShrink], which writes from another process.
 	pageRows = 2048
 
 	// batchDelay is how long the writer collects changes before it writes them
@@ -52,8 +53,8 @@ type Store struct {
 	limit int
 	seed  maphash.Seed
 
-	pageRows int           // the constant pageRows, except in tests
-	holdBack time.Duration // the constant holdBack, except in tests
+	pageRows int           // set to the constant pageRows; tests change it
+	holdBack time.Duration // set to the constant holdBack; tests change it
 
 	stop  context.CancelFunc
 	ended chan struct{} // closed when the writer has stopped
@@ -72,14 +73,15 @@ type Store struct {
 	waiting   map[string]*update // unwritten updates by node name; at most limit entries
 	submitted uint64             // number of updates submitted so far
 	attempted uint64             // number of updates that the writer has attempted
-	lastErr   error              // result of the last attempt
+	lastErr   error              // result of the last attempt to write
 	turn      wakeup.Broadcast   // notified at the end of each attempt
-	dropped   int                // updates dropped because limit was reached
+	dropped   int                // number of updates dropped because the node limit was reached
 
 	nodes nodeTable // used only by the writer goroutine
 }
 
-// update holds the unwritten changes of one node. forget is applied first.
+// update holds the unwritten changes of one node. If forget is set, the node's stored
+// data is deleted before the other changes are written.
 type update struct {
 	forget bool
 	node   *NodeState

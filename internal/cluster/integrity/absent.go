@@ -20,8 +20,8 @@ type absentWorkers struct {
 	nodes     map[string]filestate.NodeState
 }
 
-// left records a worker that has disconnected. m is the manifest of its files if they
-// equalled the master's, and nil otherwise.
+// left records that a worker has disconnected. m is the worker's manifest if its files
+// equalled the master's. Otherwise m is nil, and nothing is recorded.
 func (a *absentWorkers) left(n filestate.NodeState, m *manifest.Manifest) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -13,26 +13,28 @@ import (
 // client.keys, to which the worker adds the keys of agents that enrol through it.
 type Ahead struct {
 	Path string
-	// Is reports whether the file is the master's version plus the worker's additions.
-	Is func() bool // nil if the worker appends to no file
+	// Is reports whether the file consists of the master's version plus lines that the
+	// worker has appended.
+	Is func() bool // nil if the worker never appends to a file
 }
 
-// aheadTracker remembers the master's version of the Ahead file.
+// aheadTracker remembers the digest of the master's version of the file that the worker
+// appends to (Ahead.Path).
 type aheadTracker struct {
 	Ahead
 	masterDigest atomic.Pointer[manifest.Digest] // digest of the master's latest version
 
-	// Cache for forComparison: result is a copy of source in which the file's digest is
-	// replaced by digest.
+	// These fields cache the last result of forComparison, with the worker's manifest
+	// and the master's digest that it was built from.
 	source *manifest.Manifest
 	digest manifest.Digest
 	result *manifest.Manifest
 }
 
-// forComparison returns the manifest to compare with the master's. If the worker has
-// only appended to the file, the manifest lists the digest of the master's version
-// instead of the real one. Otherwise each enrolment would make the worker fetch the
-// whole file again, possibly without the new key.
+// forComparison returns the worker's manifest as it should be compared with the
+// master's. If the worker has only appended to the file at a.Path, that file gets the
+// digest of the master's version, so it appears unchanged. Without this, each enrolment
+// would make the worker fetch the whole file again, possibly without the new key.
 func (a *aheadTracker) forComparison(own *manifest.Manifest) *manifest.Manifest {
 	given := a.masterDigest.Load()
 	if a.Is == nil || given == nil {
@@ -58,7 +60,8 @@ func (a *aheadTracker) forComparison(own *manifest.Manifest) *manifest.Manifest 
 	return a.result
 }
 
-// inStep records that m equals the master's manifest.
+// inStep is called when m is known to equal the master's manifest. It takes the
+// master's digest of the file from m.
 func (a *aheadTracker) inStep(m *manifest.Manifest) {
 	if a.Is == nil {
 		return
@@ -70,7 +73,8 @@ func (a *aheadTracker) inStep(m *manifest.Manifest) {
 	}
 }
 
-// applied records the master's version of the file after a package was applied.
+// applied is called after the worker has installed files from the master. If the file
+// at a.Path was among them, it records the master's new digest.
 func (a *aheadTracker) applied(diff manifest.Difference, problems []filetree.Problem) {
 	is := func(e manifest.Entry) bool { return e.Path == a.Path }
 	if a.Is == nil || slices.ContainsFunc(problems, func(p filetree.Problem) bool { return p.Path == a.Path }) {

@@ -24,9 +24,10 @@ var emptyDigest = manifest.DigestOf(nil)
 // trailing slash) or keysFile, and the value is a description for the operator.
 type losses map[string]string
 
-// of returns the description of the loss that affects a file, or "". A loss in a
-// group's directory also affects every multigroup that contains the group, and every
-// multigroup whose groups are unknown.
+// of returns the description of the accidental deletion that affects a file, or "" if
+// none does. A multigroup's files are built from several groups, so they are affected
+// by a deletion in any of those groups. If members doesn't know the groups of a
+// multigroup, a deletion in any group counts.
 func (l losses) of(e manifest.Entry, members func(hash string) []string) string {
 	if e.ItemKey == multigroupsDir {
 		var groups []string
@@ -56,8 +57,9 @@ func groupOf(file string) string {
 // have been emptied.
 type tally struct{ files, gone, emptied int }
 
-// isAccident reports whether the share of lost files exceeds ratio. A single lost file
-// counts only if it was deleted and was the directory's only file.
+// isAccident reports whether the fraction of deleted and emptied files exceeds ratio.
+// The loss of just one file is an accident only if it was the directory's only file and
+// was deleted rather than emptied.
 func (t tally) isAccident(ratio float64) bool {
 	lost := t.gone + t.emptied
 	return float64(lost) > ratio*float64(t.files) && (lost > 1 || t.gone == t.files)
@@ -106,9 +108,11 @@ func tallies(before, now *manifest.Manifest) map[string]tally {
 }
 
 // findLosses returns the directories in which so many files are gone that it looks
-// accidental. Deleting a group's directory is the normal way to remove the group. It
-// counts as an accident only if the group is "default", if many groups go at once, or
-// if the group held most of all synchronised files.
+// accidental. Deleting a group's directory is the normal way to remove the group. That
+// counts as an accident only in these cases:
+//   - the group is "default";
+//   - many groups are deleted at once;
+//   - the group held most of all synchronised files.
 func findLosses(before, now *manifest.Manifest, ratio float64, exists func(dir string) bool) losses {
 	byDir, found := tallies(before, now), losses{}
 	shared, groups := byDir[sharedDir], 0
@@ -131,9 +135,10 @@ func findLosses(before, now *manifest.Manifest, ratio float64, exists func(dir s
 	return found
 }
 
-// isFirstMerge reports whether a group has just got its first merged.mg. Such a group
-// is treated as deleted on purpose even though its directory exists: the merged.mg may
-// have appeared during "rm -r", and no agent has the group's files yet.
+// isFirstMerge reports whether a group has just got its first merged.mg. If such a
+// group loses its other files, that is not taken for an accident, even though its
+// directory still exists. The merged.mg may have been generated while "rm -r" was
+// deleting the directory, and no agent has received the group's files yet.
 func isFirstMerge(before, now *manifest.Manifest, group string) bool {
 	_, had := before.Lookup(group + mergedName)
 	_, has := now.Lookup(group + mergedName)

@@ -18,7 +18,7 @@ func TestMismatch_AcceptedTheSecondTime(t *testing.T) {
 	const file = "etc/rules/x.xml"
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		worker := c.Node("1")
-		var seen []string // the worker's file before each package
+		var seen []string // the content of the worker's file before each sync from the master
 		var written []os.FileInfo
 		sendAs := func(class string) attack {
 			return func(ctx context.Context, s *session.Session) error {
@@ -59,7 +59,7 @@ func TestWorker_PostponesWipe(t *testing.T) {
 		worker := c.Node("1")
 		worker.Write(keys, "keys")
 		worker.Write(rules, "rules")
-		var seen []string // the worker's files before each package
+		var seen []string // the content of the worker's files before each sync from the master
 		wipe := func(ctx context.Context, s *session.Session) error {
 			seen = append(seen, worker.Read(keys)+" "+worker.Read(rules))
 			extra := []string{entry(keys, "etc/", "keys"), entry(rules, "etc/rules/", "rules")}

@@ -9,11 +9,12 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Status is the state of the exchange with one worker (docs/protocol/node-info.md#get_health).
+// Status is the state of the file synchronisation with one worker
+// (docs/protocol/node-info.md#get_health).
 type Status struct {
-	Free                     bool      // no check is running
+	Free                     bool      // no integrity check is running
 	CheckStarted, CheckEnded time.Time // the last finished check; zero if there was none
-	SyncStarted, SyncEnded   time.Time // the last package sent; zero if there was none
+	SyncStarted, SyncEnded   time.Time // the last transfer of files to the worker; zero if there was none
 
 	Synced                 bool // a synchronisation has started in this session
 	Missing, Extra, Shared int  // files to create, delete and update in the last synchronisation
@@ -21,14 +22,14 @@ type Status struct {
 	Ready       bool      // the master has scanned its own files
 	InStepSince time.Time // zero unless the worker is known to be in step
 	BehindSince time.Time // zero unless the worker is known to be behind
-	Compared    bool      // Missing, Extra and Shared are current, not from an earlier sync
+	Compared    bool      // Missing, Extra and Shared describe the present state, not an earlier sync
 	Busy        time.Time // start of the running check; zero if there is none
 
 	Problem status.Problem // failed checks and synchronisations since the worker was last in step
 }
 
-// Status returns the state of the exchange with a worker, or false if the worker is not
-// connected.
+// Status returns the state of the file synchronisation with a worker, or false if the
+// worker is not connected.
 func (m *Master) Status(worker string) (Status, bool) {
 	c := m.worker(worker)
 	if c == nil {
@@ -66,7 +67,7 @@ func (m *Master) register(c *masterSession) (leave func()) {
 	}
 }
 
-// checked records that a check has ended.
+// checked records the start and end times of an integrity check that has just ended.
 func (c *masterSession) checked(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -81,7 +82,8 @@ func (c *masterSession) syncing(d manifest.Difference) {
 	s.Synced, s.Missing, s.Extra, s.Shared = true, len(d.Missing), len(d.Extra), len(d.Shared)
 }
 
-// synced records that a package has been sent.
+// synced records the start and end times of a transfer of files to the worker that has
+// just ended.
 func (c *masterSession) synced(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

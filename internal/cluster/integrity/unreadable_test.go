@@ -62,7 +62,7 @@ func TestCluster_UnreadableOnTheMaster(t *testing.T) {
 				master.Write("etc/rules/c.xml", "new")
 				c.Wait(inStep, func() string { return mismatch("changed", worker.Read("etc/rules/b.xml")) })
 				c.Wait(inStep, func() string { return mismatch("new", worker.Read("etc/rules/c.xml")) })
-				time.Sleep(time.Minute) // fake time
+				time.Sleep(time.Minute) // synctest's fake clock, so this doesn't really wait
 				if got := worker.Read("etc/rules/a.xml"); got != "a" {
 					t.Errorf("the worker's copy of what the master cannot read is %q", got)
 				}
@@ -71,7 +71,7 @@ func TestCluster_UnreadableOnTheMaster(t *testing.T) {
 						t.Errorf("at %s the file is %q: %s", node, row.State, row.Reason)
 					}
 				}
-				// The worker has all other files, so it stays in step.
+				// The worker has all other files, so it still counts as synchronised.
 				before := master.Store.NodeState("1")
 				time.Sleep(time.Minute)
 				if now := master.Store.NodeState("1"); before.InStepSince.IsZero() || now.InStepSince != before.InStepSince || now.Lag != before.Lag {
@@ -80,7 +80,7 @@ func TestCluster_UnreadableOnTheMaster(t *testing.T) {
 				// The worker also keeps the file when the master restarts.
 				master.Stop()
 				c.StartMaster()
-				time.Sleep(time.Minute) // fake time
+				time.Sleep(time.Minute) // synctest's fake clock, so this doesn't really wait
 				if got := worker.Read("etc/rules/a.xml"); got != "a" {
 					t.Errorf("after a restart the worker's copy is %q", got)
 				}

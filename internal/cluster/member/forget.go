@@ -20,9 +20,10 @@ func (m *Master) Expect(workers []Departure) {
 	}
 }
 
-// Forget deletes the records of a worker's last disconnection and refused hellos. It
-// calls erase to remove the worker's other data; no worker can join meanwhile. It
-// returns ErrConnected or the error of erase.
+// Forget deletes what the master remembers of a worker: its last disconnection and its
+// refused attempts to join. It first calls erase to remove the worker's other data; no
+// worker can join meanwhile. It returns ErrConnected if the worker is connected, or the
+// error from erase.
 func (m *Master) Forget(name string, erase func() error) error {
 	m.members.mu.Lock()
 	defer m.members.mu.Unlock()

@@ -172,7 +172,7 @@ func TestMaster_Stops(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		guests := []*peertest.Peer{w.join("w1"), w.dial("10.0.0.3"), w.dial("10.0.0.4"), w.dial("10.0.0.5")}
-		guests[1].Send(1, "hello", "w1 wazuh worker 4.7.5") // makes the master probe w1
+		guests[1].Send(1, "hello", "w1 wazuh worker 4.7.5") // same name: the master checks if the first w1 is alive
 		guests[2].Send(1, "hello", "w2 other worker 4.7.5") // gets refused
 		synctest.Wait()
 		began := time.Now()

@@ -22,7 +22,8 @@ func (w *Worker) MasterAddress() string {
 	return net.JoinHostPort(w.cfg.Master, strconv.Itoa(w.cfg.Port))
 }
 
-// fail records a failed connection. f may be nil.
+// fail records why the connection to the master failed and what the operator can do
+// about it. f is the numbered Wazuh error, or nil if there is none.
 func (w *Worker) fail(text, remedy string, f *fault.Error) {
 	var err error
 	if f != nil {
@@ -42,7 +43,8 @@ func (w *Worker) recordDialError(err error) {
 	w.fail(text, hint, nil)
 }
 
-// recordSessionEnd records why a session ended as the worker's problem.
+// recordSessionEnd records why the connection to the master ended, so that
+// [Worker.Problem] can report it.
 func (w *Worker) recordSessionEnd(err error, try *attempt) {
 	var remote *session.RemoteError
 	switch {

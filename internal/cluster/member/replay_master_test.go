@@ -14,7 +14,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// recordedIntegrity returns an exchange that answers like the recorded master.
+// recordedIntegrity returns a fake file synchronisation that answers like the recorded
+// master. It counts the worker's uploads in *packages.
 func recordedIntegrity(packages *int) Exchange {
 	return exchangeFunc(func(_ *session.Session, mux *session.Mux) func(context.Context) {
 		mux.Handle("syn_i_w_m_p", func(context.Context, *session.Session, []byte) (session.Reply, error) {

@@ -45,7 +45,8 @@ func TestReplay_LocalSocketOfMaster(t *testing.T) {
 	}
 }
 
-// Our answers to the recorded requests of a Wazuh worker equal those of its master.
+// Our master answers the recorded requests of a Wazuh worker exactly as the Wazuh
+// master did.
 func TestReplay_Worker(t *testing.T) {
 	var asked []pairtest.Recorded
 	n := 0

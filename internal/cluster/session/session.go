@@ -50,7 +50,7 @@ type Session struct {
 	input *input
 	dec   *wire.Decoder
 
-	hello Hello // identifies the worker, at both ends
+	hello Hello // the worker's identity; set on both the master and the worker
 	mux   *Mux
 	log   *slog.Logger
 

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// sealedAt returns a frame whose token has the given time and IV.
+// sealedAt returns an encrypted frame whose Fernet token has the timestamp "at". Its IV
+// begins with the number "start".
 func sealedAt(k *Key, at time.Time, start uint32) []byte {
 	var iv [16]byte
 	binary.BigEndian.PutUint32(iv[:], start)
@@ -18,8 +19,8 @@ func sealedAt(k *Key, at time.Time, start uint32) []byte {
 	return []byte(raw(1, "echo-c", string(token), false))
 }
 
-// nextWith reads one message under a policy, and returns the reason of its refusal or
-// "".
+// nextWith decodes one frame with the token policy p. It returns the reason why the
+// frame was refused, or "" if it was accepted.
 func nextWith(t *testing.T, k *Key, p *TokenPolicy, sent []byte) string {
 	t.Helper()
 	d := NewDecoder(bytes.NewReader(slices.Clone(sent)), k, DefaultLimits())

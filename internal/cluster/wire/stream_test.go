@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// sealedPair returns the sending and the receiving stream of one direction.
+// sealedPair returns two AES-GCM streams with the same key: one encrypts frames and the
+// other decrypts them.
 func sealedPair(t testing.TB, worker, master byte) (seals, opens *Stream) {
 	t.Helper()
 	for _, s := range []**Stream{&seals, &opens} {

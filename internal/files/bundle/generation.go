@@ -32,8 +32,8 @@ func (s *Spool) currentLocked() (*generation, error) {
 	return g, nil
 }
 
-// insertLocked adds e to the index, unless the spool file that holds its data has been
-// dropped in the meantime.
+// insertLocked adds the compressed file e to the spool's index under its digest d. It
+// does nothing if the spool file that holds e has been deleted in the meantime.
 func (s *Spool) insertLocked(d manifest.Digest, e *entry) {
 	g := e.gen
 	if g.dropped {
@@ -86,7 +86,7 @@ func (s *Spool) dropOldestLocked() error {
 	g.digests, g.dropped = nil, true
 	err := s.root.Remove(g.name)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = nil // a clean-up job may have deleted it
+		err = nil // an external clean-up job may have deleted the file already
 	}
 	g.users++
 	s.releaseLocked(g)

@@ -57,7 +57,7 @@ func (d *directory) eachFile(f func(*file)) {
 // change below the directory.
 func (d *directory) steady() bool {
 	if d.absent {
-		return true // its creation would be noticed by the watch on its parent
+		return true // the watch on the parent directory would notice if it were created
 	}
 	for i := range d.files {
 		if f := &d.files[i]; f.link || f.entry == nil || !f.settled {
@@ -294,8 +294,9 @@ func (t *Tree) forget(f *file) {
 	f.entry, f.stamp, f.settled = nil, stamp{}, false
 }
 
-// knownNames holds the files and directories from the previous listing of a directory
-// that the current listing hasn't found yet.
+// knownNames holds the entries that a directory had at the previous scan. While the
+// directory is listed again, each entry that is found is removed from here. The entries
+// left at the end have been deleted from the disk.
 type knownNames struct {
 	files map[string]*file
 	dirs  map[string]*directory
@@ -312,7 +313,8 @@ func newKnownNames(d *directory) knownNames {
 	return k
 }
 
-// file takes the file with this name from the previous listing, or returns a new one.
+// file removes the file with this name from k and returns it. If there is none, it
+// returns a new one.
 func (k knownNames) file(name string) file {
 	if f := k.files[name]; f != nil {
 		delete(k.files, name)
@@ -321,8 +323,8 @@ func (k knownNames) file(name string) file {
 	return file{name: name}
 }
 
-// directory takes the subdirectory with this name from the previous listing, or returns
-// a new one.
+// directory removes the subdirectory with this name from k and returns it. If there is
+// none, it returns a new one.
 func (k knownNames) directory(parent *directory, name string) *directory {
 	if d := k.dirs[name]; d != nil {
 		delete(k.dirs, name)

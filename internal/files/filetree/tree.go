@@ -36,7 +36,8 @@ var (
 	// ErrTooDeep is returned for a directory that is nested more than 100 levels deep
 	// within a synchronised directory.
 	ErrTooDeep = errors.New("directory is nested too deeply")
-	// ErrNotStaged is returned for a file that Apply should write but the stage lacks.
+	// ErrNotStaged is returned if Apply should write a file whose content isn't in the
+	// [Stage].
 	ErrNotStaged = errors.New("missing from the package")
 	// ErrDigest is returned for a staged file whose digest differs from its entry.
 	ErrDigest = errors.New("its content doesn't match the announced digest")
@@ -78,7 +79,9 @@ type Problem struct {
 	// Path is relative to the installation directory. Control characters and invalid
 	// UTF-8 are escaped.
 	Path string
-	// Class is ClassMissing, ClassExtra or ClassShared for Apply, and "" for Scan.
+	// Class says what Apply was asked to do with the file: create it (ClassMissing),
+	// delete it (ClassExtra) or update it (ClassShared). It is "" for a problem found
+	// by Scan.
 	Class string
 	Err   error
 }
@@ -101,8 +104,8 @@ type Tree struct {
 	scanning sync.Mutex // held by Scan; guards the fields down to cacheBroken
 	roots    []itemRoot
 	last     *manifest.Manifest
-	// dirty is true if files have changed, so that the manifest in the field last must
-	// be rebuilt.
+	// dirty is true if files have changed, so that the cached manifest (last) must be
+	// rebuilt.
 	dirty       bool
 	unsaved     int // digests computed since the cache was written
 	saved       time.Time
@@ -114,7 +117,7 @@ type Tree struct {
 	known map[stamp]manifest.Digest
 
 	watched    atomic.Bool // all directories are being watched
-	warned     atomic.Bool // a failed watch has been logged
+	warned     atomic.Bool // a failure to watch the directories has already been logged
 	lastChange steady.Time // time of the last known change
 
 	applying atomic.Int32 // number of Apply calls that are replacing files
@@ -178,7 +181,8 @@ func (t *Tree) Close() error {
 	return errors.Join(t.dir.Close(), t.root.Close())
 }
 
-// remember stores the digest of a file with this stamp for the next scan.
+// remember stores the digest of the file with the metadata s, so that the next scan
+// need not hash that file.
 func (t *Tree) remember(s stamp, d manifest.Digest) {
 	t.knownMu.Lock()
 	defer t.knownMu.Unlock()

@@ -15,7 +15,7 @@ const (
 	maxNumber = 512      // maximum length of a number, in characters
 	maxDepth  = 32       // maximum nesting depth of a value that is skipped
 
-	escapeLength = len(`\u0000`) // also the maximum input bytes per decoded byte
+	escapeLength = len(`\u0000`) // the longest input that can decode to a single byte
 )
 
 // scanner reads a stream of strict JSON in UTF-8 and bounds the size of each token.

@@ -126,9 +126,9 @@ func (c *Config) source(path string) string {
 	return BuiltIn
 }
 
-// place finds where one of the given settings was set, so that a problem can be
-// reported there. It returns a new report for that file, and the line number. It uses
-// the first of paths that any file sets.
+// place returns a new report for the file that sets a setting, and the setting's line
+// number, so that a problem can be reported there. The setting is the first of paths
+// that is set in a file.
 func (c *Config) place(code fault.Code, paths ...string) (*report, int) {
 	for _, path := range paths {
 		source, ok := c.sources[path]

@@ -76,8 +76,8 @@ func (test clusterTest) run(t *testing.T) {
 	}
 }
 
-// with returns the Cluster that results from a section with just keyOption and
-// nodesOption, after applying change to it.
+// with returns the expected Cluster for a test case. It starts from the result of a
+// minimal <cluster> section (keyOption and nodesOption) and applies change to it.
 func with(change func(c *Cluster)) Cluster {
 	c := defaultCluster()
 	c.Present, c.Disabled, c.Key, c.Nodes = true, false, goodKey, []string{"192.0.2.1"}

@@ -10,7 +10,7 @@ import (
 )
 
 // render writes elements as XML that Parse reads back as the same elements. ok is false
-// if the dialect can't express one of them.
+// if Wazuh's XML dialect can't express one of them.
 func render(b *strings.Builder, elements []*Element) (ok bool) {
 	for _, e := range elements {
 		if !renderable(e) {

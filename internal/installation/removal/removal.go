@@ -20,7 +20,7 @@ import (
 
 const (
 	dir = "queue/db/testudo-removals"
-	// header begins each note; the path follows it.
+	// header is the first line of a note's file. The deleted path follows it.
 	header = "testudo removal 1\n"
 )
 

@@ -42,7 +42,7 @@ type DAPIReport struct {
 
 // CallReport holds the throughput, latency and cost of one kind of call.
 type CallReport struct {
-	Where     string  `json:"where"` // role or socket path of the node; "alone" for BareSocket
+	Where     string  `json:"where"` // role or socket path of the node; "alone" for the baseline without a node
 	Call      string  `json:"call"`
 	Clients   int     `json:"clients"`
 	PerSecond float64 `json:"per_s"`
@@ -62,7 +62,7 @@ type LargeReport struct {
 	CPU        CPUCost `json:"cpu_us"`
 }
 
-// localCall is a request to a node's local socket, with its name in the report.
+// localCall is a request to a node's local socket. name labels it in the report.
 type localCall struct{ name, command, payload string }
 
 // masterRequest returns the JSON request for an API function that runs on the master.
@@ -87,7 +87,7 @@ func localCalls() []localCall {
 type dapiBench struct {
 	o      DAPIOptions
 	report DAPIReport
-	meter  cpuMeter // measures the current cluster; zero if DAPIOptions.Sockets is set
+	meter  cpuMeter // measures the CPU time of our own cluster; zero if DAPIOptions.Sockets is set
 }
 
 // DAPI measures the local sockets of a master and of a worker.
@@ -130,8 +130,8 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 	return &b.report, nil
 }
 
-// small measures each call on the master and on a worker, and then again while the
-// second worker is stopped.
+// small measures the calls with small answers (localCalls) on the master and on a
+// worker. It then measures again while the second worker is stopped.
 func (b *dapiBench) small(ctx context.Context, f *fleet.Fleet) error {
 	if err := b.measureBareSocket(ctx); err != nil {
 		return err
@@ -171,7 +171,8 @@ func (b *dapiBench) measure(ctx context.Context, where, socket string, call loca
 	return r, nil
 }
 
-// repeat runs call once to warm up, and then in concurrent loops for DAPIOptions.Time.
+// repeat runs call once to warm up. It then measures it while the given number of
+// clients repeat it concurrently for DAPIOptions.Time.
 func (b *dapiBench) repeat(ctx context.Context, clients int, call func() error) (CallReport, error) {
 	if err := call(); err != nil {
 		return CallReport{}, err
@@ -242,7 +243,8 @@ func (b *dapiBench) frozen(ctx context.Context, f *fleet.Fleet) (err error) {
 	return nil
 }
 
-// large requests all agents in one answer through a worker.
+// large measures one request with a large answer: it asks a worker for the list of all
+// agents.
 func (b *dapiBench) large(ctx context.Context, f *fleet.Fleet) error {
 	b.o.Progress(fmt.Sprintf("one answer of %d agents", b.o.Many))
 	master, worker := f.Master(), f.Workers()[0]

@@ -23,9 +23,9 @@ func TestDAPI_MeasuresARealCluster(t *testing.T) {
 			t.Errorf("no cost: %+v", c)
 		}
 	}
-	// Two client counts are measured. The baseline ("alone") has one row for each. A
-	// node has six rows for each, one per kind of call, plus six rows measured while a
-	// worker is stopped.
+	// The test uses 2 different numbers of clients. The baseline without a node
+	// ("alone") has one row for each. A node has 2 x 6 rows for the six kinds of call,
+	// plus 6 rows measured while a worker is stopped.
 	if rows["alone"] != 2 || rows["master"] != 18 || rows["worker"] != 18 {
 		t.Errorf("%v", rows)
 	}

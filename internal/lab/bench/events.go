@@ -19,7 +19,7 @@ type EventOptions struct {
 	Mix      string        // kinds of events, as in package eventmix
 	Agents   int           // number of agents that the events are attributed to
 	Time     time.Duration // duration of each run
-	Rounds   int           // repetitions of all runs
+	Rounds   int           // number of times that the whole measurement is run
 	Dir      string        // directory in which the new node is installed; "" for a temporary one
 	Progress func(text string)
 }
@@ -32,7 +32,7 @@ type EventReport struct {
 	Runs    []EventRun `json:"runs"`
 }
 
-// EventRun is the result of one load on one node.
+// EventRun is the result of sending events to one node, at full or at half load.
 type EventRun struct {
 	Where     string  `json:"where"`
 	Round     int     `json:"round"`

@@ -113,8 +113,8 @@ const enrolPrefix = "sim-enrol-"
 
 func enrolName(mark string, i int) string { return enrolPrefix + mark + "-" + strconv.Itoa(i) }
 
-// isEnrolName reports whether name belongs to an agent of the Enrolment whose run id is
-// mark. An empty mark matches any run.
+// isEnrolName reports whether enrolName could have produced name for the run id "mark".
+// An empty mark matches any run.
 func isEnrolName(name, mark string) bool {
 	rest, ok := strings.CutPrefix(name, enrolPrefix)
 	found, number, parted := strings.Cut(rest, "-")
@@ -171,9 +171,9 @@ func (e *Enrolment) Run(ctx context.Context) {
 	e.tally.ended(time.Since(e.began))
 }
 
-// client enrols one agent after another, until all have started or the context
-// "beginning" ends. If all clients are busy, an agent starts late; its latency still
-// counts from its scheduled start.
+// client enrols one agent after another, until all agents have started or the context
+// "beginning" ends. Several clients run concurrently. If all are busy, an agent starts
+// late, but its latency is still measured from its scheduled start.
 func (e *Enrolment) client(beginning, ctx context.Context) {
 	for beginning.Err() == nil {
 		i := int(e.next.Add(1)) - 1

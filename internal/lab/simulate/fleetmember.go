@@ -84,8 +84,9 @@ func (m *fleetMember) Sent(events int) {
 	}
 }
 
-// lastSafe returns the index of the newest entry in recent that is older than
-// FleetOptions.Risk.
+// lastSafe returns the index of the newest entry in m.recent that is older than
+// FleetOptions.Risk. Events sent up to then must arrive even if the connection breaks
+// now.
 func (m *fleetMember) lastSafe(now time.Time) int {
 	at := 0
 	for at+1 < len(m.recent) && now.Sub(m.recent[at+1].at) > m.f.o.Risk {

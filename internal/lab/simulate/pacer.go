@@ -138,7 +138,8 @@ func (p *pacer) connect(m *member, node int16, now time.Duration) bool {
 	return false
 }
 
-// event picks a random active agent and makes it move, change its group or disconnect.
+// event picks a random active agent and makes it move to another node, change its group
+// or disconnect.
 func (p *pacer) event(now time.Duration) {
 	for range maxDraws {
 		m := &p.s.members[p.rng.IntN(len(p.s.members))]

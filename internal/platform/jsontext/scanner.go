@@ -47,12 +47,12 @@ type Scanner[T Text] struct {
 	dialect Dialect
 	first   bool // the next element is the first of its object or array
 	failed  bool
-	syntax  SyntaxError // held by value, so that rejecting input allocates nothing
+	syntax  SyntaxError // not a pointer, so that rejecting input allocates nothing
 	err     error       // an error other than a syntax error
 
 	// For streams only; see NewStream.
 	refill    func(unread T) (T, error)
-	discarded int // number of stream bytes that were consumed before text
+	discarded int // offset in the stream at which the field "text" begins
 }
 
 // NewScanner returns a scanner at the start of text.
@@ -125,8 +125,9 @@ func (s *Scanner[T]) skipSpace() byte {
 	return 0
 }
 
-// take consumes the very next byte if it is c, and reports whether it did. Unlike accept
-// it can be inlined, so hot paths try it first.
+// take consumes the next byte if it is c, without skipping white space, and reports
+// whether it did. Unlike the method accept, it can be inlined, so hot paths try it
+// first.
 func (s *Scanner[T]) take(c byte) bool {
 	if s.pos < len(s.text) && s.text[s.pos] == c {
 		s.pos++
@@ -184,7 +185,7 @@ func (s *Scanner[T]) More(closing byte) bool {
 	case s.take(','):
 		return true
 	case s.take(closing) || s.accept(closing):
-	case s.accept(','): // a comma that follows white space
+	case s.accept(','): // slow path: white space before the comma
 		return true
 	case closing == '}':
 		s.Expected("',' or '}'")
@@ -198,7 +199,7 @@ func (s *Scanner[T]) More(closing byte) bool {
 func (s *Scanner[T]) Key() T {
 	key := s.String()
 	if s.refill != nil {
-		key = T(string(key)) // reading the colon may overwrite the buffer
+		key = T(string(key)) // copy the key, because reading the colon may overwrite the buffer
 	}
 	s.Colon()
 	return key

@@ -99,7 +99,8 @@ func release(b *[]byte) {
 	}
 }
 
-// appendAttr appends one attribute. A tag or task is stored in h instead.
+// appendAttr appends one attribute to dst. An attribute made by [Tag] or [Task] is not
+// appended, but stored in h.
 func (h *handler) appendAttr(dst []byte, group string, a slog.Attr) []byte {
 	if a.Value.Kind() == slog.KindAny {
 		switch v := a.Value.Any().(type) {

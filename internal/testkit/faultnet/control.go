@@ -68,8 +68,8 @@ func (c *Control) Inject(faults ...Fault) {
 	}
 }
 
-// Close closes all connections, including the inner ones of half-open connections. Call
-// it at the end of a test.
+// Close closes all connections. It also closes the underlying connections, which a
+// simulated half-open connection leaves open. Call it at the end of a test.
 func (c *Control) Close() {
 	c.mu.Lock()
 	conns := c.conns

@@ -30,7 +30,8 @@ type End struct {
 // returns the protocol's background task, or nil.
 type Offer = func(*session.Session, *session.Mux) func(context.Context)
 
-// Of returns a setup function for Connect that applies the given offers to an End.
+// Of returns a setup function for Connect. It calls each [Offer] to register its
+// command handlers on the End, and collects their background tasks.
 func Of(offers ...Offer) func(*End) {
 	return func(e *End) {
 		for _, offer := range offers {
