@@ -90,8 +90,9 @@ func scriptCommands() map[string]func(ts *testscript.TestScript, neg bool, args 
 	}
 }
 
-// waitTimeout bounds every wait in a script. It must exceed 30 s: if the master issues
-// a key and removes it right away, a worker keeps the key for that long.
+// waitTimeout bounds every wait in a script. It must exceed 30 s, because a worker
+// keeps a newly enrolled key for that long, even if the master removes the agent right
+// away.
 const waitTimeout = 2 * time.Minute
 
 // waitUntil polls until the function holds returns true. It fails the script after

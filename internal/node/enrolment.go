@@ -43,8 +43,9 @@ const authd = "authd"
 // purpose.
 func (e *enroller) keysRemoved() bool { return e.keys != nil && e.keys.Emptied() }
 
-// addKeys opens a master's key store and builds its registrar. It must be called before
-// addMaster, because workers send their requests to the registrar.
+// addKeys opens a master's key store and builds the registrar, which issues keys to new
+// agents. It must be called before addMaster, which passes the workers' enrolment
+// requests to the registrar.
 func (n *Node) addKeys(o Options) (err error) {
 	if !n.cfg.EnrolmentEmbedded() {
 		return nil
@@ -194,7 +195,7 @@ func enrolPortSettings(cfg *config.Config) enrolport.Config {
 		c.Addresses = []string{set.Address}
 	}
 	if set.RatePerAddress == 0 {
-		c.Rate = -1 // unlimited
+		c.Rate = -1 // 0 in the settings means no rate limit, which enrolport spells as -1
 	}
 	return c
 }

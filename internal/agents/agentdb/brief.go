@@ -21,18 +21,19 @@ import (
 type briefRow struct {
 	id                        agent.ID
 	status                    agent.Status
-	keepalive, disconnectedAt int64 // nullTime if NULL
-	code                      int32 // nullCode if NULL
+	keepalive, disconnectedAt int64 // Unix times; nullTime if the column is NULL
+	code                      int32 // status_code; nullCode if the column is NULL
 	fingerprint               uint64
 }
 
-// PendingBrief returns a brief report for the master's SetBrief, or nil if no agent
-// qualifies. An agent qualifies if it has changes to send and the master has already
-// acknowledged its full row. The report covers at most limit agents with id > after;
-// last is the highest id in it.
+// PendingBrief builds a brief report on a worker, for the master to pass to SetBrief.
+// It lists the agents that have unsent changes and whose full row the master has
+// already acknowledged; list is nil if there are none. The report covers at most limit
+// agents with id > after, and last is the highest id in it.
 //
-// Call confirm with the ids that the master refused; PendingWhole returns these agents
-// next. The others are marked as synced unless they have changed in the meantime.
+// Once the master has answered, call confirm with the ids that it refused. PendingWhole
+// will then return the full rows of those agents. The other agents are marked as
+// synced, unless they have changed in the meantime.
 func (s *Store) PendingBrief(ctx context.Context, after agent.ID, limit int) (list []byte, last agent.ID, confirm func(ctx context.Context, refused []agent.ID) error, err error) {
 	if ctx.Err() != nil {
 		return nil, after, nil, context.Cause(ctx)
@@ -61,9 +62,10 @@ func (s *Store) PendingBrief(ctx context.Context, after agent.ID, limit int) (li
 	return list, last, confirm, nil
 }
 
-// PendingWhole is like PendingInfo, but returns only the agents whose full row must be
-// sent because the master hasn't acknowledged it. It returns at most limit agents with
-// id > after. After confirm is called, PendingBrief handles these agents.
+// PendingWhole is like PendingInfo, but returns only the agents whose full row the
+// master hasn't acknowledged yet. It returns at most limit agents with id > after. Call
+// confirm once the master has stored the rows; later changes to these agents are then
+// returned by PendingBrief.
 func (s *Store) PendingWhole(ctx context.Context, after agent.ID, limit int) (chunks [][]byte, last agent.ID, confirm func(context.Context) error, err error) {
 	var pending []pendingAgent
 	last = after
@@ -93,8 +95,9 @@ func (s *Store) PendingWhole(ctx context.Context, after agent.ID, limit int) (ch
 	return chunks, last, confirm, err
 }
 
-// setFingerprint computes the fingerprint of text, an agent's JSON, and stores it in d.
-// It does nothing unless r.wantFingerprints is set.
+// setFingerprint hashes the rarely changing columns of an agent's row, given as JSON in
+// text, and stores the hash in d.fingerprint. It does nothing unless r.wantFingerprints
+// is set.
 func (r *reportWriter) setFingerprint(d *pendingAgent, text []byte) {
 	if !r.wantFingerprints {
 		return
@@ -179,14 +182,14 @@ func readTime(text string) (int64, error) {
 	return at, err
 }
 
-// SetBrief applies a worker's brief report (see PendingBrief). It returns the agents
-// whose fingerprint differs from the stored one; the worker must send their full rows.
-// Unknown agents are skipped. If list is malformed, SetBrief writes nothing and returns
-// ErrSyntax.
+// SetBrief stores a worker's brief report (see PendingBrief) on the master. It returns
+// the agents whose fingerprint differs from that of the stored row; the worker must
+// send their full rows. Unknown agents are skipped. If list is malformed, SetBrief
+// writes nothing and returns ErrSyntax.
 //
-// Like SetSyncInfo, it skips rows that are older than the stored ones. That can happen
-// only for agents without a node: equal fingerprints imply equal node names, and a row
-// from the agent's current node always wins.
+// Like SetSyncInfo, it skips a row that is older than the stored one, unless the row
+// comes from the agent's current node. The fingerprint covers the node name, so this
+// affects only agents that have no node.
 func (s *Store) SetBrief(ctx context.Context, list []byte) (refused []agent.ID, err error) {
 	rows, err := readBrief(list)
 	if err != nil {

@@ -153,9 +153,10 @@ func (r *record) isConnected() bool {
 	return r.id != agent.Manager && isConnected(r.status)
 }
 
-// rejectSyncStatus tries to write an invalid sync_status, to get SQLite's error text
-// for it. It returns nil if no agent is connected, since a reset would then update no
-// row.
+// rejectSyncStatus returns the error with which ResetConnections rejects an invalid
+// sync_status. To get SQLite's own error text, it tries to write the value to one
+// connected agent. It returns nil if no agent is connected, because ResetConnections
+// would then have no row to update.
 func (s *Store) rejectSyncStatus(ctx context.Context, sync string) error {
 	return s.write(ctx, false, func(t *tx) error {
 		return t.exec("UPDATE agent SET sync_status = ?1 WHERE id = (SELECT id FROM agent WHERE id <> 0"+

@@ -131,7 +131,7 @@ func TestPendingGroups_UntilConfirmed(t *testing.T) {
 	}
 	must(t, set(t, s, GroupsOverride, syncReq, 7, "default"))
 	must(t, set(t, s, GroupsOverride, syncReq, 8, "default"))
-	must(t, set(t, s, GroupsOverride, syncReq, 8, "default", "group-2")) // back to its old groups, but must still be sent again
+	must(t, set(t, s, GroupsOverride, syncReq, 8, "default", "group-2")) // agent 8 has its old groups back, but must still be resent
 	must(t, s.DeleteAgent(t.Context(), 9))
 	must(t, s.UpdateKeepalive(t.Context(), 10, "active", synced))
 	confirm()

@@ -20,7 +20,7 @@ type Page struct {
 // pager collects the rows of a page up to a limit.
 type pager struct {
 	buf   []byte
-	size  int // bytes counted against limit: 2 for "[]", plus len+1 per row
+	size  int // bytes counted against limit: 2 for "[]", plus each row and its comma
 	limit int
 	rows  int
 	full  bool // a row did not fit

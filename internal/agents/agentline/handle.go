@@ -50,7 +50,7 @@ func (l *link) answer(request string) {
 	counter, request, _ := strings.Cut(request, " ")
 	target, text, _ := strings.Cut(request, " ")
 	if target == "ack" && text == "" {
-		return // the node acknowledges an answer that we sent over UDP
+		return // not a request, but the node's acknowledgement of our UDP answer
 	}
 	if l.udp {
 		l.a.out.addControl([]byte("#!-req " + counter + " ack"))

@@ -64,8 +64,8 @@ type Census struct {
 	cfg Config
 	log *slog.Logger
 
-	published       map[string]bool // nodes that have a series in the metrics
-	connectedBefore int             // agents connected before the health warning was raised; else 0
+	published       map[string]bool // names of the nodes whose agent counts are exported as metrics
+	connectedBefore int             // connected agents before a mass timeout; 0 if no warning is raised
 	sweepFailures   logging.Recurring
 	countFailures   logging.Recurring
 	fillFailures    logging.Recurring

@@ -24,7 +24,7 @@ type Counts struct {
 	At      time.Time // zero before the first count
 	Total   int
 	ByState map[agent.Status]int
-	ByNode  map[string]map[agent.Status]int // the 256 largest nodes; the rest are summed up as "other"
+	ByNode  map[string]map[agent.Status]int // the 256 nodes with the most agents; the rest count as "other"
 }
 
 func (c Counts) connected() int { return c.ByState[agent.Active] + c.ByState[agent.Pending] }
@@ -52,8 +52,9 @@ func (c *Census) count(ctx context.Context) {
 	c.latest = counts
 	c.mu.Unlock()
 	c.publish(counts)
-	// Clear the health warning about mass timeouts once half as many agents as before
-	// are connected again. Lower that target if agents were removed since.
+	// After a mass timeout, clear the health warning once the number of connected
+	// agents is back to half of what it was. If agents have been removed since, half of
+	// all remaining agents is enough.
 	if c.connectedBefore > 0 && counts.connected() >= min(c.connectedBefore, counts.Total)/2 {
 		c.connectedBefore = 0
 		c.cfg.Health.Clear(condition)

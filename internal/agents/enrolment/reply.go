@@ -18,8 +18,8 @@ var ErrAccepted = errors.New("the manager's reply holds no valid id, name, addre
 const maxIDDigits = 8
 
 // Accepted returns the reply that gives an agent its key
-// (docs/protocol/enrolment-messages.md#the-reply), without a newline. address has the
-// form of Address.Asked.
+// (docs/protocol/enrolment-messages.md#the-reply), without a newline. Pass the address
+// as it is written in the field [Address.Asked].
 func Accepted(id, name, address string, key agent.Secret) []byte {
 	return fmt.Appendf(nil, "%s%s %s %s %s'", AcceptedPrefix, id, name, address, key.Reveal())
 }

@@ -26,9 +26,9 @@ const (
 	maxPath = 200
 	// maxFiles is the maximum number of files in one group.
 	maxFiles = 100_000
-	// settled is how old a file's last change must be before its metadata is trusted to
-	// reveal further changes. Two changes in quick succession can have the same
-	// timestamp.
+	// settled is the minimum age of a file's last change at which we trust its metadata
+	// to reveal the next change. A second change soon after the first could leave the
+	// timestamp the same.
 	settled = 2 * time.Second
 )
 
@@ -53,12 +53,13 @@ type file struct {
 	name   string // path within the group
 	stamp  stamp
 	binary bool // true if the file is left out of merged.mg; see isBinary
-	// settled is true if the last change is old enough for the stamp to be trusted. A
-	// file that was read sooner after a change is read once more later.
+	// settled is true if the file's last change was old enough, when we read it, for
+	// stamp to reveal any later change. If it is false, a later scan reads the file
+	// again.
 	settled bool
 
 	// The remaining fields are set only for agent.conf: see vetConf.
-	vetted bool // if true, merged.mg gets the field text instead of the file on disk
+	vetted bool // merged.mg gets the validated content in text, not the file on disk
 	text   string
 }
 
@@ -66,11 +67,11 @@ type file struct {
 type tree struct {
 	files  []file
 	digest uint64 // hash of all entries in files
-	held   bool   // agent.conf is broken or missing
-	frozen bool   // held, and no earlier good version exists: don't rewrite merged.mg
+	held   bool   // agent.conf is broken or was deleted, and vetConf withholds that change
+	frozen bool   // agent.conf is broken and has no last good version: keep merged.mg
 
 	merged     bool      // the group's merged.mg existed at this scan
-	writeAfter time.Time // don't write before this time: see mustWait
+	writeAfter time.Time // after files were deleted, merged.mg isn't written until then (mustWait)
 }
 
 // find returns the index of the named file, or where it would be inserted.
@@ -78,7 +79,8 @@ func (t *tree) find(name string) (at int, found bool) {
 	return slices.BinarySearchFunc(t.files, name, func(f file, name string) int { return comparePaths(f.name, name) })
 }
 
-// leavesOut reports whether the tree has a binary file of this name.
+// leavesOut reports whether the named file exists but is left out of merged.mg because
+// it is binary.
 func (t *tree) leavesOut(name string) bool {
 	at, found := t.find(name)
 	return found && t.files[at].binary
@@ -103,7 +105,7 @@ type walker struct {
 	group     string
 	root      *os.Root // the group's directory
 	before    map[string]file
-	settledBy time.Time // the stamp of a file last changed by this time can be trusted
+	settledBy time.Time // files last changed at or before this time get file.settled set
 	tree      *tree
 }
 

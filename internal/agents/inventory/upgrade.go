@@ -126,16 +126,16 @@ func attributeNames() string {
 	return "iif(typeof(attributes) = 'integer', nullif(concat_ws(', ', " + strings.Join(terms, ", ") + "), ''), attributes)"
 }
 
-// closeIfOverwritten checks, after a request has failed with the error cause, whether
-// the file was emptied, damaged or replaced by an older one since it was opened. If so,
-// it closes the database, renames the file if it is damaged, and returns true to tell
-// the caller to retry the request.
+// closeIfOverwritten is called after a request has failed; cause is the request's
+// error. It checks whether the database file was emptied, damaged or replaced by an
+// older one since it was opened. If so, it closes the database and returns true, which
+// tells the caller to retry the request. A damaged file is also renamed.
 func (s *Store) closeIfOverwritten(ctx context.Context, id agent.ID, h *handle, cause error) bool {
 	version, err := readVersion(ctx, h.db)
 	damaged := sqlitedb.IsBroken(cause) || sqlitedb.IsBroken(err)
-	// Also start afresh if a database that we opened read-only was deleted. sqlitedb
-	// doesn't rebuild such a file, because the warning in makeCurrent tells the
-	// operator to delete it.
+	// Also retry with a new file if the database was opened read-only and has since
+	// been deleted. The warning in makeCurrent tells the operator to delete such a
+	// file, so sqlitedb doesn't restore it.
 	stale := errors.Is(err, sqlitedb.ErrReadOnly) && !s.onDisk(id)
 	if !damaged && !stale && (err != nil || version == schemaVersion) {
 		return false

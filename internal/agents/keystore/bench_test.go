@@ -67,7 +67,7 @@ func BenchmarkAdd(b *testing.B) {
 				unix.Sync()
 				b.ResetTimer()
 				var n atomic.Int64
-				b.SetParallelism(max(callers/2, 1)) // assumes two processors
+				b.SetParallelism(max(callers/2, 1)) // multiplied by GOMAXPROCS, which is assumed to be 2
 				if callers == 1 {
 					for b.Loop() {
 						if _, err := s.Add(b.Context(), newcomer(fmt.Sprint("new-", n.Add(1)), "any")); err != nil {

@@ -48,7 +48,7 @@ func runLocal(t *testing.T, l *Local) (runCheck func()) {
 	})
 	return func() {
 		changed <- struct{}{}
-		changed <- struct{}{} // received only after the first check has finished
+		changed <- struct{}{} // this second send blocks until the first check has finished
 	}
 }
 
@@ -122,12 +122,13 @@ func TestLocal_RemovedBeforeItArrived(t *testing.T) {
 	for _, later := range []string{"004 d any dd\n", "004 !d any dd\n"} {
 		receiveFile(t, dir, old+lineText(two)+later)
 		runCheck()
-		wantFile(t, dir, keysPath, old+lineText(two)+later+lineText(five)) // 005 is newer than the file
+		wantFile(t, dir, keysPath, old+lineText(two)+later+lineText(five)) // 005 is restored: the master's file has no higher id
 	}
 }
 
-// A line that the worker appended itself is ignored when judging how recent the
-// master's file is. Its higher id doesn't stop an earlier key from being restored.
+// A missing key normally isn't restored if the file has a higher id. But a line that
+// the worker has appended itself doesn't count, because it says nothing about how
+// recent the master's file is.
 func TestLocal_OwnLineIsNoSignOfAge(t *testing.T) {
 	dir, l, runCheck := newLocal(t)
 	two := learn(t, l, "002", "b")

@@ -69,12 +69,12 @@ type conn struct {
 	out          outbox
 	done         chan struct{} // closed once all received messages are handled
 
-	readFunc, writeFunc func(fd uintptr) bool // read and tryWrite, bound once to avoid allocations
+	readFunc, writeFunc func(fd uintptr) bool // the methods read and tryWrite, stored once to avoid allocations
 }
 
 // readResult is the state and result of one read system call.
 type readResult struct {
-	buffer *[readSize]byte // pooled buffer holding data; nil if data is in small or exceeds readSize
+	buffer *[readSize]byte // pooled storage of data; nil if data is in small or in conn.partial
 	small  *[smallSize]byte
 	data   []byte
 	wait   bool // block until data arrives
@@ -169,7 +169,7 @@ func (c *conn) serve() {
 	defer c.closeNow()
 	for c.backlog.Size() == 0 || c.drainBacklog() {
 		if c.replaced.Load() && c.l.serving.Load() {
-			c.replace() // extend the read deadline
+			c.replace() // already replaced: calling it again only extends the read deadline
 		}
 		data, err := c.receive(c.backlog.Size() == 0)
 		if errors.Is(err, errWouldBlock) {

@@ -83,9 +83,9 @@ func (t *keyTable) reloadCount() uint64 {
 	return t.reloads
 }
 
-// reloadPause limits the cost of a burst of enrolments. Lines appended to client.keys
-// are read at once, but the full reload that follows is delayed: if the previous full
-// load took time d, the next one starts at least reloadPause*d after it.
+// reloadPause spaces out full reloads of client.keys during a burst of enrolments. It
+// is a factor: if a full load took time d, the next one starts at least reloadPause*d
+// later. Lines appended in the meantime are still read at once.
 const reloadPause = 20
 
 // newerThan reloads the file if it has changed, and reports whether the table is newer

@@ -21,9 +21,9 @@ type sender struct {
 	byAddress    bool // identified by address, since its messages carry no id
 }
 
-// Pools for decryption. An Opener has large buffers and thousands of messages may be
-// waiting at once, so no message keeps its Opener: the text is copied to a buffer from
-// textBuffers, and the Opener goes straight back to its pool.
+// Pools for decryption. An envelope.Opener has large buffers, and thousands of
+// decrypted messages may be waiting to be handled. So the decrypted text is copied to a
+// buffer from textBuffers, and the Opener goes straight back to its pool.
 var (
 	openers     = sync.Pool{New: func() any { return new(envelope.Opener) }}
 	textBuffers = sync.Pool{New: func() any { return new([]byte) }}

@@ -40,7 +40,7 @@ type Reader struct {
 	local backend   // the database file or an in-memory list; nil if conn is set
 
 	mu     sync.Mutex
-	origin Origin // for a socket: Served, or Asked once an extension was rejected
+	origin Origin // for a socket: Served, or Asked after falling back to plain SQL
 }
 
 // Open returns a Reader for the database in the installation directory home. It uses
@@ -70,8 +70,9 @@ func OpenSocket(ctx context.Context, path string) (*Reader, error) {
 	return &Reader{conn: conn, origin: Served}, nil
 }
 
-// Origin returns the data source. For a socket, the first query may still change it
-// from Served to Asked.
+// Origin returns the data source. A Reader on a socket first reports [Served]. That
+// changes to [Asked] if a query shows that the server lacks Testudo's extension
+// commands.
 func (r *Reader) Origin() Origin {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -90,7 +91,7 @@ func (r *Reader) Close() error {
 // returns the number of agents that match f, ignoring f.After and f.Limit. If each
 // returns an error, List stops and returns it.
 func (r *Reader) List(ctx context.Context, f Filter, each func(Agent) error) (total int, err error) {
-	if strings.Contains(f.Status+f.Node, ",") { // backends accept only one status and one node, so filter here
+	if strings.Contains(f.Status+f.Node, ",") { // backends can't filter by a list of statuses or nodes, so do it here
 		s := selection{filter: f, each: each}
 		_, err := r.List(ctx, Filter{Version: f.Version, Group: f.Group, Name: f.Name}, s.offer)
 		return s.total, err

@@ -59,7 +59,7 @@ func parseText(text []byte) (agent.Key, error) {
 		if err != nil {
 			return agent.Key{}, ErrText
 		}
-		text = bytes.TrimSpace(plain) // "echo | base64" encodes a line end too
+		text = bytes.TrimSpace(plain) // "echo KEY | base64" also encodes the trailing newline
 	}
 	k, counts, err := agent.ParseKey(string(text))
 	if err != nil || !counts || k.Removed || len(bytes.Fields(text)) != keyParts || strings.HasPrefix(k.Address, "!") {

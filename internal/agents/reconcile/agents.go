@@ -38,13 +38,13 @@ func (r *Reconciler) addToFingerprint(s *fingerprint, id agent.ID, name string) 
 	s.sum += maphash.Comparable(r.seed, identity{id, name})
 }
 
-// mismatches maps agent ids to the time at which the agent was first found in only one
-// of client.keys and the database.
+// mismatches tracks agents that are in client.keys but not in the database, or the
+// reverse. It maps each agent's id to the time when that was first noticed.
 type mismatches map[agent.ID]time.Time
 
-// due makes ids the new set of mismatched agents. Those that were mismatched already
-// keep their recorded time. It returns the ids that have been mismatched for at least
-// grace.
+// due replaces the tracked agents with ids, and returns those that have been mismatched
+// for at least the duration grace. An agent that was already tracked keeps its recorded
+// time.
 func (a *mismatches) due(now time.Time, grace time.Duration, ids []agent.ID) (due []agent.ID) {
 	next := make(mismatches, len(ids))
 	for _, id := range ids {
@@ -192,8 +192,8 @@ func (r *Reconciler) insert(ctx context.Context, diff *keyDiff, ids []agent.ID) 
 	})
 }
 
-// maxErrors is how many errors the function each returns individually; further ones are
-// only counted.
+// maxErrors is the maximum number of errors that a call of each() returns individually.
+// Further errors are only counted.
 const maxErrors = 3
 
 // each calls the function do for every id, several at a time, and returns the ids for
@@ -220,7 +220,7 @@ func each(ctx context.Context, ids []agent.ID, do func(id agent.ID) error) (done
 			return nil
 		})
 	}
-	_ = group.Wait() // the functions return no error
+	_ = group.Wait() // always nil: the goroutines collect their errors in errs
 	if failed > maxErrors {
 		errs = append(errs, fmt.Errorf("and %d more", failed-maxErrors))
 	}

@@ -110,8 +110,9 @@ func TestHeld_WaitedFor(t *testing.T) {
 	}
 }
 
-// An agent's confirmation is lost. The agent still isn't replaced if it has connected,
-// or if the key hash in the new request proves that its key arrived.
+// An agent has received its key, but the master never gets the confirmation. A new
+// request for the same name must not replace that agent if it has connected, or if the
+// request carries the hash of its key.
 func TestHeld_AgentHasItsKey(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		w.addUnconfirmed(t, line("web-01"))
@@ -126,12 +127,13 @@ func TestHeld_AgentHasItsKey(t *testing.T) {
 		w.addUnconfirmed(t, line("web-03"))
 		advance(settleTime)
 		w.db.setError(errDown)
-		w.refused(t, line("web-03")) // the agent may have connected
+		w.refused(t, line("web-03")) // with the database down, we can't rule out that it has connected
 	}, noReplacing)
 }
 
-// While the database is down, an unconfirmed agent whose row is still queued can't have
-// connected, so it may be replaced.
+// While the database is down, a new agent's row waits in the queue. An agent without a
+// row can't have connected, so it may be replaced if the delivery of its key is
+// unconfirmed.
 func TestHeld_WithoutDatabase(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		w.db.setError(errDown)
@@ -195,9 +197,9 @@ func TestRegistration_NeitherDeliveredNorLost(t *testing.T) {
 	}, noReplacing)
 }
 
-// The number of requests that wait for a conflicting registration to be confirmed is
-// limited, per registration and in total. Further requests are answered at once, as if
-// that registration had been confirmed.
+// A request for a name whose registration is still unconfirmed waits for the outcome.
+// The number of waiting requests is limited, per registration and in total. Further
+// requests are answered at once, as if the registration had been confirmed.
 func TestHeld_WaitersAreBounded(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		names := maxWaiters/maxWaitersPerHold + 10

@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// databaseTimeout limits one database call. It is shorter than settleTime, so that
-	// a slow insert can't delay a key until another agent is allowed to replace the new
-	// one.
+	// databaseTimeout limits one database call. It must be shorter than settleTime.
+	// Otherwise a slow insert could delay a new agent's key for so long that another
+	// agent may take over the registration.
 	databaseTimeout = 4 * time.Second
 	// minRetryPause and maxRetryPause bound the backoff between retries.
 	minRetryPause = time.Second
@@ -68,7 +68,7 @@ type rowWriter struct {
 	journal    journal
 
 	mu       sync.Mutex
-	reserved int      // queue slots reserved for upcoming changes and the batch being retried
+	reserved int      // number of slots held for changes about to be queued or being retried
 	retrying []change // the batch that is being retried
 	waiting  []change
 }
@@ -127,8 +127,8 @@ func (r *rowWriter) insertPending(e keystore.Entry) bool {
 	return slices.ContainsFunc(r.waiting, insertsEntry) || slices.ContainsFunc(r.retrying, insertsEntry)
 }
 
-// postpone moves changes into their reserved queue slots and records them in the
-// journal.
+// postpone queues changes for a later retry, in slots that the caller has reserved. It
+// also records them in the journal file, so that the agents' groups survive a crash.
 func (r *rowWriter) postpone(changes []change) {
 	if len(changes) == 0 {
 		return
@@ -199,14 +199,14 @@ func (r *rowWriter) applyOne(ctx context.Context, c change) error {
 	}
 	name := c.entry.Name
 	if _, used := r.keys.ByName(name); used && c.postponed {
-		name = "" // queue/diff/NAME may belong to a new agent by now
+		name = "" // keep queue/diff/NAME: a new agent has taken this name
 	}
 	return r.agents.Delete(ctx, numericID(c.entry), name)
 }
 
-// sharesRow reports whether another entry uses the same row as the removed entry e. The
-// ids "7" and "007" are two entries with one row
-// (docs/protocol/enrolment-messages.md#ids-keys-and-addresses).
+// sharesRow reports whether the database row of the removed entry e is still needed by
+// another line of client.keys. For example, the ids "7" and "007" are different entries
+// but share one row (docs/protocol/enrolment-messages.md#ids-keys-and-addresses).
 func (r *rowWriter) sharesRow(e keystore.Entry) bool {
 	for digits := 1; digits <= maxIDDigits; digits++ {
 		id := fmt.Sprintf("%0*d", digits, numericID(e))
@@ -295,9 +295,9 @@ func (r *rowWriter) take() (batch []change) {
 	return batch
 }
 
-// putBack releases the slots of a batch and requeues its failed changes. They go behind
-// the changes of other agents, so that one failing change can't block the queue, but
-// before later changes of the same agents.
+// putBack ends the retry of a batch of "taken" changes: it releases their slots and
+// requeues the failed ones. A failed change goes behind the changes of other agents, so
+// that it can't block the queue. It stays ahead of later changes of the same agent.
 func (r *rowWriter) putBack(failed []change, taken int) {
 	r.mu.Lock()
 	r.reserved -= taken

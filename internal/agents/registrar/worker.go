@@ -15,15 +15,17 @@ import (
 )
 
 const (
-	// askClient is the client name to which the master addresses its answers.
+	// askClient is the client name that the worker sends with its enrolment requests.
+	// The master addresses its answers to this name.
 	askClient = "enrolment"
 
-	// maxAnswerAge is the longest time between requesting a key and starting to deliver
-	// it. If the request took longer, the master is first asked for more time.
+	// maxAnswerAge is the longest time that may pass between asking the master for a
+	// key and starting to deliver it to the agent. If more has passed, the worker first
+	// asks the master to renew the registration.
 	//
-	// The master lets another agent replace an unconfirmed registration after
-	// settleTime. So settleTime minus maxAnswerAge must be enough to deliver the key
-	// and confirm the delivery.
+	// The reason is that the master lets another agent replace a registration that is
+	// still unconfirmed after settleTime. The remaining time, settleTime minus
+	// maxAnswerAge, must be enough to deliver the key and confirm the delivery.
 	maxAnswerAge = 2 * time.Second
 )
 
@@ -32,14 +34,14 @@ type WorkerConfig struct {
 	// Ask sends a request to the master's enrolment service and waits for the answer
 	// (docs/protocol/local-socket.md#daemons-of-the-master).
 	Ask func(ctx context.Context, client string, request []byte) ([]byte, error)
-	// MasterHolds reports whether the connected master tracks new keys until their
-	// delivery is confirmed, which is a Testudo extension
-	// (docs/protocol/extensions.md). Nil means that it doesn't.
+	// MasterHolds reports whether the connected master keeps a new registration
+	// provisional until the worker confirms that the agent got its key. This is a
+	// Testudo extension (docs/protocol/extensions.md). A nil function counts as false.
 	MasterHolds func() bool
 	// Learn installs a new key on this node before client.keys is synchronised. It may
 	// be nil.
 	Learn    func(keystore.Entry) error
-	Settings enrolment.Settings // returned by "getconfig auth"
+	Settings enrolment.Settings // reported in the reply to the "getconfig auth" command
 	Attempts int                // maximum number of attempts to reach the master; default 10
 	Pause    time.Duration      // delay between attempts; default 1 s
 	Log      *slog.Logger
@@ -177,7 +179,7 @@ func (w *Worker) renewIfLate(ctx context.Context, id string, asked time.Time) er
 			return err
 		}
 	}
-	return enrolment.NoMaster() // a final refusal: retrying with such a slow master wouldn't help
+	return enrolment.NoMaster() // refuse the agent: the master is too slow for a retry to help
 }
 
 func (w *Worker) ask(ctx context.Context, m enrolment.Message) ([]byte, error) {

@@ -65,7 +65,8 @@ func (e *RefusedError) Error() string { return e.Command + ": " + e.Text }
 
 // Conn is a single connection to a database socket, meant for CLI commands and lab
 // tools. Nodes use a Client instead, which pools connections and adds timeouts and
-// numbered errors. Calls on a Conn run one at a time. It is unusable after ErrLost.
+// Wazuh error codes. Calls on a Conn run one at a time. A Conn is unusable after a call
+// has returned ErrLost.
 type Conn struct {
 	client *unixsock.Client
 	path   string

@@ -53,8 +53,8 @@ func (e *External) UpdateStatusCode(ctx context.Context, id agent.ID, code int64
 	return e.client.run(ctx, globalCommand("update-status-code", "id", id, "status_code", code, "version", version, "sync_status", sync))
 }
 
-// ResetConnectionsAt marks all connected agents as disconnected. It ignores the node,
-// because wazuh-db has no command to reset the agents of only one node.
+// ResetConnectionsAt marks all connected agents as disconnected. It ignores the node
+// name argument, because wazuh-db has no command to reset the agents of only one node.
 func (e *External) ResetConnectionsAt(ctx context.Context, _, sync string) error {
 	return e.ResetConnections(ctx, sync)
 }

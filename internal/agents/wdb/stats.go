@@ -18,8 +18,8 @@ type verbStats struct{ received, micros atomic.Int64 }
 
 func newActorStats(verbs int) *actorStats { return &actorStats{verbs: make([]verbStats, verbs)} }
 
-// begin starts timing a request for verb i. The returned function records the request
-// and its duration.
+// begin starts timing a request; i is the index of its command in a.verbs. The returned
+// function records the request and its duration.
 func (a *actorStats) begin(i int) func() {
 	started := time.Now()
 	return func() {
@@ -28,9 +28,10 @@ func (a *actorStats) begin(i int) func() {
 	}
 }
 
-// appendStats appends the statistics of all databases (actors) as a JSON object in
-// Wazuh's format. The object has the total as "PREFIX", and "PREFIX_breakdown" with
-// "NAME":n and "NAME_breakdown":{...} for each actor.
+// appendStats appends one statistic for all databases (actors), as a JSON object in
+// Wazuh's format:
+// {"PREFIX":total,"PREFIX_breakdown":{"ACTOR":n,"ACTOR_breakdown":{...}}}. The function
+// figure returns the statistic for one command, and whole returns it for one actor.
 func (s *Server) appendStats(dst []byte, prefix string, figure func(*verbStats) int64, whole func(*actorStats) int64) []byte {
 	var sum int64
 	var parts []byte

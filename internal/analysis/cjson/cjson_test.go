@@ -15,7 +15,7 @@ func TestPrint(t *testing.T) {
 		{"3.141592653589793", "3.1415926535897931", "3.1415926535897931"},
 		{"\"\t\x01\xff\x7f\"", "\"\\t\\u0001\xff\x7f\"", "\"\\t\\u0001\xff\x7f\""},
 		{`"\ud83d\ude00\u0000x"`, `"😀"`, `"😀"`},
-		{`"\u1\\\\"`, `""`, `""`}, // an invalid \u swallows the backslashes after it
+		{`"\u1\\\\"`, `""`, `""`}, // an invalid \u escape consumes four characters, even backslashes
 		{`"a\u12\\b\"`, "", ""},
 		{`"\ud83d"`, "", ""},
 		{`"\x"`, "", ""},

@@ -33,7 +33,7 @@ type Step struct {
 // recorder collects the steps of one event.
 type recorder struct {
 	top   *node  // the top-level decoder that matched
-	below []Step // steps for top's regex or plugin, or for its children
+	below []Step // steps after that match: its regex or plugin, or its child decoders
 }
 
 // Explain calls decode and returns the steps that the decoders took. The decode
@@ -72,7 +72,9 @@ func (w *Worker) Explain(e *event.Event, decode func()) []Step {
 	return steps
 }
 
-// entry returns the step that decides whether a top-level decoder matches.
+// entry tests whether the top-level decoder n accepts the event. It applies the
+// decoder's program_name and then its prematch, and returns the Step of the last one
+// applied.
 func (n *node) entry(e *event.Event) Step {
 	apply := func(element string, p *match.Pattern, input string) Step {
 		return n.step(element, p.String(), input, p.Match(input))

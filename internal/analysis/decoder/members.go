@@ -20,13 +20,13 @@ type member struct {
 	static   event.Field
 	isStatic bool
 
-	// Programs tend to write keys in the same order every time, so the keys seen last
-	// time predict the next ones.
+	// These fields predict the next key from the previous log, because programs tend to
+	// write their keys in the same order every time.
 	first *member // first key of this member's object value
-	next  *member // key that followed this member
+	next  *member // the key that came after this one last time
 }
 
-// paths is a cache of the members that a worker has seen.
+// paths caches the JSON keys (see member) that one analysis worker has seen in logs.
 type paths struct {
 	root  member // the top-level value, which has no name
 	known map[memberName]*member
@@ -45,9 +45,10 @@ func (p *paths) start() *member {
 	return &p.root
 }
 
-// read reads the next key of the object parent and returns its member, or nil on a
-// syntax error. *guess is the member expected next: read tries it first, and updates it
-// if the key is a different one.
+// read reads the next key of a JSON object and returns its member, or nil on a syntax
+// error. parent is the member whose value is that object. As a fast path, read first
+// tries the predicted key in *guess; if a different key follows, it updates the
+// prediction.
 func (p *paths) read(from *cjson.Parser, parent *member, guess **member) *member {
 	if m := *guess; m != nil && from.Skip(m.key) {
 		return m

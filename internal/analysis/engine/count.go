@@ -14,14 +14,14 @@ const maxEarlier = 11
 
 // counter is scratch space for evaluating frequency rules on one event.
 type counter struct {
-	own, global []memory.Place // buckets for the event in the worker's memory and in the shared memory
+	own, global []memory.Place // buckets to store the event in: this worker's, and those shared by all
 	values      []uint64
 	texts       []string
-	seen        int  // events last counted, including this one; 0 if a same_* field is missing
-	locked      bool // the worker holds memories.globalMu
+	seen        int  // total of the last lookBack, with this event; 0 if it lacks a same_* field
+	locked      bool // this worker has locked the shared events; see lockGlobal
 
 	sighting  sighting
-	isSighted bool // the event must be sent to the Correlator
+	isSighted bool // a cluster-wide rule counts the event, so send it to the Correlator
 	record    []byte
 }
 
@@ -51,7 +51,7 @@ func (w *Worker) place(c *rule.Counts) (memory.Place, bool) {
 
 // differing appends the hashes of the rule's different_* fields.
 func (w *Worker) differing(values []uint64, c *rule.Counts) []uint64 {
-	if c.DifferentDynamic { // append 1 if the event has no dynamic fields, so that two such events don't differ
+	if c.DifferentDynamic { // 1 if the event has no dynamic fields, so two such events compare equal
 		values = append(values, uint64(1-min(1, len(w.event.Dynamic))))
 	}
 	for _, s := range c.Different {
@@ -81,7 +81,7 @@ func (w *Worker) count(c *rule.Counts) bool {
 	if c.Regex {
 		shown = min(shown, c.Earlier)
 	}
-	if len(w.earlier) < shown { // keep the logs that a parent frequency rule collected
+	if len(w.earlier) < shown { // append only beyond the logs that a parent frequency rule has added
 		w.earlier = append(w.earlier, k.texts[len(w.earlier):shown]...)
 	}
 	return true
@@ -105,9 +105,9 @@ func (w *Worker) lookBack(c *rule.Counts) (newest *memory.Event) {
 	return newest
 }
 
-// restart makes a frequency rule count from zero again after it has fired. It marks the
-// current event and the newest counted event with the rule's level. Rules of the same
-// or a lower level ignore events older than a marked one.
+// restart makes a frequency rule count from zero again after it has fired. To do so, it
+// marks the current event and the newest counted event with the rule's level. When a
+// rule of that level or a lower one counts earlier events, it stops at the mark.
 func (w *Worker) restart(c *rule.Counts, newest *memory.Event) {
 	w.mark = c.Rule.Level
 	if c.Earlier > 0 && newest != nil {
@@ -149,9 +149,9 @@ func (w *Worker) remember(r *rule.Rule) {
 	}
 }
 
-// lockGlobal returns the memory shared by all workers and keeps it locked until
-// endCounting. If it were unlocked between counting an event and storing it, two
-// workers could each miss the other's event.
+// lockGlobal locks and returns the store of recent events that all workers share. The
+// lock is held until endCounting. If it were released between counting an event and
+// storing it, two workers could each miss the other's event.
 func (w *Worker) lockGlobal() *memory.Memory {
 	if !w.counter.locked {
 		w.engine.memories.globalMu.Lock()

@@ -8,14 +8,15 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// sighting is a node's report to the master of an event that frequency rules count
-// across the cluster. It carries the decoded event and the results of the node's rules.
-// The master couldn't reproduce these from the raw log, because they depend on the
-// node's state: accumulated fields, first-time-seen keys and the counts of other rules.
+// sighting describes one event that a cluster-wide frequency rule counts. A node sends
+// it to the master, which does the counting. It carries the decoded event and the
+// results of the node's rules, not just the raw log. The master couldn't work these out
+// itself, because they depend on the node's state: accumulated fields, first-time-seen
+// keys and the counts of other rules.
 type sighting struct {
 	Event   *event.Event
 	Counts  []attempt // the frequency rules that the node tried, in order
-	Rule    int       // the rule that fired, if a rule in ClusterGroup counts its matches
+	Rule    int       // id of the rule that fired; set only if a cluster-wide rule counts it
 	HasRule bool
 }
 
@@ -23,7 +24,7 @@ type sighting struct {
 // conditions. Whether the rule fires then depends only on the number of earlier events.
 type attempt struct {
 	Rule     int
-	Complete bool // the node had enough events on its own
+	Complete bool // the node's own events were enough to reach the rule's frequency
 }
 
 // errSighting is returned for a record that isn't a sighting.
@@ -106,8 +107,8 @@ func (w *recordWriter) texts(texts ...string) {
 	}
 }
 
-// recordReader decodes an encoded sighting. After an error, its methods return zero
-// values.
+// recordReader reads the fields of a record written by sighting.appendTo. After an
+// error, its methods return zero values.
 type recordReader struct {
 	rest []byte
 	err  error

@@ -17,7 +17,7 @@ type Worker struct {
 	decoders    *decoder.Worker
 	accumulator *decoder.Accumulator
 	memory      *memory.Memory // recent events of the worker's agents
-	forCluster  bool           // the worker belongs to a Correlator, and memory holds the events of all agents
+	forCluster  bool           // set in a Correlator's worker, which stores the events of all agents
 
 	// Trace, if set, receives a line for each step through the rules: "Trying rule: ID
 	// - TEXT", "*Rule ID matched", "*Trying child rules".
@@ -29,13 +29,13 @@ type Worker struct {
 	found    match.Set // fixed strings from patterns that the scanner found in the log
 	texts    texts
 	parent   *rule.Rule // parent of the rule that fired
-	mark     int        // level of the last frequency rule that reached its count with this event
+	mark     int        // level of the last frequency rule whose count this event completed, or 0
 	earlier  []string   // texts for Verdict.Earlier
-	previous *string    // text for Verdict.Previous
+	previous *string    // the previous log found by check_diff, for Verdict.Previous
 	counter  counter
 	lower    []byte // buffer for a lower-cased value
 
-	candidates bitmap // stack of children to try, one bitmap per tree level being visited
+	candidates bitmap // child rules still to try: a stack with one bitmap per tree level
 
 	noIndex  bool      // try all children, without the indexes
 	recorder *recorder // nil outside of Explain
@@ -97,7 +97,7 @@ func (w *Worker) evaluate(e *event.Event) event.Verdict {
 	w.begin(e)
 	defer w.endCounting()
 
-	if e.ForwardedRule != 0 { // test before the lookup: 0 means none, but is also a valid rule id
+	if e.ForwardedRule != 0 { // 0 means "not forwarded", so don't look up a rule with id 0
 		if r := w.rules.byID[e.ForwardedRule]; r != nil {
 			return w.conclude(r, 0)
 		}

@@ -15,7 +15,7 @@ import (
 // fakeDatabase returns a fixed answer or error and records the requests.
 type fakeDatabase struct {
 	answer   string
-	err      error // context.DeadlineExceeded makes Query block until its deadline
+	err      error // returned by Query; if DeadlineExceeded, Query first waits for ctx to end
 	requests []string
 }
 
@@ -72,7 +72,7 @@ func testAge(t *testing.T) {
 		{110, "2", nil, "a: 1\n", 1}, // still cached
 		{111, "2", nil, "a: 2\n", 2},
 		{122, "3", errors.New("away"), "a: 2\n", 3}, // on error the old labels stay
-		{122, "3", nil, "a: 2\n", 3},                // and the database isn't queried for a while
+		{122, "3", nil, "a: 2\n", 3},                // after an error the database isn't queried for a while
 		{123, "3", nil, "a: 3\n", 4},
 		{134, "4", context.DeadlineExceeded, "a: 3\n", 5},
 		{163, "4", nil, "a: 3\n", 5}, // the pause is longer after a timeout

@@ -50,7 +50,7 @@ func checkAnswer(t *testing.T, line int, language Language, want answer) {
 		}
 	}
 	if want.Captures {
-		return // recorded with capturing; Match and End may give another result
+		return // Match and End don't capture groups, so their result may differ
 	}
 	if got := p.Match(want.Text); got != want.Match {
 		t.Errorf("line %d: Match(%q, %q) = %t", line, want.Pattern, want.Text, got)

@@ -7,40 +7,41 @@ type stepKind uint8
 
 const (
 	stepEnd    stepKind = iota // past the last item
-	stepMark                   // a parenthesis; if compared with a character, it accepts '('
+	stepMark                   // a group's parenthesis; when compared with text, either one acts as '('
 	stepLetter                 // a literal character
 	stepOne                    // a class without a quantifier
 	stepPlus                   // a class with +
 	stepStar                   // a class with *
 )
 
-// step is the compiled form of an item. Steps have the same indexes as their items; the
-// steps of quantifiers are never executed.
+// step is the compiled form of an item, which is one element of a pattern: a character,
+// class, quantifier or parenthesis. Step i belongs to item i. A quantifier is folded
+// into the step of its class, so its own step is never executed.
 type step struct {
 	kind   stepKind
 	letter letter // the literal character that the step accepts
 	class  class  // the class that the step accepts, if it has no literal character
 	tail   bool   // the class is the last item, or is followed by just one item that isn't a class
 
-	mark int16 // number of this parenthesis, or of one that follows the quantifier; or -1
+	mark int16 // index of the parenthesis here or right after the quantifier; -1 if none
 
 	// For a class with a quantifier, these fields describe the item that follows it.
 	open       bool   // no item follows: the repetition ends the pattern
-	nextClass  class  // the next item's class, or 0
+	nextClass  class  // the next item's character class; 0 if it isn't a class
 	nextLetter letter // the next item's literal character, or noLetter
-	to         int16  // the step to continue with once that item has matched a character
+	to         int16  // index of the step to run after the next item has matched a character
 	until      int16  // the only character that can end the repetition; -1 if there are several
 
 	// These fields decide the result if the text runs out at this step.
 	ends          [2]bool // the remaining items can match ""; [0] outside a repetition, [1] inside
 	endsCapturing [2]bool // like ends, for a search that captures groups
-	endMark       int16   // the parenthesis to set at the end of the text; -1 if none
+	endMark       int16   // index of the parenthesis to place at the end of the text; -1 if none
 }
 
 // letter is a literal character, prepared for case-insensitive comparison.
 type letter struct {
-	value uint16 // in lower case; above 255 to match nothing
-	bits  uint8  // the case bit for letters, otherwise 0
+	value uint16 // the character in lower case; a value above 255 matches nothing
+	bits  uint8  // ORed into the input to lower its case: 0x20 for letters, otherwise 0
 }
 
 var noLetter = letter{value: 256}
@@ -57,7 +58,8 @@ func letterOf(c byte) letter {
 // accepts reports whether the step matches c.
 func (s *step) accepts(c byte) bool { return classBits[c]&s.class != 0 || s.letter.is(c) }
 
-// compile prepares the steps and the literals that speed up a search.
+// compile translates a.items into a.steps. It also extracts fixed text that every match
+// contains, to speed up searching.
 func (a *alternative) compile() {
 	a.steps = make([]step, len(a.items)+1)
 	marks := int16(0)
@@ -148,7 +150,7 @@ func (s *step) setUntil() {
 // nextAccepts reports whether the item after a repetition matches c.
 func (s *step) nextAccepts(c byte) bool { return classBits[c]&s.nextClass != 0 || s.nextLetter.is(c) }
 
-// noItem is the kind reported for an index past the last item.
+// noItem is the kind that alternative.kind returns for an index past the last item.
 const noItem itemKind = 255
 
 func (a *alternative) kind(i int) itemKind {

@@ -50,8 +50,8 @@ func somePattern() *rapid.Generator[string] {
 	})
 }
 
-// checkAgainstMachine compares the results of a pattern with those of the reference
-// machine.
+// checkAgainstMachine checks that the optimised matcher gives the same results as the
+// simple reference implementation (type machine).
 func checkAgainstMachine(t interface{ Errorf(string, ...any) }, pattern, text string) {
 	r, err := compileOSRegex(pattern)
 	if err != nil {
@@ -118,7 +118,8 @@ func TestFind_GroupThatEndsBeforeItBegins(t *testing.T) {
 	}
 }
 
-// Without maxReread, nested backtracking would take minutes on the long text.
+// A search gives up after rereading maxReread characters. Without that limit, nested
+// backtracking would take minutes on the longest text.
 func TestOSRegex_GivesUp(t *testing.T) {
 	const pattern = `\S+,\S+,(\S+),(\S+),(LOGIN),\d+,(\S+),`
 	p, err := Compile(OSRegex, pattern)

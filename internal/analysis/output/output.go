@@ -21,13 +21,13 @@ import (
 // ossec.conf and internal_options.conf.
 type Options struct {
 	Alert      alert.Options
-	Journal    journal.Options // Open sets Journal.Use from the settings below
+	Journal    journal.Options // its field Use is ignored: Open derives it from the settings below
 	Statistics statistics.Options
 
 	AlertsLog, AlertsJSON     bool // alerts_log, jsonout_output
 	ArchivesLog, ArchivesJSON bool // logall, logall_json
 	Firewall                  bool // analysisd.log_fw
-	StatsLevel                int  // <stats>: level of the alert about excessive events, 0 for none
+	StatsLevel                int  // <stats>: level of the alert for an unusually busy hour; 0 disables it
 
 	Labels Labels // nil: no agent has labels
 }

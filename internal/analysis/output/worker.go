@@ -23,7 +23,7 @@ type Worker struct {
 	batch journal.Batch
 	first time.Time    // arrival of the first event since the last Flush
 	seen  time.Time    // arrival of the last event
-	last  atomic.Int64 // value of seen at the last Flush, for Output.Run
+	last  atomic.Int64 // copy of seen, updated by Flush; Output.Run uses it as its clock
 }
 
 // Worker returns a new worker.
@@ -91,9 +91,9 @@ func (w *Worker) WriteAlert(e *event.Event, v *event.Verdict) {
 	w.Flush()
 }
 
-// alert writes an alert. To avoid rendering the event twice, it writes the same JSON to
-// the archive files given in the parameter also, unless the archived form would differ.
-// It returns the archive files that it wrote to.
+// alert writes an alert. The parameter "also" names archive files that need the same
+// event. To avoid rendering the event twice, alert writes its JSON to those files too,
+// unless the archived form would differ. It returns the archive files that it wrote to.
 func (w *Worker) alert(e *event.Event, v *event.Verdict, labels *alert.Labels, also journal.Files) journal.Files {
 	o := w.out
 	if w.batch.OldestAlert.IsZero() {

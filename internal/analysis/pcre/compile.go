@@ -14,16 +14,16 @@ const (
 	opText                        // match text
 	opFoldedText                  // match text, ignoring ASCII case
 	opSet                         // match one character in set
-	opRun                         // match up to max characters in set (unlimited if negative), according to greed
-	opSplit                       // try the next instruction, then instruction "to"; if lazy, in reverse order
+	opRun                         // match up to "max" characters in "set" (-1: no limit), as "greed" directs
+	opSplit                       // branch: try the next instruction, then "to"; the reverse if lazy
 	opJump                        // jump to instruction "to"
 	opSave                        // save the position in slot
-	opLoop                        // jump back to "to", unless this iteration consumed nothing (position == slot)
+	opLoop                        // jump back to "to", unless the position still equals that saved in "slot"
 	opAssert                      // check the assertion
-	opBackreference               // match the text captured by the group at slot
-	opLook                        // run the body that follows, then jump to "to" without consuming text
+	opBackreference               // match the text of the group whose start is saved in "slot"
+	opLook                        // look-around: run the following body, then jump to "to"; consumes no text
 	opAtomic                      // run the body that follows, then jump to "to" and never backtrack into it
-	opBack                        // step back max characters, for a look-behind
+	opBack                        // move back by "max" characters, for a look-behind
 )
 
 // instruction is one step of a compiled pattern. Execution continues with the next
@@ -35,11 +35,11 @@ type instruction struct {
 	negative  bool
 	fold      bool
 	to        int32
-	slot      int32 // a group's start is in an even slot, its end in the following one
+	slot      int32 // index of a saved position; a group's start is even, its end is the next
 	max       int32
 	text      string
 	set       *set
-	follow    *set // opRun: the characters that can come next; nil if unknown
+	follow    *set // for opRun: characters that can follow the repetition; nil if unknown
 }
 
 // maxProgram bounds the memory of a pattern with nested repetitions such as (a{999}){999}.

@@ -15,11 +15,12 @@ type Options struct {
 	HasDecoder func(name string) bool // reports whether <decoded_as> may name this decoder
 	Lists      map[string]*list.List  // CDB lists, keyed by the path that rules give in <list>
 	Timeframe  int                    // default_timeframe in seconds; 0 means 360
-	MaxFields  int                    // decoder_order_size; 0 means 256
+	MaxFields  int                    // maximum <field> conditions per rule (decoder_order_size); 0 means 256
 
-	// Literal registers a fixed string that a pattern requires in the log, and returns
-	// the number by which a match.Scanner will report it. FieldLiteral does the same
-	// for patterns on other fields. If they are nil, conditions have no Literals.
+	// Literal is called with each fixed string that the log must contain for a pattern
+	// to match. It returns the number by which a match.Scanner will report that string.
+	// FieldLiteral does the same for patterns on fields other than the log. If they are
+	// nil, the Literals field of the rules' conditions stays empty.
 	Literal, FieldLiteral func(text string) int
 }
 

@@ -106,7 +106,7 @@ func FuzzRead(f *testing.F) {
 func TestRead_Messages(t *testing.T) {
 	long := strings.Repeat("x", maxText)
 	tests := []struct {
-		name, rule string // elements of rule 101, which follows a rule 100
+		name, rule string // rule is the XML inside rule 101, which is loaded after a valid rule 100
 		want       []string
 		rules      int // number of loaded rules, including base and rule 100; 0 if the file is rejected
 	}{
@@ -142,8 +142,8 @@ func TestRead_Messages(t *testing.T) {
 	}
 }
 
-// Wazuh gives rules of level 0 the level 99 while it sorts them. With accuracy="0", the
-// rule keeps that level.
+// Wazuh temporarily changes level 0 to 99 while it sorts rules. A rule with
+// accuracy="0" never gets its level changed back, so it stays at 99.
 func TestTree_NoAccuracy(t *testing.T) {
 	l, _ := read(t, `<group name="g,"><rule id="100" level="0" accuracy="0"><description>d</description></rule><rule id="101" level="4" accuracy="0"><description>d</description></rule></group>`)
 	rules := l.Tree().Rules[2:]

@@ -94,8 +94,9 @@ func (t *tree) checkCountedRule(e *entry) {
 	case counted.isRemembered():
 		t.checkLeaks(e, counted)
 	case slices.ContainsFunc(counted.children, func(child *entry) bool { return child.Ignore > 0 && child.Counts == nil }):
-		// Not a mistake: while a child rule is paused by its "ignore" attribute, its
-		// events are stored for the parent, so the count can still be reached.
+		// Nothing to report. After a child rule with an "ignore" attribute has fired,
+		// it is suppressed for a while. Its events then count for the parent rule, so e
+		// can still reach its frequency.
 	case counted.Level == 0 || counted.NoAlert:
 		t.report(countsLevelZero, at, never+"and events of a rule with level 0 or noalert aren't remembered.", e.ID, counted).
 			advise("Give rule %d level 1 or more, without noalert. <options>no_log</options> keeps it out of the alerts.", counted.ID).causedBy(counted.place())
@@ -187,10 +188,11 @@ func (t *tree) checkRivals(e *entry) {
 		if !rival.countsAllOf(e) {
 			continue
 		}
-		// The rival can block e in two ways. First, when a rule fires, it restarts the
-		// counts of all rules of the same or a lower level. Second, a rule with
-		// frequency 2 fires on every event after the first, so e never gets to count
-		// those events.
+		// The rival can keep e from firing in two ways:
+		//   - restarts: it fires first, which resets the counts of all rules of the
+		//     same or a lower level.
+		//   - takesAll: with frequency 2 it fires on every event after the first, so e
+		//     never gets to count those events.
 		restarts := rival.Level >= e.Level && (rival.Frequency < e.Frequency || rival.Frequency == e.Frequency && isEarlier)
 		takesAll := rival.Frequency == 2 && e.Frequency > 2 && rival.Ignore == 0 && !slices.Contains(e.counted, rival)
 		if restarts || takesAll {

@@ -18,8 +18,8 @@ import (
 // extract single files. Members are named KIND/NAME and stored in load order.
 const SavedFile = "queue/db/testudo-ruleset.zip"
 
-// savedComment is the format of the archive's comment, which holds the format version
-// and the Source's options.
+// savedComment is the Printf format of the zip archive's comment. The comment holds the
+// version of the file format and the Source's options.
 const savedComment = "testudo ruleset 1, default_timeframe %d, decoder_order_size %d"
 
 func (s *Source) kinds() map[string]*[]File {

@@ -51,10 +51,11 @@ func (s *Service) CountSightings(records [][]byte, skew time.Duration) error {
 	return nil
 }
 
-// count counts one record. The caller holds c.mu.
+// count applies the cluster-wide frequency rules to the event in one record, and writes
+// an alert if a rule fires. The caller holds c.mu.
 func (c *clusterCounter) count(record []byte, skew time.Duration) (err error) {
 	defer func() {
-		if v := recover(); v != nil { // a crash would repeat: the worker node resends the record after our restart
+		if v := recover(); v != nil { // don't crash: the sender would resend the record and crash us again
 			c.output.Cut()
 			err = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
 		}

@@ -39,12 +39,13 @@ type inbox struct {
 	idle    bool              // the worker is blocked on the arrived channel
 	arrived chan struct{}     // wakes the idle worker; capacity 1
 	full    chan struct{}     // tells the worker that a sender is blocked; capacity 1
-	room    wakeup.Broadcast  // notified when the worker takes a batch
+	room    wakeup.Broadcast  // wakes blocked senders when the worker has taken a batch
 	blocked *status.Stopwatch // measures how long senders are blocked
 }
 
 // gatherTime is how long a worker waits after waking up, so that more messages can
-// arrive. Waking it for every few messages would cost as much as analysing them.
+// arrive. Without this pause it would wake up every few messages, and the wake-ups
+// would cost as much as the analysis.
 const gatherTime = time.Millisecond
 
 func newInbox(blocked *status.Stopwatch) *inbox {

@@ -161,7 +161,7 @@ func TestService_AgentStatistics(t *testing.T) {
 	if code, agents := statistics(`{"command":"getagentsstats","parameters":{"agents":"all","last_id":0}}`); code != 0 || len(agents) != 1 || agents[1] != 2 {
 		t.Errorf("of all: error %d, %v", code, agents)
 	}
-	for _, w := range s.workers { // pretend that the agents were first seen long ago
+	for _, w := range s.workers { // backdate the agents, because forgetGone spares new ones
 		for _, agent := range w.counter.agents {
 			agent.since = 0
 		}

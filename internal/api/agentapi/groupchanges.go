@@ -131,7 +131,7 @@ func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroups
 func (x *Changes) deleteRow(ctx context.Context, name string) {
 	db, err := x.memberships()
 	if err != nil {
-		return // the process that owns the database will remove the row itself
+		return // an external process owns the database, and will remove the row itself
 	}
 	if err := db.DeleteGroup(ctx, name); err != nil {
 		x.cfg.Log.Warn("Can't remove a deleted group from the agent database; the next comparison with etc/shared removes it.", slog.String("group", name), slog.Any("error", err))

@@ -40,10 +40,10 @@ func (x *Changes) scanFunctions() []dapi.Function {
 	}
 }
 
-// scan returns the handler of syscheck.run or rootcheck.run. Like Wazuh, the handler
-// also sends the message to the manager and to enrolled agents that are not in this
-// node's database. An enrolled agent is reported as inactive only if the database says
-// so.
+// scan returns the handler of syscheck.run or rootcheck.run, which tell agents to start
+// a scan. As in Wazuh, the command is also sent to the manager (agent 000), and to
+// enrolled agents that aren't in this node's database. An agent is reported as inactive
+// only if its database row says so.
 func (x *Changes) scan(action string, messages result.Affected) func(context.Context, *dapi.Call, agentListArgs) (result.Result, error) {
 	return func(ctx context.Context, c *dapi.Call, a agentListArgs) (result.Result, error) {
 		r := messages

@@ -20,8 +20,8 @@ const (
 
 	// The following commands are used only between Testudo nodes
 	// (docs/protocol/extensions.md).
-	cmdTimed  = "t_dapi"     // "ID milliseconds request"
-	cmdAnswer = "t_dapi_res" // "ID answer"
+	cmdTimed  = "t_dapi"     // "ID milliseconds request": a request with the time left to answer it
+	cmdAnswer = "t_dapi_res" // "ID answer": a whole answer in one frame
 	cmdEnd    = "t_dapi_end" // "ID": cancel the request
 )
 
@@ -50,7 +50,7 @@ type link struct {
 // pending is a request that the peer hasn't answered yet.
 type pending struct {
 	id    string
-	asker string // name of the node that sent the request, or the constant local
+	asker string // node that the request came from; empty (local) for a program on this node
 	size  int64
 	done  chan response // buffered; receives at most one value
 }
@@ -77,7 +77,7 @@ func newLink(e *engine, s *session.Session, mux *session.Mux) *link {
 	return l
 }
 
-// peer returns the name under which the other node's requests are counted against the
+// peer returns the name that identifies the other node in the per-sender request
 // limits.
 func (l *link) peer() string {
 	if l.e.master {
@@ -121,7 +121,8 @@ func (l *link) ask(ctx context.Context, asker string, request []byte, id *string
 	}
 }
 
-// hold counts a received answer against Config.AnswerBytes and returns it as a reply.
+// hold wraps a received answer in a reply. The answer's size counts against the memory
+// limit Config.AnswerBytes until the reply is released.
 func (l *link) hold(q *pending, data session.Pieces) (reply, error) {
 	release, err := l.e.answers.hold(q.asker, data.Len())
 	if err != nil {
@@ -167,7 +168,7 @@ func (l *link) forget(q *pending) {
 	defer l.mu.Unlock()
 	l.removeLocked(q)
 	select {
-	case end := <-q.done: // release an answer that arrived after ask gave up
+	case end := <-q.done: // an answer arrived after ask gave up: free its share of the memory limit
 		end.done()
 	default:
 	}
@@ -181,9 +182,9 @@ func (l *link) removeLocked(q *pending) {
 	}
 }
 
-// deliver completes the pending request that has the given ID, using the response that
-// the callback builds. If there is no such request, it returns false without calling
-// the callback.
+// deliver passes a response to the caller that waits for the request with the given ID.
+// It calls end to build the response. If no such request is pending, it returns false
+// without calling end.
 func (l *link) deliver(id string, end func(q *pending) response) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -224,8 +225,9 @@ func (l *link) sendCancel(id string) {
 // applies separately to cancellations.
 const maxNotices = 64
 
-// tryGo runs send in a goroutine of the session, which holds a slot of the given
-// semaphore. It returns false if no slot is free.
+// tryGo takes a slot of the semaphore "kind", and runs send in a goroutine that belongs
+// to the session. The slot is freed when send returns. tryGo returns false if no slot
+// is free.
 func (l *link) tryGo(kind chan struct{}, send func(context.Context)) bool {
 	select {
 	case kind <- struct{}{}:

@@ -116,7 +116,7 @@ func TestDecode_RecordedAnswersSurvive(t *testing.T) {
 			continue
 		}
 		if bytes.Count(reply, []byte("HOME/queue/sockets/remote")) > 1 {
-			continue // skip: errors that differed only in a node's directory became duplicates when the recording replaced it with HOME
+			continue // the recording replaced each node's path with HOME, creating duplicate errors
 		}
 		if want, got := document(t, reply), document(t, o.JSON()); !reflect.DeepEqual(want, got) {
 			t.Errorf("want %v\ngot  %v", want, got)
@@ -125,8 +125,9 @@ func TestDecode_RecordedAnswersSurvive(t *testing.T) {
 }
 
 // TestMerge_Recorded merges the recorded answers of the workers and compares the result
-// with the master's final answer. The master's own share of the items wasn't recorded
-// separately, so the merged items only have to be a subsequence of the final ones.
+// with the master's final answer. That answer also contains the master's own items,
+// which weren't recorded separately. So the merged items only have to appear in it in
+// the same order.
 func TestMerge_Recorded(t *testing.T) {
 	merged := 0
 	for _, r := range recordings(t) {

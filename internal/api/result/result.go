@@ -22,9 +22,9 @@ type Result interface{ isResult() }
 
 // Plain is a result that consists of one JSON object (`WazuhResult`).
 type Plain struct {
-	// StrPriority lists preferred strings, highest priority first. When results are
-	// merged and two string values differ, a preferred one replaces the other. Nil is
-	// encoded as null.
+	// StrPriority resolves conflicts when the results of several nodes are merged. If
+	// two results have different strings in the same place, a string in this list wins;
+	// earlier entries have the higher priority. Nil is encoded as null.
 	StrPriority []string
 	// Body is the result's JSON object.
 	Body json.RawMessage

@@ -103,7 +103,8 @@ func (s *fileCache[T]) replace(parsed []*parsedFile[T]) {
 	s.last, s.all, s.decoded = parsed, all, newDecodeCache()
 }
 
-// decodeFunc returns a function that decodes the cached items and memoises the results.
+// decodeFunc returns a function that decodes the JSON of a cached item. The function
+// remembers its results until the cached files change.
 func (s *fileCache[T]) decodeFunc() func(json.RawMessage) (any, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -2,10 +2,10 @@ package rulesetapi
 
 import "testing"
 
-// The API accepts exactly the uploads that the analysis engine can parse, and can show
-// them afterwards.
+// The API accepts an uploaded file only if the analysis engine in use can parse it, and
+// it accepts every such file. It can also parse the file again to show it.
 func TestCheckXML_MatchesEngine(t *testing.T) {
-	for content, want := range map[string][2]bool{ // values: whether the {embedded, external} analysis engine accepts it
+	for content, want := range map[string][2]bool{ // want[0]: accepted with the embedded engine; want[1]: with an external one
 		"<group\n name=\"a\"\n></group>":             {true, true},
 		`<group><match>\<div> & x</match></group>`:   {true, true},
 		"<group><match>a < b</match></group>":        {false, false},

@@ -123,7 +123,7 @@ func (k *kind) locationsIn(section []*ossecxml.Element) (p locations) {
 // file identifies one file of the ruleset.
 type file struct {
 	dir, name string // e.g. "etc/rules", "local_rules.xml"
-	disabled  bool   // excluded by ossec.conf, or superseded by the ruleset of a Wazuh installation
+	disabled  bool   // excluded in ossec.conf, or a Testudo file that Wazuh's ruleset replaces
 }
 
 func (f file) path() string { return path.Join(f.dir, f.name) }
@@ -225,5 +225,5 @@ func isMissingOrOutside(err error) bool {
 	if errors.As(err, &number) {
 		return number == syscall.ENOENT || number == syscall.ENOTDIR || number == syscall.ELOOP
 	}
-	return true // no errno: this is os.Root's error for a path outside the root
+	return true // only os.Root's error for a path outside the root has no errno
 }

@@ -19,7 +19,7 @@ const maxNamed = 20
 type difference struct {
 	count      int
 	named      []string
-	incomplete bool // some chunks could not be compared
+	incomplete bool // some of the master's data could not be compared, because of an error
 }
 
 // entry is one agent with its groups, as it appears in a chunk.
@@ -36,7 +36,8 @@ func idsOf(all []entry) []agent.ID {
 	return ids
 }
 
-// add compares a JSON list of the master's assignments with our database.
+// add compares a JSON list of agents and their groups, sent by the master, with our
+// database. It adds the agents that differ to d.
 func (d *difference) add(ctx context.Context, sink Sink, data []byte) error {
 	var theirs []entry
 	err := json.Unmarshal(data, &theirs)

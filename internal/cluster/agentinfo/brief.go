@@ -34,7 +34,7 @@ type portion struct {
 // flow describes how to send agent rows in one of their two forms: brief (only the
 // fields that change often) or complete.
 type flow struct {
-	command, text string // the cluster command, and the database command named in the upload
+	command, text string // the cluster command to send, and the database command in its payload
 	next          func(ctx context.Context, after agent.ID) (*portion, error)
 }
 
@@ -70,8 +70,8 @@ func (c *masterLink) sendBoth(ctx context.Context, log *slog.Logger, total *chun
 	return err
 }
 
-// sentPart is an uploaded part of a batch that awaits the master's result, with the
-// number of its chunks.
+// sentPart is one upload whose result the master hasn't reported yet. It holds some of
+// the chunks (JSON lists of agents) of one batch.
 type sentPart struct {
 	sent   *chunks.Sent
 	chunks int

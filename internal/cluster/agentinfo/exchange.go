@@ -14,7 +14,7 @@ const (
 	cmdString     = "syn_a_w_m"
 	cmdDone       = "syn_m_a_e"
 	cmdFailed     = "syn_m_a_err"
-	cmdBrief      = "t_ag_brief" // like cmdString, for brief rows (docs/protocol/extensions.md)
+	cmdBrief      = "t_ag_brief" // like cmdString, for a [BriefSource]'s rows (docs/protocol/extensions.md)
 )
 
 const (
@@ -25,11 +25,13 @@ const (
 	setCommand = "global sync-agent-info-set"
 	payload    = "{}"
 
-	// briefCommand replaces setCommand in uploads of brief rows (see [BriefSource]).
+	// briefCommand takes the place of setCommand when an upload holds brief rows, which
+	// have only the fields that change often (see [BriefSource]).
 	briefCommand = "testudo agents brief"
 )
 
-// Status describes the exchange with one worker (docs/protocol/agent-sync.md#status).
+// Status describes the synchronisation of agent information with one worker
+// (docs/protocol/agent-sync.md#status).
 type Status struct {
 	Free    bool      // no transfer is in progress
 	Started time.Time // start of the last finished exchange; zero if there was none
@@ -60,9 +62,10 @@ type Sink interface {
 // fields that change often, for an agent whose other fields the master already has.
 type BriefSource interface {
 	Source
-	// PendingBrief returns the brief rows of at most max pending agents with ids above
-	// after, or nil if there are none. last is the highest id returned. confirm marks
-	// them as sent, except for the agents whose complete row the master wants.
+	// PendingBrief returns the brief rows of at most max pending agents with id >
+	// after, or nil if there are none. last is the highest id returned. Call confirm
+	// once the master has answered, and pass the agents for which it wants a complete
+	// row; all others are marked as sent.
 	PendingBrief(ctx context.Context, after agent.ID, max int) (list []byte, last agent.ID, confirm func(ctx context.Context, whole []agent.ID) error, err error)
 	// PendingWhole is like PendingBrief for the agents that need a complete row. It
 	// encodes them as PendingInfo does.

@@ -19,7 +19,7 @@ type State string
 // The states of a file on a node.
 const (
 	Synchronized State = "synchronized"  // equal to the master's file
-	Pending      State = "pending"       // differs, and will be sent
+	Pending      State = "pending"       // differs from the master's file, which will be sent
 	Failed       State = "failed"        // differs and can't be updated; see Row.Reason
 	ToBeDeleted  State = "to be deleted" // not on the master
 )
@@ -71,7 +71,7 @@ func cleanReason(s string) string {
 // snapshots are equal.
 type summary struct {
 	fingerprint uint64
-	names       uint64 // hash of the file names, without files to be deleted
+	names       uint64 // hash of the file names, leaving out rows in state ToBeDeleted
 	counts      map[State]int
 	rows        int
 }
@@ -95,7 +95,7 @@ func summarise(seed maphash.Seed, rows iter.Seq[Row]) (summary, error) {
 		if r.State != ToBeDeleted {
 			sum.names += maphash.String(seed, r.File)
 		}
-		var head [9]byte // lengths keep the hash unambiguous; the first letter identifies the state
+		var head [9]byte // hash both lengths, so fields can't run together, and the state's initial
 		binary.BigEndian.PutUint32(head[0:], uint32(len(r.File)))
 		binary.BigEndian.PutUint32(head[4:], uint32(len(r.Reason)))
 		head[8] = r.State[0]

@@ -9,10 +9,10 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// earlyStage unpacks a package of files while it is still being uploaded. The files are
-// applied only after the session confirms that this same package is complete. Errors
-// are not reported: after one, the worker unpacks the complete package again, and
-// reports the error if it recurs.
+// earlyStage unpacks a package of files from the master while it is still arriving, to
+// save time. The files are installed only after the session confirms that the package
+// has arrived completely. Errors during early unpacking are not reported. Instead the
+// worker unpacks the complete package again, and reports the error if it recurs.
 type earlyStage struct {
 	cancel context.CancelFunc
 	began  chan struct{} // closed when path is set
@@ -49,15 +49,16 @@ func (c *workerSession) unpackEarly(ctx context.Context, d *session.Delivery) *e
 	return e
 }
 
-// take returns the unpacked files if they belong to the package at path; the caller
-// must then close the Stage. The upload must already be complete.
+// take waits for unpacking to end and returns the unpacked files; the caller must close
+// the Stage. It returns errOtherPackage if they came from an upload other than the one
+// at path. Call it only after the upload is complete.
 func (e *earlyStage) take(path string) (*filetree.Stage, manifest.Difference, error) {
 	<-e.began
 	if e.path != "" && e.path != path {
 		e.discard()
 		return nil, manifest.Difference{}, errOtherPackage
 	}
-	<-e.done // returns at once if there is no upload
+	<-e.done // doesn't block if no upload ever began
 	if e.err != nil {
 		return nil, manifest.Difference{}, e.err
 	}

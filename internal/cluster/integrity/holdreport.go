@@ -23,18 +23,21 @@ const (
 
 var condBrokenHeld = brokenCondition{"broken-file-held", "a broken file is held back: ", remedyBroken, status.Critical}
 
-// holdReport reports held-back files to the operator and reads the operator's decision.
+// holdReport tells the operator about changes that the master holds back from the
+// workers: deletions that look accidental, and files that fail validation. It also
+// reads the operator's decision to send them anyway.
 type holdReport struct {
 	cfg *MasterConfig
 	log *slog.Logger
 
 	lost     logging.Recurring
 	broken   map[string]string // broken files already logged: path to reason
-	recorded *string           // the last summary that cfg.Held has stored
+	recorded *string           // the last summary saved through cfg.Held, for 'testudo files' to show
 }
 
-// summary describes the held-back changes that the workers would get if the operator
-// accepted them. It returns "" if nothing is held back.
+// summary describes, for the operator, the changes that are held back from the workers.
+// It lists the deletions if there are any, and otherwise the broken files. It returns
+// "" if nothing is held back.
 func summary(lost losses, broken map[string]string) string {
 	texts := slices.Sorted(maps.Values(lost))
 	if len(lost) == 0 {

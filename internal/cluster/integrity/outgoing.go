@@ -23,9 +23,9 @@ const (
 	reasonChanged  = "changed while it was read; the next round sends it"
 )
 
-// A batch of up to batchFiles files or batchBytes bytes is compressed while the
-// previous one is sent. Files above largeFile are compressed before the package is
-// announced, so that the receiver doesn't time out waiting for data.
+// Files are compressed in batches of up to batchFiles files or batchBytes bytes, while
+// the previous batch is being sent. Files of more than largeFile bytes are compressed
+// before the transfer starts, so that the receiver doesn't time out waiting for data.
 const (
 	batchFiles = 64
 	batchBytes = 8 << 20
@@ -44,16 +44,16 @@ type outgoing struct {
 	*packer
 	difference manifest.Difference // all differing files, including those that are left out
 	limit      int64
-	large      bool                      // the receiver accepts a file above the limit if it is alone in its package
+	large      bool                      // the worker accepts a file larger than limit, if it is sent on its own
 	leftOut    map[string]string         // files left out: path to reason
-	ready      map[string]*bundle.Packed // compressed large files that are not written yet
+	ready      map[string]*bundle.Packed // files above largeFile, compressed in advance and not yet written, by path
 
 	// The remaining fields track the progress of writeTo.
 	remaining int64
 	files     int
-	shared    int  // entries of difference.Shared that have been handled
-	missing   int  // entries of difference.Missing that have been handled
-	full      bool // the limit was reached; the next package has the rest
+	shared    int  // number of entries of difference.Shared written or left out so far
+	missing   int  // the same for difference.Missing
+	full      bool // the size limit was reached; the remaining files go in the next package
 }
 
 // pack prepares a package of at most limit bytes. The caller must release it.
@@ -133,8 +133,9 @@ func (p *outgoing) sent() manifest.Difference {
 	return d
 }
 
-// batch is a group of files that are compressed together. reasons explains each file
-// that could not be compressed.
+// batch is a group of files that are compressed in parallel. For entries[i], packed[i]
+// is the compressed content, or else reasons[i] says why the file could not be
+// compressed.
 type batch struct {
 	entries []manifest.Entry
 	packed  []*bundle.Packed
@@ -170,7 +171,8 @@ func (p *outgoing) writeFiles(ctx context.Context, bw *bundle.Writer, entries []
 	return nil
 }
 
-// write writes a batch and releases its files.
+// write adds the files of a batch to the package until the size limit is reached. It
+// then releases the batch's compressed data.
 func (p *outgoing) write(bw *bundle.Writer, b *batch, handled *int) error {
 	defer b.release()
 	if b.err != nil {

@@ -64,13 +64,13 @@ func TestMaster_LastSyncIsOneThatSucceeded(t *testing.T) {
 		master.Write("etc/lists/large", incompressible(200_000))
 		c.Faults.Script(func(int) []faultnet.Fault { return []faultnet.Fault{faultnet.Reset(faultnet.Read, 50_000)} })
 		c.StartWorker("1")
-		c.Wait(time.Minute, func() string { // wait, because each new session resets LastCheck
+		c.Wait(time.Minute, func() string { // poll, because every reconnection resets LastCheck to zero
 			if master.Store.NodeState("1").LastCheck.IsZero() {
 				return "not checked yet"
 			}
 			return ""
 		})
-		time.Sleep(inStep) // fake time
+		time.Sleep(inStep) // simulated time, so this doesn't slow the test down
 		if n := master.Store.NodeState("1"); !n.LastSync.IsZero() {
 			t.Errorf("with packages that are cut off: %+v", n)
 		}

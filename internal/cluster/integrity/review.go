@@ -8,12 +8,13 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// condBrokenReceived is never critical, because a load balancer would then drop all
-// workers at once.
+// condBrokenReceived is the health condition of a worker that has received a broken
+// file. It is only a warning: all workers get the same file, so a critical condition
+// would make a load balancer drop all of them at once.
 var condBrokenReceived = brokenCondition{"broken-file-received", "the master has sent a broken file: ", "repair it on the master", status.Warning}
 
-// review is the Checker's result for a worker's files. It is needed because a Wazuh
-// 4.7.5 master doesn't hold back broken files.
+// review holds the results of validating a worker's files with its Checker. Workers
+// validate files themselves because a Wazuh 4.7.5 master sends broken files too.
 type review struct {
 	manifest *manifest.Manifest
 	good     map[string]manifest.Digest

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// A file that keeps changing is listed both in the manifest and in generation.withheld.
-// It must still get only one row of file state.
+// A file that keeps changing appears twice in a scan's result: in the manifest, and
+// among the files withheld from workers. It must still get only one filestate.Row.
 func TestSnapshot_ListsChangingFileOnce(t *testing.T) {
 	m, err := manifest.New([]manifest.Entry{{Path: "etc/rules/a"}, {Path: "etc/rules/b"}})
 	if err != nil {

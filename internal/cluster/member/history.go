@@ -32,7 +32,7 @@ type Departure struct {
 	Connected, Ended       time.Time
 	Reason                 string       // short text for operators
 	Fault                  *fault.Error // nil if the cause has no error number
-	BeforeStart            bool         // ended before the master started; Ended is the last known contact, Reason is empty
+	BeforeStart            bool         // it left before this master started: Ended is its last contact, no Reason
 }
 
 // Refusal describes a hello that the master refused.
@@ -45,7 +45,8 @@ type Refusal struct {
 	Fault         *fault.Error
 }
 
-// Stranger is an address whose connections ended without a readable hello.
+// Stranger is a peer, known only by its address, whose connections ended without a
+// readable hello (the handshake message).
 type Stranger struct {
 	Address     string
 	Since, Last time.Time
@@ -171,8 +172,9 @@ func (m *history) welcome(w *member) {
 	m.clearLocked(w.name, w.address)
 }
 
-// clearLocked deletes the records of a worker. It keeps the records of failed
-// connections from its address if another disconnected worker has the same address.
+// clearLocked deletes a worker's entries from the history. That includes the failed
+// connections from its address, unless they may come from another disconnected worker
+// with the same address.
 func (m *history) clearLocked(name, address string) {
 	delete(m.departed, name)
 	delete(m.refused, name)
@@ -201,7 +203,8 @@ func (m *history) refuse(h session.Hello, address string, err error) {
 	m.refused[name] = r
 }
 
-// stranger records a connection without a readable hello.
+// stranger records a connection that ended before the peer had identified itself with a
+// readable hello message.
 func (m *history) stranger(address string, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -1,8 +1,9 @@
 package member
 
-// These tests play a hostile or broken peer during the handshake, and with commands
-// that the node has no handler for. Their names give the row in docs/protocol/hostile-peers.md.
-// Package session tests frames, strings and files.
+// These tests play a hostile or broken peer that misbehaves during the handshake or
+// sends unknown commands. Each test's name gives its row in
+// docs/protocol/hostile-peers.md. Bad frames, chunked transfers and files are tested in
+// package session.
 
 import (
 	"context"

@@ -47,7 +47,8 @@ type Master struct {
 	history   history
 }
 
-// NewMaster returns a master that offers the exchanges to each worker.
+// NewMaster returns a master that runs the given protocols (see [Exchange]) with each
+// worker that connects.
 func NewMaster(cfg MasterConfig, exchanges ...Exchange) *Master {
 	cfg.CheckEvery = orDefault(cfg.CheckEvery, time.Minute)
 	cfg.MaxSilence = orDefault(cfg.MaxSilence, 2*time.Minute)
@@ -72,8 +73,9 @@ func orDefault(d, otherwise time.Duration) time.Duration {
 	return d
 }
 
-// shareTokens gives all connections of a node one replay cache, because an encrypted
-// message recorded on one connection could be replayed on another.
+// shareTokens makes all connections of a node share one cache for detecting replayed
+// messages. With a cache per connection, an encrypted message recorded on one
+// connection could be replayed on another.
 func shareTokens(cfg *session.Config) {
 	if cfg.Tokens == nil {
 		cfg.Tokens = wire.NewTokenPolicy(cfg.Limits.TokenAge)
@@ -199,14 +201,14 @@ func (m *Master) serveMember(ctx context.Context, w *member, h session.Hello) {
 	work := offerAll(m.exchanges, s, mux)
 	s.Establish(h, mux, m.memberLog(h.Name))
 	if err := s.Welcome(h); err != nil {
-		s.Close(err) // Run then only cleans up
+		s.Close(err) // s.Run below is still needed to clean up the session
 	}
 	for _, task := range work {
 		s.Go(task)
 	}
 	err := s.Run(ctx)
 	m.history.left(w, err, m.cfg.MaxSilence)
-	m.cfg.Metrics.Delete(workerLag, h.Name) // safe here: all tasks that could call RecordLag have ended
+	m.cfg.Metrics.Delete(workerLag, h.Name) // the session's tasks have ended, so RecordLag can't recreate the metric
 	m.cfg.Metrics.Delete(workerInStep, h.Name)
 	m.members.remove(w)
 	if isOrderly(err) || ctx.Err() != nil {

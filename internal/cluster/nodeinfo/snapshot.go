@@ -18,7 +18,7 @@ type Snapshot struct {
 	Info   agentinfo.Status
 	Groups agentgroups.WorkerStatus
 
-	HasInfo bool // agent-info synchronisation has a status for this worker
+	HasInfo bool // false if Info is a placeholder, because there is no status for it yet
 }
 
 // Snapshot returns the state of a connected worker. A synchronisation that has no

@@ -30,7 +30,8 @@ const (
 	notCounted = "cluster-correlation-incomplete"
 )
 
-// Worker is the worker's end of the exchange.
+// Worker queues event records on a worker node, and sends them to the master in
+// batches.
 type Worker struct {
 	board    *status.Board
 	log      *slog.Logger
@@ -93,8 +94,9 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 	}
 }
 
-// fill waits until there is a batch of records to send, or until it is time to send an
-// empty batch for the clock measurement. It returns false when ctx has ended.
+// fill waits until w.unconfirmed has records to send, or until clockPeriod has passed.
+// In the latter case an empty batch is sent, so that the master can measure our clock
+// offset. fill returns false when ctx has ended.
 func (w *Worker) fill(ctx context.Context) bool {
 	for ctx.Err() == nil {
 		if len(w.unconfirmed.records) == 0 {
@@ -114,8 +116,8 @@ func (w *Worker) fill(ctx context.Context) bool {
 	return false
 }
 
-// next takes a batch from the queue. It clears the health condition notCounted once the
-// queue is empty.
+// next takes a batch of records from the queue. Once the queue is empty, it clears the
+// health warning that the master isn't counting this node's events.
 func (w *Worker) next() batch {
 	w.mu.Lock()
 	defer w.mu.Unlock()

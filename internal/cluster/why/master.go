@@ -29,13 +29,13 @@ type Registry interface {
 // MasterConfig configures a Master.
 type MasterConfig struct {
 	Name       string
-	Registry   func() Registry // called only while the node runs
+	Registry   func() Registry // returns the master's peers; called only once the node is running
 	Snapshot   func(member.Member) nodeinfo.Snapshot
-	LeftOut    func(worker string) (files []integrity.LeftOut, total int) // see integrity.Master.LeftOut
+	LeftOut    func(worker string) (files []integrity.LeftOut, total int) // files that can't be sent to a worker; see integrity.Master.LeftOut
 	Board      *status.Board
 	Silence    time.Duration // how long a worker may be silent before it is disconnected
 	Started    time.Time
-	Components *status.Registry // snapshots that implement Explainer add findings; may be nil
+	Components *status.Registry // components whose status implements Explainer add findings; may be nil
 	// Forget deletes everything that the master has stored about another node.
 	Forget func(ctx context.Context, name string) (Outcome, error)
 }

@@ -17,9 +17,10 @@ type part struct {
 
 func (d *divided) count() int { return len(d.parts) }
 
-// take returns the buffer to which the payload of the frame with header h must be
-// appended: the earlier pieces of its message, or nil. It checks the limits as if the
-// payload had already arrived.
+// take returns the buffer to which the caller must append the payload of the frame with
+// header h. The buffer holds the earlier pieces of the same message, if any. joining is
+// false for a message that has only one frame. take fails if the payload would exceed
+// the limits.
 func (d *divided) take(h header, l Limits, now time.Time) (buf []byte, joining bool, err error) {
 	if len(d.parts) == 0 && !h.more {
 		return nil, false, nil
@@ -47,7 +48,8 @@ func (d *divided) take(h header, l Limits, now time.Time) (buf []byte, joining b
 	return p.buf, true, nil
 }
 
-// keep stores the buffer from take, with the new piece appended.
+// keep stores buf as the pieces of a message received so far. buf is the buffer that
+// take returned, with the new piece appended.
 func (d *divided) keep(counter uint32, buf []byte) {
 	p := d.parts[counter]
 	d.bytes += int64(len(buf) - len(p.buf))
@@ -74,7 +76,7 @@ func (d *divided) tooOld(l Limits, now time.Time) error {
 	return nil
 }
 
-// oldest returns when the first piece of the oldest message arrived.
+// oldest returns the arrival time of the first piece of the oldest incomplete message.
 func (d *divided) oldest() (since time.Time, ok bool) {
 	for _, p := range d.parts {
 		if !ok || p.since.Before(since) {

@@ -28,12 +28,13 @@ const (
 	cipherAt  = ivAt + aes.BlockSize // offset of the ciphertext
 	overhead  = cipherAt + sha256.Size
 	minToken  = 100 // token length for an empty payload
-	tokenUnit = 4   // base64 text comes in padded groups of four
+	tokenUnit = 4   // a token's length is a multiple of this, as it is padded base64
 
-	// A Fernet token is processed in steps that fit into the L1 cache. These are the
-	// steps' sizes in bytes, chosen so that no base64 group (3 bytes) or AES block (16
-	// bytes) spans two steps. step is a multiple of both. firstStep is a multiple of 3,
-	// and its ciphertext, which starts at cipherAt, is a multiple of 16.
+	// A Fernet token is processed in pieces that fit into the L1 cache. firstStep is
+	// the size of the first piece in bytes, and step the size of the others. Every
+	// piece must end on the boundary of both a base64 group (3 bytes) and an AES block
+	// (16 bytes). The first piece differs because it starts with a header of cipherAt
+	// bytes.
 	step      = 48 * 256
 	firstStep = 9 + 48*255
 )
@@ -50,7 +51,7 @@ var (
 // connections of a node share one. Printing or logging it never shows the secret.
 type Key struct {
 	text   *base64.Encoding
-	secret [KeySize]byte // input for deriving the keys of sealed (AES-GCM) frames
+	secret [KeySize]byte // the raw cluster key, from which the keys for AES-GCM frames are derived
 	states sync.Pool     // holds *state values
 }
 
@@ -141,8 +142,8 @@ func (k *Key) seal(s *state, dst, clear []byte, t time.Time) []byte {
 	return k.sealEnd(dst, clear, raw, s)
 }
 
-// sealEnd encodes the last step: the remaining plaintext, its padding and the
-// signature.
+// sealEnd finishes a token: it encrypts the remaining plaintext with its padding, adds
+// the signature, and appends the result to dst as base64.
 func (k *Key) sealEnd(dst, clear, raw []byte, s *state) []byte {
 	at := len(raw)
 	whole := len(clear) / aes.BlockSize * aes.BlockSize
@@ -157,8 +158,9 @@ func (k *Key) sealEnd(dst, clear, raw []byte, s *state) []byte {
 	s.mac.Write(raw[at:])
 	s.mac.Write(s.end[:])
 
-	// Build the end of the token in a separate array, because s.raw may be too full for
-	// it. It starts with the leftover bytes of raw that don't fill a base64 group.
+	// Assemble the end of the token in a separate array, because s.raw may have no room
+	// left. The end consists of up to two bytes of raw that don't fill a base64 group,
+	// the padded block and the signature.
 	var tail [2 + aes.BlockSize + sha256.Size]byte
 	cut := len(raw) / 3 * 3
 	end := append(tail[:0], raw[cut:]...)

@@ -70,7 +70,7 @@ func TestApply_AcrossFileSystemsCancelled(t *testing.T) {
 		cancel()
 		h.must(stage.Close())
 		wantNoTemporary(t, h)
-		if done.Created == 10 { // cancelled after the first change, so Apply finishes
+		if done.Created == 10 { // cancelled too late: once Apply has changed a file, it finishes
 			if err != nil || done.Updated != 1 {
 				t.Errorf("%+v %v", done, err)
 			}

@@ -89,9 +89,9 @@ func openOrMake(dir string) (*os.Root, error) {
 // Put stages the content of a file and returns its length. It replaces content staged
 // earlier for the same path.
 //
-// If the path is not synchronised, Put reads nothing and returns a *manifest.PathError.
-// The caller may continue with the next file, and Apply reports the problem. Other
-// errors come from reading or writing.
+// If path isn't one that the cluster synchronises, Put reads nothing and returns a
+// *manifest.PathError. The caller may continue with the next file, and Apply reports
+// the problem. Other errors come from reading or writing.
 func (s *Stage) Put(path string, r io.Reader) (int64, error) {
 	item, err := s.tree.opts.Items.Match(path)
 	if err != nil {

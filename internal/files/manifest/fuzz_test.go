@@ -47,8 +47,8 @@ func oracle(data []byte) (map[string]Entry, bool) {
 	return out, true
 }
 
-// members decodes an object. ok is false if the value isn't an object or repeats one of
-// an entry's known keys.
+// members decodes a JSON object. ok is false if the value isn't an object, or if a key
+// that a manifest entry uses, such as "hash", appears twice.
 func members(dec *json.Decoder) (fields map[string]json.RawMessage, ok bool) {
 	if tok, err := dec.Token(); err != nil || tok != json.Delim('{') {
 		return nil, false

@@ -153,9 +153,9 @@ type Communication struct {
 	TimeoutDAPIRequest   time.Duration
 	TimeoutReceivingFile time.Duration
 	MaxZipSize           int64   // upper bound of the adaptive size limit for a bundle of files, in bytes
-	MinZipSize           int64   // lower bound of that limit, in bytes
+	MinZipSize           int64   // lower bound of the size limit for a bundle of files, in bytes
 	CompressLevel        int     // zlib compression level: 0 to 9, or -1 for the default
-	ZipLimitTolerance    float64 // fraction by which the size limit shrinks or grows; at least 0, below 1
+	ZipLimitTolerance    float64 // fraction by which each adjustment changes the bundle size limit, in [0, 1)
 }
 
 func defaultIntervals() Intervals {

@@ -68,7 +68,7 @@ func errorsIn(v any) (found []*Error) {
 func recordedTexts(e *Error, rendered any) (texts []string) {
 	for _, entry := range e.NodeErrors {
 		if len(e.NodeErrors) > 1 {
-			break // errors from several nodes were merged, so the texts may not belong to e
+			break // a merged error from several nodes: their texts may describe other errors
 		}
 		text, _ := entry.(map[string]any)["error"].(string)
 		if !strings.HasSuffix(text, "See log for more detail") {

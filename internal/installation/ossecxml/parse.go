@@ -78,8 +78,9 @@ func (p *parser) step() error {
 	return nil
 }
 
-// characters consumes length bytes of input that decode to text. It appends text to the
-// innermost open element, unless that element already has a child.
+// characters handles character data: text is the decoded data, and length is the number
+// of input bytes to skip. It appends text to the innermost open element, unless that
+// element already has a child.
 func (p *parser) characters(text string, length int) {
 	if n := len(p.stack); n > 0 && len(p.stack[n-1].element.Children) == 0 {
 		p.stack[n-1].text.WriteString(text)

@@ -30,7 +30,7 @@ type enrolTally struct {
 	begun    int
 	open     int
 	givenUp  int
-	late     time.Duration // longest delay of an agent's start
+	late     time.Duration // the furthest behind schedule that any agent started to enrol
 	failures int
 	took     []time.Duration
 	servers  []serverTally

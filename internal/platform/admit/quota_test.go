@@ -13,7 +13,7 @@ func TestQuota(t *testing.T) {
 		client     string
 		bytes      int64
 		verdict    error
-		own, total Usage // what check must receive
+		own, total Usage // the usage that Take must pass to its callback
 	}{
 		{"a", 10, nil, Usage{}, Usage{}},
 		{"a", 0, nil, Usage{1, 10}, Usage{1, 10}},

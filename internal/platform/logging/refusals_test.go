@@ -37,7 +37,7 @@ func TestRefusals_AreBounded(t *testing.T) {
 		if !strings.Contains(log.String(), `Too many different peer errors to log them all. One of them: line 64"`) {
 			t.Error("the overflow line is missing")
 		}
-		time.Sleep(refusalInterval) // the tracked lines expire
+		time.Sleep(refusalInterval) // wait until r has forgotten the lines above
 		r.Log(slog.New(slog.NewTextHandler(&log, nil)), slog.LevelError, "new")
 		if !strings.HasSuffix(log.String(), "msg=new\n") {
 			t.Error("a new line is not written ten minutes later")

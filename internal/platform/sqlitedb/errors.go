@@ -53,7 +53,7 @@ func Text(err error) string {
 	for err != nil {
 		inner := errors.Unwrap(err)
 		if joined, ok := err.(interface{ Unwrap() []error }); ok {
-			all := joined.Unwrap() // our sentinel comes first, the cause last
+			all := joined.Unwrap() // [sentinel error, cause]: continue with the cause
 			inner = all[len(all)-1]
 		}
 		if inner == nil {

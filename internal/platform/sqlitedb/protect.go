@@ -26,15 +26,15 @@ type Protection struct {
 	Health *status.Board // gets a health condition while rebuilding fails; may be nil
 
 	// Refill is called during a rebuild if data may have been lost because a file was
-	// overwritten in place. It should restore that data in the new database at path,
-	// which isn't in use yet. That file is a valid but possibly outdated copy; it
-	// doesn't exist if nothing could be saved. Reads and writes wait until Refill
-	// returns.
+	// overwritten in place. It should write the lost data to the new database at path,
+	// which isn't in use yet. That database is a valid but possibly outdated copy of
+	// the old one; the file doesn't exist if nothing could be saved. Reads and writes
+	// wait until Refill returns.
 	Refill func(ctx context.Context, path string) error
 }
 
-// protector holds the state of Protect. Only the goroutine that holds the write
-// connection may access its fields, except for files.
+// protector holds the state of Protect. The field "files" may be read by any goroutine.
+// The other fields belong to the goroutine that holds the write connection.
 type protector struct {
 	Protection
 	files atomic.Pointer[fileSet]
@@ -43,7 +43,7 @@ type protector struct {
 	failing  logging.Recurring
 	failure  error
 	failedAt time.Time
-	lossy    bool // the last, failed rebuild found that data may have been lost
+	lossy    bool // a failed rebuild found possible data loss; passed on to the next attempt
 }
 
 // Protect lets the database survive when another program deletes, replaces or
@@ -68,7 +68,8 @@ func (db *DB) Protect(ctx context.Context, o Protection) error {
 	})
 }
 
-// adopt records the files that the write connection c has open.
+// adopt records the current state of the files that the write connection c has open, as
+// the baseline for detecting tampering.
 func (p *protector) adopt(path string, c *Conn) error {
 	if _, err := pragmaInt(c, "schema_version"); err != nil { // read once, so that SQLite creates the -wal and -shm files
 		return err
@@ -122,7 +123,8 @@ func (db *DB) checkFiles(ctx context.Context) error {
 		return nil
 	}
 	changes, found := p.files.Load().detectTampering()
-	// A write in progress changes the main file and the log, which isn't tampering.
+	// Our own write in progress changes the main file and the write-ahead log. That
+	// isn't tampering.
 	ownWrite := len(db.writer) == 0 && changes[shmFile] == intact && !anyMoved(changes)
 	if !found || ownWrite {
 		return nil
@@ -176,7 +178,7 @@ func (p *protector) confirmTampering() (changes [3]tampering, found bool) {
 func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
 	changes, found := p.confirmTampering()
 	if !found {
-		db.clearFailure(p) // the original file may have been moved back
+		db.clearFailure(p) // a rebuild is no longer needed if the original file was moved back
 		return c, nil
 	}
 	if p.failure != nil && time.Since(p.failedAt) < checkInterval && db.closing.Err() == nil {

@@ -156,7 +156,7 @@ func TestLine_MisbehavingPeers(t *testing.T) {
 	event := c.frame(2, c.key.Secret, "1:a:x")
 	c.sendExpectClose("old message", c.frame(1, c.key.Secret, "#!-agent startup "), event, event)
 	c.sendExpectClose("malformed id", []byte("\x02\x00\x00\x00!x"))
-	c.tasks.Wait() // finish these first: the garbage below triggers the log's rate limit
+	c.tasks.Wait() // let these be logged before the garbage below triggers the rate limit
 	c.send()       // a peer that sends nothing
 	slow := c.frame(1, c.key.Secret, "#!-agent startup ")
 	c.send(slices.Collect(slices.Chunk(slow[:len(slow)-1], 1))...)
@@ -190,9 +190,10 @@ func TestLine_MisbehavingPeers(t *testing.T) {
 			t.Errorf("the log lacks %q", want)
 		}
 	}
-	// The loop above causes three kinds of log message. The rate limit lets each kind
-	// log a burst of 200 lines, and then four lines a second: two refusals and two
-	// counts of suppressed lines. Another 100 lines are allowed for start-up.
+	// The loop above causes three kinds of log message. For each kind, the rate limit
+	// allows a burst of 200 lines and then four lines a second. (Two of the four report
+	// a refusal, and two the number of suppressed lines.) Another 100 lines are allowed
+	// for start-up.
 	limit := 100 + 3*(200+int(4*time.Since(began).Seconds()))
 	if lines := strings.Count(log, "\n"); lines > limit {
 		t.Errorf("the log has %d lines, want at most %d", lines, limit)

@@ -70,7 +70,7 @@ func (a *simAgent) deliver(r *Registration, reg *registrar.Registration) (has, f
 		defer a.Disturb(r.Node)()
 		a.Answer(r, "")
 		return false, false
-	case fate < 17: // the node died after delivering the key, before confirming that
+	case fate < 17: // the node delivered the key, but died before confirming the delivery
 		defer a.Disturb(r.Node)()
 		a.Answer(r, string(reg.Answer()))
 	default:
@@ -177,8 +177,9 @@ func runHistory(t *testing.T, seed uint64) (Counts, []Finding) {
 	s := newSite(t, seed)
 	restarted := s.simulate()
 	s.rows.failing.Store(0)
-	// Give the master time to retry failed database writes. After a restart that is the job
-	// of package reconcile, which doesn't run here, so the rows are then not checked.
+	// Give the master time to retry failed database writes. If the master was
+	// restarted, those writes are left to package reconcile, which doesn't run in this
+	// test. In that case the database rows are not checked.
 	if !restarted {
 		time.Sleep(time.Minute) //nolint:forbidigo // simulated time in a synctest bubble
 	}
