@@ -28,7 +28,8 @@ type findingsReport struct {
 	Findings []*rulecheck.Finding `json:"findings"`
 }
 
-// Run checks the whole ruleset and reports what concerns the selected files.
+// Run checks the whole ruleset, but reports only the findings that concern the selected
+// files.
 func (c *rulesetCheckCmd) Run(e *env) error {
 	for _, name := range c.Ignore {
 		if !slices.Contains(rulecheck.Names(), name) {

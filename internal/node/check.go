@@ -18,7 +18,7 @@ import (
 // unless stayRoot is set. If a node is already running in cfg.Home, the ports and
 // sockets that it has open aren't reported as being in use.
 func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Problem {
-	own := *cfg // a copy, because the check may switch services to external
+	own := *cfg // copy the configuration, because the loop below may mark services as external
 	c := newStartCheck(&own)
 	if cfg.Cluster.Disabled {
 		c.add(config.SeverityError, "cluster.disabled", "", "the cluster is disabled, so no node starts; "+EnableHint(cfg))
@@ -49,9 +49,9 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.add(config.SeverityError, "", "", "can't become user "+home.Account+": "+err.Error())
 	}
 	if c.running {
-		c.ports(ctx) // as root, because the wazuh account may not inspect the process
+		c.ports(ctx) // outside runAs: the wazuh account may not see which ports the running node holds
 	}
-	c.database(ctx) // as root, because root may own the file until a node starts
+	c.database(ctx) // outside runAs: root may own the database file until a node first starts
 	return c.problems
 }
 
@@ -81,7 +81,7 @@ func (n *Node) checkConf(ctx context.Context, text []byte) []config.Problem {
 type startCheck struct {
 	cfg       *config.Config
 	running   bool // a node is running in cfg.Home
-	pid       int  // the pid of that node; 0 if unknown
+	pid       int  // process id of the running node; 0 if unknown
 	dropsRoot bool // the node would start as root and switch to the wazuh account
 
 	unwritable []string // paths already reported as unwritable

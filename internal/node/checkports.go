@@ -20,7 +20,7 @@ type wantedPort struct {
 	protocol string // "tcp" or "udp"
 	family   string // "4" for IPv4 only, "" for IPv4 and IPv6
 	address  string
-	service  string // setting that hands this port to another program; may be empty
+	service  string // setting that leaves this port to another daemon if set to "external"; may be empty
 }
 
 const metricsSetting = "metrics.address"
@@ -86,7 +86,7 @@ func (c *startCheck) ports(ctx context.Context) {
 				c.add(severity, p.setting, "", name+" is in use by another program; stop that program or choose another port"+externalHint(p.service))
 			}
 		case errors.Is(err, syscall.EACCES):
-			if !c.running || c.pid == os.Getpid() { // the running node may have a capability that this process lacks
+			if !c.running || c.pid == os.Getpid() { // don't report it for a node in another process, which may have the capability
 				c.add(severity, p.setting, "", name+" needs root or CAP_NET_BIND_SERVICE; start the node with -r or through its systemd unit, or choose a port above 1023")
 			}
 		default:

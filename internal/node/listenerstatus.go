@@ -13,7 +13,7 @@ import (
 // ListenerStatus is the status of the embedded listener, which receives events from
 // agents and syslog devices.
 type ListenerStatus struct {
-	Service string         `json:"service"` // always "embedded"
+	Service string         `json:"service"` // always "embedded": the listener runs in this node, not in wazuh-remoted
 	Running bool           `json:"running"`
 	Port    *PortStatus    `json:"port,omitempty"`   // nil if no agent port is configured
 	Syslog  []SyslogStatus `json:"syslog,omitempty"` // one entry per syslog port

@@ -31,8 +31,8 @@ type BackupInfo struct {
 	Made  time.Time
 	Bytes int64
 
-	// order is the sort key. It is Made in seconds since 1970, raised if necessary to
-	// sort after all earlier backups.
+	// order is the sort key: the creation time in Unix seconds, increased if necessary
+	// so that the backup sorts after all earlier ones.
 	order int64
 }
 
@@ -65,7 +65,7 @@ func describeBackup(dir string, info fs.FileInfo) BackupInfo {
 	if err != nil { // no such header comment: made by Wazuh or an earlier Testudo release
 		made = modified
 		if named, _ := backupDate(name); info.ModTime().Sub(named) > zoneSpread {
-			made = named.Unix() // the file was copied later
+			made = named.Unix() // mtime is far later than the date in the name, so the file is a copy
 		}
 		order = made
 	}

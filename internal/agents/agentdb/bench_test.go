@@ -60,7 +60,8 @@ func BenchmarkSetSyncInfo(b *testing.B) {
 	})
 }
 
-// clearFingerprints drops the fingerprints, so that rows are written in full.
+// clearFingerprints forgets the hash of each agent's last stored data. SetSyncInfo then
+// can't skip unchanged data and has to write every row in full.
 func (r *roster) clearFingerprints() {
 	for i := range r.records {
 		r.records[i].fingerprint = 0
@@ -149,7 +150,7 @@ func BenchmarkUpdateKeepalive(b *testing.B) {
 				mu.Lock()
 				times = append(times, time.Since(began))
 				mu.Unlock()
-				<-pause.C // throttled, because only the read latency matters
+				<-pause.C // limit the read rate: the readers only sample latency
 			}
 		})
 	}

@@ -31,8 +31,9 @@ func openCrashCopy(t testing.TB, s *Store) *Store {
 	return startAt(t, Options{Path: path})
 }
 
-// checkCrashCopy checks that a crash would lose nothing but unflushed changes of
-// sync_status.
+// checkCrashCopy checks what a restart after a crash would find. Each agent's last
+// keep-alive and status must survive. Only changes of sync_status that haven't been
+// written to the agent's row may be lost.
 func checkCrashCopy(t testing.TB, s *Store) {
 	t.Helper()
 	reopened := openCrashCopy(t, s)
@@ -211,7 +212,8 @@ func TestJournal_Pauses(t *testing.T) {
 	}
 }
 
-// Keep-alives bypass a full journal, and use it again after a flush has shortened it.
+// While the keep-alive journal is full, keep-alives are written straight to the agents'
+// rows. They go to the journal again after a flush has made room in it.
 func TestJournal_IsBounded(t *testing.T) {
 	s := start(t)
 	insert(t, s, 2)
@@ -234,8 +236,8 @@ func TestJournal_IsBounded(t *testing.T) {
 	checkRoster(t, s)
 }
 
-// If a flush fails partway, as on a full disk, the unflushed keep-alives stay in the
-// journal.
+// A flush copies keep-alives from the journal table to the agents' rows. If it fails
+// partway, as on a full disk, the keep-alives not yet copied stay in the journal.
 func TestJournal_FailedFlush(t *testing.T) {
 	s := start(t)
 	const n = batchSize + 100
@@ -289,8 +291,8 @@ func TestJournal_RetriesFlushLater(t *testing.T) {
 	})
 }
 
-// If another program reuses the id of a removed agent, the new agent must not inherit
-// the journal's keep-alive.
+// Another program may give the id of a removed agent to a new agent. Replaying the
+// journal must not apply the removed agent's keep-alive to the new one.
 func TestJournal_ReusedID(t *testing.T) {
 	const put = "INSERT INTO agent (id, name, date_add) VALUES (2, 'new', 1)"
 	for name, ours := range map[string]bool{"removed by another": false, "removed by us": true} {

@@ -12,10 +12,11 @@ import (
 const selectRecord = "SELECT id, name, ip, node_name, version, `group`, last_keepalive, date_add, disconnection_time," +
 	" connection_status, sync_status, group_sync_status, status_code FROM agent"
 
-// loadRoster reloads all in-memory records from the agent table. Set keepFingerprints
-// only if the columns covered by record.fingerprint haven't changed.
+// loadRoster reloads all in-memory agent records from the agent table. With
+// keepFingerprints, each record keeps its fingerprint, the hash that lets us skip data
+// that is already stored. Set it only if the hashed columns haven't changed.
 func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
-	s.roster.seq++ // makes the confirm functions returned earlier do nothing
+	s.roster.seq++ // count all agents as changed, so a sync in progress can't mark them as synced
 	s.groupsSeq++
 	var records []record
 	err := sqlitedb.Select(c, "SELECT count(*) FROM agent", func(st *sqlitedb.Stmt) error {

@@ -187,7 +187,8 @@ func finishAll(batch []*op) {
 	}
 }
 
-// runAll calls runBatch and then writes the journal.
+// runAll runs the operations of one transaction with runBatch, and then appends their
+// keep-alives to the journal table.
 func (t *tx) runAll(batch []*op) (ran int, err error) {
 	if ran, err = t.runBatch(batch); err == nil {
 		err = t.writeJournal()

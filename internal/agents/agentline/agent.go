@@ -52,9 +52,10 @@ func (a *Agent) Offer(event []byte) bool {
 	return len(event) > 0 && len(event) <= envelope.MaxMessage && a.out.add(event, 0)
 }
 
-// OfferSealed is like Offer, but takes an event that envelope.Key.SealAs has already
-// encrypted, with an empty agent id. With AES, agents that share a secret can all send
-// the same encrypted events, which makes load generation cheap (see BenchmarkFrame).
+// OfferSealed is like Offer, but takes an event that is already encrypted. Encrypt it
+// with envelope.Key.SealAs and an empty agent id. With AES, agents that share a secret
+// can then all send the same encrypted bytes, which saves a load generator the cost of
+// encryption (see BenchmarkFrame).
 func (a *Agent) OfferSealed(event []byte) bool {
 	return len(event) > 0 && len(event) <= envelope.MaxSize && a.out.add(event, sealedMark)
 }

@@ -10,7 +10,7 @@ import (
 type outbox struct {
 	mu        sync.Mutex
 	link      *link // nil while disconnected
-	sending   bool  // the sending goroutine is running, or has exited as the connection ends
+	sending   bool  // the sending goroutine is running; stays set if it exits because the connection ends
 	closeMode closeMode
 	control   [][]byte // queued control messages; dropped when the connection ends
 	incoming  []byte   // queued events, as length-prefixed records
@@ -18,8 +18,8 @@ type outbox struct {
 	limit     int      // maximum number of unsent events
 
 	// The fields below are owned by the sending goroutine.
-	outgoing []byte // records taken from incoming
-	done     int    // bytes of outgoing already sent
+	outgoing []byte // events being sent; swapped with the incoming buffer when all are sent
+	done     int    // number of bytes at the start of outgoing that have been sent
 }
 
 // closeMode says how the agent ends a connection.
@@ -35,7 +35,8 @@ const (
 const (
 	// lengthSize is the size of a record's length prefix.
 	lengthSize = 4
-	// sealedMark is set in the length prefix of an event that is already encrypted.
+	// sealedMark is a flag bit in a record's length prefix. It marks an event that is
+	// already encrypted.
 	sealedMark = 1 << 31
 	// maxControl limits the number of queued control messages.
 	maxControl = 1024

@@ -31,7 +31,7 @@ func keepAlive(uname, sum string) []byte {
 type fakeStore struct {
 	mu      sync.Mutex
 	err     error    // returned by the database methods
-	unknown bool     // report agents as not in the database yet
+	unknown bool     // if set, lookups behave as if the agent had no row yet
 	broken  agent.ID // UpdateData panics for this agent
 	groups  map[agent.ID]string
 	sums    map[string]string
@@ -182,7 +182,7 @@ func TestKeepalive_OnlyWhatIsNew(t *testing.T) {
 		wantCalls(t, m, "push web to 001", "seen [001]")
 		h.Control(peer(1), keepAlive("Linux", "bb"))
 		wantCalls(t, m, "001 is Linux, files synced")
-		h.Control(peer(1), []byte(startupMark)) // forces a full write: the agent may have been at another node
+		h.Control(peer(1), []byte(startupMark)) // after a start-up, the keep-alive is stored in full: the agent may have changed nodes
 		h.Control(peer(1), keepAlive("Linux", "bb"))
 		wantCalls(t, m, "001 at m1", "001 is Linux, files synced")
 	})
@@ -211,7 +211,7 @@ func TestKeepalive_WithoutGroup(t *testing.T) {
 		run(t, h)
 		h.Control(peer(1), keepAlive("Linux", "x"))
 		wantCalls(t, m, "001 gets a group", "push default to 001", "001 is Linux, files not synced")
-		h.Control(peer(2), []byte("Linux - Wazuh v4.7.5\n")) // reports no merged.mg at all
+		h.Control(peer(2), []byte("Linux - Wazuh v4.7.5\n")) // this keep-alive has no line with a merged.mg checksum
 		wantCalls(t, m, "002 is Linux, files synced")
 	})
 }

@@ -14,15 +14,15 @@ import (
 type change struct {
 	kind    traffic.Kind // Startup, Keepalive or Shutdown
 	code    int64        // status_code to store if a Startup was refused, otherwise 0
-	version *string      // the agent's version, if a Startup was refused because of it
+	version *string      // the agent's version, set only if its Startup was refused for that version
 	text    []byte       // text of a Keepalive; nil if maxWaiting was exceeded
 	hash    uint64       // hash of text; 0 if there is none
 
 	// The fields below are set by checkFiles for a Keepalive.
-	merged  string // sum of the agent's merged.mg; "" if it sent none
-	inSync  bool   // the agent's merged.mg is the same as that of its groups
+	merged  string // MD5 of merged.mg that the agent reported; "" if it sent none
+	inSync  bool   // the agent has the current merged.mg for its groups
 	pushed  bool   // we have started sending the correct merged.mg
-	settled bool   // the row hasn't changed since we last wrote it
+	settled bool   // the database row still holds the data that the agent last sent
 }
 
 // replaces reports whether c makes an earlier change redundant. Changes of the same
@@ -38,11 +38,12 @@ type trackedAgent struct {
 	mu          sync.Mutex
 	peer        listener.Peer // sender and connection of the agent's latest message
 	waiting     []change      // unwritten changes, in order; at most one of each kind
-	busy        bool          // the agent is in Handler.queue or Handler.deferred, or is being written
+	busy        bool          // the agent's changes are queued (Handler.queue or Handler.deferred) or being written
 	lastHash    uint64        // hash of the latest message if it was a keep-alive, otherwise 0
 	lastMessage time.Time     // time of its latest message
 
-	// row is owned by the writer that is processing the agent.
+	// row is used only by the writer goroutine that is storing this agent's changes, so
+	// mu doesn't guard it.
 	row rowCache
 }
 
@@ -80,7 +81,7 @@ func (h *Handler) enqueue(id agent.ID, from listener.Peer, c change) {
 	m.mu.Unlock()
 	switch {
 	case !wake:
-	case repeated: // unchanged keep-alive: batch it, as waking a writer costs more than the write
+	case repeated: // same keep-alive as before: batch it, because waking a writer costs more than the write
 		h.deferred.add(m)
 	default:
 		h.queue.push(m)
@@ -166,8 +167,8 @@ type queue struct {
 
 func (q *queue) init() { q.changed.L = &q.mu }
 
-// perWriter limits wake-ups: push wakes one writer for every perWriter agents that it
-// queues, rounded up.
+// perWriter is the number of queued agents for which push wakes one writer goroutine.
+// Waking a writer for each agent would be wasteful.
 const perWriter = 256
 
 func (q *queue) push(members ...*trackedAgent) {

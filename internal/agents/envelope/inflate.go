@@ -12,13 +12,13 @@ import (
 // from the symbols in use. BenchmarkInflate compares it with compress/zlib.
 type inflater struct {
 	literals, distances huffman
-	lengths             huffman // code with which the code lengths of the two above are encoded
+	lengths             huffman // Huffman code that encodes the code lengths of the literal and distance codes
 	list                [maxSymbols + maxDistances]symbolLength
 
 	in   []byte // the whole stream
 	next int    // index of the next input byte to load into the bit buffer
 	bits uint64
-	have uint // number of valid bits in the bit buffer above
+	have uint // number of valid bits in f.bits
 	out  []byte
 	size int // bytes of out in use
 }
@@ -267,8 +267,8 @@ func (f *inflater) compressed(literals, distances *huffman) bool {
 			f.refill()
 			next, bits, have = f.next, f.bits, f.have
 		}
-		// After a refill there are 56 bits, enough for two literals and the code of the
-		// next symbol.
+		// After a refill, at least 56 bits are buffered. That is enough to decode two
+		// literals and look up the next symbol without refilling.
 		entry := literals.find(bits)
 		for range 2 {
 			if entry-1 >= endOfBlock<<4-1 || size >= limit {

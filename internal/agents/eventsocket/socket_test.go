@@ -176,7 +176,7 @@ func TestSubmit_KeepsTheOrderOfEachSender(t *testing.T) {
 	for sender := range byte(senders) {
 		go func() {
 			for i := range byte(each) {
-				_ = s.Submit(t.Context(), []byte{sender, i}) // an error shows up as a gap in the sequence
+				_ = s.Submit(t.Context(), []byte{sender, i}) // ignore the error: the loop below notices a missing event
 			}
 		}()
 	}

@@ -121,10 +121,11 @@ func (s *scan) makeMultiDir() error {
 	return makeDir(s.cfg.Home, multiDir, s.cfg.Owner)
 }
 
-// multigroup updates the merged.mg of one combination of groups. It keeps an existing
-// file if one of the groups has no usable agent.conf (tree.frozen). It also keeps it if
-// one of the groups is missing or being deleted, because the agents will then soon move
-// to another combination.
+// multigroup updates the merged.mg of one combination of groups. It leaves an existing
+// file unchanged in two cases:
+//   - One of the groups has no usable agent.conf (tree.frozen).
+//   - One of the groups is missing or being deleted. The agents will then soon move to
+//     another combination.
 func (s *scan) multigroup(m multigroup) error {
 	dir := multiDir + "/" + m.hash
 	name := dir + "/" + mergedName

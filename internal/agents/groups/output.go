@@ -71,7 +71,7 @@ func (s *scan) statOutput(name string, o *output) (present bool, err error) {
 		return false, nil
 	case err != nil:
 		return false, err
-	case !info.Mode().IsRegular(): // treat as absent: the write replaces a link, and fails on a directory
+	case !info.Mode().IsRegular(): // treat as absent: writing the file later replaces a symlink, or fails on a directory
 		o.known = false
 		return false, nil
 	}

@@ -10,9 +10,10 @@ import (
 // would make their "rm -r" fail.
 const shrinkWait = 2 * time.Second
 
-// mustWait reports whether a group's directory must not be written to yet, because
-// files were deleted from it recently. t and before are its listings from this scan and
-// the previous one. present tells whether its merged.mg exists.
+// mustWait reports whether writing to a group's directory must be postponed, because
+// files were deleted from it recently (see shrinkWait). t is the directory's listing
+// from this scan, and before is its listing from the previous scan. present is true if
+// the group's merged.mg exists.
 func (s *scan) mustWait(t, before *tree, present bool) bool {
 	if before != nil {
 		t.writeAfter = before.writeAfter

@@ -22,7 +22,8 @@ func (c combinations) DistinctGroups(ctx context.Context, after string) ([]byte,
 	return page.JSON, page.More, err
 }
 
-// The Builder reads several pages of combinations from a real agent database.
+// The Builder reads the agents' combinations of groups from a real agent database,
+// which returns them in several pages.
 func TestBuilder_OverARealDatabase(t *testing.T) {
 	home := t.TempDir()
 	for _, dir := range []string{"queue/db", "etc/shared/default", "etc/shared/web", "var"} {

@@ -18,17 +18,19 @@ const markPath = "queue/db/testudo-keys"
 // mark is the content of the state file: what must be remembered across restarts but
 // can't be stored in client.keys.
 type mark struct {
-	Highest int  `json:"highest"` // highest agent id assigned; saved before that id leaves client.keys
-	Open    bool `json:"open"`    // a writer is active, or has crashed
+	Highest int  `json:"highest"` // highest agent id ever assigned; saved before that agent is removed
+	Open    bool `json:"open"`    // a process that writes client.keys is running, or has crashed
 
-	// Crashed is the modification time of client.keys at a crash, in Unix seconds. A
-	// short-lived program sets it before it changes the file, so that the next master
-	// can still tell which agents enrolled just before the crash.
+	// Crashed is the modification time that client.keys had when its writer crashed, in
+	// Unix seconds. A command-line tool (Options.ShortLived) saves this time before it
+	// changes client.keys. The next master can then still tell which agents enrolled
+	// just before the crash.
 	Crashed int64 `json:"crashed,omitempty"`
 }
 
-// crash reports whether a writer has crashed, and the modification time of client.keys
-// at that point. alone is true if no other process has a Store open.
+// crash reports whether a process that writes client.keys has crashed, and returns the
+// modification time that the file had then. Pass the file's current modification time,
+// and set alone if no other process has a Store open.
 func (m mark) crash(alone bool, modified time.Time) (time.Time, bool) {
 	switch {
 	case m.Crashed > 0:
@@ -39,9 +41,9 @@ func (m mark) crash(alone bool, modified time.Time) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// keepCrash saves the modification time of client.keys in mark.Crashed if the state
-// file shows that a writer has crashed. This preserves the time of the crash when
-// client.keys is changed later.
+// keepCrash preserves the time of a crash before client.keys is changed again. If the
+// state file shows that a writer has crashed, keepCrash saves the modification time of
+// client.keys in mark.Crashed.
 func (o *Options) keepCrash(root confine.Dir, alone bool) error {
 	m, err := readMark(root)
 	if err != nil || !m.Open || !alone || m.Crashed > 0 {

@@ -105,7 +105,7 @@ type agentState struct {
 	controlMu     sync.Mutex // serialises calls of Handler.Control
 	counterMu     sync.Mutex // guards counter
 	counter       envelope.Counter
-	counterLoaded bool // counter has been loaded from queue/rids
+	counterLoaded bool // the message counter has been read from its file in queue/rids
 }
 
 // lastHeard returns the time of the latest valid message, or the zero time.

@@ -22,9 +22,9 @@ const (
 	counterMode    = 0o640
 	maxCounterFile = 64
 
-	// counterReserve is how far the outgoing message counter on disk runs ahead of the
-	// one in memory, in units of Counter.Global (9,997 messages each). The margin
-	// prevents reuse of a number after a crash, even at high message rates.
+	// counterReserve is a margin added to the outgoing message counter when it is saved
+	// to disk. It ensures that no message number is reused after a crash, even at high
+	// message rates. Its unit is one step of Counter.Global, which is 9,997 messages.
 	counterReserve = 100
 )
 
@@ -105,7 +105,7 @@ func (n *counters) accept(s *sender, m envelope.Message) error {
 	if n.received.Add(1)%n.flush == 0 && m.HasCounter {
 		select {
 		case n.saves <- savedCounter{a.id, m.Counter}:
-		default: // the queue is full; a later save makes up for it
+		default: // the queue is full; skip this save, since a later one stores a newer counter
 		}
 	}
 	return nil

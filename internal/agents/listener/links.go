@@ -55,11 +55,12 @@ func (k *link) isFrom(c *conn, from netip.AddrPort) bool {
 // isFree reports whether a new connection may replace the agent's current one. It also
 // returns the current connection, unless that has ended.
 //
-// If the caller has already waited for the current connection to close, it can be
-// replaced in two more cases:
-//   - The agent has closed it, but it still has unhandled messages.
-//   - We have paused reading from it because the analysis engine is slow, so we can't
-//     tell whether the agent has closed it.
+// The caller sets waited if it has already waited for the current connection to close.
+// That allows the replacement in two more cases:
+//   - The agent has closed the connection, but some of its messages are still
+//     unhandled.
+//   - We have paused reading from the connection because the analysis engine is slow,
+//     so we can't tell whether the agent has closed it.
 func (l *Listener) isFree(a *agentState, current *link, now time.Time, waited bool) (former *conn, free bool) {
 	if current == nil || current.conn == nil {
 		return nil, true
@@ -86,8 +87,8 @@ func (k *link) isOutdated(a *agentState) bool {
 	return r != nil && !r.secret.Equal(k.registration.secret)
 }
 
-// replace marks c as superseded by a newer connection. c goes on handling messages
-// until none has arrived for closeWait.
+// replace marks c as superseded by a newer connection. Messages on c are still handled
+// until c has been silent for the duration closeWait.
 func (c *conn) replace() {
 	c.replaced.Store(true)
 	_ = c.tcp.SetReadDeadline(time.Now().Add(closeWait))
@@ -97,7 +98,7 @@ func (c *conn) replace() {
 // data remains.
 func (c *conn) isClosedByPeer() bool {
 	const established = 1
-	closed := true // Control fails if we have closed the socket, which counts as closed too
+	closed := true // stays true if raw.Control fails, which means that we have closed the socket
 	_ = c.raw.Control(func(fd uintptr) {
 		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
 		closed = err != nil || info.State != established

@@ -79,7 +79,8 @@ func (s *pendingConns) tryEnter(c *conn, now time.Time) time.Duration {
 	return 0
 }
 
-// renewLocked restarts the timeout of a connection whose data we haven't read yet.
+// renewLocked restarts the timeout of a pending connection and makes it the newest in
+// the list. It is for a connection that has sent data which we haven't read yet.
 func (s *pendingConns) renewLocked(e *list.Element, now time.Time) {
 	e.Value = pendingConn{e.Value.(pendingConn).conn, now}
 	s.list.MoveToBack(e)

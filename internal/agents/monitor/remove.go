@@ -13,10 +13,10 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// noteStep records a forward jump of the clock, which would make agents seem to have
-// been disconnected for longer than they have. removeOld corrects for the recorded
-// jumps. They are forgotten after RemoveAfter, when the affected agents are due for
-// removal anyway.
+// noteStep records a forward jump of the system clock. Such a jump makes agents appear
+// to have been disconnected for longer, so removeOld subtracts the recorded jumps. The
+// jumps are forgotten after the duration RemoveAfter, because by then the affected
+// agents are due for removal anyway.
 func (m *Monitor) noteStep(now time.Time, step time.Duration) {
 	if step > time.Second {
 		m.stepped, m.steppedAt = m.stepped+step, now

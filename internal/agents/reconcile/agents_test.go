@@ -161,7 +161,7 @@ func TestAgents_ChangeWithRestoredMtime(t *testing.T) {
 	}
 	w.round()
 	w.wantAgents("at first", "001=one")
-	for write("001 two any k\n") == before { // repeat until the coarse ctime changes
+	for write("001 two any k\n") == before { // ctime has a coarse resolution, so rewrite until it changes
 	}
 	w.round()
 	w.wantAgents("written in place", "001=two")

@@ -145,8 +145,8 @@ func resultOf(err error) string {
 func (m *Master) revoke(ctx context.Context, entry keystore.Entry) {
 	_, err := m.remove(ctx, entry.ID, true, &entry)
 	if err != nil && !errors.Is(err, keystore.ErrUnknown) {
-		// The registration stays unconfirmed, so the agent can still replace it by
-		// enrolling again.
+		// The agent's key stays in client.keys but is still marked as undelivered, so
+		// the agent can replace it by enrolling again.
 		m.log.Warn("Can't remove an agent whose key wasn't delivered.", slog.String("agent", entry.ID),
 			slog.String("name", entry.Name), slog.Any("err", err))
 	}
@@ -166,9 +166,9 @@ func (m *Master) confirm(ids string) enrolment.Answer {
 	return answer
 }
 
-// answerRenew answers a worker that is about to deliver a key late and asks for more
-// time. It restarts the period (settleTime) in which conflicting registrations wait for
-// the delivery.
+// answerRenew handles a worker's request for more time to deliver a key to its agent.
+// It restarts the period (settleTime) during which conflicting registrations have to
+// wait for that delivery.
 func (m *Master) answerRenew(ctx context.Context, id string) enrolment.Answer {
 	entry, exists := m.cfg.Keys.ByID(id)
 	if !exists {
@@ -183,9 +183,10 @@ func (m *Master) answerRenew(ctx context.Context, id string) enrolment.Answer {
 	return enrolment.Answer{Text: textConfirmed}
 }
 
-// renewHold allows another settleTime for delivering entry's key, and reports whether
-// the entry still exists. It first waits for any registration that is replacing the
-// entry. It returns an error only if ctx ends.
+// renewHold restarts the period (settleTime) allowed for delivering the entry's key to
+// its agent. It reports whether the entry is still in client.keys. If another
+// registration is replacing the entry, renewHold waits for it first. It returns an
+// error only if ctx ends.
 func (m *Master) renewHold(ctx context.Context, entry keystore.Entry) (bool, error) {
 	release, err := m.locks.acquire(ctx, locksOf(entry)...)
 	if err != nil {
@@ -195,8 +196,8 @@ func (m *Master) renewHold(ctx context.Context, entry keystore.Entry) (bool, err
 	return m.hold(entry), nil
 }
 
-// hold records that entry's key has yet to reach its agent. It returns false if the
-// entry no longer exists.
+// hold records that the entry's key has not reached its agent yet. It returns false if
+// the entry has been removed from client.keys or has a different key.
 func (m *Master) hold(entry keystore.Entry) bool {
 	m.holds.add(entry, time.Now())
 	now, exists := m.cfg.Keys.ByID(entry.ID)
@@ -209,7 +210,8 @@ func (m *Master) hold(entry keystore.Entry) bool {
 
 const textConfirmed = "Agents confirmed."
 
-// insertion returns the change that inserts the row of a new entry.
+// insertion returns the database change that inserts the row of a newly registered
+// agent.
 func (m *Master) insertion(e keystore.Entry, w candidate) change {
 	sync := "synced"
 	if m.cfg.InCluster {

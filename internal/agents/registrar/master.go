@@ -15,10 +15,10 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// settleTime is the time allowed for delivering a key and confirming the delivery. A
-// request that conflicts with an unconfirmed registration waits until that registration
-// is this old. If issuing a key takes longer than maxAnswerAge, the period is restarted
-// before the key is delivered.
+// settleTime is the time allowed for delivering a new key to its agent and confirming
+// the delivery. A request that conflicts with an unconfirmed registration waits until
+// this time has passed. If issuing the key took longer than maxAnswerAge, the time
+// starts again before the key is delivered.
 const settleTime = 5 * time.Second
 
 // Keys is the master's key store. *keystore.Store implements it.
@@ -39,7 +39,7 @@ type MasterConfig struct {
 	Agents    Agents
 	Home      confine.Dir        // the installation directory, which contains etc/shared
 	HostName  string             // no agent may use this name
-	Settings  enrolment.Settings // source of the replacement rules and the "getconfig auth" reply
+	Settings  enrolment.Settings // rules for replacing existing agents; also returned by "getconfig auth"
 	InCluster bool               // clustering is enabled in the configuration
 	MaxQueued int                // maximum number of changes queued for the database; default 10,000
 	Log       *slog.Logger
@@ -55,8 +55,8 @@ type Master struct {
 	holds         *holdSet
 	rows          *rowWriter
 	refusals      logging.Refusals
-	keyFailures   logging.Recurring // client.keys can't be written
-	stateFailures logging.Recurring // an agent's state can't be read from the database
+	keyFailures   logging.Recurring // logs failures to write client.keys
+	stateFailures logging.Recurring // logs failures to read an agent's state from the database
 }
 
 // NewMaster returns a Master. Run must be running while it is in use.

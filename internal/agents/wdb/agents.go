@@ -23,9 +23,9 @@ func (s *Server) byAgentID(query func(*store, context.Context, agent.ID) (agentd
 	}
 }
 
-// members reads the members of a request's JSON object. If a required member is missing
-// or has the wrong type, the field bad is set, so the caller needs to check only once,
-// at the end.
+// members reads the members of a request's JSON object. Its methods return no errors.
+// They set the "bad" flag if a required member is missing or has the wrong type, so the
+// caller checks only once, at the end.
 type members struct {
 	value
 	args string
@@ -133,7 +133,7 @@ func (s *Server) deleteAgent(ctx context.Context, args string) reply {
 	const text = "Error deleting agent from agent table in global.db."
 	id, digits := number(args)
 	if !digits {
-		return fail(text) // otherwise the id would be taken as 0, deleting the manager's row
+		return fail(text) // a non-numeric id would be read as 0 and delete the manager's row
 	}
 	return s.okOrFail(s.store.DeleteAgent(ctx, agentID(id)), text)
 }

@@ -65,10 +65,12 @@ func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request strin
 	}
 }
 
-// countAgents returns the number of agents in a page. A page is either a list of agents
-// or, for groups, a list with one object whose member "data" lists the agents. empty is
-// true for a page with neither agents nor a hash, which Wazuh doesn't forward to other
-// nodes (docs/protocol/agent-sync.md#with-an-external-database).
+// countAgents returns the number of agents in one page of a database reply. A page of
+// agent data is a list of agents. A page of groups has the form [{"data": [AGENT,
+// ...]}], optionally with a hash.
+//
+// empty is true if the page has neither agents nor a hash. Wazuh doesn't forward such a
+// page to other nodes (docs/protocol/agent-sync.md#with-an-external-database).
 func countAgents(page []byte) (n int, empty bool, err error) {
 	v, err := decode(string(page))
 	if err != nil || !v.is(kindList) {

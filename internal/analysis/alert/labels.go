@@ -6,7 +6,7 @@ import "testudo/internal/analysis/event"
 type Label struct {
 	Key, Value string
 	Hidden     bool // shown only with analysisd.show_hidden_labels
-	Internal   bool // never shown
+	Internal   bool // never shown among an alert's labels
 }
 
 // ipLabel is the internal label that holds an agent's address.
@@ -16,7 +16,7 @@ const ipLabel = "_agent_ip"
 // no labels.
 type Labels struct {
 	ip   string
-	json []byte // `,"labels":{...}`, or empty
+	json []byte // the alert's JSON member, `,"labels":{...}`; empty if there are no labels
 	text []byte // a line for each label
 }
 

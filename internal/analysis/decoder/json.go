@@ -15,7 +15,8 @@ type jsonOptions struct {
 // dropped.
 const maxCSV = 65534
 
-// jsonStatic maps top-level JSON keys to static fields.
+// jsonStatic maps the top-level JSON keys that name one of an event's predefined
+// (static) fields, such as "srcip", to that field.
 var jsonStatic = func() map[string]event.Field {
 	names := make(map[string]event.Field, event.FieldCount)
 	for field := range event.FieldCount {
@@ -30,7 +31,7 @@ var jsonStatic = func() map[string]event.Field {
 // dots. It ignores text after the object. Invalid JSON yields no fields at all.
 func (d *decoding) readJSON() {
 	input := d.event.Log
-	if own := &d.decoder.reader; own.plugin != nil { // start at the offset that the event's decoder specifies
+	if own := &d.decoder.reader; own.plugin != nil { // if the event's decoder has a plugin, its offset selects the part of the log to parse
 		if own.offset == afterRegex {
 			return
 		}

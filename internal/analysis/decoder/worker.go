@@ -16,8 +16,9 @@ const (
 
 // Worker decodes events with a Set. It is not safe for concurrent use.
 type Worker struct {
-	// HasRule reports whether a rule exists. The plugin for forwarded alerts calls it.
-	// If it is nil, the plugin treats every rule as unknown.
+	// HasRule reports whether a rule with this id exists. The built-in decoder for
+	// alerts that another manager has forwarded calls it. If HasRule is nil, that
+	// decoder treats every rule as unknown.
 	HasRule func(id int) bool
 
 	decoders *Set
@@ -35,10 +36,11 @@ func (s *Set) Worker() *Worker {
 	return &Worker{decoders: s, programs: make(map[string][]*node)}
 }
 
-// Decode sets the decoder and the fields of a parsed event. The parameter found lists
-// the fixed strings that a match.Scanner found in the log, by their numbers from
-// Options.Literal. Decode uses it to skip patterns that can't match. If found is nil,
-// Decode tries every pattern.
+// Decode sets the decoder and the fields of a parsed event.
+//
+// The set "found" lets Decode skip patterns that can't match. It holds the literal
+// strings that a match.Scanner found in the log, identified by the numbers that
+// Options.Literal gave them. If it is nil, Decode tries every pattern.
 func (w *Worker) Decode(e *event.Event, found *match.Set) {
 	for _, top := range w.candidates(e, found) {
 		rest := e.Log
@@ -108,13 +110,13 @@ type decoding struct {
 	decoder *node // the event's decoder
 
 	afterTop      string // the log after the top-level decoder's prematch
-	afterPrematch string // the log after the matching child's prematch, or afterTop
-	afterRegex    string // the log after the last regex that matched
+	afterPrematch string // rest of the log after the child decoder's prematch; afterTop if there is none
+	afterRegex    string // rest of the log after the last regex match
 	hasRegex      bool
 }
 
-// descend applies the first child decoder that matches, and then the following siblings
-// of the same name, which continue it.
+// descend applies the first child decoder that matches. If the next children have the
+// same name, they are parts of the same decoder and are applied too.
 func (d *decoding) descend(children []*node) {
 	for i := 0; i < len(children); i++ {
 		child := children[i]
@@ -136,8 +138,9 @@ func (d *decoding) descend(children []*node) {
 	}
 }
 
-// enter reports whether a child matches and, if so, makes it the event's decoder. A
-// child without a prematch always matches but leaves the parent as the decoder.
+// enter reports whether a child decoder's prematch matches and, if so, makes the child
+// the event's decoder. A child without a prematch always matches, but the parent then
+// remains the event's decoder.
 func (d *decoding) enter(child *node) bool {
 	if child.prematch == nil {
 		return true
@@ -178,7 +181,8 @@ func (d *decoding) read(n *node) bool {
 	return true
 }
 
-// match reports whether a regex matches and stores its capture groups as fields.
+// match runs the regex of r and reports whether it matched. If so, it stores the
+// capture groups as fields of the event.
 func (d *decoding) match(r *reader) bool {
 	if !r.regex.possible(d.found) {
 		return false
@@ -197,7 +201,7 @@ func (d *decoding) match(r *reader) bool {
 			d.event.Static.Set(t.static, group)
 		}
 	}
-	clear(groups) // the groups would keep the buffer of a whole batch of events in memory
+	clear(groups) // these substrings would keep the buffer of a whole batch of events alive
 	return true
 }
 

@@ -26,20 +26,23 @@ type Options struct {
 	// limit, which all workers share. 0 means 16 MiB.
 	MemoryBytes int64
 
-	// Share receives a record of each event that rules in ClusterGroup need, to be
-	// passed to Correlator.Count. Workers call it concurrently and reuse the record's
-	// buffer. If it is nil, these rules count only this node's events.
+	// Share lets frequency rules count events across the cluster. It is called with an
+	// encoded record of each event that a rule of the group ClusterGroup needs, and
+	// must pass the record on to Correlator.Count. Workers call it concurrently and
+	// reuse the record's buffer. If Share is nil, these rules count only this node's
+	// events.
 	Share func(record []byte)
 
-	FTSListSize   int // analysisd.fts_list_size; 0 means 32
-	FTSMinSizeStr int // analysisd.fts_min_size_for_str; 0 means 14
+	FTSListSize   int // recent first-time-seen keys to compare with (analysisd.fts_list_size); 0 means 32
+	FTSMinSizeStr int // bytes to which similar keys are cut (analysisd.fts_min_size_for_str); 0 means 14
 
 	// DropFirewall drops a firewall event if it lacks any of the fields action, srcip,
 	// dstip, srcport, dstport and protocol. Wazuh does this when analysisd.log_fw is 1.
 	DropFirewall bool
 
-	// TestSession handles a rule's ignore attribute as Wazuh's logtest does: the
-	// verdict still names the rule, with Verdict.Ignored set.
+	// TestSession makes the engine behave like Wazuh's logtest when a rule's "ignore"
+	// time suppresses a repeated alert: the verdict still names the rule, and
+	// Verdict.Ignored is set.
 	TestSession bool
 
 	Log *slog.Logger // nil disables logging

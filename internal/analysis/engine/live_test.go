@@ -48,7 +48,7 @@ func TestProcess_RunningDaemon(t *testing.T) {
 	w := e.Worker()
 	for _, m := range recording.Lines[message](t, "golden/analysis/live.jsonl") {
 		if m.Message == "" || strings.IndexByte("89pd3f5ue", m.Message[0]) >= 0 {
-			continue // messages from the agent's modules need built-in decoders
+			continue // skip messages from agent modules such as syscheck: the engine doesn't decode them
 		}
 		t.Run(m.Name, func(t *testing.T) {
 			parsed := new(event.Event)

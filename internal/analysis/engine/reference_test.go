@@ -13,7 +13,7 @@ import (
 // loginRule is the rule whose events the frequency rules of these tests count.
 const loginRule = `<rule id="10" level="3"><decoded_as>login</decoded_as><description>login</description></rule>`
 
-// login is an event of loginRule.
+// login is a test event that matches loginRule.
 type login struct{ second, agent, user, address, mark int }
 
 func (l login) send(t *testing.T, w *Worker) (rule int) {
@@ -21,11 +21,11 @@ func (l login) send(t *testing.T, w *Worker) (rule int) {
 	return send(t, w, l.agent, l.second, fmt.Sprintf("login u%d from %d", l.user, l.address)).Rule.ID
 }
 
-// plainRule describes a frequency rule that counts logins from one address.
+// plainRule describes a frequency rule that counts logins from the same source address.
 type plainRule struct {
 	id, level, frequency, timeframe int
 	global                          bool
-	users                           string // "same", "different" or ""
+	users                           string // whether the logins must have the "same" or "different" users; "" for any
 }
 
 // reference is a naive implementation of frequency rules. It shares no code with the
@@ -101,8 +101,8 @@ func compareWithReference(t *testing.T, rules []plainRule, events int, next func
 	return hits
 }
 
-// At 100,000 events a second, about 50,000 unrelated events arrive between two events
-// of an attack. The rules must still fire.
+// Frequency rules must fire on a busy node too. At this test's 100,000 events a second,
+// about 50,000 unrelated events arrive between two events of one attack.
 func TestCount_BusyNodeFindsEveryCorrelation(t *testing.T) {
 	perSecond := 100_000
 	if testing.Short() {

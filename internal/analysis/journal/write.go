@@ -150,7 +150,8 @@ func (j *Journal) writeRest(ctx context.Context) error {
 	}
 }
 
-// lost returns an error for each folder with records that could not be written.
+// lost returns an error that says, for each output folder, how many buffered bytes
+// could not be written. It returns nil if everything was written.
 func (j *Journal) lost() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()

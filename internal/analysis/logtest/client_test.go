@@ -9,7 +9,8 @@ import (
 
 func TestClient(t *testing.T) {
 	s := plainServer(t)
-	// A node starts despite this invalid <info>, but Wazuh's logtest rejects it.
+	// The rule's <info> element is invalid. Wazuh's logtest rejects such a rule, but a
+	// node starts with it, so the client must get only a warning.
 	writeFile(t, s.c.Home, "etc/rules/20-test.xml", "<group name='a,'><rule id='200' level='9'><match>gr\xfcn</match><info a='b'>c</info><description>d</description></rule></group>")
 	c := s.Client()
 	for _, test := range []struct{ line, want string }{

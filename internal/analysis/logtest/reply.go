@@ -51,11 +51,11 @@ func (d *data) note(level string, code int, format string, args ...any) {
 func (d *data) problems(problems []*ruleset.Problem) {
 	for _, p := range problems {
 		switch {
-		case d.Explanation != nil && p.Warning: // a node would start despite this warning, so the session does too
+		case d.Explanation != nil && p.Warning: // a warning doesn't stop a node from starting, so it doesn't fail the session
 			d.Explanation.Warnings = append(d.Explanation.Warnings, p.Error())
 		case d.Explanation != nil:
 			d.Explanation.Errors = append(d.Explanation.Errors, p.Error())
-		case p.OwnText: // omit it: Wazuh has no such message
+		case p.OwnText: // only Testudo has this message, so leave it out of a Wazuh-style reply
 		case p.Warning && !p.FailsLogtest:
 			d.warn("%s", p.Text)
 		default:

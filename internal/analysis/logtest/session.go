@@ -21,7 +21,7 @@ type session struct {
 	token string
 	used  time.Time // guarded by sessions.mu
 
-	mu        sync.Mutex // one event at a time
+	mu        sync.Mutex // held while an event is processed
 	engine    *engine.Engine
 	worker    *engine.Worker
 	renderer  *alert.Renderer

@@ -12,12 +12,12 @@ import (
 type place struct {
 	*draft
 	parent   *place   // nil for a root
-	children []*place // by descending rank, unless an overwrite changed a rank
+	children []*place // in matching order: highest rank first, unless an overwriting rule changed a rank
 }
 
-// maxPlaces is the maximum number of nodes in the tree. Without a limit the tree could
-// grow exponentially: each rule whose <if_group> names its own group doubles the nodes
-// of that group.
+// maxPlaces is the maximum number of nodes in the rule tree. Without a limit the tree
+// could grow exponentially. A rule whose <if_group> names its own group is added under
+// every node of that group, which doubles their number.
 const maxPlaces = 1_000_000
 
 // insert adds a new rule under its parents. If it has none, insert records a warning
@@ -54,8 +54,8 @@ func (f *file) insert(d *draft) bool {
 	return true
 }
 
-// insertBySID adds a rule under each rule listed in its if_sid. A trailing comma or
-// space adds one more parent: the root of the rule's category.
+// insertBySID adds a rule under each rule listed in its <if_sid>. If the list ends with
+// a comma or space, the rule is also added under the root rule of its category.
 func (f *file) insertBySID(d *draft) bool {
 	found := false
 	list, hasLineFeed := strings.CutSuffix(*d.ifSID, "\n")
@@ -109,8 +109,8 @@ func (l *Loader) addPlace(d *draft, parent *place) {
 	*siblings = slices.Insert(*siblings, at, p)
 }
 
-// addUnderRoot adds the rule under the first root of its category, and reports whether
-// there is one.
+// addUnderRoot adds the rule as a child of the first root rule that has the same
+// category. It returns false if there is no such root.
 func (l *Loader) addUnderRoot(d *draft) bool {
 	for _, root := range l.roots {
 		if root.category == d.category {
@@ -121,8 +121,8 @@ func (l *Loader) addUnderRoot(d *draft) bool {
 	return false
 }
 
-// addUnderAll adds the rule under every place of the parents. It returns false if there
-// are no parents.
+// addUnderAll adds the rule as a child of each parent, wherever that parent occurs in
+// the tree. It returns false if there are no parents.
 func (l *Loader) addUnderAll(d *draft, parents []*draft) bool {
 	for _, parent := range parents {
 		for _, p := range parent.places {
@@ -137,7 +137,7 @@ func (l *Loader) addUnderAll(d *draft, parents []*draft) bool {
 func (l *Loader) addUnderRule(d *draft, id int) bool {
 	parent := l.byID[id]
 	if id == d.id {
-		parent = d // a rule can list itself in if_sid, after another parent
+		parent = d // a rule may be its own parent if its if_sid lists another parent first
 	}
 	if parent == nil || len(parent.places) == 0 {
 		return false
@@ -149,9 +149,10 @@ func (l *Loader) addUnderRule(d *draft, id int) bool {
 	return true
 }
 
-// searched returns those of a rule's places at which Wazuh would attach a child. In
-// each list of siblings, Wazuh's search stops at the first occurrence of the rule, so
-// it misses any occurrence at or below a later sibling.
+// searched filters the places of a parent rule, and returns those at which Wazuh would
+// attach a child. Wazuh searches each list of siblings only up to the first occurrence
+// of the parent. It therefore misses occurrences among the later siblings and their
+// descendants.
 func searched(places []*place) []*place {
 	if len(places) == 1 {
 		return places
@@ -176,7 +177,7 @@ func searched(places []*place) []*place {
 // groupRules caches the rules whose groups match one if_group pattern.
 type groupRules struct {
 	rules   []*draft
-	checked int // number of Loader.drafts tested so far
+	checked int // how many of Loader.drafts have been matched against the pattern
 }
 
 // inGroup returns the rules whose groups match an if_group pattern. Results are cached,

@@ -8,7 +8,8 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// checkParents reports a rule that has more parents than it appears to name.
+// checkParents reports a rule whose <if_sid>, <if_level> or <if_group> selects more
+// parent rules than its author probably intended.
 func (t *tree) checkParents(e *entry) {
 	d := e.source
 	switch sid := d.text("if_sid"); {

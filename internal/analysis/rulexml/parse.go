@@ -28,12 +28,12 @@ var (
 type parser struct {
 	notes
 	advice string // hint to append to a syntax error
-	strict bool   // see ParseStrict
+	strict bool   // don't accept an XML declaration or DOCTYPE (see ParseStrict)
 
 	text    string
 	pos     int
 	line    int    // line of pos
-	escaped bool   // pos follows an odd number of backslashes
+	escaped bool   // the next character is escaped: an odd number of backslashes precedes it
 	outside bool   // pos is outside all elements
 	buffer  []byte // the text being collected
 }

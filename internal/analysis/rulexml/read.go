@@ -48,7 +48,7 @@ func Read(file string, data []byte) (roots []*Element, warnings Problems, err er
 	switch {
 	case damage != nil && len(roots) == 0:
 		return nil, nil, &Problem{File: file, Line: damage.Line, Text: fmt.Sprintf("(1226): Error reading XML file '%s': %s (line %d).", file, damage.Cause, damage.Line)}
-	case damage != nil: // Wazuh skips NUL bytes between elements, so only warn
+	case damage != nil: // the file has NUL bytes; only warn, because Wazuh skips them between elements
 		p.warn(damage.Line, "Parts of the file may be missing: %s.", damage.Cause)
 	case err != nil:
 		return nil, nil, &Problem{File: file, Line: p.line, Text: fmt.Sprintf("(1226): Error reading XML file '%s': XMLERR: %s (line %d).%s", file, err, p.line, p.advice)}

@@ -35,7 +35,7 @@ const (
 	fromMonitor
 	fromRemote
 	fromSyslog
-	fromHostInfo // the statistics add this to fromOthers
+	fromHostInfo // counted under "others" in the statistics
 	componentCount
 )
 

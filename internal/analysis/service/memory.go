@@ -15,7 +15,8 @@ import (
 // events early.
 const memoryFull = "correlation-memory-full"
 
-// calmTime is how long memoryFull stays raised after the last eviction.
+// calmTime is how long the memoryFull health condition stays raised after the last
+// event was evicted.
 const calmTime = 10 * time.Minute
 
 // memoryBytes returns the size limit of each store in which frequency rules keep

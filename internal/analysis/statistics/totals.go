@@ -15,8 +15,9 @@ const (
 	fileMode      = 0o640
 )
 
-// hourText returns the lines of the totals file for the hour that is ending, and resets
-// the hit counts.
+// hourText returns the lines to append to the day's statistics (totals) file for the
+// hour that is ending: one for each rule that fired, and a summary. It resets the
+// rules' hit counts.
 func (s *Statistics) hourText(events int64, rules Rules) []byte {
 	var (
 		text []byte
@@ -79,7 +80,7 @@ func (s *Statistics) makeDirs(root *os.Root, dir string) error {
 	case err != nil:
 		return err
 	}
-	err = root.Chmod(dir, directoryMode) // override the umask
+	err = root.Chmod(dir, directoryMode) // the umask may have reduced the mode that Mkdir set
 	if s.o.UID >= 0 || s.o.GID >= 0 {
 		err = errors.Join(err, root.Lchown(dir, s.o.UID, s.o.GID))
 	}

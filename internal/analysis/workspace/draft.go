@@ -38,9 +38,9 @@ func (w *Workspace) addDraft(path string) error {
 	return nil
 }
 
-// withoutNamesake removes from files the installed file that has the same base name as
-// the draft. The removed file's tests then apply to the draft, unless the draft has
-// tests of its own.
+// withoutNamesake removes the installed file that the draft would replace, which is the
+// one with the same base name. The removed file's tests are then run against the draft,
+// unless the draft has tests of its own.
 func (w *Workspace) withoutNamesake(files []ruleset.File, draft string) []ruleset.File {
 	for i, f := range slices.Backward(files) {
 		if filepath.Base(f.Name) != filepath.Base(draft) || w.selected[f.Name] {

@@ -166,7 +166,7 @@ func (a *API) grouped(ctx context.Context, p *permit, req *query.Request, names 
 // overview implements Agent.get_agents_overview, the agent list that Wazuh's
 // command-line tools request.
 func (a *API) overview(ctx context.Context, c *dapi.Call, args agentsArgs) (result.Result, error) {
-	for name, values := range args.Filters { // the tools join filter values with commas
+	for name, values := range args.Filters { // split the values: Wazuh's tools send them as one comma-separated string
 		if len(values) > 0 {
 			args.Filters[name] = strings.Split(strings.Join(values, ","), ",")
 		}

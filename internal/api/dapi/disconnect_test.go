@@ -139,7 +139,7 @@ func TestAskerGone(t *testing.T) {
 			t.Errorf("got %s %v after %v", got.answer, got.err, got.took)
 		}
 		running := sleeping.of("m3") + sleeping.of("w4")
-		if plain { // a 4.7.5 node keeps running; its answer is dropped
+		if plain { // a 4.7.5 node can't cancel the function; its late answer is dropped
 			if running != 2 {
 				t.Errorf("%d run", running)
 			}
@@ -153,8 +153,8 @@ func TestAskerGone(t *testing.T) {
 	})
 }
 
-// A request carries its remaining time, so no node works on it for longer than the
-// client waits.
+// A forwarded request includes the time left until its deadline, so no node works on it
+// for longer than the client waits.
 func TestDeadlineTravels(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Timeout = 30 * time.Second })

@@ -41,15 +41,15 @@ type Request struct {
 	Args         result.Object
 	Type         RequestType // not validated here; routing rejects an unknown type
 	Wait         bool        // wait for completion, ignoring Timeout
-	FromCluster  bool        // the master has routed the request already
+	FromCluster  bool        // the master has already routed the request, so it is not distributed again
 	Async        bool
-	ClientArg    string // argument in which Wazuh passes a local socket client; "" for none
+	ClientArg    string // name of the argument in which Wazuh gives the function a local socket client, or ""
 	Services     []string
 	Permissions  rbac.Permissions
 	User         string
 	Broadcasting bool
 	Nodes        []string
-	Timeout      time.Duration // at least minTimeout
+	Timeout      time.Duration // time limit for running the function; at least minTimeout
 
 	RemoveDenied bool // omit denied nodes instead of listing them as failed
 }
@@ -197,7 +197,7 @@ func (r *Request) JSON() []byte {
 	var o result.Object
 	raw := func(name string, v json.RawMessage) { o = append(o, result.Member{Name: name, Value: v}) }
 	put := func(name string, v any) { _ = o.Set(name, v) } // encoding these types can't fail
-	args, _ := r.Args.MarshalJSON()                        // validated by DecodeRequest
+	args, _ := r.Args.MarshalJSON()                        // can't fail: DecodeRequest has validated the arguments
 
 	put("f", r.Function)
 	raw("f_kwargs", args)

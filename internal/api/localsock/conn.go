@@ -23,7 +23,7 @@ type conn struct {
 
 	tasks   sync.WaitGroup
 	running atomic.Int32 // number of this client's requests that run in the background
-	held    atomic.Int64 // total size of those requests in bytes
+	held    atomic.Int64 // total payload bytes of the requests that run in the background
 	ctx     context.Context
 	cancel  context.CancelFunc // nil until the first task; only the reading goroutine sets ctx and cancel
 }
@@ -57,7 +57,7 @@ func (c *conn) read(in *input) {
 			return
 		}
 		c.lastActive.Store(time.Now())
-		if first { // replies are matched by frame counter, so start ours far from the client's (docs/protocol/local-socket.md#connections)
+		if first { // start our frame counter far from the client's, so that replies can't be confused (docs/protocol/local-socket.md#connections)
 			c.last, first = f.Counter+1<<31, false
 		}
 		if session.IsReply(f.Command) {
@@ -99,10 +99,11 @@ func (c *conn) result(f wire.Frame, data []byte, err error) {
 	c.answer(f, session.Reply{Command: nameOK, Payload: data})
 }
 
-// startTask acknowledges a request with the given text, unless that is empty, and runs
-// task in the background. The acknowledgement is delayed briefly, so that it can be
-// sent in one write with the task's first frame. The task's ctx ends with the
-// connection. A client with too many unfinished requests gets a "busy" error instead.
+// startTask runs task in the background, with a context that ends with the connection.
+// If the client has too many unfinished requests, it gets a "busy" error instead.
+//
+// Unless text is empty, startTask acknowledges the request with it. The acknowledgement
+// is delayed briefly, so that it can be sent in one write with the task's first frame.
 func (c *conn) startTask(f wire.Frame, text string, task func(ctx context.Context)) {
 	size := int64(len(f.Payload))
 	others := c.running.Load()

@@ -53,7 +53,7 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 	text = []byte(a.restoreKey(string(text), string(before)))
 	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: maxConfBytes})
 	if err != nil {
-		return fault.Wrap(fault.InvalidXML, nil, err) // Wazuh's message has no detail either
+		return fault.Wrap(fault.InvalidXML, nil, err) // like Wazuh, don't include the parser's message in the reply
 	}
 	if len(roots) == 0 {
 		return fault.New(fault.InvalidXML, "no element")

@@ -132,7 +132,7 @@ func (a *API) checkOwn(ctx context.Context, text []byte) error {
 	}
 	var list []string
 	for _, p := range problems {
-		finding := p.Text // problems with an error code use Wazuh's wording, so keep it
+		finding := p.Text // a problem with an error code has Wazuh's exact wording, so add nothing to it
 		if p.Code == 0 {
 			finding = a.relative(p.String())
 		}

@@ -17,10 +17,10 @@ type Rules struct {
 	Select []string // selectable fields; nil means all; "a" also allows "a.b"
 	Always []string // fields added to every selection, unless Distinct is set
 
-	// Decoded, if set, replaces the decoding of an item, so that the caller can cache
-	// the results. It must return what encoding/json returns when decoding into an
-	// interface value with UseNumber. The function [Items] doesn't modify that value.
-	// If Decoded is nil, each request decodes the items again.
+	// Decoded, if set, is called to decode an item, so that the caller can cache the
+	// results. It must return the same value as a json.Decoder with UseNumber that
+	// decodes into an "any". [Items] doesn't modify that value. If Decoded is nil, each
+	// request decodes the items again.
 	Decoded func(item json.RawMessage) (any, error)
 }
 

@@ -26,7 +26,7 @@ func itemsOf(texts ...string) []json.RawMessage {
 func TestMerge_Items(t *testing.T) {
 	tests := []struct {
 		name string
-		by   Affected // supplies the sort settings
+		by   Affected // only its SortFields, SortCasting and SortAscending matter
 		a, b []json.RawMessage
 		want []json.RawMessage
 	}{
@@ -159,7 +159,7 @@ func TestMerge_Errors(t *testing.T) {
 	forbidden.NodeErrors = map[string]any{"w3": "a", "w4": "a"}
 	internal := fault.New(fault.ExecQueueMissing, nil)
 	internal.NodeErrors = map[string]any{"w4": "b"}
-	internal.IDs = fault.TextIDs("011") // errors of this class are encoded without their IDs
+	internal.IDs = fault.TextIDs("011") // these IDs are not encoded, because this is an internal error
 	bare := fault.New(fault.UnknownAgent, nil)
 	listed := &Affected{Items: itemsOf(`"001"`), Total: 1, AllMsg: "all"}
 	plain := &Plain{Body: json.RawMessage(`{}`)}

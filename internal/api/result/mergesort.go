@@ -14,7 +14,7 @@ import (
 // SortAscending specify.
 type ordering struct {
 	fields []sortField
-	whole  bool // compare the item itself instead of its members
+	whole  bool // there are no sort fields, so compare the items as whole values
 }
 
 type sortField struct {
@@ -85,7 +85,7 @@ func (h *cursor) take() json.RawMessage {
 // sortKey is the value of one sort field: null, a number or a string.
 type sortKey struct {
 	null   bool
-	number *big.Float // set only for integers too large for the float64 field below
+	number *big.Float // an integer that a float64 can't hold exactly; nil otherwise
 	small  float64
 	text   string
 }

@@ -169,7 +169,7 @@ func setPage(r *result.Affected, a *query.Args, items []json.RawMessage, rules q
 		}
 	}
 	if len(items) == 0 {
-		request.Select = nil // with no items, selecting an unknown field is not an error
+		request.Select = nil // skip validating the selected fields: an empty list accepts unknown ones
 	}
 	page, total, err := query.Items(&request, items, rules)
 	if err != nil {

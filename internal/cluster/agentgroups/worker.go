@@ -25,11 +25,11 @@ type WorkerConfig struct {
 	Mismatches int
 }
 
-// maxStrings is how many messages may be queued. A 4.7.5 master never resends a
-// message, so the queue must absorb a slow database.
+// maxStrings is how many messages from the master may wait to be stored. A 4.7.5 master
+// never resends a message, so the queue must be long enough to outlast a slow database.
 const maxStrings = 4
 
-// Worker is the worker's end of the exchange.
+// Worker receives the agents' group assignments from the master and stores them.
 type Worker struct {
 	cfg  WorkerConfig
 	sink Sink
@@ -63,14 +63,14 @@ type masterLink struct {
 	s     *session.Session
 	inbox chunks.Inbox
 
-	masterSum        chunks.Groups // the checksum in the current message
+	masterSum        chunks.Groups // the master's checksum of all groups, from the current message
 	mismatches       int           // checksum mismatches in a row
-	refused          int           // inbox.Refused() when last checked
+	refused          int           // number of messages that the inbox had rejected when we last looked
 	asked            bool          // a full sync has been requested
 	ours             string        // our checksum at the last mismatch
-	unchanged        time.Time     // when our current, mismatching checksum was first seen
+	unchanged        time.Time     // when our checksum was first seen with the value in c.ours
 	theirs           string        // the master's checksum at the last mismatch
-	stableMismatches int           // consecutive mismatches of the same two checksums, with no assignment waiting
+	stableMismatches int           // mismatches in a row with both checksums unchanged and no assignment left to store
 	diff             difference    // agents whose groups the last full sync corrected
 }
 
@@ -91,7 +91,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 // storeChanges stores the chunks of a message.
 func (c *masterLink) storeChanges(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
 	c.masterSum = chunks.Groups{}
-	if len(list) > 0 { // use the checksum even if storing fails
+	if len(list) > 0 { // read the master's checksum first, so that it is compared even if storing fails
 		if last, err := chunks.ParseGroups(bytes.Clone(list[len(list)-1])); err == nil {
 			c.masterSum = last
 		}
@@ -99,14 +99,14 @@ func (c *masterLink) storeChanges(ctx context.Context, log *slog.Logger, list []
 	return c.store(ctx, log, list, c.w.room.store)
 }
 
-// store calls set with the list of agents in each chunk.
+// store parses each chunk and passes its JSON list of agents to the function set.
 func (c *masterLink) store(ctx context.Context, log *slog.Logger, list [][]byte, set func(context.Context, []byte) error) (chunks.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.w.cfg.Timeout)
 	defer cancel()
 	return chunks.Store(ctx, log, exchangeName, list, func(ctx context.Context, chunk []byte) error {
 		g, err := chunks.ParseGroups(chunk)
 		if err != nil || string(g.Data) == "[]" {
-			return err // most messages carry only the checksum
+			return err // err is nil for a chunk without agents; most carry only the checksum
 		}
 		return set(ctx, g.Data)
 	})
@@ -174,7 +174,7 @@ func formatHash(hash string) string {
 	return logging.Quote(hash)
 }
 
-// ask requests a full sync.
+// ask requests a full sync, in which the master sends the groups of all agents.
 func (c *masterLink) ask(ctx context.Context, log *slog.Logger) {
 	c.mismatches = 0
 	if _, err := c.s.Request(ctx, cmdAsk, nil); err != nil {

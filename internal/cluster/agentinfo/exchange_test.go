@@ -46,7 +46,8 @@ func TestExchange_AllAgentsReachTheMaster(t *testing.T) {
 	}
 }
 
-// Changed agents are still sent if the database refuses to mark all agents.
+// At the start of a session, the worker marks all its agents for sending to the master.
+// If the database refuses that, agents that change are still sent.
 func TestExchange_AllAreNotMarked(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, dst := newSource(3), newSink()
@@ -190,7 +191,7 @@ func TestExchange_EarlyBetweenTestudoNodes(t *testing.T) {
 				w := NewWorker(WorkerConfig{Node: "w1", Early: time.Second}, src)
 				pairtest.Connect(t, "w1", plain, pairtest.Of(NewMaster(MasterConfig{}, dst).Offer), pairtest.Of(w.Offer))
 				pairtest.Quiet(3 * time.Second)
-				for range 100 { // changes come faster than they are sent
+				for range 100 { // change an agent faster than the worker sends updates
 					src.set(state{ID: 2, Alive: time.Now().Unix()})
 					pairtest.Quiet(20 * time.Millisecond)
 				}

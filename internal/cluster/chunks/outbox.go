@@ -38,7 +38,8 @@ type Outbox struct {
 	sent []*Sent // uploads awaiting a result, oldest first
 }
 
-// Sent is an uploaded chunk list that awaits the peer's result.
+// Sent is an upload for which the peer has yet to report a result. Call Wait to get
+// that result.
 type Sent struct {
 	id    string
 	began time.Time
@@ -104,9 +105,9 @@ func (t *Sent) Wait(ctx context.Context, limit time.Duration) (Result, error) {
 	}
 }
 
-// Forget abandons all uploads that await a result. A Wazuh 4.7.5 node may never answer
-// an upload. If that upload stayed queued, every later result of the session would be
-// paired with the wrong upload.
+// Forget abandons all uploads that await a result. It is needed because a Wazuh 4.7.5
+// node may never answer an upload. Such a node's results are paired with uploads in
+// order, so one unanswered upload would shift all later results.
 func (o *Outbox) Forget() {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -22,11 +22,13 @@ import (
 const inheritedFiles = ` FROM file_state m CROSS JOIN inherited i
 WHERE m.node = ?1 AND m.state = 'synchronized' AND i.batch = m.since`
 
-// copyInherited copies inherited rows into file_state, as the workers' own rows.
+// copyInherited is an SQL statement that gives workers their own copies, in file_state,
+// of the rows that they inherit from the master.
 const copyInherited = `INSERT OR IGNORE INTO file_state
 SELECT i.node, m.file, m.state, m.digest, m.reason, i.since` + inheritedFiles
 
-// sourceNode returns the node that workers inherit from, or "" if none inherits.
+// sourceNode returns the name of the node whose rows the workers inherit, or "" if no
+// rows are inherited.
 func sourceNode(c *sqlitedb.Conn) (source string, err error) {
 	err = sqlitedb.Select(c, `SELECT source FROM inherited LIMIT 1`, func(s *sqlitedb.Stmt) error {
 		source = s.ColumnText(0)
@@ -41,8 +43,9 @@ func hasRows(c *sqlitedb.Conn, query string, args ...any) (found bool, err error
 	return found, err
 }
 
-// expand turns the rows that a worker inherits into its own stored rows. If node is the
-// source, it does so for all workers.
+// expand replaces the rows that a worker inherits with stored copies of its own. source
+// is the node whose rows are inherited. If node equals source, expand does this for all
+// workers.
 func expand(c *sqlitedb.Conn, source, node string) error {
 	if err := sqlitedb.Exec(c, copyInherited+` AND ?2 IN (?1, i.node)`, source, node); err != nil {
 		return err
@@ -50,17 +53,19 @@ func expand(c *sqlitedb.Conn, source, node string) error {
 	return sqlitedb.Exec(c, `DELETE FROM inherited WHERE ?1 IN (source, node)`, node)
 }
 
-// detach must be called before a node's row is changed. It copies inherited rows where
-// necessary, so that a change to the master's row doesn't also change the workers'
-// rows, and so that a worker's deleted row doesn't reappear by inheritance.
+// detach must be called before a node's row is changed. It gives workers their own
+// copies of inherited rows where necessary. Otherwise a change to the master's row
+// would also change the workers' rows, and a row deleted from a worker would be
+// inherited again.
 func detach(c *sqlitedb.Conn, source, node string, ch *change) error {
 	var conflict bool
 	var err error
 	switch {
 	case node == source:
-		// Give the workers their own copy of the old row. The new row must also not
-		// join a batch that workers already inherit, which can happen after the clock
-		// was set back.
+		// The master's row changes, so give the workers their own copy of the old row.
+		// Then check that the new row's time isn't that of a batch that workers already
+		// inherit, or they would inherit the new row too. That can happen after the
+		// clock was set back.
 		err = sqlitedb.Exec(c, copyInherited+` AND m.file = ?2`, source, ch.file)
 		if err == nil && ch.state == Synchronized {
 			conflict, err = hasRows(c, `SELECT 1 FROM inherited WHERE batch = ?1`, ch.since)
@@ -76,11 +81,13 @@ func detach(c *sqlitedb.Conn, source, node string, ch *change) error {
 
 // compact deletes the rows of a worker that equal the master's, and records that the
 // worker inherits them instead. The worker must have a row, in any state, for each of
-// the master's files. If node is the master, compact only deletes references to batches
-// that have no files left.
+// the master's files.
+//
+// If node is the master, compact only cleans up the table "inherited": it deletes the
+// entries for batches that have no files left.
 func compact(c *sqlitedb.Conn, master, node string) error {
 	source, err := sourceNode(c)
-	if err == nil && source != "" && source != master { // the master has a new name
+	if err == nil && source != "" && source != master { // the rows were inherited from a master with a different name
 		err = expand(c, source, source)
 	}
 	if err != nil {
@@ -89,8 +96,8 @@ func compact(c *sqlitedb.Conn, master, node string) error {
 	if node == master {
 		return sqlitedb.Exec(c, `DELETE FROM inherited WHERE batch NOT IN (SELECT since FROM file_state WHERE node = ?1)`, master)
 	}
-	// A worker inherits a batch with one timestamp. If its rows for the batch have
-	// different timestamps, use the most common one.
+	// The table "inherited" stores one "since" time per worker and batch. If the
+	// worker's rows in a batch have different times, use the most common one.
 	err = sqlitedb.Exec(c, `INSERT OR IGNORE INTO inherited SELECT ?2, m.since, ?1, o.since
 		FROM file_state o CROSS JOIN file_state m WHERE o.node = ?2 AND m.node = ?1 AND m.state = 'synchronized'
 		AND `+sameRow+` GROUP BY m.since, o.since ORDER BY count(*) DESC`, master, node)

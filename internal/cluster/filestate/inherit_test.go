@@ -32,7 +32,7 @@ func storedRows(t *testing.T, s *Store, table, node string) (n int) {
 func TestSet_StoresOnlyExceptionsOfWorkers(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
-	s.SetNode(NodeState{Node: "z", Role: "master", Connected: true}) // sorts after the worker
+	s.SetNode(NodeState{Node: "z", Role: "master", Connected: true}) // name the master "z" so that it sorts after the worker "w"
 	rows := slices.Collect(tree(pageRows+10, Synchronized, "a"))
 	step := func(name string, wantStored, wantBatches int, nodes ...string) {
 		t.Helper()

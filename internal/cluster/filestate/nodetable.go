@@ -12,9 +12,9 @@ type nodeTable map[string]*nodeRecord
 
 type nodeRecord struct {
 	state    NodeState // the state as stored in the database
-	touched  time.Time // when it was last written
-	snapshot summary   // summary of the last snapshot; valid if merged
-	merged   bool      // the rows in the database equal that snapshot
+	touched  time.Time // when the node was last written to the database
+	snapshot summary   // counts and hashes of the node's last stored file list; valid only if merged is set
+	merged   bool      // the node's rows in the database match the snapshot field
 }
 
 // readNodeTable loads the nodes that an earlier process stored, and marks them all as
@@ -56,10 +56,13 @@ func (r nodeTable) master() string {
 	return ""
 }
 
-// inheritFrom returns the master's name if compact may be run for a node's new rows,
-// and "" otherwise. For a worker, two conditions must hold. It must have a row for each
-// of the master's files. And no file may be pending, so that files that changed
-// together mostly have the same timestamp on the worker too.
+// inheritFrom decides whether a node's new rows, summarised by sum, may be deduplicated
+// against the master's (see compact). It returns the master's name if so, and ""
+// otherwise.
+//
+// A worker qualifies if it has a row for each of the master's files and none is
+// pending. Waiting for pending files means that files which changed together mostly get
+// the same timestamp on the worker too.
 func (r nodeTable) inheritFrom(node string, sum summary) string {
 	master := r.master()
 	if k := r[master]; node == master || k != nil && k.merged && k.snapshot.names == sum.names && sum.counts[Pending] == 0 {

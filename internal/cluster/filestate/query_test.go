@@ -128,7 +128,7 @@ func TestSetNode(t *testing.T) {
 	minimal := NodeState{Node: "w2"}
 	s.SetNode(full)
 	s.SetNode(minimal)
-	s.Set("w3", nil) // w3 gets no SetNode
+	s.Set("w3", nil) // w3 must be listed although SetNode is never called for it
 	check := func(t *testing.T, want ...NodeState) {
 		t.Helper()
 		mustFlush(t, s)
@@ -143,7 +143,7 @@ func TestSetNode(t *testing.T) {
 	s.SetNode(full)
 	check(t, full, minimal, NodeState{Node: "w3"})
 
-	// A later Set leaves the node's state unchanged.
+	// Setting a node's files doesn't change the NodeState stored by SetNode.
 	s.Set("w1", snapshotOf(Row{File: "f", State: Pending}))
 	check(t, full, minimal, NodeState{Node: "w3"})
 }

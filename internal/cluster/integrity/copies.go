@@ -18,9 +18,10 @@ import (
 // the file's own path.
 const copiesDir = "queue/db/testudo-released"
 
-// copies manages the last good versions in copiesDir. While the master holds back a
-// broken or deleted file, new workers get this copy instead. Copies aren't synced to
-// disk; their digests are verified when they are read.
+// copies stores the last good version of each file in copiesDir. While the master
+// withholds a broken file or a deletion from the workers, new workers get the stored
+// version instead. The copies aren't fsynced; their digests are verified when they are
+// read.
 type copies struct {
 	home    confine.Dir
 	log     *slog.Logger
@@ -30,14 +31,16 @@ type copies struct {
 	files map[string]released
 }
 
-// released is a version of a file that may be sent to workers.
+// released describes a version of a file that the master has approved for sending to
+// workers.
 type released struct {
 	manifest.Entry
-	source manifest.Digest // digest of the master's file; differs from Digest if the Checker replaced the content
+	source manifest.Digest // digest of the master's own file; differs from Digest if the Checker supplied other content
 }
 
-// load keeps the copies on disk whose digests match accepted, the last manifest
-// approved for the workers. It deletes all others.
+// load indexes the copies on disk at start-up. accepted is the last manifest that the
+// master approved for the workers. A copy whose digest doesn't match that manifest is
+// deleted.
 func (c *copies) load(accepted *manifest.Manifest) {
 	c.files = map[string]released{}
 	_ = fs.WalkDir(c.home.FS(), copiesDir, func(name string, d fs.DirEntry, err error) error {
@@ -119,8 +122,9 @@ func (c *copies) removeLocked(file string) {
 }
 
 // ForgetReleased deletes what a node saved while it was the master: the last good
-// copies of files and the last manifest approved for the workers. A worker calls it,
-// because they would be out of date if it became the master again.
+// copies of files and the last manifest approved for the workers. A node calls it when
+// it runs as a worker, because that data would be out of date if the node became the
+// master again.
 func ForgetReleased(home confine.Dir) error {
 	return errors.Join(home.RemoveAll(copiesDir), home.RemoveAll(acceptedFile), home.RemoveAll(keysLostFile))
 }

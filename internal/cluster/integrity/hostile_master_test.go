@@ -138,7 +138,8 @@ func hostileRow15(t *testing.T, c *clustertest.Cluster, path, key, class string)
 	}
 }
 
-// A file with Wazuh's "merged" flag is treated as an ordinary file and is not split.
+// In Wazuh, the "merged" flag marks a file that bundles several others. The worker must
+// store such a file as it is, and not unpack it to the paths named inside.
 func TestHostile_Row16_MergedIsAnOrdinaryFile(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		_, checkOutside := outside(t, c)
@@ -181,8 +182,8 @@ func TestHostile_Row25_PackagesAnnouncedEndlessly(t *testing.T) {
 	})
 }
 
-// The worker doesn't log "in step" confirmations from the master that answer none of
-// its checks.
+// A master that sends unsolicited "sync not required" messages can't flood the worker's
+// log.
 func TestHostile_Row25_EndlessConfirmations(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		worker, _ := afterAttack(t, c, func(ctx context.Context, s *session.Session) error {

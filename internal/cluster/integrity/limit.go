@@ -2,9 +2,9 @@ package integrity
 
 import "time"
 
-// sizeLimit is the package size limit for one worker
-// (docs/protocol/integrity-exchange.md#size-limit). It shrinks when the worker cancels
-// a transfer and grows after fast transfers.
+// sizeLimit is the maximum size of a package of files that the master sends to one
+// worker (docs/protocol/integrity-exchange.md#size-limit). It shrinks when the worker
+// cancels a transfer and grows after fast transfers.
 type sizeLimit struct {
 	current, min, max int64
 	tolerance         float64

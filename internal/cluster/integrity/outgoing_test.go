@@ -16,7 +16,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// folder is a Tree that implements only OpenFile.
+// folder is a fake Tree that reads files from dir. Only its OpenFile method works.
 type folder struct {
 	Tree
 	dir string

@@ -49,8 +49,8 @@ func TestWithoutFileName(t *testing.T) {
 	}
 }
 
-// When a file is left out of a package, the reason says whether reading the file failed
-// or writing to the spool did.
+// When a file can't be sent to a worker, the reason distinguishes a failure to read the
+// file from a failure to write its compressed copy to the spool on disk.
 func TestReasonOf(t *testing.T) {
 	for _, c := range []struct {
 		err  error

@@ -70,7 +70,7 @@ func TestReader_ReadsWhatChanged(t *testing.T) {
 	})
 }
 
-// A worker that refuses a file stays behind, and Status shows that.
+// A worker that refuses a file stays out of sync, and Master.Status shows that.
 func TestMaster_StatusWhileBehind(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		master := c.Node(clustertest.MasterName)
@@ -98,7 +98,7 @@ func TestMaster_StatusWhileBehind(t *testing.T) {
 			t.Errorf("behind: %+v", st)
 		}
 		master.Remove("etc/rules/big.xml")
-		time.Sleep(inStep) // the trees are already equal, but the master needs a check to notice
+		time.Sleep(inStep) // the files are already equal; wait for the worker's next check to tell the master
 		if st, _ := master.Master.Status("1"); !st.BehindSince.IsZero() || st.Problem.Exists() || leftOut() > 0 {
 			t.Errorf("in step again: %+v", st)
 		}
@@ -107,14 +107,15 @@ func TestMaster_StatusWhileBehind(t *testing.T) {
 	})
 }
 
-// LeftOut names at most ten files but counts all.
+// Master.LeftOut lists at most ten of the files that can't be sent to a worker, but
+// counts them all.
 func TestMaster_LeftOutIsBounded(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		master := c.Node(clustertest.MasterName)
 		master.Write("etc/rules/a.xml", "a")
 		c.Config.Intervals.Communication.MaxZipSize = 10 << 10
 		c.Config.Intervals.Communication.MinZipSize = 10 << 10
-		c.Plain = true // a Testudo worker would get the large files anyway
+		c.Plain = true // act as a 4.7.5 worker: a Testudo worker would get the large files despite the limit
 		for i := range 15 {
 			master.Write("etc/lists/big"+strings.Repeat("x", i), incompressible(11<<10))
 		}

@@ -31,7 +31,7 @@ type WorkerConfig struct {
 	Level          int
 	Watch          bool
 	Package        bundle.Limits   // limits on a package of files from the master
-	Limits         manifest.Limits // limits on the file list in such a package
+	Limits         manifest.Limits // limits on the file list in a package from the master
 
 	Ahead   Ahead
 	Checker Checker // finds broken files that a 4.7.5 master has sent; may be nil
@@ -54,18 +54,18 @@ type Worker struct {
 	apply      sync.Mutex // held while a package is applied
 	throttle   scanThrottle
 	lastScan   lastScan // used only by workerSession.run
-	review     review   // used only by workerSession.run
+	review     review   // which of our files the Checker found broken; used only by workerSession.run
 	ahead      aheadTracker
 	ready      atomic.Bool
-	recorded   atomic.Pointer[manifest.Manifest] // the manifest last recorded in States
-	epoch      atomic.Uint64                     // States.Epoch at that time
+	recorded   atomic.Pointer[manifest.Manifest] // the last manifest whose files were recorded in cfg.States
+	epoch      atomic.Uint64                     // cfg.States.Epoch() at the last recording; a change means that the rows were lost
 	state      ownState
 	failed     logging.Recurring
 	unread     logging.Recurring
 	mismatches logging.Recurring
 
-	rescued     manifest.Digest        // digest of the last archived files, so that a retry skips them; guarded by apply
-	lossArchive atomic.Pointer[string] // path of the archive named in the condLost health warning
+	rescued     manifest.Digest        // digest of the files last archived before being lost, so that a retry doesn't archive them again; guarded by apply
+	lossArchive atomic.Pointer[string] // path of the archive of lost files, while a health warning (condLost) names it
 }
 
 // NewWorker returns a Worker for the tree.
@@ -93,16 +93,16 @@ type workerSession struct {
 	s *session.Session
 
 	mismatched    map[string]bool // files of the last package that didn't match their digests; guarded by w.apply
-	wipePostponed bool            // see postponeWipe; guarded by w.apply
-	caughtUp      atomic.Bool     // the worker has been in step or applied a package on this connection
+	wipePostponed bool            // a package that would delete all files has been ignored once; guarded by w.apply
+	caughtUp      atomic.Bool     // on this connection, the files have matched the master's or a package was applied
 
 	mu         sync.Mutex
 	applying   int                // number of packages announced or being applied
 	asked      time.Time          // start of the latest check that sent metadata
-	waiting    bool               // the master has not confirmed that check yet
-	own        *manifest.Manifest // the manifest sent in that check
-	encoded    []byte             // cached package with the metadata
-	encodedFor *manifest.Manifest // the manifest in encoded
+	waiting    bool               // the master hasn't answered "no differences" to the latest metadata yet
+	own        *manifest.Manifest // the manifest last sent to the master
+	encoded    []byte             // cached package that contains our manifest, as sent to the master
+	encodedFor *manifest.Manifest // the manifest from which the cached package was built
 }
 
 // Offer implements member.Exchange.
@@ -152,7 +152,7 @@ func (c *workerSession) busy() bool {
 // master was busy.
 func (c *workerSession) check(ctx context.Context) (busy bool) {
 	if c.busy() {
-		return false // receive triggers another check after a successful package
+		return false // a package is in progress; the next check starts once it has been applied
 	}
 	log := c.s.Log().With(logging.Task(taskCheck))
 	if c.w.cfg.Checker != nil && (!c.s.PeerIsTestudo() || len(c.w.review.broken) > 0) {
@@ -261,7 +261,7 @@ func (c *workerSession) sendMetadata(ctx context.Context, own *manifest.Manifest
 	return err
 }
 
-// inStep handles the master's confirmation that nothing differs.
+// inStep handles the master's message that the worker's files equal its own.
 func (c *workerSession) inStep(context.Context, *session.Session, []byte) (session.Reply, error) {
 	c.mu.Lock()
 	own, began := c.own, c.asked

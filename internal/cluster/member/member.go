@@ -41,8 +41,8 @@ type member struct {
 	probing *probe
 }
 
-// probe is a liveness check of an old connection. Concurrent new connections with the
-// same name share its result.
+// probe checks whether a connected worker is still alive when another connection claims
+// its name. If several connections claim the name at once, they share one probe.
 type probe struct {
 	done  chan struct{}
 	alive bool
@@ -77,7 +77,7 @@ func (w *member) alive(ctx context.Context, limit time.Duration) bool {
 	case <-w.session.Done():
 		return false
 	case <-ctx.Done():
-		return true // don't replace a connection during shutdown
+		return true // shutting down: report it as alive, so that its connection isn't replaced
 	}
 }
 

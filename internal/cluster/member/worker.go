@@ -50,7 +50,8 @@ type Worker struct {
 	masterLeft time.Time // when the master last closed a session; used only by Run
 }
 
-// NewWorker returns a worker that offers the exchanges to its master.
+// NewWorker returns a worker that runs the given protocols (see Exchange) on each
+// session with its master.
 func NewWorker(cfg WorkerConfig, exchanges ...Exchange) *Worker {
 	cfg.KeepAlive = orDefault(cfg.KeepAlive, time.Minute)
 	cfg.Retry = orDefault(cfg.Retry, 10*time.Second)
@@ -77,13 +78,14 @@ func (w *Worker) Connected() time.Time {
 }
 
 // Run connects to the master, and reconnects whenever the session ends, until ctx ends.
-// The pause between attempts starts at a tenth of Retry and grows. At its longest it is
-// a random time between a third of Retry and Retry, so that workers don't all return at
-// once. A session that lasts at least Retry resets the pause.
+//
+// The pause between attempts starts at Retry/10 and grows until it is between Retry/3
+// and Retry. It is random, so that workers don't all reconnect at once. A session that
+// lasts at least Retry resets the pause.
 func (w *Worker) Run(ctx context.Context) error {
 	pause := backoff.NewExponentialBackOff()
 	pause.InitialInterval = max(w.cfg.Retry/10, 10*time.Millisecond)
-	pause.MaxInterval = w.cfg.Retry * 2 / 3 // the jitter is ±50 %
+	pause.MaxInterval = w.cfg.Retry * 2 / 3 // with the backoff's jitter of ±50 %, the longest pause is Retry
 	pause.Reset()
 	for ctx.Err() == nil {
 		began := time.Now()
@@ -96,8 +98,8 @@ func (w *Worker) Run(ctx context.Context) error {
 	return nil
 }
 
-// attempt is one connection to the master. Its fields are written by a task of
-// the session and read when the session has ended.
+// attempt holds the outcome of one connection to the master. A goroutine of the session
+// writes its fields, and they are read after the session has ended.
 type attempt struct {
 	accepted chan struct{} // closed when the handshake is complete
 	welcome  bool          // the master has accepted our hello
@@ -224,8 +226,8 @@ func (w *Worker) explain(err error, try *attempt) {
 	}
 }
 
-// restartRetries times WorkerConfig.Retry is how long a master may take to restart
-// before the worker logs an error.
+// restartRetries is the time that a master may take to restart, in multiples of
+// WorkerConfig.Retry. After that, the worker logs failed connections as errors.
 const restartRetries = 3
 
 // unreachable logs a failed attempt to reach the master. While the master may still be

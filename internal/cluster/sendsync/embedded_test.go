@@ -65,8 +65,9 @@ func TestEmbedded_NoFeature(t *testing.T) {
 	}
 }
 
-// An embedded daemon handles many requests at once. One worker's requests are limited
-// in number and leave slots for other workers.
+// A daemon that runs in the master's process handles many requests at once. Each worker
+// may have only a limited number in progress, so that it can't starve the other
+// workers.
 func TestEmbedded_ManyAtATime(t *testing.T) {
 	arrived, may := make(chan string, 2*embeddedWaiting), make(chan struct{})
 	m, _ := master(newHome(t), withEmbedded(func(ctx context.Context, _ string, message []byte) []byte {

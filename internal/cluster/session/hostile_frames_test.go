@@ -1,7 +1,8 @@
 package session
 
-// These tests play a hostile or broken peer that misuses frames, counters and
-// encryption. Their names give the row in docs/protocol/hostile-peers.md.
+// These tests simulate a hostile or broken peer that misuses frames, counters and
+// encryption. "RowNN" in a test's name refers to the table in
+// docs/protocol/hostile-peers.md.
 
 import (
 	"bytes"
@@ -168,7 +169,7 @@ func TestHostile_Row21_TokensPlayedBack(t *testing.T) {
 			fx.p.Raw(recording)
 		},
 		wire.ReasonTokenAgain: func(fx *fixture, recording []byte) {
-			copy(recording[8:], "cancel_task ") // header fields are not signed
+			copy(recording[8:], "cancel_task ") // replay with another command, which works because the header isn't signed
 			fx.p.Raw(recording)
 		},
 	} {

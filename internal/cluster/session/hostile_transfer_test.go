@@ -36,7 +36,8 @@ func (fx *fixture) wantFile(name, text string) {
 	}
 }
 
-// outside lists paths that are not plain file names in the peer's own directory.
+// outside lists paths that a peer must not upload to. Only plain file names in the
+// peer's own directory, /queue/cluster/w1, are allowed.
 var outside = []string{
 	"/etc/client.keys", "etc/client.keys", "/../../../../tmp/x", "/queue/cluster/w1/../../../etc/client.keys",
 	"/queue/cluster/w2/a.zip", "/queue/cluster/a.zip", "/queue/cluster/w1", "/queue/cluster/w1/", "/queue/cluster/w1/.", "/queue/cluster/w1/..",
@@ -126,8 +127,8 @@ func TestHostile_Row10_OpenUploadsAreBounded(t *testing.T) {
 			fx.p.OK("new_file", fmt.Sprintf("/queue/cluster/w1/%d.zip", i))
 		}
 		fx.p.Refused("new_file", "/queue/cluster/w1/more.zip", ErrTooMuch.Error())
-		// At the limit, a complete upload that no handler has taken is deleted to make
-		// room.
+		// When the limit is reached, a finished upload that no handler has claimed is
+		// deleted to make room for a new one.
 		fx.p.OK("file_end", "/queue/cluster/w1/1.zip "+digest(""))
 		fx.p.OK("new_file", "/queue/cluster/w1/more.zip")
 		if n := len(fx.files()); n != 3 {
@@ -181,7 +182,7 @@ func TestHostile_Row11_StringsAreBounded(t *testing.T) {
 		if got := allocated(func() { fx.p.OK("new_str", "268435456") }); got > 1<<20 {
 			t.Errorf("%d bytes allocated for an announcement", got)
 		}
-		fx.p.Refused("new_str", "1", ErrTooMuch.Error()) // the limit applies to the total
+		fx.p.Refused("new_str", "1", ErrTooMuch.Error()) // the size limit applies to all open transfers together
 	})
 	t.Run("number", func(t *testing.T) {
 		fx := newFixture(t, Config{}).run()
@@ -275,7 +276,8 @@ func TestHostile_Row32_PeerTextInTheLogIsQuoted(t *testing.T) {
 		if !strings.HasPrefix(record, "time=") || strings.ContainsAny(record, "\x00\x1b\r") {
 			t.Errorf("record %q", record)
 		}
-		// The test's log handler escapes too, so a quoted text appears escaped twice.
+		// The session must escape the peer's newline. The test's log handler escapes
+		// the text again, so the backslash must appear doubled.
 		if strings.Contains(record, `\n2026`) && !strings.Contains(record, `\\n2026`) {
 			t.Errorf("the line was given raw: %q", record)
 		}
@@ -293,7 +295,7 @@ func TestHostile_Row32_LogIsNotFilled(t *testing.T) {
 		fx.p.Ask("new_str", fmt.Sprint("x", i))
 		fx.p.Ask("cancel_task", "None "+string(fault.New(fault.Unspecified, fmt.Sprint(i)).JSON()))
 	}
-	if n := strings.Count(fx.lines.String(), "\n"); n > 64+1 { // logging.Refusals logs at most this many lines
+	if n := strings.Count(fx.lines.String(), "\n"); n > 64+1 { // logging.Refusals allows 64 distinct lines, and one for all others
 		t.Errorf("%d lines", n)
 	}
 }

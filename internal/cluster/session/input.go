@@ -17,7 +17,7 @@ import (
 type input struct {
 	s   *Session
 	due time.Time // deadline of the frame being read; zero between frames
-	set time.Time // deadline last set on the connection
+	set time.Time // the read deadline currently set on the connection
 }
 
 // Read implements io.Reader.
@@ -25,7 +25,7 @@ func (in *input) Read(p []byte) (int, error) {
 	due := in.due
 	if due.IsZero() {
 		if due = in.s.dec.DividedDeadline(); !due.IsZero() {
-			due = due.Add(time.Millisecond) // a little later, so that the message has expired when the read times out
+			due = due.Add(time.Millisecond) // add a margin, so that the incomplete message has surely expired when the read times out
 		}
 	}
 	if !due.Equal(in.set) {
@@ -95,7 +95,7 @@ func (s *Session) dispatch(frame wire.Frame) error {
 	if s.log.Enabled(s.ctx, slog.LevelDebug) {
 		s.log.Debug("Command received: b'" + quoteCommand(frame.Command) + "'")
 	}
-	if r.control && len(frame.Payload) <= controlBytes { // a large reply could block the reader
+	if r.control && len(frame.Payload) <= controlBytes { // answer small control frames at once; echoing a large one could block reading
 		s.answer(frame, r)
 		return nil
 	}
@@ -124,8 +124,9 @@ func (s *Session) serve(ctx context.Context) {
 	}
 }
 
-// controlBytes is the largest payload of a control frame. Control frames overtake
-// queued frames and do not count against Limits.QueueBytes.
+// controlBytes is the maximum payload size of a control frame, such as a keep-alive.
+// Control frames are answered at once, ahead of queued requests, and do not count
+// against Limits.QueueBytes.
 const controlBytes = 16 << 10
 
 func (s *Session) answer(frame wire.Frame, r route) {

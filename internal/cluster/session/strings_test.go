@@ -63,8 +63,8 @@ func TestStrings_Refused(t *testing.T) {
 	}
 }
 
-// The command err_str identifies the long string to abandon by its size, because the
-// peer never learned its ID.
+// The command err_str abandons the transfer of a long string. It identifies the
+// transfer by the string's size, because the peer never learned the transfer's ID.
 func TestStrings_Abandoned(t *testing.T) {
 	fx := newFixture(t, Config{}).run()
 	begun, other := fx.p.OK("new_str", "5"), fx.p.OK("new_str", "6")
@@ -120,7 +120,8 @@ func TestSendString(t *testing.T) {
 	}
 }
 
-// A Testudo peer gets the next chunks before it has answered the first.
+// When a long string is sent to a Testudo peer, several chunks are sent without waiting
+// for the reply to the first.
 func TestSendString_SeveralChunksOnTheWay(t *testing.T) {
 	fx := newFixture(t, Config{}).run()
 	fx.p.OK(introduce, `{"features": []}`)

@@ -23,7 +23,7 @@ const maxWindowBytes = 8 << 20
 // queue.
 type window struct {
 	size      int64 // limit on the total size of unanswered requests, in bytes
-	minWeight int64 // each request counts as at least this many bytes, which limits their number
+	minWeight int64 // minimum size charged for a request, so that the byte limit also bounds their number
 	room      *semaphore.Weighted
 
 	mu   sync.Mutex
@@ -42,8 +42,9 @@ func (w *window) init(l Limits) {
 	w.open = make(map[uint32]unanswered)
 }
 
-// enterWindow waits, at most for RequestTimeout, until the limit on unanswered requests
-// allows another. A request larger than the limit is sent when no other is outstanding.
+// enterWindow waits until the request f fits within the size limit on unanswered
+// requests, and then counts it. It gives up after RequestTimeout. A request larger than
+// the whole limit has to wait until no other request is unanswered.
 func (s *Session) enterWindow(ctx context.Context, f wire.Frame) error {
 	w := &s.window
 	weight := min(max(int64(len(f.Payload)), w.minWeight), w.size)

@@ -10,19 +10,21 @@ import (
 	"testudo/internal/cluster/session"
 )
 
-// Counter counts a worker's event records. skew is how far the worker's clock is behind
-// ours. If it returns an error, it has counted none of them.
+// Counter passes the event records from a worker to the rules that count events across
+// the cluster. skew is how far the worker's clock is behind ours. If a Counter returns
+// an error, it must have counted none of the records.
 type Counter func(records [][]byte, skew time.Duration) error
 
 // maxWorkers bounds the number of workers whose last batch id the master remembers.
 const maxWorkers = 4096
 
-// Master is the master's end of the exchange.
+// Master receives batches of event records from the workers and passes them to a
+// Counter.
 type Master struct {
 	count Counter
 
 	mu        sync.Mutex
-	lastBatch map[string]uint64 // ID of the last counted batch, by worker name
+	lastBatch map[string]uint64 // ID of the last batch counted for each worker, to detect a resent batch
 }
 
 // NewMaster returns a Master that passes the records to count.
@@ -45,7 +47,7 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 			return
 		}
 		skew := clock.skew(b.sent)
-		started := s.Go(func(context.Context) { // in the background, because counting may block on writing alerts
+		started := s.Go(func(context.Context) { // count in the background, because it may raise alerts and block on writing them
 			err := m.take(s.Worker().Name, &b, skew)
 			busy.Store(false)
 			respond(session.OK("Thanks"), err)
@@ -75,9 +77,10 @@ func (m *Master) take(worker string, b *batch, skew time.Duration) error {
 	return nil
 }
 
-// peerClock estimates how far a worker's clock is behind ours. Each measurement also
-// includes the time that its batch took to arrive, so the estimate is the smallest
-// measurement in the current and the previous clockPeriod.
+// peerClock estimates how far a worker's clock is behind ours. Each sample is the
+// arrival time of a batch minus the worker's send time, so it includes the network
+// delay. The best estimate is therefore the smallest sample, taken over the current and
+// the previous clockPeriod.
 type peerClock struct {
 	began             time.Time // start of the current period
 	current, previous time.Duration

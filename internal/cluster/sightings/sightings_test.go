@@ -53,9 +53,9 @@ func (p *pair) connect() (worker *pairtest.End, stop func()) {
 	return worker, stop
 }
 
-// expect checks the records that the master has counted, and that the worker's health
-// condition contains the given text. An empty text means that there must be no
-// condition.
+// expect checks that the master has counted exactly the given space-separated records.
+// It also checks that the worker's health warning contains the text "condition", or
+// that there is no warning if that text is empty.
 func (p *pair) expect(counted, condition string) {
 	p.t.Helper()
 	pairtest.Quiet(2 * retryTime)

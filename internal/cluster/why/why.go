@@ -54,7 +54,7 @@ type Finding struct {
 	Text     string     `json:"text"` // one sentence
 	Since    *time.Time `json:"since,omitempty"`
 	Code     fault.Code `json:"error,omitempty"`     // the error number, see docs/errors.md
-	Waits    string     `json:"waits_for,omitempty"` // the event that the node is waiting for
+	Waits    string     `json:"waits_for,omitempty"` // what has to happen next, such as "the next connection attempt"
 	Remedy   string     `json:"remedy,omitempty"`    // what an operator can do
 
 	// These fields are set only in a master's findings about absent or rejected nodes.
@@ -120,8 +120,8 @@ func (r *Report) add(f Finding) {
 	r.Findings = append(r.Findings, f)
 }
 
-// addConditions adds a finding for each health problem raised on board. The parameter
-// of is prepended to each finding's text.
+// addConditions adds a finding for each health problem raised on board. Each finding's
+// text starts with the prefix given in "of".
 func (r *Report) addConditions(board *status.Board, of string) {
 	for _, c := range board.All() {
 		severity := Warning

@@ -41,8 +41,9 @@ func rawSize(token []byte) (int, bool) {
 	if len(token) < minToken || len(token)%tokenUnit != 0 {
 		return 0, false
 	}
-	// Refuse these characters here because they aren't canonical base64, yet decoders
-	// accept them: the fast one takes '/' for '_', and the standard one skips newlines.
+	// These characters aren't canonical base64, but the decoder would accept them. The
+	// assembly code of segmentio/asm reads '/' as '_', and the standard library skips
+	// newlines.
 	for _, odd := range []byte{'/', '\n', '\r'} {
 		if bytes.IndexByte(token, odd) >= 0 {
 			return 0, false
@@ -55,8 +56,8 @@ func rawSize(token []byte) (int, bool) {
 	return size, size >= overhead+aes.BlockSize && (size-overhead)%aes.BlockSize == 0
 }
 
-// verify checks the base64 text, the version and the signature, and stores the token's
-// IV in s.iv.
+// verify checks a Fernet token's base64 encoding, version byte and signature. It stores
+// the token's IV in s.iv.
 func (k *Key) verify(s *state, token []byte, size int) bool {
 	signed, done := size-sha256.Size, 0
 	for len(token) > 0 {

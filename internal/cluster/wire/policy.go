@@ -20,8 +20,8 @@ const (
 // replayed.
 var ErrTokenPolicy = errors.New("token is too old, too new or a repetition")
 
-// rememberedTokens is the maximum size of each of a TokenPolicy's two sets of seen
-// tokens, fresh and stale.
+// rememberedTokens is the maximum number of tokens in each generation of the replay
+// cache (TokenPolicy.fresh and TokenPolicy.stale).
 const rememberedTokens = 1 << 17
 
 // TokenPolicy refuses authentic Fernet tokens that are too old, too new or replayed
@@ -35,7 +35,7 @@ type TokenPolicy struct {
 	age time.Duration
 
 	mu    sync.Mutex
-	since time.Time // when fresh was created
+	since time.Time // when the current generation of seen IVs (the map "fresh") was started
 	fresh map[[aes.BlockSize]byte]struct{}
 	stale map[[aes.BlockSize]byte]struct{}
 }
@@ -79,7 +79,7 @@ func (d *Decoder) openToken(buf []byte) (clear []byte, reason string, err error)
 	return clear, "", nil
 }
 
-// stamp identifies a token by its timestamp and IV.
+// stamp identifies a Fernet token by its timestamp and initialisation vector (IV).
 type stamp struct {
 	at time.Time
 	iv [aes.BlockSize]byte

@@ -179,8 +179,9 @@ func (r *hashBuffer) read(ctx context.Context, t *Tree, fd int, j *job) (same bo
 	return true, nil
 }
 
-// prefixEntry returns the file's previous manifest entry if the file has grown to size
-// since then, so that it may only have been appended to. Otherwise it returns nil.
+// prefixEntry returns the file's manifest entry from the previous scan if the file is
+// larger now, which suggests that it was appended to. Otherwise it returns nil. size is
+// the file's current size.
 func (f *file) prefixEntry(size int64) *manifest.Entry {
 	if e := f.entry; e != nil && e.Size > 0 && e.Size < size {
 		return e

@@ -57,7 +57,8 @@ func (d *daemonReader) analysisGlobal(section *ossecxml.Element) {
 	}
 }
 
-// eps reads <limits><eps>. Without a maximum there is no limit.
+// eps reads <limits><eps>, the limit on events per second. If <maximum> is missing or
+// 0, events are not limited.
 func (d *daemonReader) eps(section *ossecxml.Element, at map[string]*field) {
 	limit := &d.config.Analysis.EPS
 	limit.Timeframe = 10

@@ -96,8 +96,8 @@ type APIConfUpload struct {
 	} `json:"agents"`
 }
 
-// APIConfCommands allows or forbids commands in uploads. Exceptions lists commands that
-// are always allowed.
+// APIConfCommands says whether an uploaded configuration may contain commands to
+// execute. Exceptions lists commands that are always allowed.
 type APIConfCommands struct {
 	Allow      bool     `json:"allow"`
 	Exceptions []string `json:"exceptions"`

@@ -14,7 +14,7 @@ type Remote struct {
 	Secure  *RemoteLine  // the port for agents; nil if none is configured
 	Syslog  []RemoteLine // the ports for syslog
 	Allowed []netip.Prefix
-	Denied  []netip.Prefix // refused syslog senders; overrides Allowed. Both cover all syslog ports
+	Denied  []netip.Prefix // senders refused on every syslog port, even if they are in Allowed
 	Options RemoteOptions
 }
 
@@ -43,7 +43,7 @@ func (l *RemoteLine) Address() string {
 // merge_shared, which are SharedOptions.
 type RemoteOptions struct {
 	VerifyCounters  bool          // verify_msg_id: refuse replayed messages
-	EmptyKeyFile    bool          // pass_empty_keyfile
+	EmptyKeyFile    bool          // pass_empty_keyfile: validated and shown, but has no effect
 	KeyUpdate       time.Duration // keyupdate_interval: time between checks of client.keys
 	StateInterval   time.Duration // time between updates of the state file; 0 disables it
 	GuessGroup      bool          // guess_agent_group: if an agent has no group, infer it from its merged.mg
@@ -57,7 +57,7 @@ type RemoteOptions struct {
 	Files           int           // rlimit_nofile
 	KeepAliveIdle   time.Duration // tcp_keepidle
 	KeepAliveEvery  time.Duration // tcp_keepintvl
-	KeepAliveProbes int           // tcp_keepcnt
+	KeepAliveProbes int           // tcp_keepcnt: unanswered TCP keep-alive probes before a connection is dropped
 
 	// These options tune Wazuh's internals. The node validates them and shows them when
 	// asked for its configuration, but they have no effect.

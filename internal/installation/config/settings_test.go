@@ -80,7 +80,8 @@ func TestSettings_ReferenceWithValues(t *testing.T) {
 	}
 }
 
-// Every default shown in the reference file is a valid value.
+// The reference testudo.yaml shows each setting's default as a comment. With all of
+// them uncommented, the file must load and give the default settings.
 func TestSettings_ReferenceUncommented(t *testing.T) {
 	set := map[string]string{}
 	fields := settingFields()

@@ -41,7 +41,7 @@ var ErrSpec = errors.New("invalid settings for a new home")
 type starterFile struct {
 	path    string
 	mode    fs.FileMode
-	own     bool // see directory.own
+	own     bool // true: owned by Account; false: owned by root, with Account's group
 	content []byte
 }
 
@@ -115,8 +115,8 @@ func (s Spec) ownAddress() string {
 	return s.Bind
 }
 
-// files returns the files of a new installation, with ossec.conf last. If s has no
-// role, the installation already has an ossec.conf, and no content is generated for it.
+// files returns the files of a new installation, with ossec.conf last. An empty s.Role
+// means that the installation already has an ossec.conf, so files doesn't generate one.
 func (s Spec) files() ([]starterFile, error) {
 	var conf []byte
 	if s.Role != "" {

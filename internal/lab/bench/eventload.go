@@ -18,8 +18,8 @@ const (
 	// eventWindow bounds the events that have been sent but not yet processed.
 	// wazuh-analysisd drops events once 16384 are queued.
 	eventWindow = 8192
-	// eventSettle is how long the settle method keeps waiting when the analysis makes
-	// no progress.
+	// eventSettle is how long to wait for outstanding events while the analysis makes
+	// no progress (see eventTarget.settle).
 	eventSettle = 30 * time.Second
 	// probeInterval is the time between two of the events that measure alert latency
 	// (see alertProbes).
@@ -98,7 +98,7 @@ func (t *eventTarget) run(ctx context.Context, send func(processed int) (sent in
 	if err != nil {
 		return r, err
 	}
-	r.Lost = max(before.processed+r.Sent-after.processed, 0) // at least 0: the node also counts its own events
+	r.Lost = max(before.processed+r.Sent-after.processed, 0) // could be negative, because the node also counts events of its own
 	r.Alerts = after.alerts - before.alerts
 	r.CPU, r.ClientCPU = cost.per(r.Sent).Master, cost.per(r.Sent).Client
 	usage, err := fleet.UsageOf(t.pid)
@@ -147,8 +147,8 @@ func (b *eventBench) send(ctx context.Context, rate float64, processed int, prob
 	}
 }
 
-// settle waits until the analysis's count of processed events reaches processed, or
-// until its counters haven't changed for eventSettle.
+// settle waits until the analysis has processed the given total number of events. It
+// gives up if the counters haven't changed for the duration eventSettle.
 func (t *eventTarget) settle(ctx context.Context, processed int) (counts eventCounts, err error) {
 	since := time.Now()
 	err = poll.Until(ctx, sendEvery, func() (bool, error) {
@@ -190,8 +190,8 @@ func (p *alertProbes) step(ctx context.Context, t *eventTarget) (sent int, err e
 	return sent, p.readAlerts()
 }
 
-// readAlerts records the latency of the probes whose alerts have been written since the
-// last call.
+// readAlerts reads the new part of alerts.json, and records the latency of each probe
+// event whose alert it finds there.
 func (p *alertProbes) readAlerts() error {
 	text, err := p.alerts.Next()
 	for {
@@ -215,7 +215,7 @@ func (p *alertProbes) figure(ctx context.Context) (*Figure, error) {
 		err := p.readAlerts()
 		return len(p.ms) >= len(p.sent) || time.Since(began) >= 5*time.Second, err
 	})
-	if err != nil || len(p.ms) == 0 { // some rulesets raise no alert for a failed login
+	if err != nil || len(p.ms) == 0 { // no samples is not an error: some rulesets raise no alert for a failed login
 		return nil, err
 	}
 	f := figure(p.ms)

@@ -13,7 +13,7 @@ import (
 )
 
 // restartAfter is the delay before a dead node is restarted. It is long enough for the
-// table to show the outage.
+// user to see the outage in the status table.
 const restartAfter = 3 * time.Second
 
 // hints prints commands that the user can try against the running cluster.

@@ -60,7 +60,7 @@ type Source struct {
 	Host string
 
 	random *rand.Rand
-	drawn  []*kind // list to draw from at random; a kind with weight N appears N times
+	drawn  []*kind // the kinds of events to pick from at random; a kind with weight N appears N times
 	count  int
 	text   []byte
 	clock  clock

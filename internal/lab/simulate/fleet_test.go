@@ -145,7 +145,7 @@ func TestFleet_ReportsLosses(t *testing.T) {
 		}
 		count++
 		if count == 7 {
-			_, _ = s.archives.WriteString(`{"full_log":"` + string(event) + "\n") // Submit then writes it a second time
+			_, _ = s.archives.WriteString(`{"full_log":"` + string(event) + "\n") // duplicate this event: fakeNode.Submit writes it again
 		}
 		return count == 5
 	}

@@ -95,7 +95,7 @@ func (f *Fleet) waiting() (sum int) {
 
 // missing counts the events that were sent but are in no node's file.
 type missing struct {
-	lost     int64 // missing events that no broken connection explains
+	lost     int64 // missing events that were not sent shortly before a connection broke
 	excused  int64 // missing events sent within FleetOptions.Risk before a connection broke
 	examples []string
 }
@@ -137,7 +137,7 @@ func (m *fleetMember) atRisk(event uint64) bool {
 // FleetReport is the result of a Fleet. Times are in seconds, latencies in
 // milliseconds.
 type FleetReport struct {
-	Mark        string         `json:"mark"` // run id in the events' host names: sim-MARK-AGENT-EVENT-TIME
+	Mark        string         `json:"mark"` // id of this run; it appears in each event's host name, sim-MARK-AGENT-EVENT-TIME
 	Agents      int            `json:"agents"`
 	Seconds     float64        `json:"run_s"`
 	Asked       float64        `json:"asked_per_s"`    // requested events per second
@@ -148,12 +148,12 @@ type FleetReport struct {
 	Connections int64          `json:"connections"`
 	Cuts        int64          `json:"cuts"` // connections that broke
 	Failures    map[string]int `json:"failures"`
-	Acks        Latency        `json:"ack_ms"` // latency of keep-alives
+	Acks        Latency        `json:"ack_ms"` // time until a node acknowledged a keep-alive
 
-	Checked  bool            `json:"checked"` // whether the nodes' files were searched; if not, the fields Arrived to Examples are empty
+	Checked  bool            `json:"checked"` // whether the nodes' files were searched for the events; if not, the results of that search below are empty
 	Arrived  int64           `json:"arrived"`
 	Lost     int64           `json:"lost"`    // events that were sent but are in no file
-	Excused  int64           `json:"excused"` // missing events sent within FleetOptions.Risk before a connection broke
+	Excused  int64           `json:"excused"` // missing events that aren't counted as lost, because they were sent just before a connection broke (FleetOptions.Risk)
 	Twice    int64           `json:"twice"`   // events that arrived more than once
 	Latency  Latency         `json:"latency_ms"`
 	Archives []ArchiveReport `json:"archives,omitempty"`
@@ -161,7 +161,7 @@ type FleetReport struct {
 	Problem  string          `json:"problem,omitempty"`
 }
 
-// ArchiveReport counts the events found on one node.
+// ArchiveReport says how many of the sent events were found in one node's files.
 type ArchiveReport struct {
 	Home   string `json:"home"`
 	Events int64  `json:"events"`

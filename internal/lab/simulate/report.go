@@ -15,7 +15,7 @@ type Report struct {
 	Groups    int      `json:"groups"`
 
 	RegisterSeconds float64 `json:"register_s"` // time until every node had all agents and groups
-	GroupsSeconds   float64 `json:"assign_s"`   // time to assign all groups on the master
+	GroupsSeconds   float64 `json:"assign_s"`   // time taken to assign all agents to their groups on the master
 	RunSeconds      float64 `json:"run_s"`
 	SettleSeconds   float64 `json:"settle_s"` // time from the last write until all nodes agreed
 

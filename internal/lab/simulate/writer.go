@@ -136,8 +136,8 @@ func (s *Simulation) assign(ctx context.Context, c *client, m *member) error {
 	return c.do(ctx, command)
 }
 
-// watch starts measuring the replication lag of a write, by adding it to the [probe] of
-// each node that it must reach.
+// watch starts measuring the replication lag of a write. It registers the write with
+// each [probe] that polls a node to which the write must be replicated.
 func (s *Simulation) watch(o op, began time.Time) {
 	m := o.member
 	if o.kind == opChangeGroup {

@@ -16,8 +16,8 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-// moved opens a directory that contains a/b/c/file and a/file. It then moves each of
-// the given names elsewhere and leaves a link in its place.
+// moved returns a Dir that contains a/b/c/file and a/file. Each of the given paths is
+// moved out of the Dir and replaced with a symbolic link to its new location.
 func moved(t *testing.T, names ...string) Dir {
 	t.Helper()
 	dir := t.TempDir()

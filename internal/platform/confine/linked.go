@@ -34,7 +34,7 @@ func Open(dir string) (Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, escape := root.Lstat("..") // provoke the escape error, which package os doesn't export
+	_, escape := root.Lstat("..") // obtain os.Root's "path escapes" error, which package os doesn't export
 	return &linked{root: root, path: path, errEscape: errors.Unwrap(escape)}, nil
 }
 
@@ -87,8 +87,9 @@ func openTarget(link string, info fs.FileInfo, rest string) (root *os.Root, with
 	if err != nil {
 		return nil, "", err
 	}
-	// When running as root, don't follow an unprivileged user's link to files that
-	// someone else owns. It could be an attempt to gain access to them.
+	// When running as root, don't follow a link that an unprivileged user owns if its
+	// target belongs to someone else. The user could be using the link to gain access
+	// to the target.
 	if os.Geteuid() == 0 && owner(info) != 0 && owner(info) != owner(targetInfo) {
 		return nil, "", fmt.Errorf("%w: the link %s and its target have different owners; if you made the link, run: chown -h root %[2]s",
 			fs.ErrPermission, link)

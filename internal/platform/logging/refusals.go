@@ -21,11 +21,11 @@ const (
 type Refusals struct {
 	mu       sync.Mutex
 	lines    map[string]*refusal
-	overflow refusal // shared by all lines that don't fit in the map
+	overflow refusal // counts all further lines once the map holds maxRefusals
 }
 
 type refusal struct {
-	due   time.Time // occurrences before this time are only counted
+	due   time.Time // earliest time at which the line may be logged again
 	count int       // occurrences since the line was last logged
 }
 

@@ -101,8 +101,9 @@ func (b *Board) Raise(name string, severity Severity, detail, remedy string) {
 	b.conditions[name] = Condition{Name: name, Detail: detail, Remedy: remedy, Severity: severity, Since: since}
 }
 
-// makeRoomLocked makes room for a new condition of the given severity, and reports
-// whether it did. It drops the newest warning, but only for a critical condition.
+// makeRoomLocked tries to make room on a full board for a new condition of the given
+// severity, and reports whether it did. Only a critical condition gets room: the newest
+// warning is dropped for it.
 func (b *Board) makeRoomLocked(severity Severity) bool {
 	if severity < Critical {
 		return false

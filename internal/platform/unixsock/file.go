@@ -43,7 +43,7 @@ type socketFile struct {
 	mode     fs.FileMode
 	uid, gid int
 
-	mu       sync.Mutex // also guards the fields of the struct that embeds socketFile
+	mu       sync.Mutex // guards id, released and the fields of the struct that embeds socketFile
 	id       fs.FileInfo
 	released bool
 }
@@ -120,7 +120,7 @@ func bindError(err error, path string) error {
 		return fmt.Errorf("this account can't create files in %s: make it the directory's owner (chown): %w", filepath.Dir(path), syscall.EACCES)
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok {
-		return op.Err // drop the wrapper, which names the temporary path
+		return op.Err // unwrap it: the OpError's text would show the temporary path
 	}
 	return err
 }

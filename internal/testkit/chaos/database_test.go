@@ -25,7 +25,7 @@ import (
 
 const (
 	reporters   = 5  // number of concurrent connections that write to the database
-	newPerRound = 2  // new agents that each connection inserts between two kills
+	newPerRound = 2  // new agents that each connection inserts before each kill of the node
 	queryBatch  = 60 // agents per SELECT statement
 )
 
@@ -74,11 +74,11 @@ func orNull(text *string) string {
 // them and remembers which writes were acknowledged.
 type reporter struct {
 	*rand.Rand
-	onWorker bool  // don't write groups: only the master sets them
+	onWorker bool  // the node is a worker, so don't write groups: only the master sets them
 	fresh    []int // ids of agents to insert before making any update
 	agents   []int
 	answered map[int]dbRow // expected rows, from the writes answered "ok"
-	doubt    *dbRow        // expected row of agent inDoubt, if its unanswered write took effect
+	doubt    *dbRow        // the row that agent inDoubt has if its last, unanswered write took effect
 	inDoubt  int
 	touched  map[int]bool // agents written since the last check
 	writes   int

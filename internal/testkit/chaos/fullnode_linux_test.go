@@ -51,9 +51,9 @@ func ignore(err, what error) error {
 	return err
 }
 
-// writeUntil writes to a node's database until "answers" writes have been acknowledged
-// and "refusals" writes have been refused for lack of space. Any further refusal is an
-// error.
+// writeUntil keeps writing to a node's database until it has seen the given numbers of
+// acknowledged writes (answers) and of writes refused for lack of space (refusals). Any
+// further refusal is an error.
 func (r *reporter) writeUntil(ctx context.Context, home string, answers, refusals int) error {
 	conn, err := dialDatabase(ctx, home)
 	if err != nil {
@@ -81,8 +81,9 @@ func (r *reporter) writeUntil(ctx context.Context, home string, answers, refusal
 	return fmt.Errorf("%d answers and %d refusals still awaited: %w", answers, refusals, ctx.Err())
 }
 
-// isDiskFull reports whether an error reply may be caused by a full disk. As in Wazuh,
-// setting groups has one generic reply for all failures.
+// isDiskFull reports whether an error reply from the database may be caused by a full
+// disk. That includes the reply to setting groups, which is the same for all failures,
+// as in Wazuh.
 func isDiskFull(text string) bool {
 	return strings.Contains(text, "database or disk is full") || strings.Contains(text, "disk I/O error") ||
 		text == "An error occurred during the set of the groups"
@@ -99,8 +100,8 @@ func writeAll(t *testing.T, n *fleet.Node, clients []*reporter, answers, refusal
 	}
 }
 
-// fullLog returns the complete lines of a node's log plus its standard error, which
-// receives the lines that couldn't be written to the log.
+// fullLog returns a node's log, without an incomplete last line, followed by the node's
+// standard error. Lines that the node couldn't write to its log go to standard error.
 func fullLog(n *fleet.Node) string {
 	output, err := os.ReadFile(filepath.Join(filepath.Dir(n.Home), n.Name+".out"))
 	if err != nil {
@@ -166,7 +167,7 @@ func (f *fullNode) begin(t *testing.T) {
 			if f.onWorker() {
 				r.agents = append(r.agents, id)
 			} else {
-				r.fresh = append(r.fresh, id) // the client inserts the row; the key is already in client.keys
+				r.fresh = append(r.fresh, id) // on a master, the client starts by inserting the agent's row
 			}
 		}
 		f.clients = append(f.clients, r)

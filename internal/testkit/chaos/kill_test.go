@@ -27,8 +27,8 @@ func seedOf(t *testing.T) uint64 {
 	return seed
 }
 
-// write changes files in the background until ctx ends. The channel receives the
-// result.
+// write changes files in the background until ctx ends. The returned channel then
+// receives nil, or earlier the error that stopped it.
 func (w *writer) write(ctx context.Context) <-chan error {
 	ended := make(chan error, 1)
 	go func() {

@@ -144,7 +144,7 @@ func (k *agentSet) differAt(w *node, m, got *tables) string {
 	for id, n := range k.at {
 		want, have := m.agents[id], got.agents[id]
 		switch {
-		case n != w: // a worker doesn't get the states of other workers' agents
+		case n != w: // the agent is on another node, so w knows only its registration and groups
 			want, have = identity(want), identity(have)
 		case !slices.Equal(m.labels[id], got.labels[id]):
 			return fmt.Sprintf("labels of agent %d: %s", id, gocmp.Diff(m.labels[id], got.labels[id]))
@@ -178,7 +178,8 @@ func short(diff string) string {
 	return strings.Join(lines[:min(24, len(lines))], "\n")
 }
 
-// verify checks that the databases agree and stay that way, then calls cluster.verify.
+// verify waits until the databases agree, and checks that they still do once the files
+// are in sync. It then runs the cluster's general checks (cluster.verify).
 func (k *agentSet) verify() {
 	k.c.t.Helper()
 	k.waitAlike()

@@ -53,7 +53,8 @@ func itemsInOrder(answer string) string {
 	return text(v.Result.Object)
 }
 
-// anyWorkerName replaces the workers' names, so that their answers can be compared.
+// anyWorkerName replaces each worker's name with "NODE", so that the answers of
+// different workers can be compared.
 var anyWorkerName = strings.NewReplacer(`"w1"`, `"NODE"`, `"w2"`, `"NODE"`)
 
 func TestRequests_Alike(t *testing.T) {

@@ -128,7 +128,8 @@ func testFrozen(t *testing.T, p plan) {
 	c.verify()
 }
 
-// frozen returns the warnings and errors expected while a peer is suspended.
+// frozen returns the log warnings and errors that are expected while a peer's process
+// is suspended.
 func frozen() []explanation {
 	const timeout = `Error 3020 - Timeout sending request: `
 	return []explanation{
