@@ -26,7 +26,7 @@ func (c *agentsListCmd) open(e *env, dir string) (*nodedb.Reader, error) {
 		return nodedb.FromList(agents), err
 	}
 	reader, err := openAgents(e.ctx, dir)
-	if errors.Is(err, nodedb.ErrNoFile) && len(agentNames(dir)) > 0 { // agents were added before the node's first start
+	if errors.Is(err, nodedb.ErrNoFile) && len(agentNames(dir)) > 0 { // no database before the node's first start, but client.keys has agents
 		agents, err := keyedAgents(e, dir, false)
 		return nodedb.FromList(agents), err
 	}

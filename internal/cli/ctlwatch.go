@@ -94,7 +94,7 @@ func (c *ctlWatchCmd) show(e *env, out *screen.Screen, p clusterSnapshot) error 
 		text += p.Error + "\n"
 	}
 	if out.Terminal() {
-		out.Live(e.hints.complete(text)) // Live measures line lengths, so expand the hints first
+		out.Live(e.hints.complete(text)) // complete the suggested commands first: Live needs the final line lengths
 		return nil
 	}
 	return e.print(text + "\n")

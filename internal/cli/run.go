@@ -107,8 +107,8 @@ func (r *runner) run() (err error) {
 	return nil
 }
 
-// failed reports the error that ended the node. Under the name wazuh-clusterd the exit
-// code is 0, as in Wazuh.
+// failed reports the error that ended the node. If the program was started as
+// wazuh-clusterd, the exit code is nevertheless 0, as in Wazuh.
 func (r *runner) failed(err error) error {
 	r.log.Logger().Error(err.Error())
 	if !r.stderr {

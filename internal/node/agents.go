@@ -145,7 +145,7 @@ func (n *Node) openDatabase(ctx context.Context) (err error) {
 	}
 	hints := filetree.Options{Items: followedFiles(), Log: n.log}
 	if cfg.Testudo.Integrity.Watch {
-		hints.Log = nil // n.tree already logs directories that can't be watched
+		hints.Log = nil // avoid duplicates: n.tree also warns about unwatchable directories
 	}
 	n.agents.watcher, err = filetree.Open(cfg.Home, hints)
 	if err != nil {

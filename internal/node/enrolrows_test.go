@@ -69,7 +69,7 @@ func TestEnrolRows(t *testing.T) {
 				c.Testudo.Services.AgentDB = config.External
 			}
 			n := run(t, c)
-			awaitReady(t, n) // once ready, the node has removed agents that have no key
+			awaitReady(t, n) // wait for the start-up clean-up, which would delete the test's keyless agents
 			if !external {
 				store = n.agents.store
 			}

@@ -35,8 +35,8 @@ type listenerParts struct {
 }
 
 // addListener opens the agents' port and the sockets through which local programs reach
-// agents. Tasks stop in reverse order, so its tasks are added late: agents are then
-// disconnected before the components that serve them stop.
+// agents. Call it after adding the components that serve agents. A node's tasks stop in
+// reverse order, so agents are then disconnected before those components stop.
 func (n *Node) addListener(o Options) (err error) {
 	if !n.cfg.ListenerEmbedded() || n.cfg.Remote.Secure == nil {
 		return nil

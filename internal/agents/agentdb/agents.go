@@ -25,8 +25,9 @@ type NewAgent struct {
 }
 
 // InsertAgent adds an agent that has never connected. It returns a QueryError if the id
-// is taken. The exception is an id that FollowAgent added on a master: the first
-// InsertAgent for that id updates the existing row instead.
+// is taken. There is one exception, on a master: if FollowAgent has just added the
+// agent from client.keys, the first InsertAgent for that id updates the existing row
+// instead.
 func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 	return s.write(ctx, true, func(t *tx) error {
 		if t.isProvisional(a.ID) {

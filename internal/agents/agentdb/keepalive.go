@@ -12,14 +12,14 @@ type AgentState struct {
 	Known  bool   // the database has the agent
 	Groups string // comma-separated, ordered by priority; "" if none
 
-	// UpToDate is true if the agent is active at the given node and its row still holds
-	// the data that it last sent. If the agent sends the same data again, UpdateSeen is
-	// enough.
+	// UpToDate is true if the agent is active at the node passed to Store.AgentState,
+	// and the agent's row still holds the data from its last keep-alive. If the next
+	// keep-alive has the same data, the caller only needs to call UpdateSeen.
 	UpToDate bool
 }
 
-// AgentState returns an agent's state as seen from the named node, or the zero value
-// for an unknown agent. It answers from memory.
+// AgentState returns an agent's state, or the zero value for an unknown agent. node is
+// the name of the node that received the keep-alive. AgentState answers from memory.
 func (s *Store) AgentState(_ context.Context, id agent.ID, node string) (AgentState, error) {
 	r, ok := s.roster.get(id)
 	if !ok {

@@ -29,8 +29,9 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// checkRoster checks that the in-memory records match the agent table, once the
-// keep-alive journal is applied to it.
+// checkRoster checks that the in-memory records (s.roster) match the agent table.
+// Keep-alive times that are so far stored only in the journal take the place of those
+// in the table.
 func checkRoster(t testing.TB, s *Store) {
 	t.Helper()
 	var want []record
@@ -65,7 +66,7 @@ func checkRoster(t testing.TB, s *Store) {
 		r := *p
 		r.seq, r.fingerprint, r.ackedFingerprint, r.groupsSeq, r.heardAt = 0, 0, 0, 0, 0
 		if r.syncDirty {
-			r.syncreq, r.syncDirty = !r.syncreq, false // not flushed yet, so the row should have the opposite value
+			r.syncreq, r.syncDirty = !r.syncreq, false // the new value isn't in the table yet, so expect the old one
 		}
 		got = append(got, r)
 	}
@@ -185,8 +186,8 @@ func recordOf(id agent.ID, n int) record {
 	}
 }
 
-// After any sequence of insertions, updates and removals the roster holds the right
-// records, sorted by id.
+// After any sequence of insertions, updates and removals, the in-memory list of agents
+// (roster) holds the right records, sorted by id.
 func TestRoster_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := &Store{roster: new(roster)}
@@ -316,8 +317,8 @@ func TestRoster_ScanBetweenChanges(t *testing.T) {
 	}
 }
 
-// A record must copy its strings. Otherwise they would keep the whole message that they
-// were sliced from in memory.
+// A stored record must hold copies of its strings. A substring of a large message would
+// prevent that whole message from being garbage-collected.
 func TestRoster_CopiesStrings(t *testing.T) {
 	message := strings.Repeat("active", 1000)
 	part := message[:6]

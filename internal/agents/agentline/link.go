@@ -43,7 +43,8 @@ type scratch struct {
 	opener envelope.Opener
 }
 
-// sentEvent holds the end offsets of an event in the write buffer and in the outbox.
+// sentEvent records where one event of a batch ends: wire is its end offset in the
+// write buffer, and record is its end offset in the queue of unsent events.
 type sentEvent struct{ wire, record int }
 
 var (

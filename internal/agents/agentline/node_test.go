@@ -145,7 +145,7 @@ type recordingWatcher struct {
 	NopWatcher
 	refused chan error
 	sent    atomic.Int64
-	cut     chan int // receives the total of sent events at each disconnect
+	cut     chan int // at each disconnect, receives the number of events sent so far
 }
 
 func newRecordingWatcher() *recordingWatcher {

@@ -114,7 +114,7 @@ type Handler struct {
 
 	queue    queue
 	seen     batch[agent.ID]      // agents that only need their keep-alive time updated
-	deferred batch[*trackedAgent] // agents to move to the queue within the next batchInterval
+	deferred batch[*trackedAgent] // agents whose writes can wait; added to queue every batchInterval
 	stopped  chan string          // "Agent stopped" events waiting to be passed to the analysis engine
 	waiting  atomic.Int64
 
@@ -296,7 +296,7 @@ func (h *Handler) reportOutage(err error) {
 }
 
 // sendStops submits "Agent stopped" events to the analysis engine. It returns once the
-// channel ending is closed and no events are left.
+// "ending" channel is closed and no events are left.
 func (h *Handler) sendStops(ctx context.Context, ending <-chan struct{}) {
 	for {
 		select {

@@ -15,7 +15,7 @@ import (
 
 var peer = netip.MustParseAddr("192.0.2.9")
 
-// manager holds the options of a node with default settings.
+// manager holds the ParseLine options of a manager with default settings.
 var manager = LineOptions{Version: "4.7.5"}
 
 // refusalText returns the text of the refusal in err, or "" if err is nil.
@@ -201,7 +201,7 @@ func TestRefusal_IsSafeInALog(t *testing.T) {
 	}
 }
 
-// ParseLine returns the request that Request.Line encoded.
+// A request encoded with Request.Line and parsed with ParseLine comes back unchanged.
 func TestLine_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := Request{
@@ -280,7 +280,7 @@ func FuzzParseLine(f *testing.F) {
 		}
 		reparsed, err := ParseLine(r.Line(o.Password), peer, LineOptions{WantPassword: true, Password: o.Password, Version: "4.7.5"})
 		if bytes.Count(line, []byte(",")) >= agent.MaxGroups-1 {
-			reparsed.Groups = r.Groups // parsing twice may remove more duplicates: see SplitGroups
+			reparsed.Groups = r.Groups // skip the groups: with this many, a second parse may drop more duplicates
 		}
 		if err != nil || !cmp.Equal(r, reparsed) {
 			t.Fatalf("%+v is read back as %+v, %v", r, reparsed, err)

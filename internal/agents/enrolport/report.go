@@ -26,7 +26,7 @@ type reporter struct {
 	log       *slog.Logger
 	recurring logging.Recurring
 	requests  *rate.Limiter // limits the lines about received requests
-	troubles  *rate.Limiter // limits the lines about refused and failed requests
+	troubles  *rate.Limiter // limits the log lines about refused and failed requests
 }
 
 func newReporter(log *slog.Logger) *reporter {

@@ -15,7 +15,7 @@ type huffman struct {
 	// lookup maps the next input bits to symbol<<4 | length. An entry is 0 if the code
 	// is unused or longer than lookupBits.
 	lookup [1 << lookupBits]uint16
-	mask   uint64 // selects the input bits that index lookup
+	mask   uint64 // input & mask is the index into the lookup table
 
 	ordered [maxSymbols]uint16  // symbol<<4 | length for each code, sorted by code
 	counts  [maxBits + 1]uint16 // number of codes of each length; set only if the field long is true

@@ -68,8 +68,8 @@ type Builder struct {
 	cfg  Config
 	log  *slog.Logger
 	seed seed
-	// These fields hold the constants of the same names, so that tests can shorten
-	// them.
+	// settled and shrinkWait default to the package constants of the same names. They
+	// are fields so that tests can shorten them.
 	settled, shrinkWait time.Duration
 
 	members atomic.Pointer[map[string][]string] // the groups of each multigroup, keyed by its hash
@@ -120,7 +120,7 @@ func (b *Builder) Run(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	due := time.Now()
-	var rest time.Time // notifications wait until then, so scans take at most 10% of the time
+	var rest time.Time // earliest start of a scan after a notification; limits scanning to 10% of the time
 	for {
 		select {
 		case <-ctx.Done():
@@ -210,7 +210,7 @@ type scan struct {
 	shared   *os.Root
 	now      time.Time
 	result   Result
-	unstable map[string]int // replaces Builder.unstable after this scan
+	unstable map[string]int // this scan's counts, which become the new Builder.unstable
 	errs     []error
 }
 

@@ -41,7 +41,7 @@ func readStamp(path string) (st stamp, exists bool) {
 func (s *Store) saveStampLocked(id agent.ID) {
 	path := s.path(id)
 	if _, logged := readStamp(path + "-wal"); logged {
-		s.stamps[id] = stamp{} // don't compare later: closing a WAL database changes the file
+		s.stamps[id] = stamp{} // a zero stamp skips the later comparison: closing a WAL database changes the file
 	} else {
 		s.stamps[id], _ = readStamp(path)
 	}

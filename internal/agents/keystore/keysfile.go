@@ -35,7 +35,7 @@ type keysFile struct {
 	seen         fs.FileInfo // file info after our last access; nil if the file is missing or unknown
 	missing      bool        // the file didn't exist at the last check
 	unterminated bool        // the last line has no newline
-	end          *os.File    // the file that seen describes, opened for appending on first use
+	end          *os.File    // handle for appending to the file that k.seen describes; opened on first use
 }
 
 // modified reports whether another program has changed the file. A missing file doesn't

@@ -84,8 +84,9 @@ func (s *Store) cleanTemporary() {
 	}
 }
 
-// parse parses client.keys and adds the enrolment times. It sets s.unreadable and
-// s.untidy.
+// parse parses the text of client.keys and fills in the agents' enrolment times. It
+// also records whether the text can't be parsed (s.unreadable) or needs reformatting
+// (s.untidy).
 func (s *Store) parse(text string) *table {
 	t, bad := parseTable(text)
 	s.unreadable, s.untidy = nil, t.untidy
@@ -174,10 +175,12 @@ func (s *Store) reload() error {
 	return nil
 }
 
-// refresh is the periodic check of client.keys. It locks the file only if there is work
-// to do: reloading or tidying the file, adding a missing final newline, or recording a
-// new highest id in the state file. The last two keep a later crash from losing a key
-// or reusing an id.
+// refresh is the periodic check of client.keys. It locks the file only if there is one
+// of these things to do:
+//   - reload the file
+//   - repair its formatting
+//   - add a missing final newline, so that crash recovery doesn't remove the last key
+//   - record a new highest id in the state file, so that no id is reused after a crash
 func (s *Store) refresh(ctx context.Context) {
 	touched, err := s.file.modified()
 	switch {
@@ -212,8 +215,8 @@ func (s *Store) withLock(ctx context.Context, do func() error) error {
 	return do()
 }
 
-// endLine appends the missing final newline (see markOpen), provided that the file
-// hasn't changed since it was read.
+// endLine appends the missing final newline to client.keys; markOpen explains why that
+// matters. If the file has changed since it was read, endLine reloads it instead.
 func (s *Store) endLine() error {
 	if touched, err := s.file.modified(); err == nil && !touched {
 		if err := s.file.endLine(); !errors.Is(err, errMoved) {
@@ -270,9 +273,10 @@ func (s *Store) unmark() error {
 	return s.o.writeMark(s.root, mark{Highest: max(m.Highest, s.highest), Crashed: s.crashTimeToKeep(m)})
 }
 
-// crashTimeToKeep returns the value of mark.Crashed to write back to the state file. A
-// ShortLived store keeps the value, so that the next master learns of the crash. Any
-// other store clears it, having reported the crash through Unclean.
+// crashTimeToKeep returns the crash time to write back to the state file. A store
+// opened by a command-line tool (Options.ShortLived) keeps the recorded time, so that
+// the master still learns of the crash when it next starts. Any other store clears it,
+// because Store.Unclean has already reported the crash.
 func (s *Store) crashTimeToKeep(m mark) int64 {
 	if s.o.ShortLived {
 		return m.Crashed

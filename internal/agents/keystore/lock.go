@@ -84,8 +84,9 @@ func (o *Options) lock(ctx context.Context, root confine.Dir) (release func(), e
 	}
 }
 
-// presence is this process's shared lock on openPath. [presence.alone] reports whether
-// no other process holds such a lock; its caller must hold the lock on client.keys.
+// presence is a shared lock on the file openPath, which shows other processes that this
+// one has a Store open. [presence.alone] reports whether no other process has one open.
+// Hold the lock on client.keys when calling it.
 type presence struct{ f *os.File }
 
 func (o *Options) openPresence(root confine.Dir) (p presence, alone bool, err error) {

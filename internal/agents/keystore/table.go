@@ -116,7 +116,7 @@ type table struct {
 	ids, names, addresses index
 	live                  int
 	highest               int  // highest id, including removed agents
-	untidy                bool // agent.CleanKeys would change the parsed text
+	untidy                bool // the text has formatting errors that agent.CleanKeys repairs
 }
 
 func newTable(size int) *table {

@@ -160,7 +160,7 @@ func replay(t *testing.T, keys, kind, file string) {
 			c.expect(envelope.Pong)
 			continue
 		}
-		if m.Prefix[0] != '!' { // no id, and no agent is registered with our address
+		if m.Prefix[0] != '!' { // the message has no agent id, and no key matches our address either
 			c.expectClosed()
 			return
 		}

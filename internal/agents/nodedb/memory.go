@@ -10,7 +10,7 @@ import (
 // database. The agents must be sorted by id.
 func FromList(agents []Agent) *Reader { return &Reader{local: memory(agents), origin: Memory} }
 
-// memory is the backend of FromList.
+// memory is the list of agents behind a Reader that FromList returns.
 type memory []Agent
 
 func (m memory) list(_ context.Context, f Filter, each func(Agent) error) (int, error) {
@@ -40,8 +40,9 @@ type selection struct {
 	total, given int
 }
 
-// offer adds the agent to the total if it matches the filter. If it is also within the
-// filter's After and Limit, offer passes it to s.each.
+// offer counts the agent in s.total if it matches the filter. It also passes a matching
+// agent to s.each, unless the id is at most Filter.After or Filter.Limit has been
+// reached.
 func (s *selection) offer(a Agent) error {
 	f := s.filter
 	if !f.matches(a) {

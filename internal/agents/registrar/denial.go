@@ -40,8 +40,8 @@ func idTaken(candidate) *denial {
 	return &denial{port: enrolment.Refused(enrolment.CodeIDUsed), code: enrolment.CodeIDUsed, outcome: "id"}
 }
 
-// noAddress denies an invalid address. This happens only to requests on the local
-// socket, so the text in denial.port is only logged, never sent to an agent.
+// noAddress denies a request whose address is invalid. This happens only to requests on
+// the local socket, so the text in denial.port is only logged, never sent to an agent.
 func noAddress(candidate) *denial {
 	return &denial{port: enrolment.Refused(enrolment.CodeNoAddress), code: enrolment.CodeNoAddress, outcome: "address invalid"}
 }
@@ -86,7 +86,7 @@ func conflictDenial(w candidate, c *keystore.ConflictError) *denial {
 // logDenial logs a denial, with a rate limit so that clients can't flood the log.
 func (m *Master) logDenial(w candidate, d *denial) {
 	if w.fromPort && d.why == "" {
-		return // the enrolment port logs this refusal, and we have no reason to add
+		return // the enrolment port already logs this refusal, and there are no further details
 	}
 	attrs := []slog.Attr{slog.String("from", w.from)}
 	if d.conflictID != "" {

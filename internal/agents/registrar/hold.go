@@ -27,9 +27,9 @@ const (
 type hold struct {
 	entry keystore.Entry
 	since time.Time
-	ended chan struct{} // closed when the hold is removed from its holdSet
+	ended chan struct{} // closed when the registration stops being tracked
 
-	waiters int // number of requests waiting for this hold; guarded by holdSet.mu
+	waiters int // requests waiting for this registration to be confirmed; guarded by holdSet.mu
 }
 
 // holdSet is the set of unconfirmed registrations, indexed by agent id.
@@ -111,7 +111,7 @@ func (h *holdSet) len() int {
 	return h.order.Len()
 }
 
-// snapshot returns the current holds, oldest first.
+// snapshot returns the unconfirmed registrations, oldest first.
 func (h *holdSet) snapshot() (list []savedHold) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

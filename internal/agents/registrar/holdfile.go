@@ -18,13 +18,13 @@ const (
 	heldPath = "queue/db/testudo-held"
 	heldMode = 0o640
 
-	// crashWindow decides which keys may not have been delivered when a process
-	// crashed: those added up to this long before its last write of client.keys.
+	// crashWindow is used after a crash. A key that was added at most this long before
+	// the last write of client.keys may not have reached its agent.
 	crashWindow = time.Minute
-	// clockSlack extends crashWindow past the modification time of client.keys, because
-	// file times and entry timestamps come from different clocks. An entry with a still
-	// later timestamp was added by another program after the crash, so its key wasn't
-	// lost.
+	// clockSlack is a tolerance for comparing enrolment times with the modification
+	// time of client.keys, because the two come from different clocks. A key that is
+	// newer than the file by more than this was added by another program after the
+	// crash, so the crash didn't affect it.
 	clockSlack = 2 * time.Second
 )
 
@@ -42,7 +42,7 @@ func (m *Master) loadHolds() {
 	if err != nil {
 		m.log.Warn("Can't read the list of unconfirmed registrations; their agents may be refused if they enrol again.", slog.Any("err", err))
 	}
-	settled := time.Now().Add(-settleTime) // backdate, so that no request waits for these keys
+	settled := time.Now().Add(-settleTime) // a time so far back that conflicting requests don't wait for a confirmation
 	for _, saved := range left {
 		if e, exists := m.cfg.Keys.ByID(saved.ID); exists {
 			m.holds.add(e, earlier(saved.Since, settled))

@@ -58,9 +58,9 @@ const (
 	maxWaitingBytes = 64 << 20
 	// udpBuffer is the requested size of the kernel's receive buffer.
 	udpBuffer = 4 << 20
-	// drainTime is how long reading continues at shutdown. Over UDP, it is the time for
-	// reading the datagrams already received. Over TCP, it is added to StopTimeout, so
-	// that the lines still unread then can be counted as lost.
+	// drainTime is extra time for reading at shutdown. A UDP port uses it to read the
+	// datagrams that have already arrived. A TCP port keeps reading this long after
+	// StopTimeout, in order to count the remaining lines as lost.
 	drainTime = 100 * time.Millisecond
 )
 

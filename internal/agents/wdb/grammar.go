@@ -72,8 +72,8 @@ type actor struct {
 	byName  map[string]int
 	stats   *actorStats
 	timeout time.Duration // timeout of a request
-	// dispatch, if set, handles the actor's requests instead of the method answer. It
-	// gets the text after the actor's name.
+	// dispatch, if set, handles requests in place of [actor.answer]. rest is the
+	// request without its first word.
 	dispatch func(ctx context.Context, rest string) reply
 }
 

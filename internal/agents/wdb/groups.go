@@ -16,7 +16,7 @@ const hashLength = 40
 func (s *Server) groups(ctx context.Context, _ string) reply {
 	p, err := s.store.Groups(ctx)
 	if p.More {
-		p.More = false // select-groups has no paging (docs/protocol/agentdb-socket.md#pages)
+		p.More = false // clients can't ask for a next page of select-groups (docs/protocol/agentdb-socket.md#pages)
 		s.groupsCut.Fail(s.o.Log, slog.LevelWarn, "The answer to 'global select-groups' is cut at 64 KiB, "+
 			"so the program that asked misses the newest groups. Remove unused groups, or let it page with 'global sql'.")
 	}

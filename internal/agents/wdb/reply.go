@@ -60,7 +60,8 @@ func number(text string) (n int64, digits bool) {
 	if end == first {
 		return 0, false
 	}
-	// ParseInt clamps a number that is out of range.
+	// For a number that is out of range, ParseInt returns an error together with the
+	// nearest int64. Accept that value.
 	n, err := strconv.ParseInt(text[:end], 10, 64)
 	return n, err == nil || n != 0
 }

@@ -45,12 +45,13 @@ type node struct {
 	isField     bool
 }
 
-// appendNested appends fields as members of the open object at the end of dst. Dots in
-// names create nested objects. If two names are equal, ignoring case, the first field
-// wins. The static fields, which the caller has already appended, count as first.
+// appendNested appends fields as members of the unclosed JSON object at the end of dst.
+// Dots in names create nested objects. If two names are equal, ignoring case, only the
+// first field is written. The parameter static holds the fields that the caller has
+// already written, so their names are taken too.
 //
-// Fields with an empty value are omitted. If static is nil, as it is for labels, they
-// are kept.
+// Fields with an empty value are omitted, unless static is nil, as it is for agent
+// labels.
 func appendNested(dst []byte, fields []event.Named, static *event.Fields) []byte {
 	var few [48]node
 	t := append(tree(few[:0]), node{})
@@ -65,7 +66,7 @@ func appendNested(dst []byte, fields []event.Named, static *event.Fields) []byte
 
 // objectRef identifies an object in a tree.
 type objectRef struct {
-	prefix string // common prefix of its fields' names, such as "a.b."
+	prefix string // common prefix of the field names in the object, such as "a.b."
 	object int32
 }
 

@@ -38,8 +38,8 @@ func (d *draft) setOrder(text string) error {
 }
 
 // setFTS parses <fts> ("first time seen"), which lists the fields that <if_fts> rules
-// watch for new values. A dynamic field may be listed only if an earlier <order> names
-// it ahead of all static fields.
+// watch for new values. It may list a dynamic (user-defined) field only if a preceding
+// <order> element names that field before any static (built-in) field.
 func (d *draft) setFTS(text string) error {
 	fts := &event.FTS{}
 	if d.fts != nil {
@@ -84,8 +84,9 @@ func (d *draft) wrongFTS(item string) error {
 	return d.Refuse(fmt.Sprintf("decode-xml: Wrong field '%s' in the fts decoder '%s'", item, d.name))
 }
 
-// leadingDynamic looks up name, ignoring case, among the dynamic fields at the start of
-// <order>.
+// leadingDynamic searches <order> for the dynamic field with the given name, ignoring
+// case, and returns the name as spelled there. The search stops at the first static
+// field.
 func (d *draft) leadingDynamic(name string) (string, bool) {
 	for _, t := range d.order {
 		if t.dynamic == "" {

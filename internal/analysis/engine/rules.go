@@ -10,19 +10,20 @@ import (
 	"testudo/internal/analysis/ruleset"
 )
 
-// rules is a ruleset prepared for workers. It is immutable except for its tallies.
+// rules is a ruleset in the form that the engine's workers use. It is immutable, except
+// for the per-rule counters in the field "tallies".
 type rules struct {
 	decoders *decoder.Set
 	tree     *rule.Tree
 	roots    []*node
 	byID     map[int]*rule.Rule
 	scanner  *match.Scanner // searches the log for the fixed strings in patterns
-	fields   *match.Scanner // does the same for all other fields
+	fields   *match.Scanner // like scanner, but for event fields other than the log
 	tallies  []*tally       // indexed by rule.Rule.Index
 	removed  []removed
 
 	frequencies frequencies
-	overCluster map[int]*node // rules in ClusterGroup, by id
+	overCluster map[int]*node // frequency rules that count the events of all nodes (see ClusterGroup), by id
 }
 
 // tally is the mutable state of one rule. It carries over to the next ruleset.
@@ -38,9 +39,9 @@ type removed struct {
 	tally *tally
 }
 
-// Use switches to a new ruleset. Each worker keeps the old one until its next Update.
-// Rules whose ids are in both rulesets keep their hits, their ignore times and their
-// counted events. Use must not be called concurrently.
+// Use switches to a new ruleset. Each worker keeps the old one until its next Update. A
+// rule whose id is in both rulesets keeps its hit count, its running "ignore" period
+// and the events counted towards its frequency. Use must not be called concurrently.
 func (e *Engine) Use(r *ruleset.Ruleset) {
 	next, before := compile(r), e.rules.Load()
 	next.frequencies, next.overCluster = e.memories.frequencies(r.Rules), make(map[int]*node)
@@ -70,8 +71,9 @@ func compile(from *ruleset.Ruleset) *rules {
 	return r
 }
 
-// inherit takes over the hit counters and ignore times of the previous ruleset. It
-// shares them instead of copying them, because workers may still be using that ruleset.
+// inherit takes over each rule's hit counter and "ignore" period from the previous
+// ruleset. It shares this state instead of copying it, because workers may still be
+// using that ruleset.
 func (r *rules) inherit(before *rules) {
 	take := func(old *event.Rule, t *tally) (found bool) {
 		rule := r.byID[old.ID]

@@ -17,7 +17,8 @@ const testDecoders = `<decoder name="login"><prematch>^login </prematch><regex>^
 <decoder name="none"><program_name>^never$</program_name></decoder>`
 
 // newEngine returns an engine with the test decoders and the given rules under the
-// syslog root rule. If home is "", the engine is a test session.
+// syslog root rule. If home is "", the engine runs in logtest mode
+// (Options.TestSession).
 func newEngine(t *testing.T, home, rules string) *Engine {
 	t.Helper()
 	e, err := New(newRules(t, rules), Options{Home: home, UID: -1, GID: -1, TestSession: home == "", DropFirewall: true})
@@ -237,8 +238,9 @@ func TestTrace(t *testing.T) {
 	}
 }
 
-// The verdict includes the previous log that <check_diff> found, even if the rule
-// doesn't fire.
+// If <check_diff> finds that the log differs from the previous one, the verdict
+// includes the previous log. That holds even if another condition then keeps the rule
+// from firing.
 func TestCheckDiff_OtherConditionFails(t *testing.T) {
 	w := newEngine(t, t.TempDir(), `<rule id="10" level="3"><check_diff /><if_fts /><description>d</description></rule>`).Worker()
 	send(t, w, 1, 0, "one")

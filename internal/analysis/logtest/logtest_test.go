@@ -52,7 +52,8 @@ func newServer(t testing.TB, files map[string]string) *Server {
 	})
 }
 
-// bruteForce knows only T1110, the one MITRE technique in the recordings.
+// bruteForce is a fake MITRE database. It knows only T1110 ("Brute Force"), the one
+// technique in the recordings.
 type bruteForce struct{}
 
 func (bruteForce) Technique(id string) (name string, tactics []alert.Tactic, known bool) {
@@ -135,8 +136,8 @@ func TestSessions(t *testing.T) {
 	}
 }
 
-// A new session sees the current files, and shares the loaded ruleset with earlier
-// sessions if they are unchanged.
+// A new session uses the current ruleset files. If the files haven't changed, it reuses
+// the ruleset that an earlier session loaded.
 func TestSessions_FreshRuleset(t *testing.T) {
 	s := plainServer(t)
 	try(t, s, "hit", "")

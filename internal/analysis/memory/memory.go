@@ -1,12 +1,12 @@
 // Package memory stores the events that frequency rules count.
 //
-// Events that a rule can count together, because they share the agent and the same_*
-// fields, form a chain. A chain keeps only the events that can still affect a count,
-// and is dropped once the rule's timeframe has passed. Unrelated events never displace
-// a chain unless the memory is full.
+// A chain is a list of events that one rule counts together, because they come from the
+// same agent and have equal values in the rule's same_* fields. A chain keeps only the
+// events that can still affect a count, and is dropped once the rule's timeframe has
+// passed. Unrelated events never displace a chain unless the size limit is reached.
 //
 // Rules and chains are identified by hashes of ids and strings, never by pointers, so
-// the memory survives a change of ruleset.
+// the stored events remain usable after a change of ruleset.
 package memory
 
 import (
@@ -17,7 +17,7 @@ import (
 
 // Rule holds the counting parameters of a frequency rule.
 type Rule struct {
-	Identity  uint64 // hash of the rule's id, the events it counts and the fields it compares
+	Identity  uint64 // hash of the rule's id, the kind of events it counts and the fields it compares
 	ID        int
 	Level     int
 	Needed    int   // earlier events needed for the rule to fire; at least 1
@@ -29,23 +29,23 @@ type Event struct {
 	Time int64 // arrival time in Unix seconds
 	Text string
 
-	// Mark restarts the count after an alert. It is the level of the last frequency
-	// rule that fired on this event or counted it as its newest. Rules of this or a
-	// lower level count only events newer than this one. All memories that hold the
-	// event share the same Mark.
+	// Mark makes counting start afresh after an alert. When a frequency rule fires, its
+	// level is stored here, both for the event that triggered it and for the newest
+	// earlier event that it counted. Rules of that level or lower then count only newer
+	// events. If several Memory values hold the event, they share one Mark.
 	Mark *atomic.Int32
 }
 
-// Place identifies the chain in which one rule counts an event.
+// Place identifies a chain: the list of events that one rule counts together.
 type Place struct {
 	Rule   *Rule
-	Key    uint64   // hash of the fields that must be the same
+	Key    uint64   // hash of the fields that must be equal in all events of the chain
 	Values []uint64 // hashes of the fields that must differ, 0 for a missing field
 	Times  int      // how many times the event counts; used only by Add
 }
 
-// Memory stores chains of events, up to a size limit in bytes. Only Usage is safe for
-// concurrent use.
+// Memory stores the events that frequency rules count, up to a size limit in bytes.
+// Only its Usage method is safe for concurrent use.
 type Memory struct {
 	limit    int64
 	lateness int64              // seconds for which events are kept beyond their timeframe
@@ -54,7 +54,7 @@ type Memory struct {
 	bytes    int64
 	pruner   pruner
 
-	published   atomic.Int64 // copy of bytes for Usage
+	published   atomic.Int64 // copy of m.bytes that Usage can read concurrently
 	evicted     atomic.Uint64
 	evictedFrom atomic.Int64 // id of the rule whose events were last evicted
 }
@@ -73,8 +73,8 @@ func (m *Memory) Update(r *Rule) {
 	}
 }
 
-// Add stores an event in each of the chains that places identify. It retains e.Text,
-// but not places.
+// Add appends an event to the chain that each element of places identifies. It keeps a
+// reference to e.Text, but not to the places slice.
 func (m *Memory) Add(e Event, places []Place) {
 	if len(places) == 0 {
 		return
@@ -122,8 +122,9 @@ func (m *Memory) link(r *record, p *Place) {
 }
 
 // Count finds up to Rule.Needed earlier events in the chain that p identifies, newest
-// first, and appends their texts to texts. It also returns the newest event found. It
-// stops at an event whose Mark is at least the rule's level.
+// first, and appends their texts to the given slice. It also returns the newest event
+// found. It stops at an event that already led to an alert of at least the rule's level
+// (see Event.Mark).
 func (m *Memory) Count(p *Place, now int64, texts []string) (found []string, newest *Event) {
 	w := m.windows[p.Rule.Identity]
 	if w == nil {
@@ -168,7 +169,7 @@ func differ(a, b []uint64) bool {
 	return true
 }
 
-// Usage describes how full a memory is.
+// Usage describes how much of its size limit a [Memory] uses.
 type Usage struct {
 	Bytes, Limit int64
 	Evicted      uint64 // events dropped within their timeframe because the memory was full

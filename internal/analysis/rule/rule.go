@@ -50,14 +50,14 @@ type Tree struct {
 // many it needs.
 type Counts struct {
 	Rule      *Rule  // the frequency rule that this condition belongs to
-	Of        string // key for the kind of events counted; equal if two rules count the same
-	Earlier   int    // the frequency attribute minus 2; the rule needs Earlier+1 earlier events
+	Of        string // identifies the kind of events counted; built from the if_matched_* values
+	Earlier   int    // the "frequency" attribute minus 2; the rule needs Earlier+1 earlier events
 	Timeframe int64  // seconds
 	Global    bool   // count the events of all agents, not only those of the event's agent
-	Regex     bool   // if_matched_regex: the events' decoders must have the same type
+	Regex     bool   // the rule has if_matched_regex; only events of the same decoder type count
 
-	SID   int            // if_matched_sid, 0 without it
-	Group *match.Pattern // if_matched_group, nil without it
+	SID   int            // rule id in if_matched_sid; 0 if there is none
+	Group *match.Pattern // pattern in if_matched_group; nil if there is none
 
 	// Pattern is the if_matched_regex that the log of an earlier event must match. If
 	// it is nil, every log does.
@@ -74,7 +74,7 @@ type Counts struct {
 // Counter is a frequency rule that counts the events of another rule.
 type Counter struct {
 	Counts *Counts
-	Times  int // how many times each event counts; for a group, once per node of the counted rule
+	Times  int // weight of each event: 1, or with if_matched_group how often its rule occurs in the tree
 }
 
 // SplitGroups splits a rule's Groups into names.

@@ -34,9 +34,10 @@ func (l *Loader) finish(d *draft) *Rule {
 	}
 	r.ID, r.Level, r.Groups = d.id, d.level, d.groups
 	if d.rank == 99 {
-		// Wazuh temporarily changes level 0 to 99 in order to sort such rules first. If
-		// the rule has accuracy="0", it never changes the level back, so the rule
-		// reports level 99. Logging and mail still behave as for level 0.
+		// Reproduce a Wazuh quirk. Wazuh temporarily changes level 0 to 99 in order to
+		// sort such rules first. If the rule has accuracy="0", Wazuh never changes the
+		// level back, so the rule reports level 99. Logging and mail still behave as
+		// for level 0.
 		r.Level = d.rank
 		r.NoLog, r.NoMail = !r.AlwaysLog, !r.Mail
 	}
@@ -49,7 +50,7 @@ func (l *Loader) finish(d *draft) *Rule {
 // counters indexes the frequency rules by the events that they count.
 type counters struct {
 	rules  map[*draft][]Counter // rules with if_matched_sid, keyed by the rule that they count
-	groups map[*draft]*Counts   // rules with if_matched_group, keyed by their own draft
+	groups map[*draft]*Counts   // rules with if_matched_group, keyed by the frequency rule itself
 	all    []Counter            // rules with if_matched_regex
 }
 
@@ -64,8 +65,8 @@ func (c *counters) add(d *draft, counts *Counts) {
 	}
 }
 
-// of returns the frequency rules that count the events of d. Rules with
-// if_matched_group are included only if no rule names d in if_matched_sid.
+// of returns the frequency rules that count the events matched by rule d. If any rule
+// refers to d with if_matched_sid, the rules with if_matched_group are left out.
 func (c *counters) of(d *draft) []Counter {
 	by := slices.Concat(c.all, c.rules[d])
 	if d.countedBySID {

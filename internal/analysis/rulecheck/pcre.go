@@ -22,12 +22,13 @@ func parsePCRE(text string) *syntax.Regexp {
 	return tree
 }
 
-// maxOutlines limits how many outlines (see [shape]) the alternatives of one pattern
-// are expanded into.
+// maxOutlines limits the size of a [shape], which has one outline (a simplified pattern
+// of literal text and wildcards) for each combination of a pattern's alternatives.
 const maxOutlines = 64
 
-// outlinePCRE returns the outlines (see shape) of a syntax tree and records its case
-// sensitivity in s.
+// outlinePCRE simplifies a regular expression to outlines: one string of literal text,
+// anchors and wildcards for each alternative (see [shape]). It also records in s
+// whether the expression is case-sensitive.
 func (s *shape) outlinePCRE(re *syntax.Regexp) []string {
 	if re == nil {
 		return []string{gap}
@@ -44,7 +45,7 @@ func (s *shape) outlinePCRE(re *syntax.Regexp) []string {
 			folds := re.Flags&syntax.FoldCase != 0
 			s.foldsCase, s.caseSensitive = s.foldsCase || folds, s.caseSensitive || !folds
 		}
-		return []string{strings.ReplaceAll(string(re.Rune), "\n", gap)} // treat \n as a gap, because $ can also match before it
+		return []string{strings.ReplaceAll(string(re.Rune), "\n", gap)} // make \n a wildcard, because $ can also match before it
 	case syntax.OpCapture, syntax.OpAlternate:
 		var all []string
 		for _, sub := range re.Sub {
@@ -61,8 +62,9 @@ func (s *shape) outlinePCRE(re *syntax.Regexp) []string {
 	return []string{gap}
 }
 
-// combine returns every concatenation of one of heads with one of tails. If there would
-// be more than maxOutlines, it uses a single gap as the tail.
+// combine returns every concatenation of a string from heads with a string from tails.
+// If there would be more than maxOutlines results, it replaces tails with a single
+// wildcard (gap).
 func combine(heads, tails []string) []string {
 	if len(heads)*len(tails) > maxOutlines {
 		tails = []string{gap}
@@ -72,7 +74,7 @@ func combine(heads, tails []string) []string {
 		for _, tail := range tails {
 			if strings.Trim(head, marks) == "" && strings.HasPrefix(tail, textStart) && head != "" ||
 				strings.HasSuffix(head, textEnd) && tail != "" {
-				tail = gap + tail // keep a redundant anchor, as in ^^, from looking like fixed text
+				tail = gap + tail // insert a wildcard, or a misplaced anchor, as in ^^, would count as literal text
 			}
 			all = append(all, head+tail)
 		}

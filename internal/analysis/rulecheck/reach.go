@@ -6,14 +6,16 @@ import (
 	"testudo/internal/analysis/rule"
 )
 
-// path holds what is known about the events that reach a node of the tree.
+// path describes the way from a root of the rule tree down to one rule. An event that
+// gets there meets all conditions in the field "claims".
 type path struct {
 	parent   *entry // nil for the roots
 	category string
 	claims   []claim
 }
 
-// decoder returns the decoder name that a decoded_as on the path requires, or "".
+// decoder returns the decoder name that a rule on the path requires with <decoded_as>,
+// or "" if there is none.
 func (p path) decoder() string {
 	for _, k := range p.claims {
 		if k.Test == rule.DecodedAs {
@@ -23,8 +25,9 @@ func (p path) decoder() string {
 	return ""
 }
 
-// checkReach reports the rules that can't match anywhere in the rule tree (a rule with
-// several parents appears several times). It doesn't also report their descendants.
+// checkReach reports the rules that can never match. A rule with several parents occurs
+// several times in the tree, and is reported only if it can match at none of these
+// places. The descendants of a reported rule aren't reported.
 func (t *tree) checkReach() {
 	for _, root := range t.loaded.Roots {
 		t.visit([]*rule.Node{root}, path{category: root.Rule.Category})
@@ -37,7 +40,8 @@ func (t *tree) checkReach() {
 }
 
 // visit works out which of the sibling rules and their descendants can match. It
-// returns the first sibling that matches every event that gets this far, or nil.
+// returns the first sibling that matches all events that reach these siblings, or nil
+// if there is none.
 func (t *tree) visit(siblings []*rule.Node, above path) *entry {
 	var takers []*entry // earlier siblings; if one matches an event, later ones aren't tried
 	for _, n := range siblings {
@@ -68,8 +72,10 @@ func (t *tree) visit(siblings []*rule.Node, above path) *entry {
 	return first(takers, func(e *entry) bool { return e.follows(above.claims) })
 }
 
-// findObstacle checks whether a rule can match at the end of a path. If it can't,
-// findObstacle returns a function that reports the reason; otherwise nil.
+// findObstacle checks whether rule e can match at its place in the tree, given the
+// conditions of its ancestors (here) and the siblings that are tried before it
+// (takers). It returns nil if the rule can match, and otherwise a function that reports
+// why not.
 func (t *tree) findObstacle(e *entry, here path, takers []*entry) func() {
 	for _, own := range e.claims {
 		if obstacle := t.claimObstacle(own, here); obstacle != nil {
@@ -126,8 +132,9 @@ func (t *tree) reportContradiction(own claim, other *entry) {
 		advise("Choose another parent, or correct the condition.").causedBy(other.place())
 }
 
-// decoderObstacle checks a <decoded_as> condition: events of the category must be able
-// to have that decoder name. Its result is like that of findObstacle.
+// decoderObstacle checks that the condition <decoded_as>name</decoded_as> can be true
+// for events of the given category. It returns nil if so, and otherwise a function that
+// reports why not.
 func (t *tree) decoderObstacle(e *entry, name, category string) func() {
 	at := e.source.place("decoded_as")
 	if f := t.families[name]; f != nil {
@@ -149,8 +156,8 @@ func (t *tree) decoderObstacle(e *entry, name, category string) func() {
 	}
 }
 
-// fieldObstacle checks a condition on a field: events that reach the rule must be able
-// to have that field. Its result is like that of findObstacle.
+// fieldObstacle checks that the events that reach rule e can have the field s, which
+// the rule tests. It returns nil if so, and otherwise a function that reports why not.
 func (t *tree) fieldObstacle(e *entry, s rule.Subject, here path) func() {
 	name, decoder := t.loaded.SubjectName(s), here.decoder()
 	f := t.families[decoder]

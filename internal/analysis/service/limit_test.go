@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A limit of two events a second with a three-second window gives six credits. Each
-// credit becomes available again three seconds after it was used.
+// A limit of two events a second with a three-second window allows a burst of six
+// events. Each event counts against the limit for three seconds.
 func TestLimiter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLimiter(2, 3)

@@ -108,10 +108,10 @@ type Service struct {
 	control *unixsock.Listener  // answers the "getstats" and "getconfig" commands
 	tests   *unixsock.Listener  // logtest socket; nil if it is disabled
 
-	listening atomic.Bool // set once queue, control and tests may be read
+	listening atomic.Bool // set once the three socket fields above are initialised
 	ready     chan struct{}
 	running   atomic.Bool
-	behind    status.Stopwatch // measures how long senders wait for workers, or workers for log files
+	behind    status.Stopwatch // time that senders are blocked by workers, or workers by writing log files
 }
 
 // Ready returns a channel that is closed once the sockets exist.

@@ -56,11 +56,12 @@ type Statistics struct {
 	now      time.Time // arrival time of the latest event, which serves as the clock
 	hours    [24]int64 // events in each completed hour of this day
 	averages averages
-	daily    int // alerts about excessive events today
+	daily    int // number of alerts raised today about hours with too many events
 	failing  bool
 }
 
-// Open reads the averages and starts counting events for the hour in which now falls.
+// Open reads the saved averages of events per hour, and starts counting events. The
+// parameter now determines the current hour.
 func Open(o Options, now time.Time) (*Statistics, error) {
 	if o.Zone == nil {
 		o.Zone = time.Local

@@ -102,8 +102,9 @@ func newAssignResult(group string, replace bool) *result.Affected {
 }
 
 // mayJoin reports whether an agent can join a group and, if not, returns the error
-// code. The agent's current groups are given in has. If replace is set, the agent must
-// leave them, so all of them must be listed in leavable.
+// code. The parameter "has" lists the agent's current groups. If replace is set, the
+// agent would leave all of them, so each must be in "leavable", the groups that it may
+// be removed from.
 func mayJoin(has []string, group string, replace bool, leavable []string) (fault.Code, bool) {
 	if replace {
 		for _, g := range has {

@@ -84,7 +84,7 @@ func (e *engine) relay(ctx context.Context, client, node string, request []byte,
 // job is a decoded request that this node is answering.
 type job struct {
 	*Request
-	asker  string  // name of the node that sent the request, or the constant local
+	asker  string  // name of the node that sent the request; "" for a program on this node
 	record *Record // the request's entry in Status.Last
 }
 
@@ -107,7 +107,7 @@ func (r reply) done() {
 // answer decodes a request, routes it, runs it and merges the results. It returns an
 // error only for a malformed request; every later failure is part of the reply.
 func (e *engine) answer(ctx context.Context, id, asker string, request []byte) (reply, error) {
-	// Decode.
+	// Step 1: decode the request.
 	r, err := DecodeRequest(request, e.cfg.RequestBytes)
 	if err != nil {
 		e.refusals.Log(e.cfg.Log, slog.LevelError, "Error in DAPI request: "+logging.Quote(err.Error()))
@@ -117,10 +117,10 @@ func (e *engine) answer(ctx context.Context, id, asker string, request []byte) (
 	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, fault.New(fault.APITimeout, nil))
 	defer cancel()
 
-	// Route.
+	// Step 2: decide which nodes run it.
 	p, err := e.route(ctx, r)
 
-	// Run, and merge if other nodes take part.
+	// Step 3: run it here, or send it to those nodes and merge their answers.
 	var answer reply
 	switch {
 	case err != nil:
@@ -198,10 +198,10 @@ func (e *engine) askNode(ctx context.Context, part *job, hop *Hop, keepRaw bool)
 	return reply{outcome: o, release: answer.release}, nil
 }
 
-// nodeFailed returns the outcome for a node that gave no usable answer. If the node has
-// disconnected, or if several nodes were asked (many is true), the error lists the
-// node's name in its IDs. Merging turns such an error into a failed item and keeps the
-// results of the other nodes.
+// nodeFailed returns the outcome for a node that gave no usable answer. The parameter
+// "many" is true if several nodes were asked. In that case, or if the node has
+// disconnected, the error has the node's name in its IDs field. engine.merge then
+// reports the node as a failed item, and keeps the results of the other nodes.
 func (e *engine) nodeFailed(r *Request, hop *Hop, err error, many bool) result.Outcome {
 	var f *fault.Error
 	switch {
@@ -268,14 +268,15 @@ func emptyResult(failed []result.Failure) *result.Affected {
 	}
 }
 
-// encode fills in r.raw unless another node has encoded the reply already. If the
-// encoded reply would exceed Config.AnswerBytes, it is replaced by a "busy" error.
+// encode fills in r.raw, unless the reply came from another node and is already
+// encoded. If keeping the encoded reply in memory would exceed Config.AnswerBytes,
+// encode returns a "busy" error as the reply instead.
 func (e *engine) encode(j *job, r reply) reply {
 	if r.raw != nil {
 		return r
 	}
 	raw := session.Pieces(r.outcome.Pieces())
-	r.done() // raw shares its bytes with the nodes' answers; don't count them twice
+	r.done() // release the nodes' answers first: raw shares their bytes, which would count twice
 	release, err := e.answers.hold(j.asker, raw.Len())
 	if err != nil {
 		busy := e.failed(j.Request, err)

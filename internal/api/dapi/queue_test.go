@@ -24,7 +24,7 @@ func TestGate(t *testing.T) {
 	if err := enter("w1", 1); !fault.Has(err, fault.Busy) {
 		t.Errorf("the 21st of one asker: %v", err)
 	}
-	for i := range 16 { // exceeds OpenAll, but is within minOpen
+	for i := range 16 { // the total exceeds OpenAll, but every sender may have 16 (minOpen) requests
 		if err := enter("w2", 1); err != nil {
 			t.Fatalf("%d: %v", i, err)
 		}
@@ -56,7 +56,7 @@ func TestAnswers(t *testing.T) {
 	if _, err := hold("w1", 101); !fault.Has(err, fault.Busy) {
 		t.Errorf("too large: %v", err)
 	}
-	first, err := hold("w1", 60) // a single answer may exceed half of the limit
+	first, err := hold("w1", 60) // a sender's first answer may use more than half of the limit
 	if err != nil {
 		t.Fatal(err)
 	}

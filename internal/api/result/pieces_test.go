@@ -11,8 +11,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// The concatenated pieces must equal the output of Outcome.JSON, and large values must
-// be separate pieces.
+// The slices that Outcome.Pieces returns must add up to the output of Outcome.JSON.
+// Each large value must be a slice of its own.
 func TestOutcome_Pieces(t *testing.T) {
 	long := `"` + strings.Repeat("x", maxCopy) + `"`
 	list := func(items ...string) *Affected {

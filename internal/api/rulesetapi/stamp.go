@@ -59,8 +59,9 @@ func (d disk) stampOf(name string) (stamp, error) {
 	return stampFrom(info, d.now())
 }
 
-// readFile reads a regular file of at most limit bytes. It takes the returned stamp
-// before reading, so a write during the read shows up as a change later.
+// readFile returns the content and the stamp (metadata) of a regular file of at most
+// limit bytes. It gets the stamp before reading, so a write during the read is detected
+// as a change later.
 func (d disk) readFile(name string, limit int64) ([]byte, stamp, error) {
 	// Check the file type first: opening a FIFO or a device could block forever.
 	if _, err := d.stampOf(name); err != nil {

@@ -7,7 +7,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Commands for sending changes, and for a full sync.
+// Cluster commands for sending changed group assignments, and for sending all of them
+// (a full sync).
 const (
 	cmdChanges       = "syn_g_m_w"
 	cmdChangesDone   = "syn_w_g_e"
@@ -36,11 +37,11 @@ const (
 	payload    = `{"mode": "override", "sync_status": "synced"}`
 )
 
-// Status describes the latest transfer of changes, or the latest full sync
-// (docs/protocol/agent-sync.md#status).
+// Status describes the latest transfer of group assignments, either of the changed ones
+// or of all (docs/protocol/agent-sync.md#status).
 type Status struct {
-	Started time.Time // zero if there was none
-	Ended   time.Time // when its result arrived; zero until then
+	Started time.Time // zero if there has been no transfer yet
+	Ended   time.Time // when the transfer's result arrived; zero until then
 	Chunks  int       // number of chunks stored
 }
 
@@ -52,8 +53,8 @@ type Source interface {
 	// workers have stored the chunks; agents that have changed again since stay
 	// pending.
 	PendingGroups(ctx context.Context) (chunks [][]byte, confirm func(context.Context) error, err error)
-	// AllGroups recomputes the checksums and returns the groups of all agents, without
-	// a checksum.
+	// AllGroups returns the groups of all agents, in chunks that carry no checksum. It
+	// first recomputes the group checksums stored in the database.
 	AllGroups(ctx context.Context) (chunks [][]byte, err error)
 }
 

@@ -22,8 +22,8 @@ type fullCache struct {
 
 // fullSync is the encoded groups of all agents.
 type fullSync struct {
-	number     uint64 // number of the last message built before the database was read
-	lastChange uint64 // like number, but counting only messages with changes
+	number     uint64 // Master.number when the database was read: the last message built for workers
+	lastChange uint64 // Master.lastChange at that time: the last message that contained changes
 	text       []byte // nil when there are no agents
 	chunks     int
 	read       time.Time
@@ -37,8 +37,8 @@ func (f *fullCache) forget() {
 	}
 }
 
-// readFull returns the groups of all agents. It uses the cache if that is younger than
-// the interval and no changes were sent since.
+// readFull returns the groups of all agents. It reuses the cached result if that is
+// younger than m.cfg.Interval and no changes have been sent since.
 func (m *Master) readFull(ctx context.Context, log *slog.Logger) (*fullSync, error) {
 	m.full.mu.Lock()
 	defer m.full.mu.Unlock()

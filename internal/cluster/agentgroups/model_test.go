@@ -320,7 +320,7 @@ func (m *model) differences() (what []string) {
 	for _, w := range m.workers {
 		differs := w.groups.differs(m.groups)
 		if m.restarted && w.plain && w.groups.checksum() == m.groups.checksum() {
-			differs = nil // the checksum can't reveal changes missed before the restart
+			differs = nil // tolerated: with equal checksums, the worker can't detect changes that it missed
 		}
 		for _, d := range differs {
 			what = append(what, w.name+": "+d)

@@ -68,7 +68,7 @@ type source struct {
 	pending  pairtest.Pending[agent.ID]
 	perChunk int
 	err      error
-	full     int // calls of AllGroups
+	full     int // number of calls of AllGroups
 	reads    int // calls of PendingGroups
 	changed  chan struct{}
 }

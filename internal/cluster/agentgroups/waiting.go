@@ -39,7 +39,7 @@ const (
 type waitingRoom struct {
 	sink     Sink
 	maxBytes int           // memory limit for the waiting assignments
-	wake     chan struct{} // signalled while assignments wait
+	wake     chan struct{} // tells the run method that there are assignments to retry
 
 	mu      sync.Mutex // held while storing, so that a retry can't overwrite a newer assignment
 	waiting map[agent.ID]waiter
@@ -186,7 +186,7 @@ func (r *waitingRoom) run(ctx context.Context, log *slog.Logger) {
 
 func (r *waitingRoom) retry(ctx context.Context) error {
 	if !r.mu.TryLock() {
-		wakeup.Notify(r.wake) // a message is being stored
+		wakeup.Notify(r.wake) // a new list is being stored right now; retry later
 		return nil
 	}
 	defer r.mu.Unlock()

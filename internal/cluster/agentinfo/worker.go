@@ -19,14 +19,14 @@ import (
 type WorkerConfig struct {
 	Node     string        // this node's name
 	Interval time.Duration // time between exchanges (sync_agent_info); 0 means 10 s
-	// Early enables extra exchanges with a Testudo master as soon as the Source
-	// changes. It is the minimum time since the previous exchange. 0 disables the extra
-	// exchanges.
+	// Early, if not 0, makes the worker send changes to a Testudo master as soon as
+	// they happen, without waiting for Interval. It is the minimum pause between the
+	// previous exchange and such an extra one.
 	Early time.Duration
 	// Patience is how long the master may take to store one upload; 0 means 3 minutes.
 	Patience time.Duration
 
-	Agents int // agents read at once; 0 means 20,000
+	Agents int // agents read from the database per batch; 0 means 20,000
 	Bytes  int // approximate size of one upload; 0 means 4 MiB
 }
 
@@ -46,12 +46,12 @@ const (
 // the agents in this exchange.
 var errNoPermission = errors.New("no permission for the rest")
 
-// Worker is the worker's end of the exchange.
+// Worker runs on a worker node and sends the states of its agents to the master.
 type Worker struct {
 	cfg WorkerConfig
 	src Source
 
-	ahead    int // the batch size is cfg.Agents times this; used only by the current session
+	ahead    int // multiplier of the batch size cfg.Agents; used only by the current session
 	failed   logging.Recurring
 	source   logging.Recurring
 	partial  logging.Recurring
@@ -87,7 +87,8 @@ type masterLink struct {
 	brief BriefSource // nil if only complete agent rows are sent
 }
 
-// Offer implements member.Exchange.
+// Offer registers the handlers for a new session with the master, and returns the task
+// that sends the agents' states. It implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	c := &masterLink{w: w, s: s, outbox: chunks.Outbox{Command: cmdString}}
 	c.brief, _ = w.src.(BriefSource)
@@ -96,8 +97,8 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return c.run
 }
 
-// run starts an exchange at once and then every interval. With a Testudo master it also
-// starts one soon after a change.
+// run sends the pending agents to the master at once, and then at every
+// WorkerConfig.Interval. With a Testudo master it also sends them soon after a change.
 func (c *masterLink) run(ctx context.Context) {
 	cfg := c.w.cfg
 	var changed <-chan struct{}
@@ -136,7 +137,7 @@ func (c *masterLink) round(ctx context.Context) {
 		}
 		return
 	}
-	c.outbox.Forget() // permission means that the master has finished all our earlier uploads
+	c.outbox.Forget() // the master permits sending only after all earlier uploads, so no result is due
 	log.Info("Starting.")
 	began := time.Now()
 	c.w.set(func(s *Status) { s.Free = false })

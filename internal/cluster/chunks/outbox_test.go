@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// A result that never arrives must not cause later results to be paired with the wrong
-// uploads.
+// If the peer never reports the result of an upload, Forget drops that upload. The next
+// result is then paired with the next upload, not with the unanswered one.
 func TestOutbox_ForgetDropsUnansweredStrings(t *testing.T) {
 	var box Outbox
 	send := func() *Sent {

@@ -96,7 +96,7 @@ func Encode(command, payload string, chunks [][]byte) []byte {
 // Groups is a decoded agent-groups chunk.
 type Groups struct {
 	Data    []byte // JSON list of agents; refers to the chunk's memory
-	HasHash bool   // true in the last chunk of a periodic message
+	HasHash bool   // the chunk has a "hash" member, as the last chunk of a periodic sync does
 	Hash    string // hash over the groups of all agents; empty if it was null
 }
 

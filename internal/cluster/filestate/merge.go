@@ -21,10 +21,13 @@ type change struct {
 // errDeferred means that a snapshot should be written later.
 var errDeferred = errors.New("snapshot is deferred")
 
-// mergeSnapshot makes the stored rows of a node equal to a snapshot. Both are sorted by
-// file and compared page by page, so memory use is constant. young means that the
-// snapshot was submitted recently. If such a snapshot is large and has changes,
-// mergeSnapshot writes nothing and returns errDeferred, since a newer one may follow.
+// mergeSnapshot makes the stored rows of a node equal to rows, a snapshot of the node's
+// file states. Both are sorted by file and compared page by page, so memory use is
+// constant.
+//
+// The parameter "young" is true if the snapshot was submitted only recently, so a newer
+// one may soon replace it. If a young snapshot is large and has changes, mergeSnapshot
+// writes nothing and returns errDeferred.
 func (s *Store) mergeSnapshot(ctx context.Context, node string, rows iter.Seq[Row], young bool) error {
 	k := s.nodes[node]
 	if k == nil {
@@ -101,8 +104,8 @@ func (m *merge) mergeRow(ctx context.Context, r Row) error {
 }
 
 // finish deletes the stored rows that sort after the snapshot's last row, and writes
-// the number of files per state. Unless master is "", it also removes the rows that the
-// node can inherit from the master (see compact).
+// the number of files per state. If the master's name is given, finish also removes the
+// node's rows that merely duplicate the master's (see compact).
 func (m *merge) finish(ctx context.Context, counts map[State]int, master string) error {
 	for {
 		old, err := m.stored.peek(ctx)

@@ -169,7 +169,7 @@ func TestSet_ZeroSinceIsNow(t *testing.T) {
 func TestSet_MergeProperty(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
-	s.pageRows = 3 // no race: the writer reads it only after the first Set
+	s.pageRows = 3 // no data race: the writer goroutine reads this field only after the first Set
 	row := rapid.Custom(func(t *rapid.T) Row {
 		return Row{
 			File:   rapid.StringMatching(`[a-c/ü]{1,3}`).Draw(t, "file"),
@@ -304,7 +304,7 @@ func TestSet_LongReasonIsCut(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
 	long := Row{File: "f", State: Failed, Reason: "x" + strings.Repeat("ü", 4000) + "\xff", Since: at(0)}
-	for i := range 2 { // the second Set must match the truncated reason
+	for i := range 2 { // the second Set repeats the long reason, which must not count as a change
 		long.Since = at(i)
 		s.Set("w1", snapshotOf(long, Row{File: fmt.Sprint("g", i), State: Pending}))
 		mustFlush(t, s)

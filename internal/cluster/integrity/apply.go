@@ -29,14 +29,14 @@ func isReceiveTimeout(err error) bool { return fault.Has(err, fault.ReceiveTimeo
 // progress is true if the package had changes and all of them succeeded.
 func (c *workerSession) apply(ctx context.Context, log *slog.Logger, u *session.Upload, early *earlyStage) (progress bool, err error) {
 	defer u.Close()
-	defer early.discard() // must run before u.Close, since early may still be reading u
+	defer early.discard() // must run before u.Close, since the early unpacking may still be reading u
 	c.w.apply.Lock()
 	defer c.w.apply.Unlock()
 	log.Info("Starting.")
 	began := time.Now()
 	stage, diff, err := early.take(u.Path())
 	if err != nil {
-		if !errors.Is(err, session.ErrGivenUp) { // ErrGivenUp means that the package arrived in one piece
+		if !errors.Is(err, session.ErrGivenUp) { // ErrGivenUp is normal: there was no upload in progress to unpack early
 			log.Debug("Unpacking the package after its arrival", "reason", err)
 		}
 		stage, diff, err = c.stage(ctx, u.Path(), u.Reader())
@@ -58,7 +58,8 @@ func (c *workerSession) apply(ctx context.Context, log *slog.Logger, u *session.
 	return progress, nil
 }
 
-// stage unpacks a package into a new directory beside path.
+// stage unpacks a package of files from the master into a new staging directory next to
+// the given path.
 func (c *workerSession) stage(ctx context.Context, path string, content io.Reader) (*filetree.Stage, manifest.Difference, error) {
 	stage, err := c.w.tree.NewStage(path + "dir")
 	if err != nil {
@@ -71,7 +72,8 @@ func (c *workerSession) stage(ctx context.Context, path string, content io.Reade
 	return stage, diff, nil
 }
 
-// unpack puts the package's files into the stage and returns its metadata.
+// unpack writes the files of a package to the staging directory. It returns the
+// package's metadata, which lists the files to create, update and delete.
 func (c *workerSession) unpack(ctx context.Context, stage *filetree.Stage, content io.Reader) (manifest.Difference, error) {
 	var diff *manifest.Difference
 	err := bundle.Read(ctx, content, c.w.cfg.Package, func(path string, content io.Reader) error {
@@ -91,7 +93,8 @@ func (c *workerSession) unpack(ctx context.Context, stage *filetree.Stage, conte
 	return *diff, nil
 }
 
-// memberError is returned when one file of a package can't be stored.
+// memberError is returned when one of the files received from the master can't be
+// written to the staging directory.
 type memberError struct {
 	path string
 	err  error
@@ -147,7 +150,7 @@ func (c *workerSession) move(ctx context.Context, log *slog.Logger, stage *filet
 		c.w.rescued = manifest.Digest{}
 		c.w.cfg.Health.Clear(condApply)
 		if taken > 0 && diff.Empty() {
-			c.w.ready.Store(true) // the files are complete despite the master's wrong digests
+			c.w.ready.Store(true) // this worker has all files; only the master's digests for them are wrong
 		}
 		return taken == 0, nil
 	}
@@ -183,7 +186,8 @@ func (c *workerSession) noneApplied(ctx context.Context, log *slog.Logger, diff 
 	c.sendFailures(ctx, log, problems)
 }
 
-// notStored records and reports the file at which unpacking a package failed.
+// notStored handles a received file that couldn't be unpacked: it records the file as
+// failed and tells the master.
 func (c *workerSession) notStored(ctx context.Context, log *slog.Logger, m *memberError) {
 	e := manifest.Entry{Path: m.path}
 	problems := []filetree.Problem{{Path: m.path, Err: m.err}}

@@ -21,7 +21,7 @@ func TestLastScan_CurrentWhileTheWatchIsQuiet(t *testing.T) {
 	for name, c := range map[string]struct {
 		steady  bool
 		changed bool
-		age     time.Duration // the age argument of isCurrent
+		age     time.Duration // maximum age passed to isCurrent
 		after   time.Duration
 		want    bool
 	}{

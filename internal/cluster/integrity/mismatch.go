@@ -17,12 +17,13 @@ import (
 
 // acceptMismatches handles files from a Wazuh 4.7.5 master that don't match their
 // announced digests. Such a file is rejected the first time, and accepted if it
-// mismatches again in the next package. acceptMismatches returns d without the accepted
-// files that the worker already has, and the number of accepted files. The caller must
-// hold w.apply.
+// mismatches again in the next sync.
+//
+// The first result is d, minus any accepted file whose content the worker already has.
+// The second is the number of accepted files. The caller must hold the mutex w.apply.
 func (c *workerSession) acceptMismatches(log *slog.Logger, stage *filetree.Stage, d manifest.Difference) (manifest.Difference, int) {
 	if c.s.PeerIsTestudo() {
-		return d, 0 // a Testudo master verifies digests while packing
+		return d, 0 // a Testudo master checks each file against its digest when it sends it
 	}
 	c.mu.Lock()
 	own := c.own
@@ -64,8 +65,9 @@ func hasContent(m *manifest.Manifest, e manifest.Entry) bool {
 	return ok && own.Digest == e.Digest
 }
 
-// onlyMismatches reports whether all problems are wrong digests from a Wazuh master,
-// and if so logs them. acceptMismatches resolves those when the next package arrives.
+// onlyMismatches reports whether the master is a Wazuh node and every problem is a file
+// with a wrong digest. If so, it logs a line about them. acceptMismatches deals with
+// such files in the next sync.
 func (c *workerSession) onlyMismatches(log *slog.Logger, problems []filetree.Problem) bool {
 	if c.s.PeerIsTestudo() || slices.ContainsFunc(problems, func(p filetree.Problem) bool { return !errors.Is(p.Err, filetree.ErrDigest) }) {
 		return false
@@ -75,11 +77,13 @@ func (c *workerSession) onlyMismatches(log *slog.Logger, problems []filetree.Pro
 	return true
 }
 
-// postponeWipe reports whether to ignore a package that would delete all files of the
-// worker. A Wazuh 4.7.5 master that has just started has an empty file list until it
-// has hashed its files. Obeying it would leave the worker without keys and local rules
-// until the next sync. Such a master permits the next check only after hashing, so only
-// one package per connection is ignored.
+// postponeWipe reports whether to ignore an update from the master that would delete
+// all files of the worker. A Wazuh 4.7.5 master that has just started has an empty file
+// list until it has hashed its files. Applying its update would leave the worker
+// without keys and local rules until the next sync.
+//
+// Only one such update per connection is ignored, because the master doesn't allow
+// another sync until it has finished hashing.
 func (c *workerSession) postponeWipe(log *slog.Logger, diff manifest.Difference) bool {
 	c.mu.Lock()
 	own := c.own

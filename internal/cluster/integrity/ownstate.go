@@ -8,7 +8,8 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// ownState holds the worker's own NodeState and submits each change to States.
+// ownState holds the worker's own sync status, such as whether it is connected and when
+// it last synchronised. It passes each change on to the store of file states.
 type ownState struct {
 	states States
 
@@ -24,7 +25,7 @@ func (l *ownState) update(change func(*filestate.NodeState)) {
 }
 
 // connected records the start of a session with a master. The returned function records
-// its end, after which the worker no longer counts as in step.
+// the end of the session, after which the worker's files no longer count as in sync.
 func (c *workerSession) connected() (left func()) {
 	l := &c.w.state
 	l.update(func(n *filestate.NodeState) {
@@ -47,12 +48,12 @@ func (l *ownState) inStep(own *manifest.Manifest) {
 	})
 }
 
-// differs records that the master has found a difference.
+// differs records that the worker's files differ from the master's.
 func (l *ownState) differs() {
 	l.update(func(n *filestate.NodeState) { n.LastCheck, n.InStepSince = time.Now(), time.Time{} })
 }
 
-// synced records that a package has been processed.
+// synced records that the worker has just processed an update from the master.
 func (l *ownState) synced() {
 	l.update(func(n *filestate.NodeState) { n.LastSync = time.Now() })
 }

@@ -20,34 +20,34 @@ import (
 const (
 	// acceptedFile stores the last manifest that was approved for the workers.
 	acceptedFile = "queue/db/testudo-accepted.json"
-	// keysLostFile is an empty marker file. It exists while client.keys is held back
-	// because it lost all its keys.
+	// keysLostFile is an empty marker file. It exists while the master refuses to send
+	// its client.keys to the workers because that file has lost all its keys.
 	keysLostFile = "queue/db/testudo-keys-lost"
 
-	// noteAge is how long an announced deletion (see package removal) stays valid if
-	// the file isn't deleted.
+	// noteAge is how long a note that announces a deliberate deletion (see package
+	// removal) stays valid if the file isn't deleted.
 	noteAge = time.Minute
 )
 
 // shrinkGuard keeps an accident on the master (an unmounted volume, a script gone
-// wrong) from emptying every worker. It compares each new manifest with the last
-// accepted one, which it keeps on disk.
+// wrong) from deleting the files of every worker. It compares each new manifest (list
+// of files) with the last one that it accepted, which it keeps on disk.
 type shrinkGuard struct {
 	ratio float64
 	home  confine.Dir
 	// keysRemoved reports whether all agents were removed on purpose. It may be nil.
 	keysRemoved func() bool
-	members     func(hash string) []string // see MasterConfig.Members
+	members     func(hash string) []string // returns the groups of a multigroup; see MasterConfig.Members
 	log         *slog.Logger
 
 	accepted *manifest.Manifest
 	lost     losses // losses found by the previous scan; nil before the first scan
-	keysLost bool   // client.keys is held back because it lost all keys
+	keysLost bool   // client.keys lost all its keys, and isn't sent to the workers
 	saved    manifest.Digest
 	unsaved  logging.Recurring
 }
 
-// load reads the last accepted state. A missing file is no error.
+// load reads the last accepted manifest from disk. A missing file is no error.
 func (g *shrinkGuard) load() error {
 	g.accepted = manifest.Empty()
 	f, err := g.home.Open(acceptedFile)
@@ -73,8 +73,8 @@ func (g *shrinkGuard) exists(name string) bool {
 	return err == nil && info.IsDir() == strings.HasSuffix(name, "/")
 }
 
-// forgetRemoved drops files from the accepted state if a command or the API deleted
-// them on purpose.
+// forgetRemoved drops files from the last accepted manifest if a command or the API
+// deleted them on purpose, so that their absence doesn't look like an accident.
 func (g *shrinkGuard) forgetRemoved(now *manifest.Manifest) {
 	notes := removal.Notes(g.home)
 	if len(notes) == 0 {
@@ -103,12 +103,14 @@ func (g *shrinkGuard) forgetRemoved(now *manifest.Manifest) {
 	}
 }
 
-// losses returns the deletions since the accepted state that look accidental.
+// losses compares the current manifest with the last accepted one, and returns the
+// deletions that look accidental.
 func (g *shrinkGuard) losses(now *manifest.Manifest) losses {
 	found := findLosses(g.accepted, now, g.ratio, g.exists)
 	for dir := range found {
-		// A directory whose files were swapped for new ones is no loss, but only if the
-		// new files appear in the same scan in which the old ones vanish.
+		// It is no accident if a directory's files were replaced by new ones. This
+		// applies only if the new files appear in the same scan in which the old ones
+		// vanish.
 		if g.lost != nil && g.lost[dir] == "" && isReplacement(g.accepted, now, dir) {
 			delete(found, dir)
 		}
@@ -120,9 +122,9 @@ func (g *shrinkGuard) losses(now *manifest.Manifest) losses {
 	return found
 }
 
-// keysSuspicion returns why client.keys seems to have been wiped by accident, or "".
-// Once the file has been empty, it stays suspect until it has regained enough of its
-// former size; one new enrolment is not enough.
+// keysSuspicion returns the reason why client.keys seems to have been wiped by
+// accident, or "" if it doesn't. Once the file has been empty, it stays suspect until
+// it has regained enough of its former size; one new enrolment is not enough.
 func (g *shrinkGuard) keysSuspicion(m *manifest.Manifest) string {
 	if !hasKeys(g.accepted) || g.keysRemoved != nil && g.keysRemoved() {
 		return ""
@@ -147,9 +149,10 @@ func hasKeys(m *manifest.Manifest) bool {
 	return ok && e.Digest != emptyDigest
 }
 
-// accept makes now the accepted manifest, but keeps the old entries for files affected
-// by the suspicious deletions in lost. It returns the paths of those held-back files,
-// with the reasons.
+// accept stores the current manifest (now) as the accepted one, except for the files
+// affected by the suspicious deletions (lost). For those it keeps the old entries, so
+// that the workers keep their copies. It returns the paths of those files, each with
+// the reason.
 func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[string]string) {
 	held, undone := map[string]string{}, edits{}
 	diff := manifest.Compare(g.accepted, now)
@@ -160,7 +163,7 @@ func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[stri
 			held[old.Path], undone[old.Path] = why, &old
 		}
 	}
-	for _, e := range diff.Extra { // send new files, but don't count them: they would hide the loss
+	for _, e := range diff.Extra { // new files are sent, but left out of g.accepted, where they would mask the loss
 		if lost.of(e, g.members) != "" {
 			undone[e.Path] = nil
 		}
@@ -169,8 +172,8 @@ func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[stri
 	return held
 }
 
-// save writes the guard's state to disk, so that a master also notices files that
-// vanished while it was stopped.
+// save writes the accepted manifest and the keysLostFile marker to disk, so that a
+// master also notices files that vanished while it was stopped.
 func (g *shrinkGuard) save() {
 	var err error
 	switch marked := g.exists(keysLostFile); {

@@ -15,9 +15,9 @@ import (
 // on demand. This saves memory and time: one such snapshot per worker may be waiting to
 // be written, and most are replaced by a newer one first.
 
-// snapshotOf returns the states of a worker's files. A file that differs is pending, or
-// failed if the map why has a reason for it. The arguments must not be modified
-// afterwards.
+// snapshotOf returns the states of a worker's files. d lists the files in which the
+// worker differs from the master. Such a file is "pending", or "failed" if the map
+// "why" has an error text for its path. The arguments must not be modified afterwards.
 func snapshotOf(node string, g *generation, d manifest.Difference, why map[string]string) iter.Seq[filestate.Row] {
 	return func(yield func(filestate.Row) bool) {
 		missing, shared := d.Missing, d.Shared
@@ -38,8 +38,8 @@ func snapshotOf(node string, g *generation, d manifest.Difference, why map[strin
 	}
 }
 
-// ownRows returns the states of the node's own files: synchronized, or failed if they
-// are unreadable or held back.
+// ownRows returns the states of the node's own files. A file is "synchronized", or
+// "failed" if it is unreadable or deliberately not sent to the workers.
 func ownRows(node string, g *generation) iter.Seq[filestate.Row] {
 	return snapshotOf(node, g, manifest.Difference{}, nil)
 }
@@ -54,8 +54,9 @@ func popIfFirst(list *[]manifest.Entry, path string) bool {
 	return found
 }
 
-// otherRows returns sorted rows for the files that are not in g.manifest: files that
-// only the worker has, and files that the master can't read or holds back.
+// otherRows returns sorted rows for the files that are not in the master's manifest:
+// files that only the worker has, and files that the master can't read or refuses to
+// send.
 func otherRows(node string, g *generation, d manifest.Difference, why map[string]string) []filestate.Row {
 	rows := failedRows(node, g)
 	for _, e := range d.Extra {
@@ -65,7 +66,8 @@ func otherRows(node string, g *generation, d manifest.Difference, why map[string
 	return rows
 }
 
-// mergeRows yields the rows of entries and others in file order. Both must be sorted.
+// mergeRows merges two lists that are sorted by path, and yields their rows in that
+// order. The function "at" converts each manifest entry to a row.
 func mergeRows(entries []manifest.Entry, at func(manifest.Entry) filestate.Row, others []filestate.Row, yield func(filestate.Row) bool) {
 	for _, e := range entries {
 		for len(others) > 0 && others[0].File < e.Path {
@@ -85,9 +87,9 @@ func mergeRows(entries []manifest.Entry, at func(manifest.Entry) filestate.Row, 
 	}
 }
 
-// failedRows returns a failed row for each file in g.withheld that is not in the
-// manifest. A file can be in both: one that keeps changing is withheld, but the
-// manifest still lists its previous version.
+// failedRows returns a "failed" row for each file that the master can't or won't send
+// (g.withheld), unless the manifest lists the file. That happens for a file that keeps
+// changing: the manifest still lists its previous version.
 func failedRows(node string, g *generation) []filestate.Row {
 	var rows []filestate.Row
 	for path, reason := range g.withheld {
@@ -99,7 +101,8 @@ func failedRows(node string, g *generation) []filestate.Row {
 	return rows
 }
 
-// rowsAfter returns the states of a worker's own files after it has applied a package.
+// rowsAfter returns the states of a worker's own files after it has applied the changes
+// in diff. own is the worker's manifest from before those changes.
 func rowsAfter(node string, own *manifest.Manifest, diff manifest.Difference, problems []filetree.Problem) []filestate.Row {
 	why := make(map[string]string, len(problems))
 	for _, p := range problems {

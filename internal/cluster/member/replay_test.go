@@ -80,7 +80,7 @@ type replay struct {
 	frames     []recorded
 	fromWorker bool              // true to play the worker's side, false for the master's
 	learned    map[string]string // maps the recorded IDs of tasks and uploads to our node's IDs
-	seen       map[string]int    // requests played, by command
+	seen       map[string]int    // number of requests replayed so far, by command
 }
 
 func newReplay(t *testing.T, g *peertest.Peer, base string, fromWorker bool) *replay {
@@ -88,7 +88,8 @@ func newReplay(t *testing.T, g *peertest.Peer, base string, fromWorker bool) *re
 	return &replay{t: t, guest: g, frames: readRecording(t, base), fromWorker: fromWorker, learned: map[string]string{}, seen: map[string]int{}}
 }
 
-// requests returns the played side's requests, each with its recorded answer or nil.
+// requests returns the recorded requests of the side that the test plays. Each is
+// paired with its recorded answer, or with nil if there was none.
 func (r *replay) requests() (list [][2]*recorded) {
 	for i := range r.frames {
 		f := &r.frames[i]
@@ -120,7 +121,7 @@ func (r *replay) play(f *recorded) (answer wire.Frame) {
 		r.t.Fatalf("play %s: %v", f.Command, err)
 	}
 	r.seen[f.Command]++
-	defer synctest.Wait() // the recorded frames were seconds apart
+	defer synctest.Wait() // let the node finish its work: the recorded frames were seconds apart
 	for {
 		a := r.guest.Next()
 		if a.Counter == f.Counter && peertest.IsReply(a.Command) {

@@ -41,7 +41,7 @@ func TestEmbedded_TooLongAtOnce(t *testing.T) {
 	busy := make(chan struct{}, embeddedParallel)
 	m, _ := master(newHome(t), withEmbedded(func(ctx context.Context, _ string, _ []byte) []byte {
 		busy <- struct{}{}
-		<-ctx.Done() // ends with the session
+		<-ctx.Done() // block until the session ends
 		return nil
 	}))
 	w := testudoWorker(t, m, "w1")

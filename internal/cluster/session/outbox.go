@@ -12,16 +12,16 @@ type lane struct {
 	budget *semaphore.Weighted // limits the queued bytes; nil for control frames, which are small
 }
 
-// outbox holds the unsent frames of a session. Control frames are sent first. Replies
-// have their own size limit, and are sent before requests that wait. The next request
-// waits only for the replies that are already queued, so a steady stream of replies
-// can't starve it.
+// outbox holds the unsent frames of a session, in three queues. Control frames are
+// always sent first. Replies and requests have separate size limits. A request is sent
+// after the replies that were queued when it reached the head of its queue. Later
+// replies wait for it, so a steady stream of replies can't starve requests.
 type outbox struct {
 	control, replies, requests lane
 
-	// Only the writer uses these.
+	// Only the writer goroutine uses the following fields.
 	request      []byte // the next request, taken from its lane
-	repliesAhead int    // number of replies to send before request
+	repliesAhead int    // number of replies still to send before that request
 }
 
 func newOutbox(l Limits) outbox {

@@ -166,7 +166,8 @@ func TestRequest_CommandTooLong(t *testing.T) {
 	fx.p.OK("echo", "nothing was sent")
 }
 
-// Requests in opposite directions may use the same counter.
+// Our request and a request from the peer may have the same frame counter without being
+// confused.
 func TestRequest_SameNumberInBothDirections(t *testing.T) {
 	fx := newFixture(t, Config{}).run()
 	got := ask(fx, "syn_m_c_ok", "")

@@ -18,8 +18,8 @@ var (
 	// ErrUnknownString is returned when an ID matches none of the long strings that the
 	// peer has sent in this session.
 	ErrUnknownString = errors.New("unknown string id")
-	// ErrIncomplete is returned when a command refers to a string or file that has not
-	// fully arrived.
+	// ErrIncomplete is returned when a command refers to a chunked payload ("long
+	// string") or a file that has not fully arrived.
 	ErrIncomplete = errors.New("not complete")
 	// ErrTooMuch is returned when a peer exceeds one of the Limits.
 	ErrTooMuch = errors.New("limit reached")
@@ -32,16 +32,17 @@ type Strings struct {
 
 	mu        sync.Mutex
 	open      map[uint32]*longString
-	announced int64 // total announced bytes of all open strings
+	announced int64 // sum of the announced sizes of all strings in the map, in bytes
 }
 
-// NewStrings returns a store bounded by Limits.Strings, StringBytes and StringAge.
+// NewStrings returns an empty Strings. Limits.Strings, StringBytes and StringAge limit
+// the number, total size and idle time of the transfers in it.
 func NewStrings(limits Limits) *Strings { return &Strings{limits: limits.withDefaults()} }
 
 type longString struct {
 	size    int64 // total length that the peer announced
 	got     int64
-	pieces  Pieces // the bytes so far; every piece but the last is at full capacity
+	pieces  Pieces // bytes received so far; every slice but the last is full
 	touched time.Time
 }
 
@@ -66,8 +67,8 @@ func (str *longString) append(chunk []byte) {
 	}
 }
 
-// add registers a string of the announced size and returns its id. Memory is allocated
-// only as bytes arrive.
+// add starts receiving a long string of the given size in bytes, and returns the id for
+// its chunks. Memory is allocated only as the chunks arrive.
 func (st *Strings) add(size int64) (uint32, error) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -109,8 +110,8 @@ func (st *Strings) append(id uint32, chunk []byte) error {
 	return nil
 }
 
-// abandon removes one string of the given size that has no bytes yet, and returns its
-// id.
+// abandon cancels one transfer that was announced with the given size and has received
+// no bytes yet. It returns the transfer's id.
 func (st *Strings) abandon(size int64) (uint32, bool) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -137,7 +138,7 @@ func (st *Strings) take(id uint32) (Pieces, error) {
 	return str.pieces, nil
 }
 
-// Expire removes the strings that have made no progress for Limits.StringAge.
+// Expire discards the long strings that have received no chunk for Limits.StringAge.
 func (st *Strings) Expire(now time.Time) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -153,16 +154,17 @@ func (st *Strings) dropLocked(id uint32) {
 	delete(st.open, id)
 }
 
-// TakeString removes and returns the string with the given decimal id. It fails with
-// ErrUnknownString or ErrIncomplete.
+// TakeString removes and returns a long string: a payload that the peer has sent in
+// chunks. id is its decimal id. TakeString fails with ErrUnknownString or
+// ErrIncomplete.
 func (s *Session) TakeString(id string) ([]byte, error) { return s.strings.Take(id) }
 
 // TakePieces is like TakeString, but does not join the pieces. Use it to forward a
 // string.
 func (s *Session) TakePieces(id string) (Pieces, error) { return s.strings.takeText(id) }
 
-// Take removes and returns the string with the given decimal id. It fails with
-// ErrUnknownString or ErrIncomplete.
+// Take removes and returns the long string with the given decimal id, once all its
+// chunks have arrived. It fails with ErrUnknownString or ErrIncomplete.
 func (st *Strings) Take(id string) ([]byte, error) {
 	pieces, err := st.takeText(id)
 	return pieces.Join(), err
@@ -251,7 +253,9 @@ func handleStringError(_ context.Context, s *Session, payload []byte) (Reply, er
 	return s.strings.Abandon(payload)
 }
 
-// New handles new_str. The payload is the length of the string to come.
+// New handles the "new_str" command, with which a peer announces a long string that it
+// will send in chunks. The payload is the total length, and the reply is the string's
+// id.
 func (st *Strings) New(payload []byte) (Reply, error) {
 	size, err := parseSize(payload)
 	if err != nil {
@@ -264,7 +268,8 @@ func (st *Strings) New(payload []byte) (Reply, error) {
 	return OK(strconv.FormatUint(uint64(id), 10)), nil
 }
 
-// Update handles str_upd. The payload is "ID BYTES".
+// Update handles the "str_upd" command, which carries the next chunk of a long string.
+// The payload is "ID BYTES".
 func (st *Strings) Update(payload []byte) (Reply, error) {
 	id, chunk, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
@@ -280,8 +285,8 @@ func (st *Strings) Update(payload []byte) (Reply, error) {
 	return OK("String updated"), nil
 }
 
-// Abandon handles err_str. The payload is the length of a string that the peer won't
-// send after all.
+// Abandon handles the "err_str" command, with which a peer cancels a long string that
+// it has announced. The payload is the announced length.
 func (st *Strings) Abandon(payload []byte) (Reply, error) {
 	size, err := parseSize(payload)
 	if err != nil {

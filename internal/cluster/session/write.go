@@ -191,7 +191,7 @@ func (s *Session) writeFrames(buf []byte, frames int) {
 
 // gauge publishes the number of a session's unsent frames as a metric.
 type gauge struct {
-	mu      sync.Mutex // also keeps the metric's updates in order
+	mu      sync.Mutex // guards the fields, and keeps the metric's updates in order
 	metrics *status.Registry
 	queue   string // the metric's label; empty while the metric isn't published
 	n       int

@@ -32,10 +32,11 @@ type WorkerConfig struct {
 	Started time.Time
 	// Enrolment is nil if agents can't enrol at this node.
 	Enrolment  Enrolment
-	Components *status.Registry // snapshots that implement Explainer add findings; may be nil
+	Components *status.Registry // components whose status implements Explainer add findings; may be nil
 }
 
-// Worker answers Command and ForgetCommand on a worker node.
+// Worker answers the commands "t_why" ([Command]) and "t_forget" ([ForgetCommand]) on a
+// worker node.
 type Worker struct {
 	cfg    WorkerConfig
 	master atomic.Pointer[session.Session] // nil when not connected
@@ -44,7 +45,8 @@ type Worker struct {
 // NewWorker returns a Worker. It has no master until Offer gives it a session.
 func NewWorker(cfg WorkerConfig) *Worker { return &Worker{cfg: cfg} }
 
-// Offer implements member.Exchange.
+// Offer returns a task that makes s the connection to the master for as long as the
+// session lasts. It implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context) {
 	return func(ctx context.Context) {
 		w.master.Store(s)
@@ -53,8 +55,9 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 	}
 }
 
-// Ask answers Command. The worker's report on itself, if requested, precedes the
-// master's reports.
+// Ask answers the "t_why" command, which requests reports on one node or all nodes. If
+// this worker is among them, its own report comes first, followed by the master's
+// reports.
 func (w *Worker) Ask(ctx context.Context, payload []byte) ([]byte, error) {
 	name, err := parseName(payload)
 	if err != nil {
@@ -100,7 +103,8 @@ func IsUnknown(err error) bool {
 	return ok && f.Code == fault.RemoteText && strings.Contains(f.Error(), "unknown command")
 }
 
-// fromHealth builds reports from get_health, for a master that doesn't know Command.
+// fromHealth builds reports from the master's answer to "get_health". It is the
+// fallback for a master that doesn't know the "t_why" command.
 func (w *Worker) fromHealth(ctx context.Context, name string) []Report {
 	h, err := w.cfg.Health(ctx)
 	if err != nil {

@@ -19,7 +19,7 @@ const (
 	// encryption.
 	MaxFrame = 6990604
 
-	piece      = Chunk - HeaderSize // payload size of one frame of a divided message
+	piece      = Chunk - HeaderSize // payload bytes per frame if a message is split into several
 	flagDivide = 'd'
 	lengthAt   = 4
 	nameAt     = 8
@@ -75,8 +75,8 @@ func FrameSize(n int, sealed bool) int {
 	return size + pieces(n, size)*HeaderSize
 }
 
-// pieces returns the number of frames for a plaintext of n bytes whose encoding has
-// size bytes.
+// pieces returns the number of frames that a message needs. n is the length of its
+// plaintext, and size is its length after any encryption.
 func pieces(n, size int) int {
 	if n <= Chunk {
 		return 1
@@ -92,8 +92,8 @@ func appendFrame(dst []byte, f Frame, seal func(dst, clear []byte) []byte, size 
 	count := pieces(len(f.Payload), size)
 	at := len(dst)
 	dst = slices.Grow(dst, size+count*HeaderSize)
-	// Write the whole payload after space for all headers. Then move each piece down,
-	// behind its own header.
+	// Leave space for all headers, and write the whole payload after it. Then move each
+	// frame's part of the payload forward, so that it directly follows its own header.
 	body := dst[:at+count*HeaderSize]
 	if seal == nil {
 		body = append(body, f.Payload...)

@@ -21,9 +21,9 @@ func DefaultLimits() Limits {
 // Reasons of a RefusedError. The set is small and fixed, so it can label metrics.
 const (
 	ReasonTooLarge     = "too_large"     // a frame longer than Limits.FrameBytes
-	ReasonDividedCount = "divided_count" // more open messages than Limits.DividedMessages
+	ReasonDividedCount = "divided_count" // more incomplete messages than Limits.DividedMessages
 	ReasonDividedBytes = "divided_bytes" // more bytes than Limits.DividedBytes
-	ReasonDividedAge   = "divided_age"   // a message open for longer than Limits.DividedAge
+	ReasonDividedAge   = "divided_age"   // a message is still incomplete after Limits.DividedAge
 	ReasonToken        = "token"         // a payload that fails decryption
 )
 
@@ -34,7 +34,7 @@ type RefusedError struct {
 	Counter uint32
 	Command string // arbitrary bytes from the peer
 	Length  int64  // size of the frame's payload, or of the divided message so far
-	Err     error  // ErrToken, ErrSealed or ErrTokenPolicy when the payload is the reason, else nil
+	Err     error  // ErrToken, ErrSealed or ErrTokenPolicy for a bad payload; otherwise nil
 }
 
 // Error includes the command unescaped; escape the text before you log it.

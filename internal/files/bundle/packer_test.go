@@ -100,8 +100,9 @@ func pack(t testing.TB, level int, content io.Reader) []byte {
 	return out.Bytes()
 }
 
-// checkPacked checks that packed is a zlib stream of content. It also checks that when
-// a file separator is appended, that one is the first that a reader finds.
+// checkPacked checks that packed is a zlib stream that decompresses to content. It also
+// appends a file separator to packed, and checks that a search finds no separator
+// before that position.
 func checkPacked(t testing.TB, packed, content []byte) {
 	t.Helper()
 	if i := bytes.Index(joined(packed, fileSeparator), []byte(fileSeparator)); i != len(packed) {
@@ -134,7 +135,8 @@ func TestPacker_NeverASeparator(t *testing.T) {
 	}
 }
 
-// Ordinary zlib output does contain the separator, which is why packer exists.
+// The output of an ordinary zlib writer can contain the file separator. The packer type
+// exists to avoid that.
 func TestPacker_PlainCompressionHasSeparators(t *testing.T) {
 	content := adversarial()["separator in noise"]
 	var out bytes.Buffer
@@ -160,7 +162,9 @@ func TestPacker_Property(t *testing.T) {
 			content = append(content, p...)
 		}
 		if pad := rapid.IntRange(0, 20).Draw(t, "to a border"); pad > 0 && len(content) > 0 {
-			// Make the pieces straddle the end of a segment or stored block.
+			// Prepend padding, so that the content crosses the boundary between two
+			// segments (the packer's unit of compression) or two uncompressed zlib
+			// blocks.
 			size := rapid.SampledFrom([]int{segment, maxStored}).Draw(t, "border")
 			content = append(noise(max(0, size-pad)), content...)
 		}
@@ -191,7 +195,8 @@ func TestPacker_Property(t *testing.T) {
 	})
 }
 
-// The packer also finds a separator that spans the output of two segments.
+// The packer compresses its input in segments. It must also find a file separator that
+// begins in the output of one segment and ends in that of the next.
 func TestPacker_SearchesAcrossBorders(t *testing.T) {
 	for cut := range separatorSize + 1 {
 		p := newPacker(1)
@@ -210,7 +215,9 @@ func TestPacker_SearchesAcrossBorders(t *testing.T) {
 	}
 }
 
-// Back-references stay valid after a segment is replaced by stored blocks.
+// If a compressed segment of the input would contain the file separator, the packer
+// writes it uncompressed instead. Deflate back-references from later segments into it
+// must stay valid.
 func TestPacker_RefersAcrossStoredSegments(t *testing.T) {
 	text := prose(segment / 2)
 	content := joined(text, noise(segment/2-100), fileSeparator, text, noise(segment/3), text)

@@ -31,21 +31,24 @@ type Applied struct {
 }
 
 // Apply changes the synchronised directories as d describes, using the staged files. It
-// handles missing, extra and shared files in this order
-// (docs/protocol/integrity-exchange.md#applying-a-bundle).
+// creates the files in d.Missing, then deletes those in d.Extra, and then replaces
+// those in d.Shared (docs/protocol/integrity-exchange.md#applying-a-bundle).
 //
 // Apply first checks each entry against Options.Items and each staged file against its
-// digest. It then syncs the staged files and renames them into place. After a crash
-// each file is either the complete old version or the complete new one.
+// digest. It then flushes the staged files to disk and renames them into place. After a
+// crash each file is either the complete old version or the complete new one.
 //
 // A file that fails becomes a Problem, and Apply continues. Apply returns an error only
-// if the sync fails or ctx ends before the first change. After the first change it
+// if the flush fails or ctx ends before the first change. After the first change it
 // ignores ctx, because rules and decoders must be replaced together.
 //
-// Apply removes an obstacle at the path of a file or directory if the obstacle is an
-// extra file, a link, a special file, or a directory that contains only extra files. If
-// the item has RemoveEmpty, Apply also removes emptied directories, up to but excluding
-// the item's top directory. A directory with only excluded files counts as empty.
+// Something else may occupy the path of a new file or directory. Apply removes it if it
+// is a file in d.Extra, a link, a special file, or a directory that contains only files
+// in d.Extra.
+//
+// If a synchronised directory has the option RemoveEmpty, Apply also removes the
+// subdirectories that it has emptied. A directory with only excluded files counts as
+// empty.
 func (s *Stage) Apply(ctx context.Context, d manifest.Difference) (Applied, error) {
 	a := &applier{
 		Tree: s.tree, stage: s, ctx: ctx, extra: d.Extra, handled: make([]bool, len(d.Extra)),
@@ -70,7 +73,7 @@ type applier struct {
 	handled []bool         // handled[i] is set once extra[i] has been removed or refused
 	extraAt map[string]int // maps a path to its index in extra; built on first use
 
-	itemDirs   map[string]*os.Root // open top directories, by manifest.Item.Key
+	itemDirs   map[string]*os.Root // handles of the synchronised directories, keyed by path (Item.Key)
 	parent     *dirHandle          // the most recently used parent directory, kept open; or nil
 	parentPath string
 	emptied    map[string]manifest.Item // directories from which files were removed
@@ -154,8 +157,8 @@ func (a *applier) verify(class string, entries []manifest.Entry) []placement {
 	return list
 }
 
-// verifyExtra checks the files that are to be deleted. It refuses those outside the
-// synchronised directories, and those that the same difference also writes.
+// verifyExtra checks the files that are to be deleted. It refuses to delete a file that
+// is outside the synchronised directories, or that this same update also writes.
 func (a *applier) verifyExtra() {
 	for i := range a.extra {
 		e := &a.extra[i]

@@ -71,8 +71,8 @@ func (w *watch) addPath(rel string) bool {
 	return false
 }
 
-// markComplete records that all directories are watched. It counts as a change, because
-// earlier events may have been missed.
+// markComplete records that all directories are watched. It also marks the tree as
+// changed, because events may have been missed before.
 func (w *watch) markComplete(again bool) {
 	w.markChanged()
 	w.watched.Store(true)

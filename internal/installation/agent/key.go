@@ -221,7 +221,7 @@ func parseKeyLine(text string, limit int) (line KeyLine) {
 	return line
 }
 
-// ParseKey parses one line of client.keys, without its newline. The result counts is
+// ParseKey parses one line of client.keys, without its newline. The boolean result is
 // true if the line holds a key, and false for a comment, an empty line or a malformed
 // line. The error never includes the line's text.
 func ParseKey(line string) (key Key, counts bool, err error) {

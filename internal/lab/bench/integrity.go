@@ -72,7 +72,7 @@ type integritySamples struct {
 	masterRound, workerRound      Samples
 	masterPeak, workerPeak        int64
 
-	parts  int // number of finished parts
+	parts  int // number of finished steps, for the progress bar
 	onDone func(parts int)
 }
 

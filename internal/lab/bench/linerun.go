@@ -57,8 +57,8 @@ func (b *lineBench) run(ctx context.Context, rate float64) (EventRun, error) {
 // polled.
 const sendEvery = 2 * time.Millisecond
 
-// send refills the agents' buffers for LineOptions.Time and returns the number of
-// events queued.
+// send keeps queuing events in the agents' send buffers until LineOptions.Time has
+// elapsed. It returns the number of events queued.
 func (b *lineBench) send(ctx context.Context, rate float64) (sent int) {
 	ticker := time.NewTicker(sendEvery)
 	defer ticker.Stop()

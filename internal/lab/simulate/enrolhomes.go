@@ -61,9 +61,9 @@ func compareHome(dir string, given map[agent.ID]agent.Key) (HomeReport, error) {
 	return r, err
 }
 
-// CleanupEnrolled removes the agents of earlier Enrolments from a master and returns
-// how many it removed. If mark isn't empty, it removes only the agents of the run with
-// that id.
+// CleanupEnrolled removes from a master the agents that earlier [Enrolment] runs
+// registered, and returns how many it removed. mark is the id of a single run to clean
+// up, or empty for all runs.
 func CleanupEnrolled(ctx context.Context, keys *nodekeys.Keys, mark string, progress func(done, total int)) (int, error) {
 	var ids []string
 	if _, err := nodekeys.Each(keys.Home(), func(k agent.Key) {

@@ -24,24 +24,27 @@ type FleetOptions struct {
 
 	Rate     float64       // events per second, for all agents together
 	Ramp     float64       // agents that connect per second at the start; 0 for all at once
-	Duration time.Duration // how long to send; 0 until the context of Run ends
+	Duration time.Duration // how long to send; 0 means until Run's context ends
 
 	Keepalive     time.Duration // keep-alive interval of each agent; 0 for 10 s
 	Retries       int           // failed attempts before an agent tries the next server; 0 for 5
 	RetryInterval time.Duration // pause between two attempts; 0 for 10 s
 
-	// Homes lists the directories of the nodes whose event archives are searched for
-	// the sent events; empty to skip that check. If Alerts is set, every event is a
-	// login that raises an alert, and the alert files are searched instead. Patience is
-	// how long to wait for the last event to appear; 0 for 30 s.
+	// Homes lists the installation directories of the nodes. Their event archives are
+	// searched to check that the sent events arrived. If it is empty, nothing is
+	// checked.
+	//
+	// If Alerts is set, every event is a login that raises an alert, and the alert
+	// files are searched instead. Patience is how long to wait for the last event to
+	// appear; 0 means 30 s.
 	Homes    []string
 	Alerts   bool
 	Patience time.Duration
 
-	// Risk is a tolerance for killed nodes, which lose the events that they have read
-	// but not yet written. A missing event doesn't count as lost if it was sent within
-	// Risk before its connection broke. A node that is short of CPU time needs a larger
-	// value. 0 for 1 s.
+	// Risk allows for tests that kill nodes: a killed node loses the events that it has
+	// read but not yet written. A missing event doesn't count as lost if it was sent at
+	// most this long before its connection broke. A node that is short of CPU time
+	// needs a larger value. 0 means 1 s.
 	Risk time.Duration
 
 	// Status, if not nil, is called once a second with the progress.
@@ -166,7 +169,7 @@ func (f *Fleet) Run(ctx context.Context) {
 	if f.arrived != nil {
 		patience, cancel := context.WithTimeout(context.WithoutCancel(ctx), f.o.Patience)
 		defer cancel()
-		_ = poll.UntilTrue(patience, countEvery, func() bool { return f.missing().lost == 0 }) // on a timeout, Report counts the missing events
+		_ = poll.UntilTrue(patience, countEvery, func() bool { return f.missing().lost == 0 }) // ignore a timeout: Report counts the missing events
 	}
 }
 

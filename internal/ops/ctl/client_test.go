@@ -83,7 +83,8 @@ func master() localsock.Commands {
 	}
 }
 
-// relayed returns a copy of c that answers the way a worker does.
+// relayed returns a copy of c that answers like a worker: it acknowledges a query about
+// the cluster first, and sends the result in a later message.
 func relayed(c localsock.Commands) localsock.Commands {
 	c.Relayed = true
 	return c

@@ -38,8 +38,9 @@ func chown(file *os.File, old fs.FileInfo, o Options) error {
 	return file.Chown(uid, gid)
 }
 
-// chownArg returns the ID to pass to Chown: wanted, if asked is set and wanted differs
-// from the current ID now. Otherwise it returns -1, which means no change.
+// chownArg returns the user or group ID to pass to Chown. It returns -1, which means no
+// change, if no ID was requested (asked is false) or the file's current ID (now) is
+// already the wanted one.
 func chownArg(asked bool, wanted, now uint32) int {
 	if !asked || wanted == now {
 		return -1

@@ -28,9 +28,9 @@ func IsPlainASCII[T Text](s T) bool { return asciiPrefix(s) == len(s) }
 // PlainPrefix returns the number of bytes in s before the first quote, backslash or
 // control character.
 //
-// It tests eight bytes at a time with [markSpecial], which sets the high bit of each
-// such byte. "&^ w" clears that bit again for non-ASCII bytes, so the lowest high bit
-// that remains belongs to the first match.
+// It loads eight bytes at a time into the word w. [markSpecial] sets the high bit of
+// each such byte, but may also set it for non-ASCII bytes, so "&^ w" clears it for
+// those. The lowest bit left in hits then marks the first byte to escape.
 func PlainPrefix[T Text](s T) int {
 	i := 0
 	for ; i+8 <= len(s); i += 8 {
@@ -40,8 +40,8 @@ func PlainPrefix[T Text](s T) int {
 		}
 	}
 	if i > 0 {
-		// Test the remaining bytes as a word that overlaps the previous one. Without a
-		// match the word has 64 trailing zeros, and the result is len(s).
+		// Test the last eight bytes, which overlap those already tested. If none of
+		// them is special, TrailingZeros64 returns 64, and the result is len(s).
 		w := load(s[len(s)-8:])
 		return len(s) - 8 + bits.TrailingZeros64(markSpecial(w)&^w&highs)/8
 	}

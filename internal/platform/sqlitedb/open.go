@@ -46,7 +46,7 @@ func open(ctx context.Context, o Options) (*DB, error) {
 	}
 	c, err := db.openWriter(ctx)
 	if err != nil {
-		db.stop() // not db.Close, which would wait for a write connection
+		db.stop() // db.Close would block, waiting for a write connection that doesn't exist
 		return nil, err
 	}
 	db.writer <- c
@@ -113,7 +113,8 @@ func (db *DB) setUpWriter(ctx context.Context, c *Conn) error {
 	if err := db.checkOwner(c); err != nil {
 		return classify(wait, err)
 	}
-	// Use ctx instead of wait, since a migration may take longer than BusyTimeout.
+	// A migration may take longer than BusyTimeout, so use ctx rather than the "wait"
+	// context, which has that timeout.
 	schema := sqlitemigration.Schema{Migrations: db.o.Migrations, AppID: db.o.AppID}
 	if err := sqlitemigration.Migrate(ctx, c, schema); err != nil {
 		return classify(ctx, err)
@@ -224,8 +225,8 @@ func (db *DB) openSnapshot(ctx context.Context) error {
 		return err
 	}
 	// We lack permission to create the -wal and -shm files, for example in another
-	// user's directory. There is no log, so no process is writing, and it is safe to
-	// open the file as immutable.
+	// user's directory. The write-ahead log is missing or empty, so no process is
+	// writing, and it is safe to open the file as immutable.
 	db.immutable = true
 	return db.Read(ctx, db.checkSchema)
 }

@@ -94,8 +94,8 @@ func (r *Registry) Observe(h Histogram, d time.Duration) {
 	}
 }
 
-// Delete removes every series of g whose first label equals value. That frees one of
-// the label's limited number of values.
+// Delete removes every series of g whose first label equals value. A label may have
+// only a limited number of distinct values, so this makes room for a new one.
 func (r *Registry) Delete(g Gauge, value string) {
 	if r != nil {
 		r.family(g.metric).delete(value)

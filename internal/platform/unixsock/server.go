@@ -113,7 +113,7 @@ func (s *Server) accept(ctx context.Context, ln *Listener, each func(*Conn)) err
 			nc.Close()
 			return
 		}
-		if s.conns.Len() <= limit/2 { // log recovery only at half the limit, so that the log doesn't flap
+		if s.conns.Len() <= limit/2 { // wait until well below the limit, or warnings and recoveries would alternate
 			s.full.Recovered(s.log, "Accepting connections again.", slog.String("socket", ln.Path()))
 		}
 		number++

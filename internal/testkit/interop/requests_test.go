@@ -23,7 +23,8 @@ const (
 	distributed  = "distributed_master"
 )
 
-// requestsFor returns requests about nodes, covering all three request types.
+// requestsFor returns API requests about the cluster's nodes. They cover all three
+// request types: anyNode, masterNode and distributed.
 func requestsFor(c *cluster) []requestCase {
 	names := c.names()
 	to := func(nodes ...string) map[string]any { return map[string]any{"node_list": nodes} }

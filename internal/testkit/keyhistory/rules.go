@@ -107,9 +107,10 @@ func (c *checker) effect(r *Registration) Span {
 	return s
 }
 
-// unconfirmed reports whether the master may have handled the request "later" before it
-// learned that r's agent had received its key. In that case it was allowed to replace
-// r's agent (docs/protocol/extensions.md).
+// unconfirmed reports whether registration r may still have been unconfirmed when the
+// master handled the request "later". A registration is unconfirmed until the master
+// learns that the agent has received its key. Until then, the master may replace the
+// agent (docs/protocol/extensions.md).
 func (c *checker) unconfirmed(r, later *Registration) bool {
 	if r.Start == 0 {
 		return false // a pre-existing agent
