@@ -21,8 +21,9 @@ const (
 type AgentGroups struct {
 	ID agent.ID
 
-	// Groups holds group names, ordered by priority. "" stands for a JSON value that
-	// wasn't a string, and fails like an unknown group.
+	// Groups holds group names, ordered by priority. If the request's JSON had a value
+	// other than a string here, the name is "", which SetGroups treats as an unknown
+	// group.
 	Groups []string
 
 	// Bad marks an entry that couldn't be parsed. SetGroups skips it and returns

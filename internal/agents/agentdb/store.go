@@ -102,8 +102,8 @@ type Store struct {
 	diskFull    diskFull
 }
 
-// Open opens the database, creating it if necessary. It uses a file of Wazuh 4.7.5
-// unchanged, and backs up and upgrades an older one. ctx applies only to the opening.
+// Open opens the database, creating it if necessary. A database of Wazuh 4.7.5 needs no
+// migration; an older one is backed up and upgraded. ctx applies only to the opening.
 //
 // Open may return ErrInUse, ErrNewSchema, ErrNotAgents, sqlitedb.ErrBusy or a file
 // system error. It also returns sqlitedb.ErrNotDatabase and sqlitedb.ErrDamaged, with

@@ -59,8 +59,8 @@ type Events interface {
 
 // Config configures a Listener. Zero values select the defaults of Wazuh 4.7.5.
 type Config struct {
-	// Home is the installation directory. The listener reads etc/client.keys and
-	// keeps its counters in queue/rids. The caller closes it after Run.
+	// Home is the installation directory. The listener reads etc/client.keys and keeps
+	// its counters in queue/rids. The caller closes Home after Run returns.
 	Home confine.Dir
 
 	Address string // host and port; "" means ":1514"

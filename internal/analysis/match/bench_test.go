@@ -23,8 +23,8 @@ var lines = []string{
 	`203.0.113.2 - - [18/Dec/2026:21:04:56 +0000] "GET /cart/add?id=99 HTTP/1.1" 404 312 "https://shop.example/" "Mozilla/5.0 (X11; Linux x86_64; rv:120.0) Gecko/20100101 Firefox/120.0"`,
 }
 
-// logLiterals returns the literals of the stock ruleset's patterns that apply to whole
-// logs.
+// logLiterals returns the literals of the stock ruleset's <prematch>, <regex> and
+// <match> patterns. These match the text of a log line, not a decoded field.
 func logLiterals(t testing.TB) []string {
 	var all []string
 	for _, u := range shippedPatterns(t) {

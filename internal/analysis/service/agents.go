@@ -14,8 +14,8 @@ import (
 var errNoDatabase = errors.New("there is no agent database")
 
 // activeAgents returns one page of the ids of the agents connected to this node, in
-// ascending order. The page starts after the id last and has at most limit ids; -1
-// means no limit. more reports whether further ids follow.
+// ascending order. It returns at most limit ids (-1 for no limit), all greater than
+// last. The boolean reports whether there is another page.
 func (s *Service) activeAgents(ctx context.Context, last, limit int) (ids []int, more bool, err error) {
 	if s.c.Database == nil {
 		return nil, false, errNoDatabase

@@ -54,7 +54,7 @@ type files struct {
 
 func (f files) equal(other files) bool { return f.conf.Equal(other.conf) && f.rules.Equal(other.rules) }
 
-// candidate is the result of compiling one state of the files.
+// candidate is the result of compiling one version of the ruleset files.
 type candidate struct {
 	source   *ruleset.Source
 	rules    *ruleset.Ruleset

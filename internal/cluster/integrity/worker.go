@@ -58,7 +58,7 @@ type Worker struct {
 	ahead      aheadTracker
 	ready      atomic.Bool
 	recorded   atomic.Pointer[manifest.Manifest] // the last manifest whose files were recorded in cfg.States
-	epoch      atomic.Uint64                     // cfg.States.Epoch() at the last recording; a change means that the rows were lost
+	epoch      atomic.Uint64                     // cfg.States.Epoch() when recorded was set; it changes if the store loses its data
 	state      ownState
 	failed     logging.Recurring
 	unread     logging.Recurring

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// beneathOpener opens files with openat2. Its field missing is set if that call is
-// unavailable, because the kernel is older than 5.6 or a sandbox forbids it.
+// beneathOpener opens files with openat2. It remembers if that call is unavailable,
+// because the kernel is older than 5.6 or a sandbox forbids it.
 type beneathOpener struct{ missing atomic.Bool }
 
 // openBeneath opens a path below a directory in one system call and follows no links.

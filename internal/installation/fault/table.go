@@ -7,8 +7,8 @@ type definition struct {
 	advice string
 }
 
-// codes defines the cluster's codes and is read-only. A text may contain
-// {placeholders}, which Error.Extra fills.
+// codes is the read-only table of error codes. A message may contain {placeholders},
+// which are filled from Error.Extra.
 var codes = map[Code]definition{
 	Unspecified:       {ClassInternal, "Wazuh Internal Error", ""},
 	SocketMissing:     {ClassInternal, "Unable to connect with socket", "Check that the daemon behind this socket is running."},

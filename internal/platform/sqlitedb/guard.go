@@ -28,7 +28,7 @@ func GuardReads(c *Conn, mayRead func(table, column string) bool, fn func() erro
 	if err := allowDoubleQuotes(c, true); err != nil {
 		return err
 	}
-	defer func() { _ = allowDoubleQuotes(c, false) }() // ignore the error: the same call has just succeeded
+	defer func() { _ = allowDoubleQuotes(c, false) }() // ignore the error: setting this option has just succeeded
 	if err := c.SetAuthorizer(sqlite.AuthorizeFunc(both)); err != nil {
 		return err
 	}
