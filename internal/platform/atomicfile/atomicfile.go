@@ -17,9 +17,9 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Keep, given as Options.UID or Options.GID, preserves the owner or group of the file
-// being replaced. If the process isn't permitted to do that, the new file belongs to
-// the process.
+// Keep is the value for Options.UID or Options.GID that preserves the owner or group of
+// the file being replaced. If the process isn't permitted to do that, the new file
+// belongs to the process.
 const Keep = -1
 
 // Options sets the mode, owner and durability of a file.

@@ -34,8 +34,8 @@ func (c *Control) Script(faults func(n int) []Fault) {
 	c.script = faults
 }
 
-// Refuse(true) makes dials fail with ECONNREFUSED and resets accepted connections at
-// once. Refuse(false) ends that.
+// Refuse sets whether connections are refused. While it is on, dials fail with
+// ECONNREFUSED and accepted connections are reset at once.
 func (c *Control) Refuse(on bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
