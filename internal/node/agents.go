@@ -13,7 +13,6 @@ import (
 	"testudo/internal/agents/inventory"
 	"testudo/internal/agents/reconcile"
 	"testudo/internal/agents/wdb"
-	"testudo/internal/analysis/service"
 	"testudo/internal/cluster/agentgroups"
 	"testudo/internal/cluster/agentinfo"
 	"testudo/internal/cluster/member"
@@ -44,13 +43,20 @@ type agents struct {
 	watcher    *filetree.Tree   // watches client.keys and etc/shared; nil when external
 	client     *wdb.Client      // nil if the database is embedded
 	external   *wdb.External    // wraps client; nil when embedded
-	queries    service.Database // runs queries written in the wazuh-db socket protocol
+	queries    requester        // runs queries written in the wazuh-db socket protocol
 	listener   *unixsock.Listener
 	reconciler *reconcile.Reconciler // nil if the database is external
 
 	reports   *agentinfo.Master          // master only
 	groupsOut *agentgroups.Master        // master only
 	members   func(hash string) []string // maps a multigroup hash to its groups; nil unless we write merged.mg
+}
+
+// requester executes requests in the wazuh-db protocol on the embedded or the external
+// database.
+type requester interface {
+	Query(ctx context.Context, request string) (answer string, err error)
+	Post(ctx context.Context, request string) error
 }
 
 // database is the interface to the agent database, embedded or external, that the
@@ -96,7 +102,7 @@ func (n *Node) addAgents(ctx context.Context, o Options) (database, error) {
 	if !n.cfg.AgentDBEmbedded() {
 		n.agents.client = wdb.Dial(filepath.Join(n.cfg.Home, databaseSocket), wdb.ClientOptions{})
 		n.agents.external = wdb.NewExternal(n.agents.client, n.log)
-		n.agents.queries = n.agents.client
+		n.agents.queries = wdb.NewRemote(n.agents.client, n.log)
 		return n.agents.external, nil
 	}
 	if err := n.openDatabase(ctx); err != nil {

@@ -77,6 +77,7 @@ type Server struct {
 	agentQueries *limiter // an additional limit for "agent ID sql"
 
 	groupsCut logging.Recurring
+	refusals  logging.Recurring
 }
 
 // NewServer returns a server for a node's databases. If inv is nil, requests for the

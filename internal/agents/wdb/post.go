@@ -1,0 +1,59 @@
+package wdb
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+
+	"testudo/internal/platform/logging"
+)
+
+// agentNotFound is the reply to a request about an agent that isn't registered.
+const agentNotFound = "err Agent not found"
+
+// Post executes a request from within this process and logs a refusal.
+func (s *Server) Post(ctx context.Context, request string) error {
+	answer, err := s.Query(ctx, request)
+	logRefusal(&s.refusals, s.o.Log, request, answer)
+	return err
+}
+
+// Remote passes the analysis service's requests to an external wazuh-db. Its methods
+// behave like those of [Server]: a refusal is a reply, not an error.
+type Remote struct {
+	client   *Client
+	log      *slog.Logger
+	refusals logging.Recurring
+}
+
+// NewRemote returns a Remote that sends its requests through client.
+func NewRemote(client *Client, log *slog.Logger) *Remote { return &Remote{client: client, log: log} }
+
+// Query returns the reply to a request, such as "ok [...]" or "err TEXT". The error
+// reports a failure to reach the database.
+func (r *Remote) Query(ctx context.Context, request string) (answer string, err error) {
+	if len(request) > requestBytes {
+		return "", fmt.Errorf("%w: %d bytes, limit %d", ErrRequestTooLong, len(request), requestBytes)
+	}
+	ctx, cancel := context.WithTimeout(ctx, r.client.timeout)
+	defer cancel()
+	text, err := r.client.exchange(ctx, request)
+	return strings.TrimSuffix(string(text), "\x00"), err
+}
+
+// Post is like Query, but logs a refusal and discards the reply.
+func (r *Remote) Post(ctx context.Context, request string) error {
+	answer, err := r.Query(ctx, request)
+	logRefusal(&r.refusals, r.log, request, answer)
+	return err
+}
+
+// logRefusal logs an "err" reply to a posted request. It ignores "Agent not found",
+// because an agent's last messages may arrive after its removal.
+func logRefusal(r *logging.Recurring, log *slog.Logger, request, answer string) {
+	if strings.HasPrefix(answer, "err") && answer != agentNotFound {
+		r.Fail(log, slog.LevelWarn, "The database refused data that an agent sent.",
+			slog.String("request", request[:min(len(request), 200)]), slog.String("reply", answer))
+	}
+}
