@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"testudo/internal/agents/agenttable"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/sqlitedb"
@@ -152,7 +153,7 @@ func newTemplate(dir string) (data []byte, err error) {
 		return nil, err
 	}
 	err = db.Write(ctx, func(c *sqlitedb.Conn) error {
-		return sqlitedb.ExecAll(c, append(schema(), firstRows()...)...)
+		return sqlitedb.ExecAll(c, append(agenttable.Schema(), agenttable.FirstRows()...)...)
 	})
 	if err := errors.Join(err, db.Close()); err != nil {
 		return nil, err

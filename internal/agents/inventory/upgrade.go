@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/agents/agenttable"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -39,11 +40,11 @@ func readVersion(ctx context.Context, db *sqlitedb.DB) (version int, err error) 
 // database must only be read, because it is too new or the upgrade failed.
 func (s *Store) makeCurrent(ctx context.Context, db *sqlitedb.DB, version int) bool {
 	switch {
-	case version > schemaVersion:
+	case version > agenttable.SchemaVersion:
 		s.o.Log.Warn("The database of an agent comes from a release after 4.7.5; it is read but not changed. Delete it to start an empty one.",
-			"file", db.Path(), "version", version, "supported", schemaVersion)
+			"file", db.Path(), "version", version, "supported", agenttable.SchemaVersion)
 		return false
-	case version < schemaVersion:
+	case version < agenttable.SchemaVersion:
 		if err := s.upgrade(ctx, db, version); err != nil {
 			s.o.Log.Error("Can't upgrade the database of an agent; it is read but not changed. Correct this and restart the node.", "error", err)
 			return false
@@ -52,7 +53,7 @@ func (s *Store) makeCurrent(ctx context.Context, db *sqlitedb.DB, version int) b
 	return true
 }
 
-// upgrade backs up a database of any older version and brings it to schemaVersion in
+// upgrade backs up a database of any older version and brings it to the current one in
 // one transaction.
 func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version int) error {
 	backup := filepath.Join(s.o.Backups, fmt.Sprintf("%s-backup-v%d-pre_upgrade", filepath.Base(db.Path()), version))
@@ -63,10 +64,10 @@ func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version int) error
 	}
 	dropped := 0
 	err := db.WriteSync(ctx, sqlitedb.SyncFull, func(c *sqlitedb.Conn) (err error) {
-		if dropped, err = sqlitedb.Reshape(c, schema(), convertColumn); err != nil {
+		if dropped, err = sqlitedb.Reshape(c, agenttable.Schema(), convertColumn); err != nil {
 			return err
 		}
-		return sqlitedb.ExecAll(c, firstRows()...)
+		return sqlitedb.ExecAll(c, agenttable.FirstRows()...)
 	})
 	switch {
 	case err != nil:
@@ -75,7 +76,7 @@ func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version int) error
 		s.o.Log.Warn("The database of an agent was emptied; its inventory is missing until the agent sends it again.", "file", db.Path())
 	default:
 		s.o.Log.Info("The database of an agent was upgraded.",
-			"file", db.Path(), "from", version, "to", schemaVersion, "invalid_rows", dropped, "backup", backup)
+			"file", db.Path(), "from", version, "to", agenttable.SchemaVersion, "invalid_rows", dropped, "backup", backup)
 	}
 	return nil
 }
@@ -137,7 +138,7 @@ func (s *Store) closeIfOverwritten(ctx context.Context, id agent.ID, h *handle, 
 	// been deleted. The warning in makeCurrent tells the operator to delete such a
 	// file, so sqlitedb doesn't restore it.
 	stale := errors.Is(err, sqlitedb.ErrReadOnly) && !s.onDisk(id)
-	if !damaged && !stale && (err != nil || version == schemaVersion) {
+	if !damaged && !stale && (err != nil || version == agenttable.SchemaVersion) {
 		return false
 	}
 	bar, old, err := s.block(ctx, id)

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"testudo/internal/agents/agenttable"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -64,7 +65,7 @@ func TestUpgrade_EachVersion(t *testing.T) {
 			" FROM metadata, fim_entry f, sys_programs p, sys_ports, sca_check, notes, vuln_metadata"
 		want = `[{"r":"13|HKLM|registry_key|ARCHIVE, HIDDEN|9007199254740993|legacy|''|5|not applicable|mine|0"}]`
 	)
-	for id := range agent.ID(schemaVersion) {
+	for id := range agent.ID(agenttable.SchemaVersion) {
 		oldFile(t, s.path(id), int(id))
 		if got := query(t, s, id, rows); got != want {
 			t.Errorf("version %d: %s", id, got)
@@ -80,7 +81,7 @@ func TestUpgrade_EachVersion(t *testing.T) {
 
 func TestUpgrade_NewerIsOnlyRead(t *testing.T) {
 	s := openStore(t, Options{})
-	oldFile(t, s.path(1), schemaVersion+1)
+	oldFile(t, s.path(1), agenttable.SchemaVersion+1)
 	before, _ := os.ReadFile(s.path(1))
 	query(t, s, 1, "SELECT * FROM notes")
 	_, err := s.SQL(t.Context(), 1, "delete from fim_entry")

@@ -1,4 +1,4 @@
-package inventory
+package agenttable
 
 // column maps a member of a JSON record to a table column
 // (docs/protocol/agentdb-socket.md#the-actor-agent).

@@ -1,16 +1,16 @@
-package inventory
+package agenttable
 
 import "strconv"
 
-// schemaVersion is the current db_version in the metadata table
+// SchemaVersion is the current db_version in the metadata table
 // (docs/protocol/agentdb-socket.md#the-actor-agent).
-const schemaVersion = 13
+const SchemaVersion = 13
 
-// schema returns the statements that create an agent's database, in order. Tables,
+// Schema returns the statements that create an agent's database, in order. Tables,
 // columns, keys, checks and index names match Wazuh's, because other programs rely on
 // them. The foreign keys of the interface and policy tables are omitted, since they are
 // never enforced.
-func schema() []string {
+func Schema() []string {
 	return append(inventoryTables(), otherTables()...)
 }
 
@@ -84,10 +84,10 @@ func inventoryTables() []string {
 	}
 }
 
-// firstRows returns the statements that insert the initial rows of a new database.
-func firstRows() []string {
+// FirstRows returns the statements that insert the initial rows of a new database.
+func FirstRows() []string {
 	return []string{
-		`REPLACE INTO metadata (key, value) VALUES ('db_version', '` + strconv.Itoa(schemaVersion) + `')`,
+		`REPLACE INTO metadata (key, value) VALUES ('db_version', '` + strconv.Itoa(SchemaVersion) + `')`,
 		`INSERT OR IGNORE INTO scan_info (module) VALUES ('fim'), ('syscollector')`,
 		`INSERT INTO vuln_metadata (LAST_PARTIAL_SCAN, LAST_FULL_SCAN) SELECT 0, 0 WHERE NOT EXISTS (SELECT 1 FROM vuln_metadata)`,
 		`INSERT OR IGNORE INTO sync_info (component) VALUES ('fim'), ('fim_file'), ('fim_registry'),

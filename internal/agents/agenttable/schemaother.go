@@ -1,4 +1,4 @@
-package inventory
+package agenttable
 
 // otherTables returns the CREATE statements of the tables for file integrity, policies,
 // vulnerabilities and events. This package doesn't fill those tables, but programs that
