@@ -11,13 +11,17 @@ import (
 	"testudo/internal/agents/eventsocket"
 	"testudo/internal/agents/groups"
 	"testudo/internal/analysis/alert"
+	"testudo/internal/analysis/builtin"
 	"testudo/internal/analysis/label"
 	"testudo/internal/analysis/mitre"
+	"testudo/internal/analysis/module"
+	"testudo/internal/analysis/outbox"
 	"testudo/internal/analysis/service"
 	"testudo/internal/cluster/sightings"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/logging"
 )
 
 // eventQueue is the socket on which the analysis service receives events.
@@ -30,6 +34,7 @@ const mitreFile = "var/db/mitre.db"
 type analysis struct {
 	service *service.Service    // nil when external
 	socket  *eventsocket.Socket // nil when embedded
+	outbox  *outbox.Outbox      // nil when external
 	rules   *filetree.Tree      // watches the files of the ruleset; nil when external
 
 	sightings *sightings.Worker // sends events to the master for cluster-wide correlation; may be nil
@@ -55,10 +60,17 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 	if n.analysis.rules, err = filetree.Open(n.cfg.Home, filetree.Options{Items: ruleFiles()}); err != nil {
 		return fmt.Errorf("open files of the ruleset: %w", err)
 	}
+	log := n.log.With(logging.Tag("Analysis"))
+	n.analysis.outbox = outbox.New(n.cfg.Home, log)
+	modules := builtin.New(builtin.Options{
+		Env:      module.Env{Database: n.agents.queries, Sender: n.analysis.outbox, Log: log},
+		Settings: &n.cfg.Analysis, Home: n.cfg.Home, UID: o.UID, GID: o.GID,
+	})
 	c := service.Config{
 		Home: n.cfg.Home, Settings: &n.cfg.Analysis, NodeName: n.cfg.Cluster.NodeName,
 		UID: o.UID, GID: o.GID, Health: n.board, Metrics: n.metrics, Log: n.log,
 		Database: n.agents.queries, Labels: n.labels(), Techniques: n.techniques(ctx),
+		Modules: modules.Worker, Sender: n.analysis.outbox,
 		Watch: n.analysis.rules.Watch, Replacing: n.tree.IsApplying, ConfFile: n.cfg.ConfFile,
 		Reload: n.reloadAnalysis, MemoryBytes: int64(n.cfg.Testudo.Correlation.MemoryBytes),
 	}
@@ -140,6 +152,9 @@ func (n *Node) events() events {
 func (a *analysis) close() (err error) {
 	if a.socket != nil {
 		err = a.socket.Close()
+	}
+	if a.outbox != nil {
+		a.outbox.Close()
 	}
 	if a.rules != nil {
 		err = errors.Join(err, a.rules.Close())

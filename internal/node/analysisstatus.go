@@ -19,6 +19,7 @@ type AnalysisStatus struct {
 
 	stats     service.Statistics
 	ruleset   service.RulesetState
+	unsent    map[string]uint64 // messages that were dropped, by socket
 	sightings map[string]uint64 // counters of the events that nodes send to the master for cluster-wide frequency rules; may be nil
 }
 
@@ -44,7 +45,7 @@ func (n *Node) publishAnalysis() {
 func (a *analysis) status() *AnalysisStatus {
 	c, ruleset := a.service.Statistics(), a.service.Ruleset()
 	f := &c.Files
-	s := &AnalysisStatus{Service: config.Embedded, Running: c.Running, stats: c, ruleset: ruleset, Events: &EventStatus{
+	s := &AnalysisStatus{Service: config.Embedded, Running: c.Running, stats: c, ruleset: ruleset, unsent: a.outbox.Lost(), Events: &EventStatus{
 		Rules: c.Rules, Loaded: optionalTime(ruleset.Loaded), Received: c.Received, Analysed: c.Analysed, Alerts: f.Alerts,
 		Lost: f.DroppedAlerts + f.DroppedArchives + f.DroppedFirewall, Waiting: c.Waiting,
 	}}
@@ -70,7 +71,8 @@ func (a *AnalysisStatus) Measure(m status.Samples) {
 	m.Counter("events_received_bytes_total", "Bytes of the messages that the analysis received.", float64(s.Bytes))
 	m.Counter("events_malformed_total", "Messages to the analysis that aren't valid events.", float64(s.Malformed))
 	m.Counter("events_analysed_total", "Events that were matched against the rules.", float64(s.Analysed))
-	m.Counters("events_undecoded_total", "Events of kinds that have no decoder here, by kind: only the archives get them.", "kind", s.Undecoded)
+	m.Counters("events_undecoded_total", "Messages of agents' modules that are malformed or couldn't be stored, by kind.", "kind", s.Undecoded)
+	m.Counters("analysis_messages_lost_total", "Messages of the analysis that couldn't be sent to a local socket, by socket.", "socket", a.unsent)
 	m.Counters("log_records_written_total", "Events in log files, by file (alerts, archives, firewall).", "file",
 		map[string]uint64{"alerts": f.Alerts, "archives": f.Archives, "firewall": f.Firewall})
 	m.Counters("log_records_lost_total", "Events dropped because a log file was unwritable for too long, by file (alerts, archives, firewall).", "file",

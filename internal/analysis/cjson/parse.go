@@ -138,11 +138,11 @@ func (p *Parser) number() string {
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// isPlain reports whether a number is an integer of at most nine digits without leading
-// zeros. Such a number needs no reformatting.
-func isPlain(literal string) bool {
+// isInteger reports whether a number is an integer of at most maxDigits digits without
+// leading zeros.
+func isInteger(literal string, maxDigits int) bool {
 	digits := strings.TrimPrefix(literal, "-")
-	if len(digits) > 9 || digits[0] == '0' && literal != "0" {
+	if len(digits) > maxDigits || digits[0] == '0' && literal != "0" {
 		return false
 	}
 	for i := range len(digits) {
@@ -156,7 +156,7 @@ func isPlain(literal string) bool {
 // numberField formats a number as the value of a decoded field: 32-bit integers as
 // digits, and other numbers with six decimals, truncated to 63 characters.
 func numberField(literal string) string {
-	if isPlain(literal) {
+	if isInteger(literal, 9) { // always fits into 32 bits
 		return literal
 	}
 	value, _ := strconv.ParseFloat(literal, 64) // out-of-range values become infinite, as in C

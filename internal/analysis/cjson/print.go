@@ -33,7 +33,7 @@ func (p *Parser) print(indent int) bool {
 		return kind != 0
 	}
 	literal := p.number()
-	p.printNumber(literal)
+	p.Printed = appendNumber(p.Printed, literal)
 	return literal != ""
 }
 
@@ -90,13 +90,15 @@ func (p *Parser) startLine(tabs int) {
 	}
 }
 
-// printNumber prints a number with 15 significant digits, or with 17 if 15 would lose
+// exactDigits is the number of digits up to which cJSON prints an integer unchanged.
+const exactDigits = 15
+
+// appendNumber appends a number with 15 significant digits, or with 17 if 15 would lose
 // precision.
-func (p *Parser) printNumber(literal string) {
-	if literal == "" || isPlain(literal) {
-		p.Printed = append(p.Printed, literal...)
-		return
+func appendNumber(dst []byte, literal string) []byte {
+	if literal == "" || isInteger(literal, exactDigits) {
+		return append(dst, literal...)
 	}
 	value, _ := strconv.ParseFloat(literal, 64)
-	p.Printed = jsontext.AppendFloat(p.Printed, value)
+	return jsontext.AppendFloat(dst, value)
 }

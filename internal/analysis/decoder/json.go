@@ -7,8 +7,9 @@ import (
 
 // jsonOptions controls how the JSON plugin stores nulls and arrays.
 type jsonOptions struct {
-	dropNull bool // leave null out instead of storing "null"
-	csv      bool // store an array as comma-separated scalars instead of as JSON text
+	dropNull   bool // leave null out instead of storing "null"
+	dropArrays bool // leave arrays out
+	csv        bool // store an array as comma-separated scalars instead of as JSON text
 }
 
 // maxCSV is the maximum length in bytes of a comma-separated array. Longer arrays are
@@ -88,7 +89,7 @@ func (r *jsonReader) array(m *member) bool {
 	} else {
 		ok = r.PrintFormatted()
 	}
-	if ok && len(r.Printed) > start {
+	if ok && len(r.Printed) > start && !r.decoder.json.dropArrays {
 		r.field(m, string(r.Printed[start:]))
 	}
 	r.Printed = r.Printed[:start]
@@ -128,4 +129,27 @@ func (r *jsonReader) field(m *member, value string) {
 	case m != &r.paths.root:
 		r.addDynamic(m.path, value)
 	}
+}
+
+// JSONFields stores JSON members as fields, for the built-in decoders. It works like the
+// JSON plugin, but leaves out arrays and nulls. It is not safe for concurrent use.
+type JSONFields struct {
+	worker Worker
+	node   node
+}
+
+// NewJSONFields returns a JSONFields that stores at most maxFields dynamic fields in an
+// event.
+func NewJSONFields(maxFields int) *JSONFields {
+	f := &JSONFields{worker: Worker{decoders: &Set{maxFields: maxFields}}}
+	f.node.json = jsonOptions{dropNull: true, dropArrays: true}
+	return f
+}
+
+// Read adds the members of the JSON object in e.Log to the event's fields. Invalid JSON
+// yields no fields.
+func (f *JSONFields) Read(e *event.Event) {
+	d := &f.worker.current
+	*d = decoding{Worker: &f.worker, event: e, decoder: &f.node}
+	d.readJSON()
 }

@@ -50,7 +50,7 @@ type counter struct {
 	total  counts
 	agents map[string]*agentCounts
 
-	undecoded [componentCount]uint64 // number of module events that had no decoder, per component
+	undecoded [componentCount]uint64 // module messages that are malformed or couldn't be stored, per component
 }
 
 // outcome records how an event was handled, for the counters.

@@ -22,7 +22,7 @@ import (
 	"testudo/internal/analysis/alert"
 	"testudo/internal/analysis/database"
 	"testudo/internal/analysis/engine"
-	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/output"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/installation/config"
@@ -42,10 +42,14 @@ type Config struct {
 	Database   Database         // for looking up connected agents; may be nil
 	Labels     output.Labels    // source of agent labels; if nil, no agent has any
 	Techniques alert.Techniques // MITRE technique names; if nil, alerts show only the ids
-	Modules    Modules          // decoder for module messages; if nil, only log lines are decoded
+	Sender     module.Sender    // sends messages to agents and to other services
 	Health     *status.Board    // may be nil
 	Metrics    *status.Registry // may be nil
 	Log        *slog.Logger     // nil disables logging
+
+	// Modules returns one worker's decoder for the messages that aren't log lines. If it
+	// is nil, these messages are only archived.
+	Modules func() module.Decoder
 
 	// MemoryBytes limits the memory that each worker uses to remember events for
 	// frequency rules.
@@ -76,15 +80,6 @@ type Config struct {
 // Database answers requests in the wazuh-db protocol.
 type Database = database.Database
 
-// Modules decodes messages that aren't log lines: file integrity, rootcheck, SCA,
-// inventory, host information, Windows event channel, database synchronisation,
-// upgrades and CIS-CAT. Workers call Decode concurrently, but in order for each agent.
-type Modules interface {
-	// Decode sets the decoder and the fields of an event. It returns false if the event
-	// must not be passed to the rules.
-	Decode(ctx context.Context, e *event.Event) bool
-}
-
 // Service analyses the events that a node receives.
 type Service struct {
 	c         Config
@@ -95,10 +90,11 @@ type Service struct {
 	shortHost string
 	started   time.Time
 
-	workers  []*worker
-	cluster  clusterCounter
-	limit    *limiter
-	refusals logging.Recurring
+	workers   []*worker
+	cluster   clusterCounter
+	limit     *limiter
+	refusals  logging.Recurring
+	undecoded logging.Recurring
 
 	startFailures, askFailures, stateFailures logging.Recurring
 
@@ -160,7 +156,8 @@ func (s *Service) workerFor(message []byte) *worker {
 	return s.workers[workerOf(agentOf(message), len(s.workers))]
 }
 
-// stopTime is the timeout for writing the remaining alerts at shutdown.
+// stopTime is the timeout at shutdown for storing the remaining events in the database,
+// and again for writing the remaining alerts.
 const stopTime = 30 * time.Second
 
 // Run analyses events until ctx ends, and then finishes the queued ones. Stop the
@@ -187,7 +184,10 @@ func (s *Service) Run(ctx context.Context) (err error) {
 
 	s.running.Store(true)
 	defer s.running.Store(false)
+	storing, stopStoring := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopStoring()
 	for _, w := range s.workers {
+		w.storing = storing
 		w.inbox.open(max(1, s.c.Settings.Options.Queues.Event/len(s.workers)))
 		workers.Go(func() { w.run(running) })
 	}
@@ -209,6 +209,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	for _, w := range s.workers {
 		w.inbox.close()
 	}
+	defer time.AfterFunc(stopTime, stopStoring).Stop()
 	workers.Wait()
 	others.Wait()
 	close(failed)
@@ -248,6 +249,9 @@ func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 	}
 	for _, w := range s.workers {
 		w.engine, w.output = s.engine.Worker(), s.output.Worker()
+		if s.c.Modules != nil {
+			w.modules = s.c.Modules()
+		}
 	}
 	if err := s.listen(); err != nil {
 		return errors.Join(err, s.close())

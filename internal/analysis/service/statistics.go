@@ -15,7 +15,7 @@ type Statistics struct {
 	Bytes     uint64            // total size of all messages
 	Malformed uint64            // messages that couldn't be parsed
 	Analysed  uint64            // events that were matched against the rules
-	Undecoded map[string]uint64 // events that had no decoder and were only archived, per module name
+	Undecoded map[string]uint64 // messages that are malformed or couldn't be stored, per module name
 	Files     journal.Stats
 
 	Waiting int           // events queued for the analysis goroutines

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/analysis/engine"
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/output"
 	"testudo/internal/platform/logging"
 )
@@ -20,12 +21,14 @@ type worker struct {
 	service *Service
 	inbox   *inbox
 	counter counter
+	storing context.Context // for database requests; outlasts the context of Run by stopTime
 
-	busy   sync.Mutex // held while messages are analysed
-	engine *engine.Worker
-	output *output.Worker
-	event  event.Event
-	batch  batch
+	busy    sync.Mutex // held while messages are analysed
+	engine  *engine.Worker
+	modules module.Decoder // nil without Config.Modules
+	output  *output.Worker
+	event   event.Event
+	batch   batch
 }
 
 // workerOf returns the index of the worker that handles an agent.
@@ -90,7 +93,7 @@ func (w *worker) next(ctx context.Context) bool {
 		allowed := w.service.limit.take(ctx, len(messages), w.output.Flush)
 		w.engine.Update()
 		for _, m := range messages[:allowed] {
-			w.analyse(ctx, text[start:m.end], time.Unix(0, m.received))
+			w.analyse(w.storing, text[start:m.end], time.Unix(0, m.received))
 			start = m.end
 		}
 		messages = messages[allowed:]
@@ -119,10 +122,12 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 	case !kinds[e.Kind].isModule:
 		v = w.engine.Process(e)
 		o.decoded, o.processed = true, !v.Dropped
-	case w.service.c.Modules != nil:
-		goesOn := w.service.c.Modules.Decode(ctx, e)
-		o.decoded = true
-		if !goesOn {
+	case w.modules != nil:
+		toRules, err := w.modules.Decode(ctx, e)
+		if o.decoded = err == nil; !o.decoded {
+			w.service.logUndecoded(e, o.from, err)
+		}
+		if !toRules {
 			w.service.output.CountConsumed(e.Kind)
 			w.counter.count(e, len(message), o)
 			return
@@ -144,6 +149,12 @@ func (s *Service) outcome(e *event.Event, v *event.Verdict, o *outcome) {
 	o.alert = s.output.Renderer().IsAlert(v.Rule)
 	o.archived = a.TextArchives || a.JSONArchives
 	o.writtenFirewall = a.Options.LogFirewall && e.IsFirewall() && e.HasFirewallFields()
+}
+
+// logUndecoded logs a module's message that is malformed or couldn't be stored.
+func (s *Service) logUndecoded(e *event.Event, from component, err error) {
+	s.undecoded.Fail(s.log, slog.LevelError, "Can't process a "+moduleNames[from]+" message.",
+		slog.String("agent", logging.Cut(e.AgentID)), slog.String("err", logging.Cut(err.Error())))
 }
 
 // refuse logs a malformed message with Wazuh's error numbers, which operators search

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"strings"
 	"testing"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module"
 )
 
 func TestComponentOf(t *testing.T) {
@@ -65,20 +67,25 @@ func TestService_OtherMessages(t *testing.T) {
 }
 
 // modules decodes every message as if it came from "app", and passes only syscheck
-// events on to the rules.
+// events on to the rules. It refuses SCA messages.
 type modules struct{}
 
-func (modules) Decode(_ context.Context, e *event.Event) bool {
+func (modules) Decode(_ context.Context, e *event.Event) (bool, error) {
 	e.Decoder = &event.Decoder{Name: "app", Type: "syslog"}
 	e.Static.Set(event.DstUser, "file")
-	return e.Kind == '8'
+	if e.Kind == 'p' {
+		return false, errors.New("no type")
+	}
+	return e.Kind == '8', nil
 }
 
 func TestService_Modules(t *testing.T) {
 	c := newConfig(newHome(t))
-	c.Modules = modules{}
+	c.Modules = func() module.Decoder { return modules{} }
+	var log bytes.Buffer
+	c.Log = slog.New(slog.NewTextHandler(&log, nil))
 	s, stop := start(t, c)
-	for _, message := range []string{"8:[001] (a) any->syscheck:{}", "5:[001] (a) any->syscheck:{}"} {
+	for _, message := range []string{"8:[001] (a) any->syscheck:{}", "5:[001] (a) any->syscheck:{}", "p:[001] (a) any->sca:{}"} {
 		if err := s.Submit(t.Context(), []byte(message)); err != nil {
 			t.Fatal(err)
 		}
@@ -91,17 +98,20 @@ func TestService_Modules(t *testing.T) {
 	if lines := readLines(t, c.Home, "logs/alerts/alerts.json"); len(lines) != 1 || !strings.Contains(lines[0], "App: file") {
 		t.Errorf("alerts: %q", lines)
 	}
+	if got := s.Statistics().Undecoded["sca"]; got != 1 || !strings.Contains(log.String(), `agent=001 err="no type"`) {
+		t.Errorf("%d refused SCA messages, log:\n%s", got, log.String())
+	}
 }
 
-// panickingModules is a Modules whose Decode panics.
+// panickingModules is a module.Decoder whose Decode panics.
 type panickingModules struct{}
 
-func (panickingModules) Decode(context.Context, *event.Event) bool { panic("a mistake") }
+func (panickingModules) Decode(context.Context, *event.Event) (bool, error) { panic("a mistake") }
 
 // A panic loses only the event that caused it.
 func TestService_SurvivesPanic(t *testing.T) {
 	c := newConfig(newHome(t))
-	c.Modules = panickingModules{}
+	c.Modules = func() module.Decoder { return panickingModules{} }
 	var log bytes.Buffer
 	c.Log = slog.New(slog.NewTextHandler(&log, nil))
 	s, stop := start(t, c)

@@ -1,0 +1,47 @@
+// Package builtin assembles the decoders of all module messages, which no decoder file
+// defines, and picks one by the first byte of a message (docs/modules.md).
+package builtin
+
+import (
+	"context"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module"
+	"testudo/internal/installation/config"
+)
+
+// Options configures a Set.
+type Options struct {
+	Env      module.Env
+	Settings *config.Analysis
+	Home     string
+	UID, GID int // owner of new files; -1 means the process's own user or group
+}
+
+// Set holds what the decoders of all analysis workers share.
+type Set struct {
+	o Options
+}
+
+// New returns a Set.
+func New(o Options) *Set {
+	return &Set{o: o}
+}
+
+// Worker returns a decoder for all kinds of messages. It is not safe for concurrent use.
+func (s *Set) Worker() module.Decoder {
+	return byKind{
+		// one line per kind, in the order of the bytes
+	}
+}
+
+// byKind maps the first byte of a message to its decoder.
+type byKind map[byte]module.Decoder
+
+// Decode implements module.Decoder. It leaves events of other kinds unchanged.
+func (k byKind) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
+	if d := k[e.Kind]; d != nil {
+		return d.Decode(ctx, e)
+	}
+	return true, nil
+}

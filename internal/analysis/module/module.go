@@ -1,0 +1,64 @@
+// Package module defines what the decoders of module messages have in common. An
+// agent's modules send these messages instead of log lines: changed files, inventory,
+// results of policies and more (docs/modules.md). Each subpackage decodes one kind.
+package module
+
+import (
+	"context"
+	"log/slog"
+
+	"testudo/internal/analysis/event"
+)
+
+// Decoder decodes the messages of one kind. Each analysis worker has its own decoders,
+// and gets all messages of its agents in order. So a decoder can reuse buffers and keep
+// state about agents without locking.
+type Decoder interface {
+	// Decode stores the message in the agent's database, and sets the event's decoder
+	// and fields. It may also replace the event's texts. toRules reports whether the
+	// event goes on to the rules. err describes a malformed message or a failed request,
+	// and can be set whatever toRules is.
+	Decode(ctx context.Context, e *event.Event) (toRules bool, err error)
+}
+
+// Env connects a decoder to the rest of the node.
+type Env struct {
+	Database Database
+	Sender   Sender
+	Log      *slog.Logger
+}
+
+// Database takes requests in the wazuh-db protocol, such as "agent 001 sca query 7".
+type Database interface {
+	// Query returns the complete reply to a request, "ok ..." or "err ...". The request
+	// runs after all requests that were posted for the same agent.
+	Query(ctx context.Context, request string) (answer string, err error)
+	// Post queues a request whose reply isn't needed. It blocks while the queue is full.
+	// If the database refuses the request, the implementation logs that.
+	Post(ctx context.Context, request string) error
+}
+
+// Sender sends messages to other services of the node.
+type Sender interface {
+	// Send frames a message as the socket requires, and sends it. It blocks for a few
+	// seconds at most. If the message can't be delivered, the implementation logs that.
+	Send(to Socket, message string)
+}
+
+// Socket is the path of a local socket, relative to the home.
+type Socket string
+
+// The sockets to which the analysis sends messages.
+const (
+	AgentQueue     Socket = "queue/alerts/ar"        // active responses and other messages for agents
+	ExecQueue      Socket = "queue/alerts/execq"     // active responses for this node
+	DumpQueue      Socket = "queue/alerts/cfgarq"    // requests for an agent's policy results
+	LocalDumpQueue Socket = "queue/alerts/cfgaq"     // requests for this node's policy results
+	SyscheckSocket Socket = "queue/sockets/syscheck" // this node's file integrity daemon
+	ModulesSocket  Socket = "queue/sockets/wmodules" // this node's inventory module
+	UpgradeSocket  Socket = "queue/tasks/upgrade"    // the module that upgrades agents
+)
+
+// Type is the type of all built-in decoders. It selects the rules below the root rule
+// of the category "ossec".
+const Type = "ossec"
