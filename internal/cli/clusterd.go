@@ -24,6 +24,7 @@ const clusterdName = home.Daemon
 // the others too.
 var daemonNames = []string{
 	clusterdName, home.DatabaseDaemon, home.EnrolmentDaemon, home.ListenerDaemon, home.AnalysisDaemon,
+	home.MonitorDaemon, home.MailDaemon, home.IntegrationDaemon, home.SyslogOutputDaemon, home.AgentlessDaemon,
 }
 
 // clusterdCmd defines the flags of wazuh-clusterd for the kong parser.
@@ -71,20 +72,28 @@ func (e *env) runClusterd(name string, c clusterdCmd) error {
 	}
 	// As a replacement for wazuh-clusterd, assume by default that Wazuh's other
 	// daemons, such as wazuh-db, still provide their services.
-	cfg, problems := config.Load(config.LoadOptions{Home: dir, ConfFile: conf, AgentDB: config.External, Enrolment: config.External, Listener: config.External, Analysis: config.External})
+	cfg, problems := config.Load(config.LoadOptions{
+		Home: dir, ConfFile: conf, AsClusterd: true,
+		AgentDB: config.External, Enrolment: config.External, Listener: config.External, Analysis: config.External,
+	})
+	service, isService := config.ServiceOf(name)
+	replaced := isService && cfg.Runs(service) || !isService && slices.Contains(node.Daemons(cfg), name)
+	_, running := home.LockHolder(dir)
 	r := &runner{
 		env: e, cfg: cfg, problems: slices.Concat(warnings, problems), debug: c.Debug, stayRoot: c.Root, original: true, stderr: c.Foreground,
 	}
 	switch {
 	case config.HasErrors(problems):
 		return r.refuse()
-	case name != clusterdName && (cfg.Cluster.Disabled || !slices.Contains(node.Daemons(cfg), name)):
+	case name != clusterdName && (cfg.Cluster.Disabled || !replaced):
 		return fmt.Errorf("the node doesn't do the work of %s; enable the cluster and set the service to embedded in %s, or restore Wazuh's program",
 			name, config.SettingsPath)
 	case cfg.Cluster.Disabled:
 		return nil
 	case c.Test:
 		return r.reportProblems()
+	case isService && running: // the service has no pid file, because ossec.conf gives it nothing to do
+		return nil
 	case !c.Foreground && e.daemon == nil:
 		return e.becomeDaemon()
 	case c.Foreground:

@@ -1,11 +1,14 @@
 package node
 
 import (
+	"context"
+	"fmt"
 	"slices"
 
 	"testudo/internal/api/managerapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/status"
 )
 
 // Daemons returns the Wazuh daemons that a node with this configuration replaces,
@@ -30,14 +33,33 @@ func Daemons(cfg *config.Config) []string {
 	return daemons
 }
 
+// provide adds the task of a service that the node runs; see config.Config.Runs. The
+// node writes the pid file of the service's daemon, so Wazuh's control script doesn't
+// start that daemon and the API shows it as running.
+func (n *Node) provide(service config.Service, run func(ctx context.Context) error) {
+	daemon := service.Daemon()
+	if (managerapi.Daemons{Dir: n.cfg.Home}).State(daemon) == managerapi.Running { // our own pid files don't exist yet
+		detail := fmt.Sprintf("This node does the work of %s, but that daemon was running when the node started, so the work may be done twice.", daemon)
+		remedy := fmt.Sprintf("Stop the daemon, or set %s to external in %s. Then restart the node.", service.Setting(), config.SettingsPath)
+		n.board.Raise("twice-"+daemon, status.Warning, detail, remedy)
+		n.log.Warn(detail + " " + remedy)
+	}
+	n.provided = append(n.provided, daemon)
+	n.group.Add(service.Setting(), run)
+}
+
 // daemonsWithPIDFile returns the daemons for which the node writes pid files. A pid
-// file keeps Wazuh's control script from starting the original daemon. If
-// wazuh-monitord is installed, it gets no pid file: it should still run, because it
-// compresses old logs and the node doesn't.
+// file keeps Wazuh's control script from starting the original daemon. So
+// wazuh-monitord gets none if the daily work on logs is left to it.
 func (n *Node) daemonsWithPIDFile() []string {
 	installed := managerapi.Daemons{Dir: n.cfg.Home}.Installed
 	daemons := slices.DeleteFunc(Daemons(n.cfg), func(d string) bool { return d == home.MonitorDaemon && installed(d) })
-	return append(daemons, n.standIns...)
+	for _, daemon := range slices.Concat(n.provided, n.standIns) {
+		if !slices.Contains(daemons, daemon) {
+			daemons = append(daemons, daemon)
+		}
+	}
+	return daemons
 }
 
 // missingDaemons returns the daemons that Wazuh's API expects to be running but that

@@ -76,6 +76,7 @@ type Node struct {
 	monitor  *monitor.Monitor // nil if the agent database or the analysis is external
 	listen   listenerParts
 
+	provided []string // daemons whose work a config.Service of this node does; see provide
 	standIns []string // uninstalled daemons whose pid files the API needs; see missingDaemons
 	pidFiles []string // daemons whose pid files this node has written
 

@@ -87,6 +87,7 @@ func loadOptions(cfg *config.Config) config.LoadOptions {
 	return config.LoadOptions{
 		Home: cfg.Home, ConfFile: cfg.ConfFile,
 		AgentDB: services.AgentDB, Enrolment: services.Enrolment, Listener: services.Listener, Analysis: services.Analysis,
+		AsClusterd: cfg.AsClusterd(),
 	}
 }
 

@@ -48,6 +48,9 @@ type Config struct {
 	Testudo Settings
 
 	sources map[string]string // maps a setting's path to the FILE:LINE that set it; defaults are absent
+
+	asClusterd   bool               // see LoadOptions.AsClusterd
+	leftToDaemon [serviceCount]bool // for each Service, whether Auto means External
 }
 
 // Role is a node's role in its cluster.

@@ -29,6 +29,9 @@ type LoadOptions struct {
 	// empty means Embedded.
 	AgentDB, Enrolment, Analysis string
 	Listener                     string // default for services.listener: Embedded (or empty) or External
+	// AsClusterd says that the node was started under the name of a Wazuh daemon. Each
+	// Service is then external unless testudo.yaml makes it embedded.
+	AsClusterd bool
 }
 
 // Load reads all configuration files of an installation. It always returns a Config,
@@ -63,6 +66,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	if o.Analysis == External {
 		c.Testudo.Services.Analysis, c.sources[analysisService] = External, AsStarted
 	}
+	c.findDaemons(o.AsClusterd)
 	settings.readSettings(c) // read this first: it decides which services the node runs itself
 	installed.readClusterJSON(c, false)
 	own.readClusterJSON(c, true)

@@ -47,6 +47,9 @@ type ServicesSettings struct {
 	Listener string
 	// Analysis selects who analyses events: Embedded or External.
 	Analysis string
+	// Choice holds the setting of each Service: Auto, Embedded or External. Config.Runs
+	// interprets it.
+	Choice [serviceCount]string
 	// SocketTaken is the node's reaction when another process takes one of its sockets:
 	// Reclaim or StepAside.
 	SocketTaken string
@@ -171,10 +174,13 @@ type Limits struct {
 
 func defaultSettings() Settings {
 	return Settings{
-		Version:  "4.7.5",
-		Metrics:  MetricsSettings{Address: "127.0.0.1:9616"},
-		Log:      LogSettings{Format: "text"},
-		Services: ServicesSettings{AgentDB: Embedded, Enrolment: Embedded, Listener: Embedded, Analysis: Embedded, SocketTaken: Reclaim},
+		Version: "4.7.5",
+		Metrics: MetricsSettings{Address: "127.0.0.1:9616"},
+		Log:     LogSettings{Format: "text"},
+		Services: ServicesSettings{
+			AgentDB: Embedded, Enrolment: Embedded, Listener: Embedded, Analysis: Embedded,
+			Choice: defaultChoices(), SocketTaken: Reclaim,
+		},
 		AgentDB: AgentDBSettings{
 			Connections: 256, MessageBytes: 64 << 10, MessageTime: 10 * time.Second, QueryTime: time.Minute,
 		},

@@ -119,6 +119,7 @@ func ReadConfig(dir, as string) (*config.Config, []config.Problem) {
 	o := config.LoadOptions{Home: dir}
 	if as == Daemon {
 		o.AgentDB, o.Enrolment, o.Listener, o.Analysis = config.External, config.External, config.External, config.External
+		o.AsClusterd = true
 	}
 	return config.Load(o)
 }

@@ -26,9 +26,17 @@ const (
 	MonitorDaemon   = "wazuh-monitord"
 	ExecDaemon      = "wazuh-execd"
 	ModulesDaemon   = "wazuh-modulesd"
+
+	MailDaemon         = "wazuh-maild"
+	IntegrationDaemon  = "wazuh-integratord"
+	SyslogOutputDaemon = "wazuh-csyslogd"
+	AgentlessDaemon    = "wazuh-agentlessd"
 )
 
-var otherDaemons = []string{DatabaseDaemon, EnrolmentDaemon, ListenerDaemon, AnalysisDaemon, MonitorDaemon, ExecDaemon, ModulesDaemon}
+var otherDaemons = []string{
+	DatabaseDaemon, EnrolmentDaemon, ListenerDaemon, AnalysisDaemon, MonitorDaemon, ExecDaemon, ModulesDaemon,
+	MailDaemon, IntegrationDaemon, SyslogOutputDaemon, AgentlessDaemon,
+}
 
 func pidPath(daemon string, pid int) string { return fmt.Sprintf("%s/%s-%d.pid", RunDir, daemon, pid) }
 
@@ -107,7 +115,9 @@ func ClearPIDs(dir string) (removed []int, err error) {
 // pid that the node had.
 func daemonsBut(pid int) []string {
 	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)) // empty if there is no such process
-	return slices.DeleteFunc(slices.Clone(otherDaemons), func(daemon string) bool { return daemon+"\n" == string(name) })
+	return slices.DeleteFunc(slices.Clone(otherDaemons), func(daemon string) bool {
+		return fmt.Sprintf("%.15s\n", daemon) == string(name) // the kernel keeps 15 bytes of a name
+	})
 }
 
 // originalScript is the script in the command line of Wazuh's cluster daemon.
