@@ -176,7 +176,7 @@ func TestSplitGroups(t *testing.T) {
 		",a,,pci_dss_1,b":       `,"groups":["a","b"],"pci_dss":["1"]`,
 		"tsc_1,cis_csc_5,tsc_2": `,"groups":[],"tsc":["1","2"],"cis":["csc_5"]`,
 	} {
-		if got := string(splitGroups(text).append(nil)); got != want {
+		if got := string(appendGroups(nil, splitGroups(text).render(), nil)); got != want {
 			t.Errorf("%s: %s, want %s", text, got, want)
 		}
 	}

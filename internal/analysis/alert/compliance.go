@@ -6,32 +6,78 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/fold"
+	"testudo/internal/platform/jsontext"
 )
 
 // complianceField is the prefix of the fields that list the compliance requirements of
 // a security configuration assessment (SCA) check.
 const complianceField = "sca.check.compliance."
 
-func isCompliance(field event.Named) bool { return strings.HasPrefix(field.Name, complianceField) }
+// ruleMembers lists the members of an alert's rule that aren't arrays. A compliance
+// standard can't have one of these names, or an agent could override the rule's level
+// for readers that take the last of two equal keys.
+var ruleMembers = []string{"level", "description", "id", "mitre", "cve", "info", "frequency", "firedtimes", "mail"}
 
-func hasCompliance(fields []event.Named) bool { return slices.ContainsFunc(fields, isCompliance) }
-
-// appendCompliance appends the JSON arrays that an alert derives from its rule's
-// groups. It adds to them the compliance requirements that the event's fields list for
-// an SCA check.
-func appendCompliance(dst []byte, groups string, fields []event.Named) []byte {
-	all := splitGroups(groups)
-	for _, field := range fields {
-		if !isCompliance(field) {
-			continue
+// appendGroups appends the arrays that an alert derives from its rule's groups. It adds
+// the compliance requirements that the event's fields list for an SCA check: to the
+// rule's array of the same name, or else as a new array.
+func appendGroups(dst []byte, groups []groupArray, fields []event.Named) []byte {
+	var few [16]event.Named
+	standards := appendStandards(few[:0], fields)
+	for _, group := range groups {
+		dst = append(dst, group.open...)
+		if i := indexFold(standards, group.name); i >= 0 {
+			dst = appendRequirements(dst, standards[i].Value)
+			standards = slices.Delete(standards, i, i+1)
 		}
-		for value := range strings.SplitSeq(field.Value, ",") {
-			if value = strings.TrimSpace(value); value != "" {
-				all.add(field.Name[len(complianceField):], value)
-			}
+		dst = append(dst, ']')
+	}
+	for _, standard := range standards {
+		start := len(dst)
+		dst = append(jsontext.AppendRaw(append(dst, ','), standard.Name), ":["...)
+		if dst = appendRequirements(dst, standard.Value); dst[len(dst)-1] == '[' {
+			dst = dst[:start]
+		} else {
+			dst = append(dst, ']')
 		}
 	}
-	return all.append(dst)
+	return dst
+}
+
+// appendStandards appends the compliance fields of an SCA check, without their prefix.
+// Like Wazuh, it takes the first of two equal names, and skips names with a dot, which
+// are nested objects in the alert's data.
+func appendStandards(standards, fields []event.Named) []event.Named {
+	for _, field := range fields {
+		name, ok := strings.CutPrefix(field.Name, complianceField)
+		if !ok || field.Value == "" || strings.Contains(name, ".") || indexFold(standards, name) >= 0 {
+			continue
+		}
+		if !slices.ContainsFunc(ruleMembers, func(member string) bool { return fold.Equal(name, member) }) {
+			standards = append(standards, event.Named{Name: name, Value: field.Value})
+		}
+	}
+	return standards
+}
+
+// indexFold returns the index of the field with this name, ignoring case, or -1.
+func indexFold(fields []event.Named, name string) int {
+	return slices.IndexFunc(fields, func(f event.Named) bool { return fold.EqualFold(f.Name, name) })
+}
+
+// appendRequirements appends the items of a comma-separated list to the unclosed JSON
+// array at the end of dst.
+func appendRequirements(dst []byte, list string) []byte {
+	for item := range strings.SplitSeq(list, ",") {
+		if item = strings.TrimSpace(item); item == "" {
+			continue
+		}
+		if dst[len(dst)-1] != '[' {
+			dst = append(dst, ',')
+		}
+		dst = jsontext.AppendRaw(dst, item)
+	}
+	return dst
 }
 
 // maxBenchmarks is the number of bytes of a rootcheck log that are searched for

@@ -102,11 +102,7 @@ func (r *Renderer) appendRule(dst []byte, e *event.Event, v *event.Verdict, form
 		dst = strconv.AppendInt(append(dst, `,"firedtimes":`...), int64(v.Fired), 10)
 	}
 	dst = append(dst, t.isMail...)
-	if hasCompliance(e.Dynamic) {
-		dst = appendCompliance(dst, v.Rule.Groups, e.Dynamic)
-	} else {
-		dst = append(dst, t.groups...)
-	}
+	dst = appendGroups(dst, t.groups, e.Dynamic)
 	if t.rootcheck {
 		dst = appendBenchmarks(dst, e.Full)
 	}

@@ -29,9 +29,10 @@ type ruleText struct {
 	described []byte // open followed by the escaped description
 	middle    []byte // `","id":"5760","mitre":{...},"frequency":3`
 	isMail    []byte // `,"mail":false`
-	groups    []byte // `,"groups":[...],"pci_dss":[...]`
 	counter   bool   // alerts include "firedtimes", the number of times the rule has fired
 	rootcheck bool   // the rule is in the "rootcheck" group, whose logs may hold compliance data
+
+	groups []groupArray // "groups", then one array for each compliance standard
 
 	mail     string // "mail " or ""
 	logHead  []byte // `: mail  - syslog,sshd,` and a newline
@@ -62,7 +63,7 @@ func (r *Renderer) newRuleText(rule *event.Rule) *ruleText {
 	mail := r.isMail(rule)
 	t.isMail = strconv.AppendBool([]byte(`,"mail":`), mail)
 	groups := splitGroups(rule.Groups)
-	t.groups = groups.append(nil)
+	t.groups = groups.render()
 	t.rootcheck = slices.Contains(groups.values["groups"], "rootcheck")
 
 	t.logHead = []byte(": - ")
@@ -96,11 +97,20 @@ func (a *arrays) add(name, value string) {
 	a.values[name] = append(a.values[name], value)
 }
 
-func (a *arrays) append(dst []byte) []byte {
-	for _, name := range a.names {
-		dst = appendArray(dst, name, a.values[name])
+// groupArray is a pre-rendered array of a rule's groups. It lacks the closing bracket,
+// so that an alert can add to it.
+type groupArray struct {
+	name string
+	open []byte // `,"pci_dss":["10.2.4"`
+}
+
+func (a *arrays) render() []groupArray {
+	rendered := make([]groupArray, len(a.names))
+	for i, name := range a.names {
+		text := appendArray(nil, name, a.values[name])
+		rendered[i] = groupArray{name, text[:len(text)-1]}
 	}
-	return dst
+	return rendered
 }
 
 // splitGroups sorts a rule's comma-separated groups into arrays: "groups", and one for
