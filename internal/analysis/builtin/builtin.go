@@ -7,6 +7,9 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/analysis/module/ciscat"
+	"testudo/internal/analysis/module/sca"
+	"testudo/internal/analysis/module/syscollector"
 	"testudo/internal/installation/config"
 )
 
@@ -32,6 +35,9 @@ func New(o Options) *Set {
 func (s *Set) Worker() module.Decoder {
 	return byKind{
 		// one line per kind, in the order of the bytes
+		'd': syscollector.New(s.o.Env),
+		'e': ciscat.New(s.o.Env, s.o.Settings.Options.DecoderOrderSize),
+		'p': sca.New(s.o.Env),
 	}
 }
 

@@ -1,0 +1,75 @@
+// Package sca decodes the messages of security configuration assessment (SCA), in which
+// an agent checks its host against policies (docs/modules.md).
+//
+// After each scan the agent sends the checks whose result has changed, and a summary
+// with a hash of all results. If the stored results have another hash, the decoder asks
+// the agent for a dump: all checks of the policy.
+package sca
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+
+	"testudo/internal/analysis/cjson"
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module"
+	"testudo/internal/platform/logging"
+)
+
+var identity = &event.Decoder{Name: "sca", Type: module.Type}
+
+// Decoder decodes SCA messages. It is not safe for concurrent use.
+type Decoder struct {
+	database module.Database
+	sender   module.Sender
+	log      *slog.Logger
+	document cjson.Document
+	request  module.Request
+	buffer   []byte // the JSON of a new check
+}
+
+// New returns a Decoder.
+func New(env module.Env) *Decoder {
+	return &Decoder{database: env.Database, sender: env.Sender, log: logging.Limited(env.Log)}
+}
+
+// Decode implements module.Decoder. The rules see every event except JSON without a
+// type, but only new and changed results have fields.
+func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
+	e.Decoder = identity
+	message, ok := d.document.Parse(e.Log)
+	if !ok {
+		return true, errors.New("malformed configuration assessment JSON event")
+	}
+	if !message.Get("type").Exists() {
+		return false, notFound("type")
+	}
+	var m members
+	switch m.text(message, "type") {
+	case "check":
+		return true, d.check(ctx, e, message)
+	case "summary":
+		return true, d.summary(ctx, e, message)
+	case "dump_end":
+		return true, d.dumpEnd(ctx, e.AgentID, message)
+	case "policies":
+		return true, d.policies(ctx, e.AgentID, message)
+	}
+	return true, m.err
+}
+
+// find runs a command that looks up one value.
+func (d *Decoder) find(ctx context.Context, agentID, command, key string) (value string, found bool, err error) {
+	result, err := d.request.Start(agentID, command).Rest(key).Query(ctx, d.database)
+	if err != nil || result == "not found" {
+		return "", false, err
+	}
+	status, value, _ := strings.Cut(result, " ")
+	if status != "found" {
+		return "", false, fmt.Errorf("%s: the database answered %q", command, "ok "+result)
+	}
+	return value, true, nil
+}

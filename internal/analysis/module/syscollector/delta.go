@@ -1,0 +1,76 @@
+package syscollector
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"testudo/internal/analysis/cjson"
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module"
+)
+
+// delta stores a changed row. It adds a field for every column of the table, even an
+// empty one.
+func (d *Decoder) delta(ctx context.Context, e *event.Event, table string, message cjson.Value) error {
+	columns, ok := deltaColumns[table]
+	if !ok {
+		return fmt.Errorf("(1287): Incorrect/unknown type value %s", table)
+	}
+	// The database checks the operation, but a blank in it would start the row early.
+	operation, row := message.Get("operation").Text(), message.Get("data")
+	if operation == "" || strings.Contains(operation, " ") || !row.IsObject() {
+		return fmt.Errorf("(1284): Incorrect/unknown operation, type: %s", table)
+	}
+	var protocol cjson.Value
+	if table == "network_address" && row.Get("proto").IsNumber() {
+		protocol = row.Get("proto")
+	}
+	for _, c := range columns {
+		var text string
+		switch value := row.Get(c.member); {
+		case value.IsNumber() && value == protocol:
+			text = protocolName(protocol)
+		case value.IsString() || value.IsNumber():
+			text = value.Field()
+		}
+		module.AddField(e, c.field, text)
+	}
+	module.AddField(e, "operation_type", operation)
+
+	d.buffer = d.buffer[:0]
+	for _, word := range [...]string{"agent", e.AgentID, "dbsync", table, operation} {
+		d.buffer = append(append(d.buffer, word...), ' ')
+	}
+	d.buffer = appendRow(d.buffer, row, protocol)
+	if err := d.database.Post(ctx, string(d.buffer)); err != nil {
+		return fmt.Errorf("dbsync %s: %w", table, err)
+	}
+	return nil
+}
+
+// protocolName returns the name for an agent's number of a network protocol.
+func protocolName(number cjson.Value) string {
+	if number.Int() == 0 {
+		return "ipv4"
+	}
+	return "ipv6"
+}
+
+// appendRow appends a row as JSON. If protocol exists, it is a member of the row whose
+// number is replaced with a name.
+func appendRow(dst []byte, row, protocol cjson.Value) []byte {
+	if !protocol.Exists() {
+		return row.Append(dst)
+	}
+	separator := byte('{')
+	for member := range row.All() {
+		dst, separator = append(dst, separator), ','
+		if member == protocol {
+			dst = append(append(append(dst, `"proto":"`...), protocolName(protocol)...), '"')
+		} else {
+			dst = member.AppendMember(dst)
+		}
+	}
+	return append(dst, '}')
+}

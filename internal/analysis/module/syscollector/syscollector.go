@@ -1,0 +1,55 @@
+// Package syscollector decodes the inventory messages of agents: their hardware, system,
+// packages, hotfixes, processes, ports and network interfaces (docs/modules.md).
+//
+// Agents since 4.2 send deltas, each with one changed row. Older agents send all rows
+// of each scan, followed by a message that ends the scan.
+package syscollector
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"testudo/internal/analysis/cjson"
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module"
+)
+
+// name is the name of the decoder, and the location of its messages.
+const name = "syscollector"
+
+var identity = &event.Decoder{Name: name, Type: module.Type}
+
+// Decoder decodes inventory messages. It is not safe for concurrent use.
+type Decoder struct {
+	database module.Database
+	document cjson.Document
+	buffer   []byte         // the request of a delta
+	request  module.Request // the requests of a scan
+	failed   map[scanKey]int
+}
+
+// New returns a Decoder.
+func New(env module.Env) *Decoder {
+	return &Decoder{database: env.Database, failed: map[scanKey]int{}}
+}
+
+// Decode implements module.Decoder. The rules see an event only if there is no error.
+func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
+	e.Decoder = identity
+	if err := module.CheckPlace(e, name); err != nil {
+		return false, err
+	}
+	message, ok := d.document.Parse(e.Log)
+	if !ok {
+		return false, errors.New("the message isn't valid JSON")
+	}
+	kind := message.Get("type").Text()
+	module.AddField(e, "type", kind)
+	if table, ok := strings.CutPrefix(kind, "dbsync_"); ok {
+		err = d.delta(ctx, e, table, message)
+	} else {
+		err = d.scan(ctx, e, kind, message)
+	}
+	return err == nil, err
+}
