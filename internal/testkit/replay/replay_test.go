@@ -1,0 +1,175 @@
+package replay
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/testkit/recording"
+)
+
+// record is one message to wazuh-analysisd, with everything that came of it.
+type record struct {
+	Name, Message string
+	T             float64
+	Requests      [][2]string       `json:"wdb"`  // request and answer
+	Sent          [][2]string       `json:"sent"` // socket and message
+	AlertsJSON    []json.RawMessage `json:"alerts.json"`
+	ArchivesJSON  []json.RawMessage `json:"archives.json"`
+	AlertsLog     string            `json:"alerts.log"`
+	ArchivesLog   string            `json:"archives.log"`
+}
+
+// results maps "alerts.json", "alerts.log", "archives.json", "archives.log", "requests"
+// and "sent" to the lines that one message produced.
+type results map[string]string
+
+// restart names the record before which Wazuh was restarted with empty agent databases.
+const restart = "sync2-state-a"
+
+// The decoders get Wazuh's recorded answers, so a failure here is not the database's.
+func TestReplay_RecordedAnswers(t *testing.T) { replay(t, false) }
+
+func TestReplay_RealDatabase(t *testing.T) { replay(t, true) }
+
+func replay(t *testing.T, realDatabase bool) {
+	t.Helper()
+	for _, name := range []string{"live", "builtin"} {
+		t.Run(name, func(t *testing.T) {
+			records := recording.Lines[record](t, "golden/analysis/"+name+".jsonl")
+			var p *pipeline
+			for _, r := range records {
+				if p == nil || r.Name == restart {
+					p = newPipeline(t, name == "live", records, realDatabase)
+				}
+				got := p.process(t, &r) // even if -run selects other records, which depend on this one
+				t.Run(r.Name, func(t *testing.T) { r.compare(t, got) })
+			}
+		})
+	}
+}
+
+func (r *record) compare(t *testing.T, got results) {
+	t.Helper()
+	if r.Message != "" && strings.Contains(pending, r.Message[:1]) {
+		t.Skip("no decoder yet")
+	}
+	want := r.results(t)
+	for _, x := range exceptions {
+		if x.record == r.Name {
+			x.apply(t, want)
+		}
+	}
+	for _, part := range slices.Sorted(maps.Keys(want)) {
+		if diff := cmp.Diff(r.mask(want[part]), r.mask(got[part])); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", part, diff)
+		}
+	}
+}
+
+func (x *exception) apply(t *testing.T, want results) {
+	t.Helper()
+	for _, part := range x.parts {
+		switch {
+		case x.wazuh == "":
+			want[part] = x.ours
+		case strings.Contains(want[part], x.wazuh):
+			want[part] = strings.ReplaceAll(want[part], x.wazuh, x.ours)
+		default:
+			t.Errorf("the exception %q doesn't apply to %s", x.reason, part)
+		}
+	}
+}
+
+// results returns what Wazuh made of the message.
+func (r *record) results(t *testing.T) results {
+	t.Helper()
+	want := results{
+		"alerts.json": lines(t, r.AlertsJSON), "archives.json": lines(t, r.ArchivesJSON),
+		"alerts.log": r.AlertsLog, "archives.log": r.ArchivesLog, "requests": "", "sent": "",
+	}
+	if r.ArchivesLog == "" && len(r.ArchivesJSON) > 0 { // of a long event, the recording has only archives.json
+		delete(want, "alerts.json")
+		delete(want, "alerts.log")
+		delete(want, "archives.log")
+	}
+	for _, exchange := range r.Requests {
+		if strings.HasPrefix(exchange[0], "agent ") {
+			want["requests"] += exchange[0] + "\n"
+		}
+	}
+	for _, sent := range r.Sent {
+		want["sent"] += sent[0] + " " + strings.TrimSuffix(sent[1], "\x00") + "\n"
+	}
+	if r.Message != "" && r.Message[0] == '1' { // active response is pending
+		delete(want, "sent")
+	}
+	return want
+}
+
+func lines(t *testing.T, objects []json.RawMessage) string {
+	t.Helper()
+	var b bytes.Buffer
+	for _, o := range objects {
+		if err := json.Compact(&b, o); err != nil {
+			t.Fatal(err)
+		}
+		b.WriteByte('\n')
+	}
+	return b.String()
+}
+
+// received returns when the message arrived.
+func (r *record) received(t *testing.T) time.Time {
+	t.Helper()
+	if len(r.ArchivesJSON) == 0 {
+		return time.UnixMilli(int64(r.T * 1000)).UTC()
+	}
+	var archived struct{ Timestamp string }
+	if err := json.Unmarshal(r.ArchivesJSON[0], &archived); err != nil {
+		t.Fatal(err)
+	}
+	at, err := time.Parse("2006-01-02T15:04:05.000-0700", archived.Timestamp)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return at.UTC()
+}
+
+var (
+	alertID = regexp.MustCompile(`\b(\d{10})\.\d*([": ])`)
+	epoch   = regexp.MustCompile(`\b\d{10}\b`)
+	mitre   = regexp.MustCompile(`"mitre":\{[^}]*\},`)
+)
+
+// mask hides what this test can't reproduce: the file offset in alert ids, the exact
+// second at which Wazuh read its clock, the MITRE data, and invalid UTF-8, for which the
+// recording has U+FFFD.
+func (r *record) mask(text string) string {
+	text = alertID.ReplaceAllStringFunc(text, func(id string) string {
+		if r.isNow(id[:10]) {
+			return "ID" + id[len(id)-1:]
+		}
+		return id
+	})
+	text = epoch.ReplaceAllStringFunc(text, func(seconds string) string {
+		if r.isNow(seconds) {
+			return "NOW"
+		}
+		return seconds
+	})
+	return string([]rune(mitre.ReplaceAllString(text, "")))
+}
+
+func (r *record) isNow(seconds string) bool {
+	n, _ := strconv.ParseInt(seconds, 10, 64)
+	return int64(r.T)-1 <= n && n <= int64(r.T)+1
+}
