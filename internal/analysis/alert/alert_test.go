@@ -176,19 +176,22 @@ func TestSplitGroups(t *testing.T) {
 		",a,,pci_dss_1,b":       `,"groups":["a","b"],"pci_dss":["1"]`,
 		"tsc_1,cis_csc_5,tsc_2": `,"groups":[],"tsc":["1","2"],"cis":["csc_5"]`,
 	} {
-		if got := string(appendGroups(nil, splitGroups(text).render(), nil)); got != want {
+		if got := string(appendGroups(nil, splitGroups(text).render(), new(event.Event), false)); got != want {
 			t.Errorf("%s: %s, want %s", text, got, want)
 		}
 	}
 }
 
-func TestAppendBenchmarks(t *testing.T) {
+func TestAppendGroups_Rootcheck(t *testing.T) {
+	const own = `,"groups":["rootcheck"],"pci_dss":["10.6.1"]`
+	groups := splitGroups("rootcheck,pci_dss_10.6.1").render()
 	for full, want := range map[string]string{
-		"x {CIS: 4.1 Debian, 4.2} {PCI_DSS: 2.2.4}. File": `,"cis":["4.1 Debian","4.2"],"pci_dss":["2.2.4"]`,
-		"{a-b: 1} {CIS 1} {CIS: 1":                        ``,
-		"{x {CIS: 1}":                                     `,"cis":["1"]`,
+		"x {CIS: 4.1 Debian, 4.2} {PCI_DSS: 2.2.4}. File": `,"groups":["rootcheck"],"pci_dss":["2.2.4"],"cis":["4.1 Debian","4.2"]`,
+		"{a-b: 1} {CIS 1} {CIS: 1":                        own,
+		"{level: 0} {groups: none}":                       own,
+		"{x {CIS: 1}":                                     own + `,"cis":["1"]`,
 	} {
-		if got := string(appendBenchmarks(nil, full)); got != want {
+		if got := string(appendGroups(nil, groups, &event.Event{Full: full}, true)); got != want {
 			t.Errorf("%s: %s, want %s", full, got, want)
 		}
 	}

@@ -13,20 +13,29 @@ import (
 // a security configuration assessment (SCA) check.
 const complianceField = "sca.check.compliance."
 
-// ruleMembers lists the members of an alert's rule that aren't arrays. A compliance
+// ruleMembers lists the members of an alert's rule that aren't compliance standards. A
 // standard can't have one of these names, or an agent could override the rule's level
 // for readers that take the last of two equal keys.
-var ruleMembers = []string{"level", "description", "id", "mitre", "cve", "info", "frequency", "firedtimes", "mail"}
+var ruleMembers = []string{"level", "description", "id", "mitre", "cve", "info", "frequency", "firedtimes", "mail", "groups"}
 
-// appendGroups appends the arrays that an alert derives from its rule's groups. It adds
-// the compliance requirements that the event's fields list for an SCA check: to the
-// rule's array of the same name, or else as a new array.
-func appendGroups(dst []byte, groups []groupArray, fields []event.Named) []byte {
+// appendGroups appends the arrays that an alert derives from its rule's groups, and one
+// for each compliance standard that the event lists. If the rule has the standard too,
+// an SCA check adds to the rule's requirements, and a rootcheck finding replaces them.
+// Wazuh writes the key twice in that case, and JSON readers take the last one or fail.
+func appendGroups(dst []byte, groups []groupArray, e *event.Event, isRootcheck bool) []byte {
 	var few [16]event.Named
-	standards := appendStandards(few[:0], fields)
+	standards := appendStandards(few[:0], e.Dynamic)
+	if isRootcheck {
+		standards = appendBenchmarks(standards, e.Full)
+	}
 	for _, group := range groups {
-		dst = append(dst, group.open...)
-		if i := indexFold(standards, group.name); i >= 0 {
+		i := indexFold(standards, group.name)
+		if i >= 0 && isRootcheck {
+			dst = append(jsontext.AppendRaw(append(dst, ','), group.name), ":["...)
+		} else {
+			dst = append(dst, group.open...)
+		}
+		if i >= 0 {
 			dst = appendRequirements(dst, standards[i].Value)
 			standards = slices.Delete(standards, i, i+1)
 		}
@@ -49,15 +58,21 @@ func appendGroups(dst []byte, groups []groupArray, fields []event.Named) []byte 
 // are nested objects in the alert's data.
 func appendStandards(standards, fields []event.Named) []event.Named {
 	for _, field := range fields {
-		name, ok := strings.CutPrefix(field.Name, complianceField)
-		if !ok || field.Value == "" || strings.Contains(name, ".") || indexFold(standards, name) >= 0 {
-			continue
-		}
-		if !slices.ContainsFunc(ruleMembers, func(member string) bool { return fold.Equal(name, member) }) {
-			standards = append(standards, event.Named{Name: name, Value: field.Value})
+		if name, ok := strings.CutPrefix(field.Name, complianceField); ok && !strings.Contains(name, ".") {
+			standards = appendStandard(standards, name, field.Value)
 		}
 	}
 	return standards
+}
+
+// appendStandard appends a standard with its comma-separated requirements, unless it has
+// none, is there already or has a reserved name.
+func appendStandard(standards []event.Named, name, requirements string) []event.Named {
+	isReserved := slices.ContainsFunc(ruleMembers, func(member string) bool { return fold.Equal(name, member) })
+	if requirements == "" || isReserved || indexFold(standards, name) >= 0 {
+		return standards
+	}
+	return append(standards, event.Named{Name: name, Value: requirements})
 }
 
 // indexFold returns the index of the field with this name, ignoring case, or -1.
@@ -84,16 +99,14 @@ func appendRequirements(dst []byte, list string) []byte {
 // compliance data.
 const maxBenchmarks = 1023
 
-// appendBenchmarks appends the compliance data that a rootcheck log has in braces:
-// `,"cis":["4.1 Debian","4.2"]` for "{CIS: 4.1 Debian, 4.2}". If the rule has a member
-// of the same name, the key appears twice, as in Wazuh; most JSON readers use the last
-// one.
-func appendBenchmarks(dst []byte, full string) []byte {
+// appendBenchmarks appends the standards that a rootcheck log has in braces, such as
+// "{CIS: 4.1 Debian, 4.2}".
+func appendBenchmarks(standards []event.Named, full string) []event.Named {
 	full = full[:min(len(full), maxBenchmarks)]
 	for {
 		_, rest, ok := strings.Cut(full, "{")
 		if !ok {
-			return dst
+			return standards
 		}
 		full = rest
 		name, rest, ok := strings.Cut(rest, ": ")
@@ -104,13 +117,7 @@ func appendBenchmarks(dst []byte, full string) []byte {
 		if !ok || !consistsOf(list, isListed) {
 			continue
 		}
-		var values []string
-		for value := range strings.SplitSeq(list, ",") {
-			if value = strings.TrimSpace(value); value != "" {
-				values = append(values, value)
-			}
-		}
-		dst = appendArray(dst, strings.ToLower(name), values)
+		standards = appendStandard(standards, strings.ToLower(name), list)
 		full = rest
 	}
 }

@@ -102,10 +102,7 @@ func (r *Renderer) appendRule(dst []byte, e *event.Event, v *event.Verdict, form
 		dst = strconv.AppendInt(append(dst, `,"firedtimes":`...), int64(v.Fired), 10)
 	}
 	dst = append(dst, t.isMail...)
-	dst = appendGroups(dst, t.groups, e.Dynamic)
-	if t.rootcheck {
-		dst = appendBenchmarks(dst, e.Full)
-	}
+	dst = appendGroups(dst, t.groups, e, t.rootcheck)
 	if form == Logtest && v.Rule.Level == 0 {
 		dst = append(dst, `,"level":0`...)
 	}
