@@ -148,6 +148,7 @@ func (p *parser) element(depth int) (*Element, error) {
 	}
 	p.buffer = p.buffer[:0]
 	for {
+		p.plainText()
 		c, tag, ok, err := p.markup()
 		switch {
 		case err != nil:
@@ -170,6 +171,18 @@ func (p *parser) element(depth int) (*Element, error) {
 			p.buffer = p.buffer[:0]
 		}
 	}
+}
+
+// plainText moves text that needs no attention to p.buffer, faster than markup would.
+func (p *parser) plainText() {
+	start, limit := p.pos, min(len(p.text), p.pos+maxText-len(p.buffer))
+	for ; p.pos < limit; p.pos++ {
+		if c := p.text[p.pos]; c == '<' || c == '\\' || c == '\n' || c == '\r' {
+			break
+		}
+		p.escaped = false
+	}
+	p.buffer = append(p.buffer, p.text[start:p.pos]...)
 }
 
 // startTag parses an element's name and attributes. It returns empty == true for
@@ -204,7 +217,16 @@ func (p *parser) endTag(name string) error {
 // tagName reads up to a '>' or, if blankEnds is set, up to white space. It skips
 // comments.
 func (p *parser) tagName(blankEnds bool) (name string, end byte, err error) {
-	p.buffer = p.buffer[:0]
+	start := p.pos
+	for p.pos < len(p.text) && p.pos-start < maxText-1 && p.text[p.pos] > '>' { // letters; a fast path
+		p.pos++
+	}
+	if name := p.text[start:p.pos]; p.accept('>') {
+		return name, '>', nil
+	} else if blankEnds && p.accept(' ') {
+		return name, ' ', nil
+	}
+	p.buffer = append(p.buffer[:0], p.text[start:p.pos]...)
 	for {
 		c, ok := p.next()
 		switch {

@@ -118,3 +118,9 @@ const (
 	caseAdvice   = " The closing tag must have the same letter case as the opening tag."
 	quotesAdvice = ` Replace typographic quotes and no-break spaces with " and a plain space.`
 )
+
+// ParseText is ParseStrict for text that doesn't come from a file, such as an event.
+func ParseText(text string) ([]*Element, error) {
+	p := parser{text: text, line: 1, strict: true}
+	return p.roots()
+}
