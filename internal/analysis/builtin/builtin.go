@@ -4,12 +4,18 @@ package builtin
 
 import (
 	"context"
+	"errors"
+	"strings"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/module/ciscat"
+	"testudo/internal/analysis/module/hostinfo"
+	"testudo/internal/analysis/module/rootcheck"
 	"testudo/internal/analysis/module/sca"
 	"testudo/internal/analysis/module/syscollector"
+	"testudo/internal/analysis/module/upgrade"
+	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/installation/config"
 )
 
@@ -23,21 +29,25 @@ type Options struct {
 
 // Set holds what the decoders of all analysis workers share.
 type Set struct {
-	o Options
+	o     Options
+	hosts *hostinfo.Decoder
 }
 
 // New returns a Set.
 func New(o Options) *Set {
-	return &Set{o: o}
+	return &Set{o: o, hosts: hostinfo.New(o.Home, o.UID, o.GID)}
 }
 
 // Worker returns a decoder for all kinds of messages. It is not safe for concurrent use.
 func (s *Set) Worker() module.Decoder {
 	return byKind{
-		// one line per kind, in the order of the bytes
+		'3': s.hosts,
+		'9': rootcheck.New(s.o.Env),
 		'd': syscollector.New(s.o.Env),
 		'e': ciscat.New(s.o.Env, s.o.Settings.Options.DecoderOrderSize),
+		'f': winevent.New(s.o.Settings.Options.DecoderOrderSize),
 		'p': sca.New(s.o.Env),
+		'u': upgrade.New(s.o.Env),
 	}
 }
 
@@ -46,8 +56,12 @@ type byKind map[byte]module.Decoder
 
 // Decode implements module.Decoder. It leaves events of other kinds unchanged.
 func (k byKind) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
-	if d := k[e.Kind]; d != nil {
-		return d.Decode(ctx, e)
+	d := k[e.Kind]
+	switch {
+	case d == nil:
+		return true, nil
+	case e.AgentID == "" || strings.Trim(e.AgentID, "0123456789") != "": // decoders put the id into requests as it is
+		return false, errors.New("the agent id is not a number")
 	}
-	return true, nil
+	return d.Decode(ctx, e)
 }

@@ -171,11 +171,11 @@ func (s *seen) rotate() error {
 }
 
 // firstSeen reports whether the event has a new combination of values in its decoder's
-// <fts> fields.
+// <fts> fields, or a built-in decoder has marked it as new.
 func (w *Worker) firstSeen() bool {
 	d := w.event.Decoder
 	if d == nil || d.FTS == nil {
-		return false
+		return w.event.FirstSeen
 	}
 	isNew, err := w.engine.seen.add(w.key(d), d.Type == "ids")
 	if err != nil {

@@ -33,6 +33,8 @@ type Event struct {
 	Static  Fields
 	Dynamic []Named // all other decoded fields, in the order they were decoded
 
+	FirstSeen bool // set by a built-in decoder: the event is new, for rules with <if_fts>
+
 	ForwardedRule int // rule id if the event is an alert that another manager forwarded; else 0
 }
 

@@ -7,12 +7,7 @@ const pending = "" +
 
 	"d" +
 	"p" +
-	"e" +
-
-	"9" +
-	"3" +
-	"f" +
-	"u"
+	"e"
 
 // An exception is a deliberate difference from Wazuh. The recorded part is compared after
 // replacing wazuh with ours; the test fails if the part doesn't contain wazuh.
@@ -24,3 +19,16 @@ type exception struct {
 }
 
 var exceptions = []exception{}
+
+func init() {
+	for _, name := range []string{"hostinfo-new", "host-0", "host-1", "host-3", "host-agent"} {
+		exceptions = append(exceptions, exception{
+			name, []string{"alerts.json", "archives.json"}, `"name":"hostinfo_modified"`, `"name":"hostinfo_new"`,
+			"the alert names the decoder that the rule has matched",
+		})
+	}
+	exceptions = append(exceptions,
+		exception{"upgrade-other-id", []string{"sent"}, `"agents":[3],`, "", "an agent may report only about itself"},
+		exception{"upgrade-parameters-text", []string{"sent"}, "", "", "an agent may send only its report, not the commands of the API"},
+	)
+}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -26,6 +27,8 @@ type record struct {
 	ArchivesJSON  []json.RawMessage `json:"archives.json"`
 	AlertsLog     string            `json:"alerts.log"`
 	ArchivesLog   string            `json:"archives.log"`
+
+	hasGaps bool // the recording omits some of the messages before this one, so rules have fired more often
 }
 
 // results maps "alerts.json", "alerts.log", "archives.json", "archives.log", "requests"
@@ -50,6 +53,7 @@ func replay(t *testing.T, realDatabase bool) {
 				if p == nil || r.Name == restart {
 					p = newPipeline(t, name == "live", records, realDatabase)
 				}
+				r.hasGaps = name == "builtin"
 				got := p.process(t, &r) // even if -run selects other records, which depend on this one
 				t.Run(r.Name, func(t *testing.T) { r.compare(t, got) })
 			}
@@ -124,7 +128,13 @@ func lines(t *testing.T, objects []json.RawMessage) string {
 		}
 		b.WriteByte('\n')
 	}
-	return b.String()
+	// The recording escapes characters beyond ASCII, which Wazuh doesn't.
+	return escape.ReplaceAllStringFunc(b.String(), func(escaped string) string {
+		if c, _ := strconv.ParseUint(escaped[2:], 16, 16); c >= utf8.RuneSelf {
+			return string(rune(c))
+		}
+		return escaped
+	})
 }
 
 // received returns when the message arrived.
@@ -146,6 +156,8 @@ func (r *record) received(t *testing.T) time.Time {
 
 var (
 	alertID = regexp.MustCompile(`\b(\d{10})\.\d*([": ])`)
+	escape  = regexp.MustCompile(`\\(\\|u[0-9a-f]{4})`)
+	fired   = regexp.MustCompile(`"firedtimes":\d+`)
 	epoch   = regexp.MustCompile(`\b\d{10}\b`)
 	mitre   = regexp.MustCompile(`"mitre":\{[^}]*\},`)
 )
@@ -166,6 +178,9 @@ func (r *record) mask(text string) string {
 		}
 		return seconds
 	})
+	if r.hasGaps {
+		text = fired.ReplaceAllString(text, "FIRED")
+	}
 	return string([]rune(mitre.ReplaceAllString(text, "")))
 }
 

@@ -1,0 +1,148 @@
+// Package hostinfo decodes the results of port scans, and remembers each host's open
+// ports in queue/fts/hostinfo (docs/modules.md#host-information).
+package hostinfo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module"
+	"testudo/internal/platform/atomicfile"
+)
+
+const (
+	// File has a line "ADDRESS PORTS" for each change. The last line of an address counts.
+	File     = "queue/fts/hostinfo"
+	fileMode = 0o640
+	// maxBytes limits the current lines of all hosts. Outdated lines can make the file
+	// twice as large.
+	maxBytes = 4 << 20
+)
+
+// Decoder implements module.Decoder. Any agent can scan any host, so all analysis
+// workers share one Decoder. It is safe for concurrent use.
+type Decoder struct {
+	path           string
+	uid, gid       int
+	limit          int
+	added, changed event.Decoder
+
+	mu       sync.Mutex
+	ports    map[string]string // by address; nil until the file has been read
+	size     int               // bytes of the current lines
+	fileSize int64             // of the file as last written; if it differs, the file is rewritten
+}
+
+// New returns a Decoder. A uid or gid of -1 leaves the file's owner unchanged.
+func New(home string, uid, gid int) *Decoder {
+	return &Decoder{
+		path: filepath.Join(home, File), uid: uid, gid: gid, limit: maxBytes,
+		added:   event.Decoder{Name: "hostinfo_new", Type: module.Type},
+		changed: event.Decoder{Name: "hostinfo_modified", Type: module.Type},
+	}
+}
+
+// Decode reads "Host: ADDRESS (NAME), PORTS". The event goes to the rules if the host is
+// new or its ports have changed.
+func (d *Decoder) Decode(_ context.Context, e *event.Event) (toRules bool, err error) {
+	rest, isHost := strings.CutPrefix(strings.ReplaceAll(e.Log, "\n", " "), "Host: ")
+	host, ports, hasPorts := strings.Cut(rest, ",")
+	if !isHost || !hasPorts {
+		return false, errors.New(`expected "Host: ADDRESS, PORTS"`)
+	}
+	address, _, _ := strings.Cut(host, " ")
+	ports = strings.TrimPrefix(ports, " ")
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	e.Decoder = &d.added
+	if err := d.load(); err != nil {
+		return true, err
+	}
+	if old, known := d.ports[address]; known {
+		if old == ports {
+			return false, nil
+		}
+		e.Decoder = &d.changed
+	}
+	if !d.remember(address, ports) {
+		return true, fmt.Errorf("%s is full; delete it and restart the node to forget all hosts", File)
+	}
+	if err := d.save(line(address, ports)); err != nil {
+		return true, fmt.Errorf("save the host: %w", err)
+	}
+	return true, nil
+}
+
+func line(address, ports string) string { return address + " " + ports + "\n" }
+
+// load reads the file, unless it has been read already.
+func (d *Decoder) load() error {
+	if d.ports != nil {
+		return nil
+	}
+	text, err := os.ReadFile(d.path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("read the known hosts: %w", err)
+	}
+	d.ports = map[string]string{}
+	for l := range strings.Lines(string(text)) {
+		if l, isWhole := strings.CutSuffix(l, "\n"); isWhole {
+			address, ports, _ := strings.Cut(l, " ")
+			d.remember(address, ports)
+		}
+	}
+	return nil
+}
+
+// remember stores a host's ports in memory. It returns false if there is no room.
+func (d *Decoder) remember(address, ports string) bool {
+	size := d.size + len(line(address, ports))
+	if old, known := d.ports[address]; known {
+		size -= len(line(address, old))
+	}
+	if size > d.limit {
+		return false
+	}
+	d.ports[strings.Clone(address)], d.size = strings.Clone(ports), size
+	return true
+}
+
+// save appends a line to the file. It rewrites the file instead if it has grown too
+// large, or may end in half a line.
+func (d *Decoder) save(line string) error {
+	info, err := os.Stat(d.path)
+	if err != nil || d.fileSize == 0 || info.Size() != d.fileSize || int(d.fileSize)+len(line) > 2*d.limit {
+		return d.rewrite()
+	}
+	file, err := os.OpenFile(d.path, os.O_APPEND|os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	d.fileSize += int64(len(line))
+	_, err = file.WriteString(line)
+	return errors.Join(err, file.Close())
+}
+
+func (d *Decoder) rewrite() error {
+	text := make([]byte, 0, d.size)
+	for _, address := range slices.Sorted(maps.Keys(d.ports)) {
+		text = append(text, line(address, d.ports[address])...)
+	}
+	dir, err := os.OpenRoot(filepath.Dir(d.path))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	d.fileSize = int64(len(text))
+	return atomicfile.Write(dir, filepath.Base(d.path), text, atomicfile.Options{Mode: fileMode, UID: d.uid, GID: d.gid})
+}
