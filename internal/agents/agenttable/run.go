@@ -1,4 +1,3 @@
-// Package agenttable executes the commands on one agent's database.
 package agenttable
 
 import (
@@ -12,13 +11,78 @@ import (
 // caller's open transaction and returns the complete reply. A refused command changes
 // nothing and returns an "err ..." reply with a nil error. An error is a failure of the
 // database itself, after which the caller must roll back.
-func Run(c *sqlitedb.Conn, command string, _ time.Time) (reply string, err error) {
-	verb, args, found := strings.Cut(command, " ")
-	if !found || !Knows(verb) {
-		return "err Invalid DB query syntax, near '" + verb[:min(len(verb), 32)] + "'", nil
+//
+// The replies to "package get" and "hotfix get" consist of several messages; see
+// [CutMessage].
+func Run(c *sqlitedb.Conn, command string, now time.Time) (reply string, err error) {
+	command, _, _ = strings.Cut(command, "\x00")
+	name, args, found := cutEscaped(command, ' ')
+	v := lookup(name)
+	switch {
+	case v == nil:
+		return syntaxError("DB", name), nil
+	case !found || v == unknownComponent:
+		return syntaxError(v.subject, name), nil
 	}
-	return dbsync(c, args)
+	s := &session{conn: c, now: now.Unix()}
+	if reply = v.run(s, args); s.err != nil {
+		return "", s.err
+	}
+	return reply, nil
 }
 
 // Knows reports whether Run handles commands that start with the word verb.
-func Knows(verb string) bool { return verb == "dbsync" }
+func Knows(verb string) bool { return lookup(verb) != nil }
+
+// verb is the first word of a command.
+type verb struct {
+	subject string // names the verb in the reply to a command without arguments
+	run     func(s *session, args string) (reply string)
+}
+
+var verbs = map[string]*verb{
+	"syscheck":           {"Syscheck", allFIM.runFIM},
+	"fim_file":           {"Syscheck", files.runFIM},
+	"fim_registry":       {"Syscheck", registry.runFIM},
+	"fim_registry_key":   {"Syscheck", registryKeys.runFIM},
+	"fim_registry_value": {"Syscheck", registryValues.runFIM},
+
+	"rootcheck": {"Rootcheck", runRootcheck},
+	"sca":       {"DB", runSCA},
+	"ciscat":    {"DB", runCISCAT},
+	"vuln_cves": {"vuln_cves", runVulnerabilities},
+
+	"dbsync":                        {"DB", runDBSync},
+	"syscollector_osinfo":           {"Syscollector", systems.runSync},
+	"syscollector_hwinfo":           {"Syscollector", hardware.runSync},
+	"syscollector_packages":         {"Syscollector", packages.runSync},
+	"syscollector_hotfixes":         {"Syscollector", hotfixes.runSync},
+	"syscollector_processes":        {"Syscollector", processes.runSync},
+	"syscollector_ports":            {"Syscollector", ports.runSync},
+	"syscollector_network_iface":    {"Syscollector", interfaces.runSync},
+	"syscollector_network_protocol": {"Syscollector", protocols.runSync},
+	"syscollector_network_address":  {"Syscollector", addresses.runSync},
+
+	"osinfo":   {"DB", runOSInfo},
+	"package":  {"DB", runPackage},
+	"hotfix":   {"DB", runHotfix},
+	"hardware": {"DB", hardwareScan.run},
+	"process":  {"DB", processScan.run},
+	"port":     {"DB", portScan.run},
+	"netinfo":  {"DB", interfaceScan.run},
+	"netproto": {"DB", protocolScan.run},
+	"netaddr":  {"DB", addressScan.run},
+}
+
+// unknownComponent stands for a misspelt inventory component, which has an error reply
+// of its own.
+var unknownComponent = &verb{subject: "Syscollector"}
+
+// lookup returns the verb with this name, or nil.
+func lookup(name string) *verb {
+	v := verbs[name]
+	if v == nil && strings.HasPrefix(name, "syscoll") {
+		return unknownComponent
+	}
+	return v
+}

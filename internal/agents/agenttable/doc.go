@@ -1,0 +1,9 @@
+// Package agenttable defines the tables of one agent's database and executes the
+// commands that use them: file integrity, rootcheck, configuration assessment, CIS-CAT,
+// the inventory, vulnerabilities and the synchronisation with the agent
+// (docs/protocol/agent-tables.md).
+//
+// The package knows SQL and the grammar of the commands. The caller owns files,
+// transactions and concurrency. Every statement is built from constants and stays
+// prepared on its connection; an agent's text is only ever bound to parameters.
+package agenttable

@@ -1,0 +1,106 @@
+package agenttable
+
+import (
+	"crypto/sha1" //nolint:gosec // an identifier that Wazuh's vulnerability detector expects
+	"encoding/hex"
+	"slices"
+)
+
+// runSync executes a command of the component syscollector_*: a check, or save2, with
+// which the agent sends the state of a row that differed.
+func (t *table) runSync(s *session, command string) string {
+	action, args, found := cutEscaped(command, ' ')
+	switch {
+	case !found:
+		return syntaxError("Syscollector", action)
+	case action == "save2":
+		return okOr(t.saveState(s, args), "err Cannot save Syscollector")
+	}
+	return t.sync.synchronise(s, "Syscollector", action, args)
+}
+
+// saveState stores the row in the member "attributes" of state, and replaces any row
+// with the same key. It returns false if the row is invalid.
+func (t *table) saveState(s *session, state string) bool {
+	var attributes [1]member
+	if _, ok := readMembers(state, []string{"attributes"}, attributes[:]); !ok {
+		return false
+	}
+	var members [maxColumns]member
+	attributes[0].read(t.members, members[:])
+	row := make([]value, 0, maxColumns)
+	for i := range t.columns {
+		row = append(row, stateValue(t.columns[i].kind, members[i]))
+	}
+	row = append(row, integer(0)) // the scan id
+	if !t.store(s, t.replace, row) {
+		return false
+	}
+	if t.hasNullKey(row) {
+		s.exec(t.removeOlder, row...)
+	}
+	return true
+}
+
+// stateValue converts a member of a row's state for a column. A member of the wrong
+// type counts as missing.
+func stateValue(kind columnKind, m member) value {
+	switch kind {
+	case plainText:
+		return m.textOrNull()
+	case requiredText:
+		return text(m.textOrNull().text)
+	case processID:
+		if m.isString() || m.isNumber() {
+			return count.limit(leadingInt(m.text))
+		}
+		return value{}
+	case family:
+		return addressFamily(m.text == "ipv6")
+	case familyNumber:
+		return addressFamily(m.integer() != 0)
+	case speed:
+		return positiveFloat(m.float())
+	default:
+		return kind.limit(m.integer())
+	}
+}
+
+func addressFamily(isIPv6 bool) value {
+	if isIPv6 {
+		return text("ipv6")
+	}
+	return text("ipv4")
+}
+
+// store runs a statement that inserts a complete row, and reports whether the row was
+// accepted. The operating system and the hardware keep only the new row.
+func (t *table) store(s *session, statement string, row []value) bool {
+	switch t.name {
+	case "sys_hotfixes", "sys_processes":
+		return !t.hasNullKey(row) && s.exec(statement, row...)
+	case "sys_hwinfo":
+		return s.exec(t.replace, row...) && s.exec(`DELETE FROM sys_hwinfo WHERE rowid <> last_insert_rowid()`)
+	case "sys_osinfo":
+		return t.storeSystem(s, row)
+	}
+	return s.exec(statement, row...)
+}
+
+// storeSystem replaces the operating system. The row gets a reference, by which the
+// vulnerability detector identifies the system, and stays triaged if that is unchanged.
+func (t *table) storeSystem(s *session, row []value) bool {
+	var identity []byte
+	for _, name := range []string{
+		"architecture", "os_name", "os_version", "os_codename", "os_major", "os_minor", "os_patch", "os_build",
+		"os_platform", "sysname", "release", "version", "os_release",
+	} {
+		identity = append(identity, row[slices.Index(t.members, name)].text...)
+	}
+	sum := sha1.Sum(identity) //nolint:gosec // see the import
+	reference := text(hex.EncodeToString(sum[:]))
+	triaged, _ := s.first(`SELECT iif(reference = ?1, triaged, 0) FROM sys_osinfo`, reference)
+	return s.exec(t.replace, row...) &&
+		s.exec(`DELETE FROM sys_osinfo WHERE rowid <> last_insert_rowid()`) &&
+		s.exec(`UPDATE sys_osinfo SET reference = ?1, triaged = ?2`, reference, integer(leadingInt(triaged)))
+}

@@ -1,0 +1,194 @@
+package agenttable
+
+import (
+	"fmt"
+	"strings"
+)
+
+// column is a column of an inventory table that the agent fills.
+type column struct {
+	name   string
+	member string // name in the agent's JSON
+	kind   columnKind
+	key    bool // whether it is part of the primary key
+}
+
+// columnKind says how a value is converted for a column. The conversions differ between
+// the commands; see changeValue, stateValue and scanValue.
+type columnKind uint8
+
+const (
+	plainText    columnKind = iota
+	requiredText            // text that is never NULL
+	processID               // text that holds a number
+	family                  // "ipv4" or "ipv6"
+	familyNumber            // like family, but the agent's state has 0 for IPv4
+
+	count    // an integer that isn't negative
+	signed   // any integer
+	nonZero  // an integer above 0 that a change must include
+	positive // an integer; NULL unless above 0
+	percent  // like positive, but NULL above 100
+	speed    // like positive, but keeps the fraction
+)
+
+func (k columnKind) isText() bool { return k < count }
+
+// maxColumns is the largest number of parameters of a statement on an inventory table.
+const maxColumns = 32
+
+// table is an inventory table. Its statements take the values of columns as their
+// parameters.
+type table struct {
+	name    string
+	columns []column // in the order of an old agent's scan; the last is the checksum
+	members []string // the member names of columns
+	sync    *component
+
+	upsert, update, remove string // for changes; see runDBSync
+	removeOlder            string // deletes the rows with this key, except the one inserted last
+	insert, replace        string // take the scan id as an additional parameter
+	removeOtherScans       string // takes only the scan id
+}
+
+// The inventory tables. A star marks the columns of the primary key.
+var (
+	systems = newTable("sys_osinfo", "osinfo", "os_name",
+		columns(plainText, `scan_time hostname architecture os_name* os_version os_codename os_major os_minor os_build
+			os_platform sysname release version os_release os_patch os_display_version`))
+
+	hardware = newTable("sys_hwinfo", "hwinfo", "board_serial",
+		columns(plainText, "scan_time board_serial* cpu_name"), columns(positive, "cpu_cores"), columns(speed, "cpu_mhz"),
+		columns(positive, "ram_total ram_free"), columns(percent, "ram_usage"))
+
+	packages = newTable("sys_programs", "packages", "item_id",
+		columns(plainText, "scan_time"), columns(requiredText, "format*"), columns(plainText, "name* priority"),
+		[]column{{name: "section", member: "groups"}}, columns(count, "size"),
+		columns(plainText, "vendor install_time version* architecture* multiarch source description"),
+		columns(requiredText, "location*"), columns(plainText, "item_id"))
+
+	hotfixes = newTable("sys_hotfixes", "hotfixes", "hotfix", columns(plainText, "scan_time hotfix*"))
+
+	processes = newTable("sys_processes", "processes", "pid",
+		columns(plainText, "scan_time"), columns(processID, "pid*"), columns(plainText, "name state"),
+		columns(count, "ppid utime stime"), columns(plainText, "cmd argvs euser ruser suser egroup rgroup sgroup fgroup"),
+		columns(count, "priority"), columns(signed, "nice"),
+		columns(count, "size vm_size resident share start_time pgrp session nlwp tgid tty processor"))
+
+	ports = newTable("sys_ports", "ports", "item_id",
+		columns(plainText, "scan_time protocol* local_ip*"), columns(count, "local_port*"), columns(plainText, "remote_ip"),
+		columns(count, "remote_port tx_queue rx_queue inode*"), columns(plainText, "state"), columns(count, "pid"),
+		columns(plainText, "process item_id"))
+
+	interfaces = newTable("sys_netiface", "netinfo", "item_id",
+		columns(plainText, "scan_time name* adapter type state"), columns(nonZero, "mtu"), columns(plainText, "mac"),
+		columns(count, "tx_packets rx_packets tx_bytes rx_bytes tx_errors rx_errors tx_dropped rx_dropped"),
+		columns(plainText, "item_id"))
+
+	protocols = newTable("sys_netproto", "netproto", "item_id",
+		columns(plainText, "iface*"), columns(family, "type*"), columns(plainText, "gateway"),
+		columns(requiredText, "dhcp"), columns(count, "metric"), columns(plainText, "item_id"))
+
+	addresses = newTable("sys_netaddr", "netaddress", "item_id",
+		columns(plainText, "iface*"), columns(familyNumber, "proto*"), columns(plainText, "address* netmask broadcast item_id"))
+)
+
+// columns returns columns of one kind, given their names separated by white space.
+func columns(kind columnKind, names string) (list []column) {
+	for name := range strings.FieldsSeq(names) {
+		name, key := strings.CutSuffix(name, "*")
+		list = append(list, column{name: name, member: name, kind: kind, key: key})
+	}
+	return list
+}
+
+// newTable builds the statements for a table. componentName is its name in sync_info
+// without the prefix, and syncKey is the column by which the agent synchronises it.
+func newTable(name, componentName, syncKey string, groups ...[]column) *table {
+	t := &table{name: name}
+	for _, group := range groups {
+		t.columns = append(t.columns, group...)
+	}
+	t.columns = append(t.columns, columns(requiredText, "checksum")...)
+
+	// Current agents use the scan id 0. Naming it lets SQLite use the primary key,
+	// which begins with the scan id in all tables but sys_ports.
+	scope := "scan_id = 0"
+	var extraName, extraValue string
+	switch name {
+	case "sys_ports":
+		scope = "TRUE"
+	case "sys_programs":
+		extraName, extraValue = ", triaged", ", 0"
+	}
+	var names, params, defaulted, assignments []string
+	where, whereStored := " WHERE "+scope, " WHERE "+scope
+	for i, c := range t.columns {
+		param := fmt.Sprintf("?%d", i+1)
+		t.members = append(t.members, c.member)
+		names, params = append(names, c.name), append(params, param)
+		defaulted = append(defaulted, c.kind.withDefault(param))
+		if c.key {
+			where += " AND " + c.name + " IS " + c.kind.withDefault(param)
+			whereStored += " AND " + c.name + " IS " + param
+		} else {
+			assignments = append(assignments, c.name+" = "+param)
+		}
+	}
+	into := func(values []string, scanID string) string {
+		return " INTO " + name + " (" + strings.Join(names, ", ") + ", scan_id" + extraName + ") VALUES (" +
+			strings.Join(values, ", ") + ", " + scanID + extraValue + ")"
+	}
+	set := " SET " + strings.Join(assignments, ", ")
+	t.upsert = "INSERT" + into(defaulted, "0") + " ON CONFLICT DO UPDATE" + set
+	t.update = "UPDATE " + name + set + where
+	t.remove = "DELETE FROM " + name + where
+	t.removeOlder = "DELETE FROM " + name + whereStored + " AND rowid <> last_insert_rowid()"
+	t.insert = "INSERT" + into(params, "?")
+	t.replace = "REPLACE" + into(params, "?")
+	t.removeOtherScans = "DELETE FROM " + name + " WHERE scan_id <> ?1"
+	if syncKey == "item_id" { // has an index of its own
+		scope = "TRUE"
+	}
+	t.sync = inventoryComponent("syscollector-"+componentName, name, scope, syncKey)
+	return t
+}
+
+// withDefault returns the SQL expression for a parameter in a new row, where a missing
+// value is empty or 0 in some kinds of columns.
+func (k columnKind) withDefault(param string) string {
+	switch k {
+	case requiredText:
+		return "coalesce(" + param + ", '')"
+	case count, signed, nonZero:
+		return "coalesce(" + param + ", 0)"
+	}
+	return param
+}
+
+// hasNullKey reports whether a column of the primary key is NULL in row. SQLite treats
+// all NULLs as distinct, so the primary key doesn't prevent duplicates of such a row.
+func (t *table) hasNullKey(row []value) bool {
+	for i := range t.columns {
+		if t.columns[i].key && row[i].isNull() {
+			return true
+		}
+	}
+	return false
+}
+
+// limit returns n for a numeric column of kind k, or NULL if n is out of its range.
+func (k columnKind) limit(n int64) value {
+	if k == signed || k == count && n == 0 || n > 0 && (k != percent || n <= 100) {
+		return integer(n)
+	}
+	return value{}
+}
+
+// positiveFloat returns f, or NULL unless f is above 0.
+func positiveFloat(f float64) value {
+	if f > 0 {
+		return float(f)
+	}
+	return value{}
+}
