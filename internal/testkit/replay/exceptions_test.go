@@ -3,11 +3,7 @@ package replay
 // pending lists the kinds of messages that have no decoder yet.
 const pending = "" +
 	"8" +
-	"5" +
-
-	"d" +
-	"p" +
-	"e"
+	"5"
 
 // An exception is a deliberate difference from Wazuh. The recorded part is compared after
 // replacing wazuh with ours; the test fails if the part doesn't contain wazuh.
@@ -30,5 +26,14 @@ func init() {
 	exceptions = append(exceptions,
 		exception{"upgrade-other-id", []string{"sent"}, `"agents":[3],`, "", "an agent may report only about itself"},
 		exception{"upgrade-parameters-text", []string{"sent"}, "", "", "an agent may send only its report, not the commands of the API"},
+
+		exception{"old-program", []string{"requests"}, "de|sc", "de¦sc", "the bar would shift the later columns"},
+		exception{"sca-check-percent-pipe", []string{"requests"}, "7008|c|d|", "7008|c¦d|", "the bar would shift the later columns"},
+		exception{
+			"sca-check-percent-pipe", []string{"alerts.json", "archives.json"}, `"firedtimes":3`, `"firedtimes":2`,
+			"the recording lacks an earlier message that fired the same rule",
+		},
+		exception{"sca-unknown-agent", []string{"requests"}, "", "agent 077 sca query_scan p1\n", "the first refusal ends the requests"},
+		exception{"sca2-odd", []string{"requests"}, "agent 001 sca insert_compliance 7101|a|(null)\n", "", "an array isn't a requirement"},
 	)
 }

@@ -68,7 +68,7 @@ func newPipeline(t *testing.T, isLive bool, records []record, realDatabase bool)
 	return p
 }
 
-func newHome(t *testing.T, isLive bool) (string, *config.Analysis) {
+func newHome(t testing.TB, isLive bool) (string, *config.Analysis) {
 	t.Helper()
 	home := shortdir.New(t)
 	for from, to := range map[string]string{"decoders": "ruleset/decoders", "rules": "ruleset/rules", "lists": "etc/lists"} {
