@@ -75,7 +75,7 @@ func (c *Correlator) fire(attempts []attempt) *rule.Rule {
 		case a.Complete: // the sending node had enough events on its own and has raised the alert
 			w.restart(n.rule.Counts, w.lookBack(n.rule.Counts))
 		case w.count(n.rule.Counts):
-			w.rules.scanner.Scan(w.event.Log, &w.found)
+			w.scan(w.event.Log)
 			if fired := w.tryChildren(n); fired != nil {
 				return fired
 			}

@@ -76,6 +76,9 @@ func (t *texts) lacks(s rule.Subject) bool {
 // missing.
 func (w *Worker) literals(s rule.Subject) *match.Set {
 	if s == rule.Log {
+		if !w.scanned {
+			w.scan(w.event.Log)
+		}
 		return &w.found
 	}
 	l := &w.texts.literals[s]
@@ -94,7 +97,10 @@ func (w *Worker) literals(s rule.Subject) *match.Set {
 
 // isScanned reports whether a field has already been scanned for literals.
 func (w *Worker) isScanned(s rule.Subject) bool {
-	return s == rule.Log || w.texts.literals[s].sequence == w.texts.sequence
+	if s == rule.Log {
+		return w.scanned
+	}
+	return w.texts.literals[s].sequence == w.texts.sequence
 }
 
 // text returns a field of the event and whether it is present.

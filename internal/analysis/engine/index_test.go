@@ -96,7 +96,7 @@ func firedID(t testing.TB, w *Worker, e *event.Event, message string, at time.Ti
 func TestIndex_OwnRulesAgreeWithPlainWalk(t *testing.T) {
 	files, messages := withCustomRules(t, 1000)
 	rules := load(t, files, shippedSettings)
-	indexed, plain := session(t, rules), session(t, rules)
+	indexed, plain, onDemand := session(t, rules), session(t, rules), session(t, rules)
 	plain.noIndex = true
 	fired := make([]bool, len(customRuleKinds))
 	var e event.Event
@@ -104,6 +104,9 @@ func TestIndex_OwnRulesAgreeWithPlainWalk(t *testing.T) {
 		got, want := firedID(t, indexed, &e, message, testStart), firedID(t, plain, &e, message, testStart)
 		if got != want {
 			t.Fatalf("%s\nrule %d with the index, %d without", message, got, want)
+		}
+		if v := onDemand.Evaluate(&e); (v.Rule == nil) != (want == 0) || want != 0 && v.Rule.ID != want {
+			t.Fatalf("%s\nrule %v if the log is scanned on demand, want %d", message, v.Rule, want)
 		}
 		if got >= firstCustomID {
 			fired[(got-firstCustomID)%len(customRuleKinds)] = true

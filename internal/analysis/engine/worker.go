@@ -27,6 +27,7 @@ type Worker struct {
 	event    *event.Event
 	now      int64     // arrival time in Unix seconds
 	found    match.Set // fixed strings from patterns that the scanner found in the log
+	scanned  bool      // found is up to date
 	texts    texts
 	parent   *rule.Rule // parent of the rule that fired
 	mark     int        // level of the last frequency rule whose count this event completed, or 0
@@ -69,7 +70,7 @@ func (w *Worker) Update() {
 // copies any strings that it keeps, so the caller may reuse the event's buffer
 // afterwards.
 func (w *Worker) Process(e *event.Event) event.Verdict {
-	w.rules.scanner.Scan(e.Log, &w.found)
+	w.scan(e.Log)
 	w.decoders.Decode(e, &w.found)
 	w.accumulator.Complete(e)
 	if w.engine.options.DropFirewall && NodeDrops(e) {
@@ -78,10 +79,18 @@ func (w *Worker) Process(e *event.Event) event.Verdict {
 	return w.evaluate(e)
 }
 
-// Evaluate applies the rules to an event that is decoded already.
+// Evaluate applies the rules to an event that is decoded already. It scans the log only
+// if an index needs its literals, because the rules for modules' messages mostly test
+// fields.
 func (w *Worker) Evaluate(e *event.Event) event.Verdict {
-	w.rules.scanner.Scan(e.Log, &w.found)
+	w.scanned = false
 	return w.evaluate(e)
+}
+
+// scan finds the literals in the current event's log.
+func (w *Worker) scan(log string) {
+	w.rules.scanner.Scan(log, &w.found)
+	w.scanned = true
 }
 
 // begin resets the per-event state.
@@ -92,7 +101,7 @@ func (w *Worker) begin(e *event.Event) {
 	w.parent, w.mark, w.earlier, w.previous = nil, 0, w.earlier[:0], nil
 }
 
-// evaluate is Evaluate for an event whose log has already been scanned for literals.
+// evaluate applies the rules. The caller has set w.scanned for this event.
 func (w *Worker) evaluate(e *event.Event) event.Verdict {
 	w.begin(e)
 	defer w.endCounting()
