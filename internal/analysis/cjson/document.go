@@ -165,9 +165,12 @@ func (v Value) Len() (n int) {
 // Get returns the first member with this name in any ASCII letter case.
 func (v Value) Get(name string) Value {
 	if v.IsObject() {
-		for m := range v.All() {
-			if other := m.Name(); len(other) == len(name) && (other == name || fold.EqualFold(other, name)) {
-				return m
+		nodes := v.doc.nodes[:v.node().end]
+		for i := int(v.index) + 1; i < len(nodes); i = int(nodes[i].end) {
+			// Most names differ in their length or in their first letter.
+			if other := nodes[i].name; len(other) == len(name) && (name == "" || other[0]|0x20 == name[0]|0x20) &&
+				(other == name || fold.EqualFold(other, name)) {
+				return Value{v.doc, int32(i)}
 			}
 		}
 	}
