@@ -47,6 +47,13 @@ func (r *Request) Int(n int) *Request {
 	return r
 }
 
+// Append adds the last argument by calling write, which appends it to a buffer.
+func (r *Request) Append(write func(dst []byte) []byte) *Request {
+	r.Rest("")
+	r.text = write(r.text)
+	return r
+}
+
 // Post queues the request without waiting for its reply.
 func (r *Request) Post(ctx context.Context, db Database) error {
 	if err := db.Post(ctx, string(r.text)); err != nil {

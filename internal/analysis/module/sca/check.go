@@ -100,8 +100,7 @@ var ruleTypes = [256]string{
 // insert stores a new check with its compliance standards and rules. It skips rules of
 // unknown type and whatever exceeds the limits, and reports that afterwards.
 func (d *Decoder) insert(ctx context.Context, agentID string, c *check) (skipped error) {
-	d.buffer = c.appendMessage(d.buffer[:0])
-	if err := d.request.Start(agentID, "sca insert").Rest(string(d.buffer)).Post(ctx, d.database); err != nil {
+	if err := d.request.Start(agentID, "sca insert").Append(c.appendMessage).Post(ctx, d.database); err != nil {
 		return err
 	}
 	for standard, requirements := range c.compliance() {

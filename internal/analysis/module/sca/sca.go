@@ -28,7 +28,6 @@ type Decoder struct {
 	log      *slog.Logger
 	document cjson.Document
 	request  module.Request
-	buffer   []byte // the JSON of a new check
 }
 
 // New returns a Decoder.
