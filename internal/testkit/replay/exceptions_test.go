@@ -3,7 +3,9 @@ package replay
 // pending lists the kinds of messages that have no decoder yet.
 const pending = "" +
 	"8" +
-	"5"
+	"5" +
+
+	"dpe"
 
 // An exception is a deliberate difference from Wazuh. The recorded part is compared after
 // replacing wazuh with ours; the test fails if the part doesn't contain wazuh.
