@@ -1,17 +1,20 @@
 package agenttable
 
-import "strconv"
+import (
+	"slices"
+	"strconv"
+)
 
 // SchemaVersion is the current db_version in the metadata table
-// (docs/protocol/agentdb-socket.md#the-actor-agent).
+// (docs/protocol/agent-tables.md).
 const SchemaVersion = 13
 
 // Schema returns the statements that create an agent's database, in order. Tables,
-// columns, keys, checks and index names match Wazuh's, because other programs rely on
-// them. The foreign keys of the interface and policy tables are omitted, since they are
-// never enforced.
+// columns, keys and checks match Wazuh's, because other programs rely on them. The
+// foreign keys of the interface and policy tables are omitted, since they are never
+// enforced. For the indexes that differ, see [Reindex].
 func Schema() []string {
-	return append(inventoryTables(), otherTables()...)
+	return slices.Concat(inventoryTables(), otherTables(), syncIndexes(), triggers())
 }
 
 // inventoryTables returns the tables that the API's inventory endpoints read.

@@ -1,8 +1,7 @@
 package agenttable
 
 // otherTables returns the CREATE statements of the tables for file integrity, policies,
-// vulnerabilities and events. This package doesn't fill those tables, but programs that
-// query the database expect them to exist.
+// vulnerabilities and events.
 func otherTables() []string {
 	return append(append(eventTables(), policyTables()...), vulnerabilityTables()...)
 }
@@ -11,20 +10,14 @@ func eventTables() []string {
 	return []string{
 		`CREATE TABLE metadata (key TEXT PRIMARY KEY, value TEXT)`,
 
+		// The check avoids IN, for which SQLite builds a temporary table on every write.
 		`CREATE TABLE fim_entry (
   full_path TEXT NOT NULL PRIMARY KEY, file TEXT,
-  type TEXT NOT NULL CHECK (type IN ('file', 'registry_key', 'registry_value')),
+  type TEXT NOT NULL CHECK (type = 'file' OR type = 'registry_key' OR type = 'registry_value'),
   date INTEGER NOT NULL DEFAULT (strftime('%s', 'now')), changes INTEGER NOT NULL DEFAULT 1, arch TEXT,
   value_name TEXT, value_type TEXT, size INTEGER, perm TEXT, uid TEXT, gid TEXT, md5 TEXT, sha1 TEXT,
   uname TEXT, gname TEXT, mtime INTEGER, inode INTEGER, sha256 TEXT, attributes TEXT, symbolic_path TEXT,
   checksum TEXT)`,
-		`CREATE INDEX fim_full_path_index ON fim_entry (full_path)`,
-		`CREATE INDEX fim_file_index ON fim_entry (file)`,
-		`CREATE INDEX fim_date_index ON fim_entry (date)`,
-		`CREATE INDEX fim_type_full_path_index ON fim_entry (type, full_path)`,
-		`CREATE INDEX fim_type_file_index ON fim_entry (type, file)`,
-		`CREATE INDEX fim_type_full_path_checksum_index ON fim_entry (type, full_path, checksum)`,
-		`CREATE INDEX fim_type_file_checksum_index ON fim_entry (type, file, checksum)`,
 
 		`CREATE TABLE pm_event (
   id INTEGER PRIMARY KEY AUTOINCREMENT, date_first INTEGER, date_last INTEGER, log TEXT, pci_dss TEXT,
@@ -74,9 +67,6 @@ func policyTables() []string {
 	}
 }
 
-// vulnerabilityTables returns the vulnerability tables and their triggers. Removing a
-// package marks its findings as obsolete, and adding or removing a hotfix marks the
-// operating system for a new scan.
 func vulnerabilityTables() []string {
 	return []string{
 		`CREATE TABLE vuln_metadata (LAST_PARTIAL_SCAN INTEGER, LAST_FULL_SCAN INTEGER)`,
@@ -95,12 +85,5 @@ func vulnerabilityTables() []string {
 		`CREATE INDEX cves_id ON vuln_cves (cve)`,
 		`CREATE INDEX cve_type ON vuln_cves (type)`,
 		`CREATE INDEX cve_status ON vuln_cves (status)`,
-
-		`CREATE TRIGGER obsolete_vulnerabilities AFTER DELETE ON sys_programs BEGIN
-  UPDATE vuln_cves SET status = 'OBSOLETE' WHERE reference = OLD.item_id; END`,
-		`CREATE TRIGGER hotfix_insert AFTER INSERT ON sys_hotfixes BEGIN
-  UPDATE sys_osinfo SET triaged = 0; END`,
-		`CREATE TRIGGER hotfix_delete AFTER DELETE ON sys_hotfixes BEGIN
-  UPDATE sys_osinfo SET triaged = 0; END`,
 	}
 }
