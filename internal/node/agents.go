@@ -143,8 +143,9 @@ func (n *Node) openDatabase(ctx context.Context) (err error) {
 		return fmt.Errorf("open agent database: %w", err)
 	}
 	n.agents.inventory, err = inventory.Open(inventory.Options{
-		Dir: filepath.Join(cfg.Home, databaseDir), Writable: cfg.Testudo.AgentDB.SQLWrites, MaxOpen: cfg.Database.OpenFiles,
+		Dir: filepath.Join(cfg.Home, databaseDir), Writable: cfg.Testudo.AgentDB.SQLWrites, MaxIdle: cfg.Database.OpenFiles,
 		Timeout: cfg.Testudo.AgentDB.QueryTime, Log: n.log, Health: n.board, Backups: filepath.Join(cfg.Home, databaseBackups),
+		Registered: n.agents.store.Has,
 	})
 	if err != nil {
 		return fmt.Errorf("open agents' own databases: %w", err)
@@ -189,8 +190,9 @@ func (n *Node) reconciler() *reconcile.Reconciler {
 	return reconcile.New(reconcile.Config{
 		Home: n.home, Master: n.cfg.Cluster.Role != config.Worker, NodeName: n.cfg.Cluster.NodeName, Version: n.cfg.Testudo.Version,
 		Agents: r, Groups: r, Self: r, Watch: n.agents.watcher.Watch, Replaced: n.agents.store.Replaced(),
-		Removed: n.removeInventory, Expected: n.enrol.expected,
-		Log: n.log, Metrics: n.metrics, Health: n.board,
+		Removed: n.removeInventory, Renaming: n.removeInventoryOfPredecessor, Matched: n.agents.inventory.RemoveOrphans,
+		Expected: n.enrol.expected,
+		Log:      n.log, Metrics: n.metrics, Health: n.board,
 	})
 }
 

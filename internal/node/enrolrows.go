@@ -42,6 +42,8 @@ type registrarAgents struct {
 	log   *slog.Logger
 	// removeInventory removes an agent's inventory database. A missing database is no error.
 	removeInventory func(ctx context.Context, id agent.ID) error
+	// removeOrphan is like removeInventory, but spares a registered agent. It may be nil.
+	removeOrphan func(ctx context.Context, id agent.ID) (bool, error)
 }
 
 // registrarAgents returns an adapter through which the registrar accesses the agent
@@ -54,7 +56,7 @@ func (n *Node) registrarAgents() registrar.Agents {
 		return e
 	}
 	e.table = n.agents.store
-	e.removeInventory = n.removeInventory
+	e.removeInventory, e.removeOrphan = n.removeInventory, n.agents.inventory.RemoveOrphan
 	return e
 }
 
@@ -64,6 +66,16 @@ func (n *Node) removeInventory(ctx context.Context, id agent.ID) error {
 		return fmt.Errorf("remove the database of agent %v: %s", id, r)
 	}
 	return nil
+}
+
+// removeInventoryOfPredecessor is called before an agent gets a new name. If its key has
+// changed too, the id belongs to another agent now, which must not inherit the database.
+func (n *Node) removeInventoryOfPredecessor(ctx context.Context, key agent.Key) error {
+	row, there, err := registrarAgents{table: n.agents.store}.readRow(ctx, key.ID)
+	if err != nil || !there || row.Key == "" || row.Key == key.Secret.Reveal() {
+		return err
+	}
+	return n.removeInventory(ctx, key.ID)
 }
 
 // agentRow holds the columns of an agent that enrolment reads.
@@ -101,6 +113,11 @@ func (e registrarAgents) State(ctx context.Context, id agent.ID) (enrolment.Exis
 
 // Insert implements registrar.Agents.
 func (e registrarAgents) Insert(ctx context.Context, a registrar.NewAgent) error {
+	if e.removeOrphan != nil {
+		if _, err := e.removeOrphan(ctx, a.ID); err != nil {
+			return fmt.Errorf("remove the database of an earlier agent %v: %w", a.ID, err)
+		}
+	}
 	secret := a.Key.Reveal()
 	row := agentdb.NewAgent{ID: a.ID, Name: a.Name, DateAdd: a.Added, RegisterIP: &a.RegisterIP, InternalKey: &secret}
 	if len(a.Groups) > 0 {

@@ -25,6 +25,9 @@ func (n *Node) publish() {
 	status.Publish(r, "enrolment", n.enrolmentStatus)
 	n.publishListener()
 	n.publishAnalysis()
+	if n.agents.inventory != nil {
+		status.Publish(r, "agent_data", n.agents.inventory.Status)
+	}
 	status.Publish(r, "conditions", n.board.All)
 }
 

@@ -186,6 +186,14 @@ func (s *Store) EachAgent(ctx context.Context, f func(id agent.ID, name string))
 	return nil
 }
 
+// Has reports whether the agent exists. It answers from memory.
+func (s *Store) Has(id agent.ID) bool {
+	s.roster.mu.RLock()
+	defer s.roster.mu.RUnlock()
+	_, found := s.roster.indexLocked(id)
+	return found
+}
+
 // EachNode calls f with each agent's node name, which is "" or "unknown" if the agent
 // has no node. It visits the agents in ids in the given order and skips unknown ones.
 // If ids is nil, it visits all agents, including the manager, by ascending id. It

@@ -1,8 +1,14 @@
-// Package inventory manages the per-agent databases queue/db/NNN.db. Each holds one
-// agent's packages, processes, ports, network interfaces, operating system and hardware
-// (docs/protocol/agentdb-socket.md#the-actor-agent). Agent 000 is the manager itself.
+// Package inventory manages the per-agent databases queue/db/NNN.db, which hold an
+// agent's inventory, its monitored files and its policy results (docs/databases.md).
+// Agent 000 is the manager itself. The package agenttable executes the commands; this
+// package decides when they run and when they are committed.
 //
-// As in Wazuh, the first request for a missing database creates it, so callers must
-// check that the agent exists. The number of open files is limited: the least recently
-// used one is closed to make room for the next.
+// Opening a file and committing cost a hundred times more than storing a row, so many
+// commands share one transaction. [Store.Post] only queues a command, and
+// [Store.Query] leaves its transaction open. A background writer commits a little
+// later. A command stays in memory until it is committed, so it can run again after a
+// rollback. All other methods commit before they return.
+//
+// The first request for a missing database creates it. The number of open files is
+// limited: one is closed to make room for the next.
 package inventory

@@ -15,11 +15,12 @@ var (
 	// ErrOpen is returned when an agent's database can't be opened or created.
 	ErrOpen = errors.New("database of the agent cannot be opened")
 
-	// ErrSync is returned by Sync when the table or operation is unknown, the record
-	// isn't a JSON object, a value has the wrong type, or a constraint is violated. The
-	// wdb socket reports it as a plain "err".
-	ErrSync = errors.New("inventory record refused")
+	// ErrNoAgent is returned for an agent that isn't registered.
+	ErrNoAgent = errors.New("agent not found")
 
 	// ErrClosed is returned once Close has begun.
 	ErrClosed = errors.New("inventory is closed")
+
+	errReadOnly    = errors.New("database is from a later release or can't be upgraded")
+	errOverwritten = errors.New("database was overwritten by another program")
 )

@@ -7,7 +7,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"sync"
+	"time"
 
 	"testudo/internal/agents/agenttable"
 	"testudo/internal/installation/agent"
@@ -18,18 +21,24 @@ import (
 // fileMode is the mode that Wazuh gives these databases.
 const fileMode = fs.FileMode(0o640)
 
-// sidecarSuffixes returns the suffixes of the files that SQLite keeps next to a
-// database.
-func sidecarSuffixes() []string { return []string{"-journal", "-wal", "-shm"} }
+// damagedSuffix is added to the name of a damaged database.
+const damagedSuffix = ".damaged"
+
+// busyTimeout is how long a write waits for another program's lock. It is short,
+// because events may be waiting.
+const busyTimeout = time.Second
 
 func fileName(id agent.ID) string { return id.String() + ".db" }
 
-// Exists reports whether the agent has a database.
+// Exists reports whether the agent has a database, or queued commands that will create
+// one. An open database exists even without its file, which will be rebuilt.
 func (s *Store) Exists(id agent.ID) bool {
 	s.mu.Lock()
-	h := s.open[id]
+	f := s.files[id]
+	_, open := s.open[f]
+	_, pending := s.pending[f]
 	s.mu.Unlock()
-	return h != nil && !h.gone || s.onDisk(id) // an open database exists even without its file, which will be rebuilt
+	return open || pending || s.onDisk(id)
 }
 
 func (s *Store) onDisk(id agent.ID) bool {
@@ -39,46 +48,56 @@ func (s *Store) onDisk(id agent.ID) bool {
 
 func (s *Store) path(id agent.ID) string { return filepath.Join(s.o.Dir, fileName(id)) }
 
-// openFile opens the agent's database, creating it if necessary.
-func (s *Store) openFile(ctx context.Context, id agent.ID) (*sqlitedb.DB, error) {
-	db, err := s.tryOpen(ctx, id)
-	if errors.Is(err, fs.ErrNotExist) {
-		if err = s.create(s.path(id)); err == nil {
-			db, err = s.tryOpen(ctx, id)
+// openFile opens the agent's database, creating it if necessary. readOnly is true if it
+// must not be changed.
+func (s *Store) openFile(ctx context.Context, id agent.ID) (db *sqlitedb.DB, readOnly bool, err error) {
+	if _, err = os.Stat(s.path(id)); errors.Is(err, fs.ErrNotExist) {
+		// SQLite would apply the journal of a deleted database to the new one.
+		if err = removeSidecars(s.path(id)); err == nil {
+			err = s.create(s.path(id))
 		}
 	}
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrOpen, err)
+	if err == nil {
+		db, readOnly, err = s.openExisting(ctx, id)
 	}
-	return db, nil
+	if err != nil {
+		return nil, false, fmt.Errorf("%w: %w", ErrOpen, err)
+	}
+	return db, readOnly, nil
 }
 
-func (s *Store) tryOpen(ctx context.Context, id agent.ID) (*sqlitedb.DB, error) {
+func (s *Store) openExisting(ctx context.Context, id agent.ID) (db *sqlitedb.DB, readOnly bool, err error) {
+	var version int
 	o := sqlitedb.Options{
 		Path:          s.path(id),
 		Existing:      true, // keep the file's journal mode, which other programs rely on
-		Readers:       readersPerFile,
+		Readers:       1,
 		NoForeignKeys: true, // Wazuh's files contain rows whose parent rows don't exist
+		BusyTimeout:   busyTimeout,
+		Setup: func(c *sqlitedb.Conn) (err error) {
+			version, err = readVersion(c)
+			return err
+		},
 	}
-	db, err := sqlitedb.Open(ctx, o)
-	if err != nil {
-		return nil, err
+	if db, err = sqlitedb.Open(ctx, o); err != nil {
+		return nil, false, err
 	}
-	version, err := readVersion(ctx, db)
-	if err == nil && !s.makeCurrent(ctx, db, version) {
+	current, err := s.makeCurrent(ctx, db, version)
+	if err == nil && !current {
 		if err := db.Close(); err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		o.ReadOnly = true
-		return sqlitedb.Open(ctx, o)
+		db, err = sqlitedb.Open(ctx, o)
+		return db, true, err
 	}
 	if err == nil {
 		err = db.Protect(ctx, sqlitedb.Protection{Log: s.o.Log, Health: s.o.Health, Refill: s.refill})
 	}
 	if err != nil {
-		return nil, errors.Join(err, db.Close())
+		return nil, false, errors.Join(err, db.Close())
 	}
-	return db, nil
+	return db, false, nil
 }
 
 // refill implements [sqlitedb.Protection.Refill]. It is called after another program
@@ -103,7 +122,7 @@ func (s *Store) create(path string) error {
 	}
 	defer dir.Close()
 	return atomicfile.Write(dir, filepath.Base(path), data, atomicfile.Options{
-		Mode: fileMode, UID: atomicfile.Keep, GID: atomicfile.Keep,
+		Mode: fileMode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true,
 	})
 }
 
@@ -128,14 +147,20 @@ func (t *template) get(dir string) (data []byte, err error) {
 	return t.data, err
 }
 
-// removeTemplates removes the template directories that a killed process left behind.
-func removeTemplates(root *os.Root) error {
-	names, err := fs.Glob(root.FS(), templateName+"*")
+// removeLeftovers removes the template directories and half-written databases that a
+// killed process left behind.
+func removeLeftovers(root *os.Root) error {
+	names, err := fs.Glob(root.FS(), ".*")
 	for _, name := range names {
-		err = errors.Join(err, root.RemoveAll(name))
+		if strings.HasPrefix(name, templateName) || atomicfile.IsTemporary(name) && unfinishedName.MatchString(name) {
+			err = errors.Join(err, root.RemoveAll(name))
+		}
 	}
 	return err
 }
+
+// unfinishedName matches the temporary name of an agent's database.
+var unfinishedName = regexp.MustCompile(`^\.\d+\.db\.`)
 
 // newTemplate builds an empty database below dir and returns its bytes.
 func newTemplate(dir string) (data []byte, err error) {
@@ -159,98 +184,4 @@ func newTemplate(dir string) (data []byte, err error) {
 		return nil, err
 	}
 	return os.ReadFile(path)
-}
-
-// Removal is the outcome of Remove for one agent, worded as in the wdb socket's reply
-// (docs/protocol/agentdb-socket.md#other-actors).
-type Removal string
-
-// The outcomes of a removal.
-const (
-	Removed      Removal = "ok"
-	CannotClose  Removal = "Can't close"
-	CannotDelete Removal = "Can't delete" // also returned if the file doesn't exist
-)
-
-// Remove closes and deletes the agents' databases. It interrupts requests that are
-// running on them.
-func (s *Store) Remove(ctx context.Context, ids []agent.ID) map[agent.ID]Removal {
-	done := make(map[agent.ID]Removal, len(ids))
-	for _, id := range ids {
-		if _, ok := done[id]; ok {
-			continue
-		}
-		done[id] = s.remove(ctx, id)
-	}
-	return done
-}
-
-func (s *Store) remove(ctx context.Context, id agent.ID) Removal {
-	select {
-	case s.slots <- struct{}{}:
-	case <-ctx.Done():
-		return CannotClose
-	}
-	defer func() { <-s.slots }()
-	bar, old, err := s.block(ctx, id)
-	if err != nil {
-		return CannotClose
-	}
-	defer func() {
-		s.drop(id, bar)
-		close(bar.ready)
-	}()
-	if old != nil && old.db != nil {
-		if err := old.db.Close(); err != nil {
-			s.o.Log.Warn("Closing the database of a removed agent failed", "agent", id.String(), "error", err)
-		}
-	}
-	err = os.Remove(s.path(id))
-	for _, suffix := range sidecarSuffixes() {
-		if e := os.Remove(s.path(id) + suffix); e != nil && !errors.Is(e, fs.ErrNotExist) {
-			err = errors.Join(err, e)
-		}
-	}
-	if err == nil {
-		return Removed
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
-		s.o.Log.Warn("Can't delete the database of a removed agent; remove it by hand", "agent", id.String(), "error", err)
-	}
-	return CannotDelete
-}
-
-// block replaces the agent's handle with a placeholder and returns both. Other requests
-// for the agent wait until the caller closes the placeholder's ready channel.
-func (s *Store) block(ctx context.Context, id agent.ID) (bar, old *handle, err error) {
-	for {
-		s.mu.Lock()
-		if s.closed {
-			s.mu.Unlock()
-			return nil, nil, ErrClosed
-		}
-		old = s.open[id]
-		if old == nil || isReady(old) {
-			bar = &handle{ready: make(chan struct{}), gone: true, users: 1}
-			s.open[id] = bar
-			delete(s.stamps, id)
-			s.mu.Unlock()
-			return bar, old, nil
-		}
-		s.mu.Unlock()
-		select {
-		case <-old.ready: // another goroutine has finished opening or removing it
-		case <-ctx.Done():
-			return nil, nil, ctx.Err()
-		}
-	}
-}
-
-func isReady(h *handle) bool {
-	select {
-	case <-h.ready:
-		return true
-	default:
-		return false
-	}
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"sync"
+	"time"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
@@ -22,15 +24,18 @@ var routineWrite = regexp.MustCompile(`(?i)^\s*(delete from (fim_entry|pm_event)
 // SQL runs the first statement in the text on the agent's database and returns the rows
 // as a JSON array (docs/protocol/agentdb-socket.md#json), or "[]" if there are none. It
 // stops adding rows once the array exceeds MaxReply; the caller must truncate such a
-// result. It returns ErrQuery, ErrWriteRefused, ErrOpen, ErrClosed or the context's
-// error.
+// result. The statement sees all queued commands. It is interrupted after
+// Options.Timeout, or earlier if it keeps the agent's events waiting. SQL returns
+// ErrQuery, ErrWriteRefused, ErrNoAgent, ErrOpen, ErrClosed or the context's error.
 func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte, error) {
 	var rows []byte
-	err := s.withDB(ctx, id, func(ctx context.Context, db *sqlitedb.DB) error {
-		run := func(c *sqlitedb.Conn) (err error) {
-			rows, err = runStatement(c, statement)
-			return err
-		}
+	run := func(c *sqlitedb.Conn) (err error) {
+		rows, err = runStatement(c, statement)
+		return err
+	}
+	timed, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	err := s.withDB(timed, id, func(ctx context.Context, db *sqlitedb.DB) error {
 		// Try a read-only connection first. It detects every write, however the
 		// statement is phrased.
 		err := db.Read(ctx, run)
@@ -48,13 +53,78 @@ func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte,
 	return rows, nil
 }
 
+// Vacuum compacts the agent's database and returns the remaining fragmentation in
+// percent.
+func (s *Store) Vacuum(ctx context.Context, id agent.ID) (fragmentation int, err error) {
+	err = s.withDB(ctx, id, func(ctx context.Context, db *sqlitedb.DB) (err error) {
+		fragmentation, err = db.Vacuum(ctx)
+		return err
+	})
+	return fragmentation, err
+}
+
+// Fragmentation returns the two percentages of [sqlitedb.Fragmentation] for the agent's
+// database.
+func (s *Store) Fragmentation(ctx context.Context, id agent.ID) (fragmentation, free int, err error) {
+	err = s.withDB(ctx, id, func(ctx context.Context, db *sqlitedb.DB) error {
+		return db.Read(ctx, func(c *sqlitedb.Conn) (err error) {
+			fragmentation, free, err = sqlitedb.Fragmentation(c)
+			return err
+		})
+	})
+	return fragmentation, free, err
+}
+
+// withDB is like withFile, but for work that may be slow. The context passed to fn ends
+// when the store closes, or when fn has run for slowTime and events or a removal are
+// waiting for the file.
+func (s *Store) withDB(ctx context.Context, id agent.ID, fn func(context.Context, *sqlitedb.DB) error) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return s.withFile(ctx, id, func(f *file) error {
+		ctx, cancel := context.WithCancelCause(ctx)
+		var watching sync.WaitGroup
+		defer watching.Wait()
+		defer cancel(nil)
+		watching.Go(func() { cancel(s.waitForInterruption(ctx, f)) })
+		return fn(ctx, f.db)
+	})
+}
+
+// slowTime is how long a statement may run regardless of who waits for it.
+const slowTime = 2 * time.Second
+
+// waitForInterruption returns the reason to interrupt the holder of f's lock, or nil
+// when ctx ends.
+func (s *Store) waitForInterruption(ctx context.Context, f *file) error {
+	timer := time.NewTimer(slowTime)
+	defer timer.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-s.closing.Done():
+			return ErrClosed
+		case <-timer.C:
+		}
+		s.mu.Lock()
+		awaited := f.awaited
+		s.mu.Unlock()
+		if awaited {
+			return errors.New("interrupted because the agent's events were waiting")
+		}
+		timer.Reset(tick)
+	}
+}
+
 // queryError wraps a database error in ErrQuery. It returns this package's own errors
 // unchanged, and the context's cause if the context has ended.
 func queryError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	for _, own := range []error{ErrOpen, ErrClosed, ErrWriteRefused} {
+	for _, own := range []error{ErrOpen, ErrClosed, ErrNoAgent, ErrWriteRefused} {
 		if errors.Is(err, own) {
 			return err
 		}

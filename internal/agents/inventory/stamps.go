@@ -18,16 +18,16 @@ type stamp struct {
 	size, mtime int64
 }
 
-// listFiles returns a zero stamp for each agent that has a database.
-func listFiles(root *os.Root) (map[agent.ID]stamp, error) {
+// listFiles returns the agents that have a database, each with a zero stamp.
+func listFiles(root *os.Root) (map[agent.ID]*file, error) {
 	entries, err := fs.ReadDir(root.FS(), ".")
-	stamps := map[agent.ID]stamp{}
+	files := map[agent.ID]*file{}
 	for _, e := range entries {
 		if id, err := agent.ParseID(strings.TrimSuffix(e.Name(), ".db")); err == nil && e.Name() == fileName(id) {
-			stamps[id] = stamp{}
+			files[id] = &file{id: id, stamp: new(stamp)}
 		}
 	}
-	return stamps, err
+	return files, err
 }
 
 func readStamp(path string) (st stamp, exists bool) {
@@ -36,30 +36,32 @@ func readStamp(path string) (st stamp, exists bool) {
 	return stamp{info.Ino, info.Size, info.Mtim.Nano()}, err == nil
 }
 
-// saveStampLocked records the stamp of an agent's file. Call it when the last running
-// request on that file has finished.
-func (s *Store) saveStampLocked(id agent.ID) {
-	path := s.path(id)
-	if _, logged := readStamp(path + "-wal"); logged {
-		s.stamps[id] = stamp{} // a zero stamp skips the later comparison: closing a WAL database changes the file
-	} else {
-		s.stamps[id], _ = readStamp(path)
+// saveStamp records the stamp of a locked file that has no transaction, unless the file
+// hasn't been used since the last stamp.
+func (s *Store) saveStamp(f *file) {
+	if f.stamp != nil {
+		return
+	}
+	f.stamp = new(stamp)
+	// A zero stamp skips the later comparison: closing a WAL database changes the file.
+	if _, logged := readStamp(s.path(f.id) + "-wal"); !logged {
+		*f.stamp, _ = readStamp(s.path(f.id))
 	}
 }
 
-// checkStampLocked warns if another program has deleted or changed an agent's file since
-// the last request. No request may be running on it.
-func (s *Store) checkStampLocked(id agent.ID, isOpen bool) {
-	was, known := s.stamps[id]
-	if !known {
+// checkStamp warns if another program has deleted or changed a locked file since its
+// last use.
+func (s *Store) checkStamp(f *file) {
+	if f.stamp == nil {
 		return
 	}
-	delete(s.stamps, id)
-	switch now, exists := readStamp(s.path(id)); {
+	was, isOpen := *f.stamp, f.db != nil
+	f.stamp = nil
+	switch now, exists := readStamp(s.path(f.id)); {
 	case isOpen && now.inode != was.inode: // no warning needed: sqlitedb rebuilds the file and logs it
 	case !isOpen && !exists:
-		s.o.Log.Warn("The database of an agent was deleted; its inventory is missing until the agent sends it again.", "file", s.path(id))
+		s.o.Log.Warn("The database of an agent was deleted; its inventory is missing until the agent sends it again.", "file", s.path(f.id))
 	case was != stamp{} && now != was:
-		s.o.Log.Warn("The database of an agent was changed by another program; its earlier inventory may be lost.", "file", s.path(id))
+		s.o.Log.Warn("The database of an agent was changed by another program; its earlier inventory may be lost.", "file", s.path(f.id))
 	}
 }

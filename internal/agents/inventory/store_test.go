@@ -21,7 +21,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func openStore(t *testing.T, o Options) *Store {
+func openStore(t testing.TB, o Options) *Store {
 	t.Helper()
 	if o.Dir == "" {
 		o.Dir = t.TempDir()
@@ -171,8 +171,8 @@ func TestStore_EvictsLeastRecentlyUsed(t *testing.T) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.open[1] == nil || s.open[2] != nil || s.open[3] == nil {
-		t.Errorf("open are %v", s.open)
+	if s.files[1].db == nil || s.files[2].db != nil || s.files[3].db == nil {
+		t.Error("the wrong files are open")
 	}
 }
 
@@ -217,11 +217,18 @@ func TestOpen_DamagedFile(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(s.o.Dir, "001.db"), []byte("no database at all, no"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.SQL(t.Context(), 1, "select 1"); !errors.Is(err, ErrOpen) {
-		t.Errorf("%v, want ErrOpen", err)
+	must(t, s.Post(t.Context(), 1, hotfix("KB1")))
+	if got := query(t, s, 1, "select hotfix from sys_hotfixes"); got != `[{"hotfix":"KB1"}]` {
+		t.Error(got)
+	}
+	if kept, _ := os.ReadFile(s.path(1) + damagedSuffix); string(kept) != "no database at all, no" {
+		t.Errorf("the damaged file holds %q", kept)
 	}
 	if got := s.Remove(t.Context(), []agent.ID{1})[1]; got != Removed {
 		t.Error(got)
+	}
+	if left, _ := os.ReadDir(s.o.Dir); len(left) != 0 {
+		t.Errorf("left: %v", left)
 	}
 }
 

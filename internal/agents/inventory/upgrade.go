@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"testudo/internal/agents/agenttable"
-	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -19,38 +20,49 @@ const noTables = -1
 
 // readVersion returns the schema version. It is 0 for files from Wazuh releases before
 // 3.8.
-func readVersion(ctx context.Context, db *sqlitedb.DB) (version int, err error) {
-	err = db.WriteWithoutTx(ctx, func(c *sqlitedb.Conn) error {
-		tables, err := sqlitedb.Tables(c)
-		if len(tables) == 0 {
-			version = noTables
-		}
-		if err != nil || !slices.Contains(tables, "metadata") {
-			return err
-		}
-		return sqlitedb.SelectOnce(c, "SELECT value FROM metadata WHERE key = 'db_version'", func(s *sqlitedb.Stmt) error {
-			version = max(0, s.ColumnInt(0))
-			return nil
-		})
+func readVersion(c *sqlitedb.Conn) (version int, err error) {
+	err = sqlitedb.Select(c, "SELECT value FROM metadata WHERE key = 'db_version'", func(s *sqlitedb.Stmt) error {
+		version = max(0, s.ColumnInt(0))
+		return nil
 	})
-	return version, err
+	if !sqlitedb.IsStatementError(err) {
+		return version, err
+	}
+	tables, err := sqlitedb.Tables(c)
+	if len(tables) == 0 {
+		return noTables, err
+	}
+	return 0, err
+}
+
+// checkVersion returns errOverwritten unless an open database still has the current
+// schema.
+func checkVersion(c *sqlitedb.Conn) error {
+	version, err := readVersion(c)
+	if err == nil && version != agenttable.SchemaVersion {
+		return errOverwritten
+	}
+	return err
 }
 
 // makeCurrent upgrades a database that has an older schema. It returns false if the
-// database must only be read, because it is too new or the upgrade failed.
-func (s *Store) makeCurrent(ctx context.Context, db *sqlitedb.DB, version int) bool {
+// database must only be read, because it is too new or can't be converted. An error
+// means that a later attempt may succeed, or that the file is damaged.
+func (s *Store) makeCurrent(ctx context.Context, db *sqlitedb.DB, version int) (bool, error) {
 	switch {
 	case version > agenttable.SchemaVersion:
 		s.o.Log.Warn("The database of an agent comes from a release after 4.7.5; it is read but not changed. Delete it to start an empty one.",
 			"file", db.Path(), "version", version, "supported", agenttable.SchemaVersion)
-		return false
+		return false, nil
 	case version < agenttable.SchemaVersion:
-		if err := s.upgrade(ctx, db, version); err != nil {
-			s.o.Log.Error("Can't upgrade the database of an agent; it is read but not changed. Correct this and restart the node.", "error", err)
-			return false
+		err := s.upgrade(ctx, db, version)
+		if err == nil || sqlitedb.IsBroken(err) || sqlitedb.IsFull(err) || errors.Is(err, syscall.ENOSPC) || errors.Is(err, sqlitedb.ErrBusy) {
+			return err == nil, err
 		}
+		s.o.Log.Error("Can't upgrade the database of an agent; it is read but not changed. Correct this and restart the node.", "error", err)
+		return false, nil
 	}
-	return true
+	return true, nil
 }
 
 // upgrade backs up a database of any older version and brings it to the current one in
@@ -127,35 +139,28 @@ func attributeNames() string {
 	return "iif(typeof(attributes) = 'integer', nullif(concat_ws(', ', " + strings.Join(terms, ", ") + "), ''), attributes)"
 }
 
-// closeIfOverwritten is called after a request has failed; cause is the request's
-// error. It checks whether the database file was emptied, damaged or replaced by an
-// older one since it was opened. If so, it closes the database and returns true, which
-// tells the caller to retry the request. A damaged file is also renamed.
-func (s *Store) closeIfOverwritten(ctx context.Context, id agent.ID, h *handle, cause error) bool {
-	version, err := readVersion(ctx, h.db)
-	damaged := sqlitedb.IsBroken(cause) || sqlitedb.IsBroken(err)
-	// Also retry with a new file if the database was opened read-only and has since
-	// been deleted. The warning in makeCurrent tells the operator to delete such a
-	// file, so sqlitedb doesn't restore it.
-	stale := errors.Is(err, sqlitedb.ErrReadOnly) && !s.onDisk(id)
-	if !damaged && !stale && (err != nil || version == agenttable.SchemaVersion) {
+// closeIfUnusable is called for a locked file without a transaction after a request has
+// failed; cause is the request's error. If the file is damaged, or was emptied or
+// replaced by an older one since it was opened, closeIfUnusable closes it and returns
+// true, which tells the caller to retry the request. A damaged file is also renamed.
+func (s *Store) closeIfUnusable(ctx context.Context, f *file, cause error) bool {
+	var check error
+	if f.db != nil && !f.readOnly {
+		check = f.db.Read(ctx, checkVersion)
+	}
+	damaged := sqlitedb.IsBroken(cause) || sqlitedb.IsBroken(check)
+	// The warning in makeCurrent tells the operator to delete a file that is only read,
+	// so sqlitedb doesn't restore it.
+	deleted := f.db != nil && f.readOnly && !s.onDisk(f.id)
+	if !damaged && !deleted && !errors.Is(check, errOverwritten) {
 		return false
 	}
-	bar, old, err := s.block(ctx, id)
-	if err != nil {
-		return false
-	}
-	defer func() {
-		s.drop(id, bar)
-		close(bar.ready)
-	}()
-	if old != nil {
-		s.closeHandle(old)
-	}
-	if damaged && old == h {
-		aside := s.path(id) + ".damaged"
-		if err := sqlitedb.Rename(s.path(id), aside); err != nil {
-			s.o.Log.Error("Can't move the damaged database of an agent aside; delete it.", "error", err)
+	s.closeFile(f)
+	f.stamp = nil
+	if damaged {
+		aside := s.path(f.id) + damagedSuffix
+		if err := sqlitedb.Rename(s.path(f.id), aside); err != nil {
+			s.failures.Fail(s.o.Log, slog.LevelError, "Can't move the damaged database of an agent aside; delete it.", slog.Any("error", err))
 			return false
 		}
 		s.o.Log.Warn("The database of an agent is damaged; its inventory is missing until the agent sends it again.", "moved_to", aside)

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -53,8 +53,17 @@ func oldFile(t *testing.T, path string, version int) {
 	must(t, db.Close())
 }
 
+// hotfix returns the command that stores a hotfix.
+func hotfix(name string) string {
+	return `dbsync hotfixes INSERTED {"checksum":"c","hotfix":"` + name + `"}`
+}
+
 func addHotfix(t *testing.T, s *Store, id agent.ID, name string) error {
-	return s.Sync(t.Context(), id, "hotfixes", "INSERTED", []byte(`{"checksum":"c","hotfix":"`+name+`"}`))
+	reply, err := s.Exec(t.Context(), id, hotfix(name))
+	if err == nil && reply != "ok " {
+		return errors.New(reply)
+	}
+	return err
 }
 
 func TestUpgrade_EachVersion(t *testing.T) {

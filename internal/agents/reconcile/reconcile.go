@@ -79,6 +79,11 @@ type Config struct {
 	// Removed is called for each agent whose row was deleted, to delete the agent's own
 	// database. It may be nil.
 	Removed func(ctx context.Context, id agent.ID) error
+	// Renaming is called before an agent's row gets the name in key. It may be nil.
+	Renaming func(ctx context.Context, key agent.Key) error
+	// Matched is called after each full comparison that finds the same agents in
+	// client.keys and the database, to delete the files of all others. It may be nil.
+	Matched func(ctx context.Context) error
 	// Expected returns the agents whose keys are about to arrive in client.keys. Their
 	// rows are kept. It may be nil.
 	Expected func() map[agent.ID]bool
@@ -247,6 +252,9 @@ func (r *Reconciler) round(ctx context.Context, hinted bool) (Result, error) {
 	}
 	if !hinted || r.keysChanged() {
 		err = errors.Join(err, r.reconcileAgents(ctx, &result))
+	}
+	if !hinted && err == nil && r.lastMatch.valid && r.file.info != nil && r.cfg.Matched != nil {
+		err = r.cfg.Matched(ctx)
 	}
 	return result, err
 }

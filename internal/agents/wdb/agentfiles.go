@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"testudo/internal/agents/agenttable"
 	"testudo/internal/agents/inventory"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/jsontext"
@@ -28,18 +29,16 @@ func (s *Server) handleAgent(ctx context.Context, rest string) reply {
 	if !valid {
 		return fail("Invalid agent ID '" + word[:min(len(word), 32)] + "'")
 	}
-	if id != 0 {
-		timed, cancel := context.WithTimeout(ctx, s.o.QueryTime)
-		defer cancel()
-		p, err := s.store.AgentName(timed, agentID(id))
-		if err != nil {
-			return s.errorReply(err)
-		}
-		if int64(agentID(id)) != id || string(p.JSON) == "[]" {
-			return fail("Agent not found")
-		}
+	if !s.hasAgent(id) {
+		return reply(agentNotFound)
 	}
-	return s.actors["agent"].answer(ctx, agentID(id), rest)
+	if s.inv == nil {
+		return noDatabase(agentID(id))
+	}
+	if verb, _, _ := cut(rest); agenttable.Knows(verb) {
+		return s.execTableCommand(ctx, tableCommand{agentID(id), verb, rest})
+	}
+	return s.agents.answer(ctx, agentID(id), rest)
 }
 
 // strictID parses word as a number and, unlike the function number, rejects trailing
@@ -56,15 +55,28 @@ func strictID(word string) (int64, bool) {
 	return n, err == nil
 }
 
-// noOp answers the commands that control transactions in Wazuh, such as "commit". There
-// is nothing to do, because every write is committed before its reply is sent.
-func noOp(context.Context, string) reply { return ok() }
+// agentCommit answers "begin" and "commit". Both only write the queued commands,
+// because a write over the socket is committed before its reply is sent.
+func (s *Server) agentCommit(ctx context.Context, id agent.ID, _ string) reply {
+	if s.inv.Exists(id) {
+		if err := s.inv.Commit(ctx, id); err != nil {
+			return s.fileError(id, err, "Cannot end transaction")
+		}
+	}
+	return ok()
+}
+
+func (s *Server) agentClose(ctx context.Context, id agent.ID, _ string) reply {
+	if s.inv.Exists(id) {
+		if err := s.inv.CloseFile(ctx, id); err != nil {
+			return s.fileError(id, err, "Cannot close database")
+		}
+	}
+	return ok()
+}
 
 func (s *Server) agentSQL(ctx context.Context, id agent.ID, args string) reply {
 	const text = "Cannot execute SQL query"
-	if s.inv == nil {
-		return noDatabase(id)
-	}
 	release, err := s.agentQueries.acquire(ctx)
 	if err != nil {
 		return s.okOrFail(err, text)
@@ -74,11 +86,37 @@ func (s *Server) agentSQL(ctx context.Context, id agent.ID, args string) reply {
 	switch {
 	case err == nil:
 		return okText(string(rows))
-	case errors.Is(err, inventory.ErrOpen):
-		s.o.Log.Warn("Can't open the database of an agent.", "err", err)
-		return noDatabase(id)
 	case errors.Is(err, inventory.ErrWriteRefused):
 		return fail(text + "; statements that write are refused here (setting agentdb.sql_writes)")
+	}
+	return s.fileError(id, err, text)
+}
+
+func (s *Server) agentVacuum(ctx context.Context, id agent.ID, _ string) reply {
+	fragmentation, err := s.inv.Vacuum(ctx, id)
+	if err != nil {
+		return s.fileError(id, err, "Cannot vacuum database")
+	}
+	return vacuumReply(fragmentation)
+}
+
+func (s *Server) agentFragmentation(ctx context.Context, id agent.ID, _ string) reply {
+	fragmentation, free, err := s.inv.Fragmentation(ctx, id)
+	if err != nil {
+		return s.fileError(id, err, "Cannot get database fragmentation")
+	}
+	return fragmentationReply(fragmentation, free)
+}
+
+// fileError returns the reply for an error of an agent's database. text is the reply
+// unless the agent or its file is missing. The package inventory has logged failures
+// of the file.
+func (s *Server) fileError(id agent.ID, err error, text string) reply {
+	switch {
+	case errors.Is(err, inventory.ErrNoAgent):
+		return reply(agentNotFound)
+	case errors.Is(err, inventory.ErrOpen):
+		return noDatabase(id)
 	}
 	return s.okOrFail(err, text)
 }
@@ -87,47 +125,8 @@ func noDatabase(id agent.ID) reply {
 	return fail(fmt.Sprintf("Couldn't open DB for agent %d", id))
 }
 
-// dbsync stores one change to an agent's inventory
-// (docs/protocol/agentdb-socket.md#the-actor-agent).
-func (s *Server) dbsync(ctx context.Context, id agent.ID, args string) reply {
-	w := strings.SplitN(args, " ", 3)
-	if len(w) < 3 || w[2] == "" {
-		return near("Invalid dbsync query syntax", w[0])
-	}
-	if s.inv == nil {
-		return noDatabase(id)
-	}
-	err := s.inv.Sync(ctx, id, w[0], w[1], []byte(w[2]))
-	if errors.Is(err, inventory.ErrOpen) {
-		s.o.Log.Warn("Can't open the database of an agent.", "err", err)
-		return noDatabase(id)
-	}
-	if err != nil {
-		s.o.Log.Debug("Rejected an inventory record.", "err", err)
-		return reply("err")
-	}
-	return okText("")
-}
-
-// rootcheck answers "rootcheck delete". It deletes the results that Wazuh may have
-// stored; Testudo itself stores none.
-func (s *Server) rootcheck(ctx context.Context, id agent.ID, args string) reply {
-	switch args {
-	case "delete":
-		if s.inv != nil && s.inv.Exists(id) {
-			if _, err := s.inv.SQL(ctx, id, "DELETE FROM pm_event"); err != nil {
-				return s.okOrFail(err, "Error deleting rootcheck PM tuple")
-			}
-		}
-		return okText("0")
-	case "":
-		return near("Invalid Rootcheck query syntax", "rootcheck")
-	}
-	return near("Invalid rootcheck query syntax", args)
-}
-
 func (s *Server) removeFile(ctx context.Context, id agent.ID, _ string) reply {
-	if s.inv == nil || !s.inv.Exists(id) {
+	if !s.inv.Exists(id) {
 		return ok() // there is no file to remove
 	}
 	if done := s.inv.Remove(ctx, []agent.ID{id})[id]; done != inventory.Removed {

@@ -1,6 +1,7 @@
 package wdb
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -69,6 +70,7 @@ type Server struct {
 	store   *agentdb.Store
 	inv     *inventory.Store
 	actors  map[string]*actor
+	agents  *actor // actors["agent"]
 	started time.Time
 	socket  *unixsock.Server
 
@@ -94,6 +96,7 @@ func NewServer(store *agentdb.Store, inv *inventory.Store, o Options) *Server {
 	}, o.Log)
 	s.socket.Watch(func(open int) { s.o.Metrics.Set(connectionsOpen, float64(open)) })
 	s.actors = s.table()
+	s.agents = s.actors["agent"]
 	return s
 }
 
@@ -132,6 +135,12 @@ func (s *Server) handle(ctx context.Context, conn *unixsock.Conn, message []byte
 	started := time.Now()
 	text, line := cleanRequest(message)
 	r, actorName := s.execute(ctx, text)
+	if actorName == "agent" && bytes.HasPrefix(r, []byte("due ")) {
+		if r = sendLeading(conn, string(r)); r == nil {
+			conn.Hangup()
+			return nil
+		}
+	}
 	if line && len(r) < replyBytes-1 {
 		r = append(r, '\n')
 	}
@@ -141,13 +150,6 @@ func (s *Server) handle(ctx context.Context, conn *unixsock.Conn, message []byte
 	}
 	s.o.Metrics.Observe(requestSeconds, time.Since(started))
 	return r[:min(len(r), replyBytes)]
-}
-
-// Query answers a request from within this process, as the socket would. The error is
-// always nil; a failure is the answer "err TEXT".
-func (s *Server) Query(ctx context.Context, request string) (answer string, err error) {
-	r, _ := s.execute(ctx, request)
-	return string(r[:min(len(r), replyBytes)]), nil
 }
 
 // execute waits until the limit on concurrent requests allows another one, and then

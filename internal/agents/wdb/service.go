@@ -28,6 +28,10 @@ func (s *Server) vacuum(ctx context.Context, _ string) reply {
 	if err != nil {
 		return s.okOrFail(err, "Cannot vacuum database")
 	}
+	return vacuumReply(fragmentation)
+}
+
+func vacuumReply(fragmentation int) reply {
 	return okText(`{"fragmentation_after_vacuum":` + strconv.Itoa(fragmentation) + `}`)
 }
 
@@ -36,6 +40,10 @@ func (s *Server) fragmentation(ctx context.Context, _ string) reply {
 	if err != nil {
 		return s.okOrFail(err, "Cannot get database fragmentation")
 	}
+	return fragmentationReply(fragmentation, free)
+}
+
+func fragmentationReply(fragmentation, free int) reply {
 	return okText(fmt.Sprintf(`{"fragmentation":%d,"free_pages_percentage":%d}`, fragmentation, free))
 }
 

@@ -93,13 +93,7 @@ func TestServer_Statistics(t *testing.T) {
 // Verbs and databases that Testudo doesn't implement get an error reply.
 func TestServer_NotServed(t *testing.T) {
 	w := newWorld(t, Options{})
-	for _, verb := range []string{
-		"syscheck", "fim_file", "fim_registry", "fim_registry_key", "fim_registry_value", "sca", "ciscat", "vuln_cves",
-		"netinfo", "netproto", "netaddr", "osinfo", "hardware", "port", "package", "hotfix", "process",
-		"syscollector_processes", "syscollector_packages", "vacuum", "get_fragmentation",
-	} {
-		w.want("agent 000 "+verb+" x", "err Invalid DB query syntax, near '"+verb+"'")
-	}
+	w.want("agent 000 nothing x", "err Invalid DB query syntax, near 'nothing'")
 	w.want("task upgrade {}", "err Couldn't open DB task")
 	w.want("mitre sql select 1", "err Couldn't open DB mitre")
 }

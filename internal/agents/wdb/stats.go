@@ -28,6 +28,14 @@ func (a *actorStats) begin(i int) func() {
 	}
 }
 
+// count records a request for a verb without timing it.
+func (a *actor) count(verb string) {
+	a.stats.received.Add(1)
+	if i, listed := a.byName[verb]; listed {
+		a.stats.verbs[i].received.Add(1)
+	}
+}
+
 // appendStats appends one statistic for all databases (actors), as a JSON object in
 // Wazuh's format:
 // {"PREFIX":total,"PREFIX_breakdown":{"ACTOR":n,"ACTOR_breakdown":{...}}}. The function

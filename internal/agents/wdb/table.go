@@ -69,14 +69,31 @@ func (s *Server) globalVerbs() []verb {
 // agentVerbs returns the verbs for the database of a single agent
 // (docs/protocol/agentdb-socket.md#the-actor-agent).
 func (s *Server) agentVerbs() []verb {
-	return []verb{
-		{name: "begin", group: "db", flags: argsOptional, do: noOp},
-		{name: "close", group: "db", flags: argsOptional, do: noOp},
-		{name: "commit", group: "db", flags: argsOptional, do: noOp},
+	verbs := []verb{
+		{name: "begin", group: "db", flags: argsOptional, doAgent: s.agentCommit},
+		{name: "close", group: "db", flags: argsOptional, doAgent: s.agentClose},
+		{name: "commit", group: "db", flags: argsOptional, doAgent: s.agentCommit},
 		{name: "remove", group: "db", flags: argsOptional, doAgent: s.removeFile},
 		{name: "sql", group: "db", doAgent: s.agentSQL},
+		{name: "vacuum", group: "db", flags: argsOptional | slow, doAgent: s.agentVacuum},
+		{name: "get_fragmentation", group: "db", flags: argsOptional, doAgent: s.agentFragmentation},
 		{name: "sleep", group: "db", do: sleep},
-		{name: "rootcheck", group: "rootcheck", flags: argsOptional, doAgent: s.rootcheck},
-		{name: "dbsync", group: "sync", doAgent: s.dbsync},
 	}
+	// The package agenttable executes the remaining verbs. They are listed for getstats.
+	for _, list := range [][2]string{
+		{"ciscat", "ciscat"},
+		{"rootcheck", "rootcheck"},
+		{"sca", "sca"},
+		{"sync", "dbsync"},
+		{"syscheck", "fim_file fim_registry fim_registry_key fim_registry_value syscheck"},
+		{"syscollector", "syscollector_hotfixes syscollector_hwinfo syscollector_network_address syscollector_network_iface " +
+			"syscollector_network_protocol syscollector_osinfo syscollector_packages syscollector_ports syscollector_processes " +
+			"hardware hotfix netaddr netinfo netproto osinfo package port process"},
+		{"vulnerability", "vuln_cves"},
+	} {
+		for _, name := range words(list[1]) {
+			verbs = append(verbs, verb{name: name, group: list[0]})
+		}
+	}
+	return verbs
 }

@@ -59,7 +59,7 @@ func worldAt(t testing.TB, home string, o Options) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	inv, err := inventory.Open(inventory.Options{Dir: filepath.Join(home, "queue/db"), Writable: o.SQLWrites})
+	inv, err := inventory.Open(inventory.Options{Dir: filepath.Join(home, "queue/db"), Writable: o.SQLWrites, Registered: w.store.Has})
 	if err != nil {
 		t.Fatal(err)
 	}

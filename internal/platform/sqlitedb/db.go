@@ -172,29 +172,45 @@ func (db *DB) WriteWithoutTx(ctx context.Context, fn func(*Conn) error) error {
 
 // withWriter acquires the write connection and calls fn with it.
 func (db *DB) withWriter(ctx context.Context, fn func(context.Context, *Conn) error) error {
-	if db.o.ReadOnly {
-		return ErrReadOnly
-	}
 	ctx, done := db.scope(ctx)
 	defer done()
-	var c *Conn
+	c, err := db.takeWriter(ctx)
+	if err != nil {
+		return err
+	}
+	defer db.returnWriter(c)
+	return fn(ctx, c)
+}
+
+// takeWriter waits for the write connection, and rebuilds the files if necessary. The
+// caller must pass the connection to returnWriter.
+func (db *DB) takeWriter(ctx context.Context) (c *Conn, err error) {
+	if db.o.ReadOnly {
+		return nil, ErrReadOnly
+	}
 	select {
 	case c = <-db.writer:
 	case <-ctx.Done():
-		return context.Cause(ctx)
+		return nil, context.Cause(ctx)
+	case <-db.closing.Done():
+		return nil, ErrClosed
 	}
-	defer func() { db.writer <- c }()
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
+	err = context.Cause(ctx)
+	if p := db.protector.Load(); p != nil && err == nil {
+		c, err = db.repair(p, c)
 	}
+	if err != nil {
+		db.writer <- c
+		return nil, err
+	}
+	return c, nil
+}
+
+func (db *DB) returnWriter(c *Conn) {
 	if p := db.protector.Load(); p != nil {
-		var err error
-		if c, err = db.repair(p, c); err != nil {
-			return err
-		}
-		defer func() { p.files.Store(p.files.Load().afterWrite(db.o.LogPages)) }()
+		p.files.Store(p.files.Load().afterWrite(db.o.LogPages))
 	}
-	return fn(ctx, c)
+	db.writer <- c
 }
 
 // scope returns a context that ends with ctx or when the database is closed.

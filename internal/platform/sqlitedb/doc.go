@@ -5,7 +5,7 @@
 // Each [DB.Write] is one atomic transaction, and only one runs at a time. Each
 // [DB.Read] sees a snapshot that concurrent writes don't affect. Both stop when their
 // context ends, even in the middle of a statement or while waiting for another
-// process's lock.
+// process's lock. [DB.Begin] starts a transaction that stays open between calls.
 //
 // [DB.Protect] rebuilds files that another program deletes or replaces. [Reshape]
 // upgrades a schema that has no numbered migrations.

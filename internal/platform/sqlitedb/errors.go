@@ -74,6 +74,17 @@ func IsFull(err error) bool {
 	}
 }
 
+// IsStatementError reports whether err is a fault of one statement, such as an unknown
+// table or a value that is too large. Other statements may still succeed.
+func IsStatementError(err error) bool {
+	switch sqlite.ErrCode(err).ToPrimary() {
+	case sqlite.ResultError, sqlite.ResultConstraint, sqlite.ResultTooBig, sqlite.ResultMismatch, sqlite.ResultRange:
+		return true
+	default:
+		return false
+	}
+}
+
 // IsConstraint reports whether err is a constraint violation.
 func IsConstraint(err error) bool {
 	return sqlite.ErrCode(err).ToPrimary() == sqlite.ResultConstraint

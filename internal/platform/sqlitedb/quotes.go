@@ -14,9 +14,9 @@ import (
 // and has no method to enable it, so we call SQLite directly with the connection's
 // handle.
 func allowDoubleQuotes(c *Conn, allow bool) error {
-	handle := reflect.ValueOf(c).Elem().FieldByName("conn")
-	if handle.Kind() != reflect.Uintptr {
-		return errors.New("allow double quotes: this version of the SQLite library hides its handle")
+	handle, err := handleOf(c)
+	if err != nil {
+		return err
 	}
 	var on int32
 	if allow {
@@ -29,5 +29,14 @@ func allowDoubleQuotes(c *Conn, allow bool) error {
 		return sqlite.ResultNoMem.ToError()
 	}
 	defer libc.Xfree(tls, args)
-	return sqlite.ResultCode(lib.Xsqlite3_db_config(tls, uintptr(handle.Uint()), lib.SQLITE_DBCONFIG_DQS_DML, args)).ToError()
+	return sqlite.ResultCode(lib.Xsqlite3_db_config(tls, handle, lib.SQLITE_DBCONFIG_DQS_DML, args)).ToError()
+}
+
+// handleOf returns the connection's handle in SQLite's C interface.
+func handleOf(c *Conn) (uintptr, error) {
+	handle := reflect.ValueOf(c).Elem().FieldByName("conn")
+	if handle.Kind() != reflect.Uintptr {
+		return 0, errors.New("this version of the SQLite library hides its handle")
+	}
+	return uintptr(handle.Uint()), nil
 }

@@ -16,6 +16,7 @@ type Conn struct {
 	hangup bool // set by Hangup; read after the handler returns
 
 	gone chan struct{} // closed when the server has removed the connection
+	send func(message []byte) error
 	peer func() (Credentials, error)
 
 	mu          sync.Mutex
@@ -40,6 +41,10 @@ func ConnOf(ctx context.Context) *Conn {
 // Number identifies the connection within its server. Numbers start at 1 and are never
 // reused.
 func (c *Conn) Number() uint64 { return c.number }
+
+// Send sends a message ahead of the reply to the current request. After an error, the
+// handler should call Hangup and return no reply.
+func (c *Conn) Send(message []byte) error { return c.send(message) }
 
 // Hangup closes the connection after the reply to the current request has been sent.
 func (c *Conn) Hangup() { c.hangup = true }

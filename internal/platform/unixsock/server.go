@@ -136,6 +136,7 @@ func (s *Server) serve(ctx context.Context, c *Conn, handler Handler) {
 		s.count(c, err)
 		return
 	}
+	c.send = func(message []byte) error { return s.send(out, message) }
 	for !c.hangup {
 		request, err := s.receive(c, r)
 		if err != nil {

@@ -9,16 +9,6 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// agentNotFound is the reply to a request about an agent that isn't registered.
-const agentNotFound = "err Agent not found"
-
-// Post executes a request from within this process and logs a refusal.
-func (s *Server) Post(ctx context.Context, request string) error {
-	answer, err := s.Query(ctx, request)
-	logRefusal(&s.refusals, s.o.Log, request, answer)
-	return err
-}
-
 // Remote passes the analysis service's requests to an external wazuh-db. Its methods
 // behave like those of [Server]: a refusal is a reply, not an error.
 type Remote struct {

@@ -1,0 +1,82 @@
+package inventory
+
+import (
+	"crypto/sha1" //nolint:gosec // the checksum that agents use
+	"fmt"
+	"strconv"
+	"syscall"
+	"testing"
+	"time"
+
+	"testudo/internal/installation/agent"
+)
+
+func checksum(n int) string { return fmt.Sprintf("%x", sha1.Sum([]byte(strconv.Itoa(n)))) } //nolint:gosec // see above
+
+func packageCommand(n int) string {
+	sum := checksum(n)
+	return `syscollector_packages save2 {"attributes":{"architecture":"amd64","checksum":"` + sum + `",` +
+		`"description":"library for reading and writing a common file format","format":"deb","groups":"libs","item_id":"` + sum + `",` +
+		`"multiarch":"same","name":"lib` + sum[:8] + `","priority":"optional","scan_time":"2024/05/01 10:00:00","size":412,` +
+		`"source":"format","vendor":"Debian Maintainers <team@example.org>","version":"1.2.3-4"},"index":"` + sum + `"}`
+}
+
+func fileCommand(n int) string {
+	sum := checksum(n)
+	return `syscheck save2 {"path":"/usr/lib/` + sum[:2] + "/" + sum[2:12] + `","timestamp":1714557600,"attributes":{"type":"file","size":4096,` +
+		`"perm":"rw-r--r--","uid":"0","gid":"0","user_name":"root","group_name":"root","inode":` + strconv.Itoa(n) + `,"mtime":1714557000,` +
+		`"hash_md5":"` + sum[:32] + `","hash_sha1":"` + sum + `","hash_sha256":"` + sum + sum[:24] + `","checksum":"` + sum + `"}}`
+}
+
+// BenchmarkPost stores rows for agents that take turns. The figure that matters is
+// cpu-ns/op, which includes the background writers. Use -benchtime=4000000x for a full
+// inventory of 2,000 agents.
+func BenchmarkPost(b *testing.B) {
+	for name, command := range map[string]func(int) string{"packages": packageCommand, "files": fileCommand} {
+		benchmarkAgents(b, name, func(s *Store, id agent.ID, n int) error { return s.Post(b.Context(), id, command(n)) })
+	}
+}
+
+// BenchmarkQuery does what the result of a policy check does: it asks for the last
+// result, and then stores the new one.
+func BenchmarkQuery(b *testing.B) {
+	benchmarkAgents(b, "checks", func(s *Store, id agent.ID, n int) error {
+		check := strconv.Itoa(n % 200)
+		reply, err := s.Query(b.Context(), id, "sca query "+check)
+		switch {
+		case err != nil:
+			return err
+		case reply == "ok not found":
+			return s.Post(b.Context(), id, `sca insert {"type":"check","id":1,"policy":"CIS","policy_id":"cis","check":{"id":`+check+
+				`,"title":"Ensure that a setting is safe","description":"`+checksum(n)+`","result":"passed"}}`)
+		}
+		return s.Post(b.Context(), id, "sca update "+check+"|failed||"+strconv.Itoa(n))
+	})
+}
+
+// benchmarkAgents calls step for 1, 64 and 2,000 agents in turn. n counts the calls for
+// one agent.
+func benchmarkAgents(b *testing.B, name string, step func(s *Store, id agent.ID, n int) error) {
+	for _, agents := range []int{1, 64, 2000} {
+		b.Run(fmt.Sprintf("%s/agents=%d", name, agents), func(b *testing.B) {
+			s := openStore(b, Options{})
+			before := cpuTime(b)
+			for i := range b.N { // not b.Loop: the last commits belong to the measurement
+				must(b, step(s, agent.ID(1+i%agents), i/agents))
+			}
+			must(b, s.Close())
+			b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N), "cpu-ns/op")
+			counts := s.Status().Counts
+			b.ReportMetric(float64(counts.Committed)/float64(counts.Commits), "commands/commit")
+			if counts.Refused+counts.Lost+counts.Failures > 0 {
+				b.Errorf("%+v", counts)
+			}
+		})
+	}
+}
+
+func cpuTime(b *testing.B) time.Duration {
+	var usage syscall.Rusage
+	must(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}

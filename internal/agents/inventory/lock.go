@@ -1,0 +1,89 @@
+package inventory
+
+import (
+	"context"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/wakeup"
+)
+
+// purpose says why a file is locked.
+type purpose int
+
+const (
+	forClient  purpose = iota // a request that can wait
+	forEvent                  // the analysis of an event, which holds up other agents' events
+	forRemoval                // the agent needn't be registered
+)
+
+// lock waits until the caller is the only user of the agent's file. The caller must
+// call unlock. It returns ErrClosed, ErrNoAgent or the context's error.
+func (s *Store) lock(ctx context.Context, id agent.ID, p purpose) (*file, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for {
+		f, err := s.fileLocked(id, p)
+		if err != nil {
+			return nil, err
+		}
+		if !f.locked {
+			s.clock++
+			f.locked, f.used = true, s.clock
+			return f, nil
+		}
+		f.awaited = f.awaited || p != forClient
+		if err := s.waitLocked(ctx, &f.unlocked); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// fileLocked returns the state of the agent's database, which needn't exist on disk.
+func (s *Store) fileLocked(id agent.ID, p purpose) (*file, error) {
+	if s.closing.Err() != nil {
+		return nil, ErrClosed
+	}
+	if p != forRemoval && !s.registered(id) {
+		return nil, ErrNoAgent
+	}
+	f := s.files[id]
+	if f == nil {
+		f = &file{id: id}
+		s.files[id] = f
+	}
+	return f, nil
+}
+
+func (s *Store) registered(id agent.ID) bool { return id == agent.Manager || s.o.Registered(id) }
+
+// unlock lets the next caller use the file.
+func (s *Store) unlock(f *file) {
+	cacheBytes := 0
+	if f.tx != nil {
+		cacheBytes = f.tx.CacheBytes()
+	} else if f.db != nil {
+		s.saveStamp(f)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.cacheBytes += cacheBytes - f.cacheBytes
+	f.cacheBytes, f.locked, f.awaited = cacheBytes, false, false
+	if f.db == nil && f.stamp == nil && f.bytes == 0 && f.failure.err == nil && s.files[f.id] == f {
+		delete(s.files, f.id)
+	}
+	f.unlocked.Notify()
+	s.released.Notify()
+}
+
+// waitLocked releases s.mu until b is notified or ctx ends.
+func (s *Store) waitLocked(ctx context.Context, b *wakeup.Broadcast) error {
+	next := b.Next()
+	s.mu.Unlock()
+	defer s.mu.Lock()
+	select {
+	case <-next:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}

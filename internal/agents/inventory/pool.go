@@ -1,0 +1,149 @@
+package inventory
+
+import (
+	"context"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// defaultMaxOpen is large enough for the agents of a big installation that send
+	// policy results at the same time. An open file takes about 200 KiB.
+	defaultMaxOpen = 512
+
+	// descriptorShare is the divisor of the process's limit on open files. A database
+	// uses up to three descriptors, and most must remain for the agents' connections.
+	descriptorShare = 8
+
+	// maxCacheBytes limits the pages that all open transactions keep in memory. The
+	// allocator rounds a page up to twice its size.
+	maxCacheBytes = 32 << 20
+)
+
+// openLimit returns the effective value of o.MaxOpen.
+func openLimit(o Options) int {
+	limit := o.MaxOpen
+	switch {
+	case limit > 0:
+	case o.MaxIdle < defaultMaxIdle:
+		limit = o.MaxIdle
+	default:
+		limit = max(o.MaxIdle, defaultMaxOpen)
+	}
+	var descriptors unix.Rlimit
+	if unix.Getrlimit(unix.RLIMIT_NOFILE, &descriptors) == nil {
+		limit = int(min(uint64(limit), descriptors.Cur/descriptorShare)) //nolint:gosec // at most limit, which is positive
+	}
+	return max(limit, 1)
+}
+
+// ensureOpen opens a locked file unless it is open already. It closes other files to
+// make room, and waits if they are all in use.
+func (s *Store) ensureOpen(ctx context.Context, f *file) (err error) {
+	s.checkStamp(f)
+	if f.db != nil {
+		return nil
+	}
+	if err := s.reserve(ctx, f); err != nil {
+		return err
+	}
+	// An upgrade may take long. Finish it, or the next request would start it again.
+	if f.db, f.readOnly, err = s.openFile(context.WithoutCancel(ctx), f.id); err != nil {
+		s.mu.Lock()
+		delete(s.open, f)
+		s.mu.Unlock()
+	}
+	return err
+}
+
+// reserve adds f to the open files.
+func (s *Store) reserve(ctx context.Context, f *file) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for len(s.open) >= s.o.MaxOpen {
+		switch c := s.candidatesLocked(); {
+		case c.oldestIdle != nil:
+			s.evictLocked(c.oldestIdle)
+		case c.anyActive != nil:
+			// Not the least recently used one: if agents take turns, that file is
+			// always the next to be needed.
+			s.evictLocked(c.anyActive)
+		default:
+			if err := s.waitLocked(ctx, &s.released); err != nil {
+				return err
+			}
+		}
+	}
+	s.open[f] = struct{}{}
+	s.counts.Opened++
+	s.trimLocked(s.o.MaxIdle - 1)
+	return nil
+}
+
+// trimLocked closes files until at most maxIdle are idle and the open transactions fit
+// into maxCacheBytes. It releases s.mu meanwhile.
+func (s *Store) trimLocked(maxIdle int) {
+	for {
+		switch c := s.candidatesLocked(); {
+		case c.idle > maxIdle:
+			s.evictLocked(c.oldestIdle)
+		case s.cacheBytes > maxCacheBytes && c.largestActive != nil:
+			s.evictLocked(c.largestActive)
+		default:
+			return
+		}
+	}
+}
+
+// candidates describes the open files that aren't locked. Active files have a
+// transaction, and idle ones don't.
+type candidates struct {
+	idle                                 int
+	oldestIdle, anyActive, largestActive *file
+}
+
+func (s *Store) candidatesLocked() (c candidates) {
+	for f := range s.open {
+		switch {
+		case f.locked:
+		case f.tx == nil:
+			if c.idle++; c.oldestIdle == nil || f.used < c.oldestIdle.used {
+				c.oldestIdle = f
+			}
+		default:
+			if c.anyActive = f; c.largestActive == nil || f.cacheBytes > c.largestActive.cacheBytes {
+				c.largestActive = f
+			}
+		}
+	}
+	return c
+}
+
+// evictLocked commits and closes an unlocked file. It releases s.mu meanwhile.
+func (s *Store) evictLocked(f *file) {
+	f.locked = true
+	s.mu.Unlock()
+	defer s.mu.Lock()
+	defer s.unlock(f)
+	if err := s.commit(f); err != nil {
+		s.noteFailure(f, err)
+	}
+	s.closeFile(f)
+}
+
+// closeFile rolls back and closes a locked file, if it is open. It only logs a failure,
+// because committed data is safe.
+func (s *Store) closeFile(f *file) {
+	if f.db == nil {
+		return
+	}
+	s.rollback(f)
+	if err := f.db.Close(); err != nil {
+		s.o.Log.Warn("Closing the database of an agent failed", "error", err)
+	}
+	f.db = nil
+	s.saveStamp(f)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.open, f)
+}

@@ -1,0 +1,110 @@
+package inventory
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+
+	"testudo/internal/installation/agent"
+)
+
+// Removal is the outcome of Remove for one agent, worded as in the wdb socket's reply
+// (docs/protocol/agentdb-socket.md#other-actors).
+type Removal string
+
+// The outcomes of a removal.
+const (
+	Removed      Removal = "ok"
+	CannotClose  Removal = "Can't close"
+	CannotDelete Removal = "Can't delete" // also returned if the file doesn't exist
+)
+
+// Remove deletes the agents' databases and queued commands. It interrupts slow SQL
+// statements that are running on them.
+func (s *Store) Remove(ctx context.Context, ids []agent.ID) map[agent.ID]Removal {
+	done := make(map[agent.ID]Removal, len(ids))
+	for _, id := range ids {
+		if _, ok := done[id]; ok {
+			continue
+		}
+		done[id] = CannotClose
+		if f, err := s.lock(ctx, id, forRemoval); err == nil {
+			done[id] = s.remove(f)
+			s.unlock(f)
+		}
+	}
+	return done
+}
+
+// RemoveOrphan deletes the database of an agent that isn't registered, and reports
+// whether there was one. Call it before an id is given to a new agent.
+func (s *Store) RemoveOrphan(ctx context.Context, id agent.ID) (removed bool, err error) {
+	f, err := s.lock(ctx, id, forRemoval)
+	if err != nil {
+		return false, err
+	}
+	defer s.unlock(f)
+	return !s.registered(id) && s.Exists(id) && s.remove(f) == Removed, nil
+}
+
+// RemoveOrphans calls RemoveOrphan for every database that existed when the Store was
+// opened or has been used since. Such files remain if a node is killed while it removes
+// an agent, or if an agent is removed while the node is down.
+func (s *Store) RemoveOrphans(ctx context.Context) error {
+	s.mu.Lock()
+	ids := make([]agent.ID, 0, len(s.files))
+	for id := range s.files {
+		ids = append(ids, id)
+	}
+	s.mu.Unlock()
+	count := 0
+	for _, id := range slices.DeleteFunc(ids, s.registered) {
+		removed, err := s.RemoveOrphan(ctx, id)
+		if err != nil {
+			return err
+		}
+		if removed {
+			count++
+		}
+	}
+	if count > 0 {
+		s.o.Log.Info("Deleted the databases of agents that don't exist.", "count", count)
+	}
+	return nil
+}
+
+// remove deletes a locked file.
+func (s *Store) remove(f *file) Removal {
+	queued := s.drop(f)
+	s.closeFile(f)
+	f.stamp = nil
+	s.mu.Lock()
+	s.clearFailureLocked(f)
+	s.mu.Unlock()
+	path := s.path(f.id)
+	err := errors.Join(removeSidecars(path), removeIfExists(path+damagedSuffix), removeSidecars(path+damagedSuffix))
+	if err == nil {
+		err = os.Remove(path)
+	}
+	switch missing := errors.Is(err, fs.ErrNotExist); {
+	case err == nil, missing && queued > 0:
+		return Removed
+	case !missing:
+		s.o.Log.Warn("Can't delete the database of a removed agent; remove it by hand", "agent", f.id.String(), "error", err)
+	}
+	return CannotDelete
+}
+
+// removeSidecars deletes the files that SQLite keeps next to a database.
+func removeSidecars(path string) error {
+	return errors.Join(removeIfExists(path+"-journal"), removeIfExists(path+"-wal"), removeIfExists(path+"-shm"))
+}
+
+func removeIfExists(path string) error {
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}

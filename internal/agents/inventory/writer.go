@@ -1,0 +1,119 @@
+package inventory
+
+import (
+	"time"
+
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	// maxWriters is how many files are written in the background at once. A commit mostly
+	// waits for the disk.
+	maxWriters = 8
+
+	// A command is committed after delayPerFile for each file with uncommitted commands,
+	// but after at least minDelay and at most maxDelay. Writing a file costs about 2 ms of
+	// CPU time, so a fixed delay of a second would take two cores for a thousand agents.
+	delayPerFile = 20 * time.Millisecond
+	minDelay     = time.Second
+	maxDelay     = 10 * time.Second
+
+	// tick is how often the scheduler looks for commands that have become due.
+	tick = 100 * time.Millisecond
+
+	// sampleSize limits how many files the scheduler compares to choose one.
+	sampleSize = 2048
+)
+
+func (s *Store) delayLocked() time.Duration {
+	return min(max(time.Duration(len(s.pending))*delayPerFile, minDelay), maxDelay)
+}
+
+// agentBytes returns how much one agent may queue, which keeps it from taking the room
+// of the others.
+func (s *Store) agentBytes() int { return max(s.o.QueueBytes/12, 1) }
+
+// batchBytes returns the size at which an agent's commands are written without delay.
+func (s *Store) batchBytes() int { return s.agentBytes() / 2 }
+
+// shortLocked reports whether the queue is nearly full.
+func (s *Store) shortLocked() bool { return s.queueBytes >= s.o.QueueBytes-s.agentBytes() }
+
+// schedule starts background writers until the store closes.
+func (s *Store) schedule() {
+	for s.closing.Err() == nil {
+		var next <-chan time.Time
+		if s.startWriters() {
+			next = time.After(tick)
+		}
+		select {
+		case <-next:
+		case <-s.wake:
+		case <-s.closing.Done():
+		}
+	}
+}
+
+// startWriters starts writing the files that are due. It reports whether anything is
+// left to check later.
+func (s *Store) startWriters() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	for s.writers < min(maxWriters, s.o.MaxOpen) {
+		f := s.chooseLocked(now)
+		if f == nil {
+			break
+		}
+		s.clock++
+		s.writers++
+		f.locked, f.used = true, s.clock
+		discard := s.needsRoomLocked(f) && f.failure.hopeless(now)
+		s.running.Go(func() { s.writeInBackground(f, discard) })
+	}
+	s.expireConditionLocked(now)
+	return len(s.pending) > 0 || !s.lastFailure.IsZero()
+}
+
+// needsRoomLocked reports whether f should be written to free memory.
+func (s *Store) needsRoomLocked(f *file) bool { return f.bytes >= s.batchBytes() || s.shortLocked() }
+
+// chooseLocked returns the file to write next, or nil. If some files are due by age and
+// others by size, it alternates, so that neither kind starves.
+func (s *Store) chooseLocked(now time.Time) *file {
+	var oldest, largest *file
+	due, seen := now.Add(-s.delayLocked()), 0
+	for f := range s.pending {
+		if seen++; seen > sampleSize {
+			break
+		}
+		if f.locked {
+			continue
+		}
+		paused := now.Before(f.failure.retryAt)
+		if !paused && !f.oldest.After(due) && (oldest == nil || f.oldest.Before(oldest.oldest)) {
+			oldest = f
+		}
+		if (!paused || f.failure.hopeless(now)) && s.needsRoomLocked(f) && (largest == nil || f.bytes > largest.bytes) {
+			largest = f
+		}
+	}
+	if s.tookLargest = largest != nil && (oldest == nil || !s.tookLargest); s.tookLargest {
+		return largest
+	}
+	return oldest
+}
+
+// writeInBackground writes and unlocks f. If that fails and discard is set, it gives up
+// the file's commands.
+func (s *Store) writeInBackground(f *file, discard bool) {
+	if err := s.write(f); err != nil && discard {
+		s.discard(f, err)
+	}
+	s.unlock(f)
+	s.mu.Lock()
+	s.trimLocked(s.o.MaxIdle)
+	s.writers--
+	s.mu.Unlock()
+	wakeup.Notify(s.wake)
+}
