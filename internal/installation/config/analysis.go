@@ -22,6 +22,8 @@ type Analysis struct {
 	LogAlertLevel   int // lowest rule level that produces an alert
 	EmailAlertLevel int // lowest level at which an alert has its mail flag set
 
+	FileIntegrity FileIntegrity
+
 	Ruleset   Ruleset
 	Labels    []Label // labels for the manager's own events (agent 000)
 	RuleTest  RuleTest
@@ -147,6 +149,8 @@ func defaultAnalysis() Analysis {
 	return Analysis{
 		JSONAlerts: true, TextAlerts: true, StatsLevel: 4, MemorySize: 8192,
 		LogAlertLevel: 1, EmailAlertLevel: 7, Ruleset: defaultRuleset(),
+		FileIntegrity: FileIntegrity{AlertNewFiles: true, IgnoreFrequency: 10, IgnoreTimeframe: hour},
+
 		RuleTest: RuleTest{Enabled: true, Threads: 1, MaxSessions: 64, SessionTimeout: 15 * time.Minute},
 		Reported: ReportedSettings{IntegrityChecking: 8, RootkitDetection: 8, HostInformation: 8},
 		Options: AnalysisOptions{

@@ -25,6 +25,8 @@ func (d *daemonReader) analysis(section *ossecxml.Element) {
 		d.options(section, "alerts.", tableOf(analysisFields()))
 	case "ruleset":
 		d.ruleset(section)
+	case "syscheck":
+		d.syscheck(section)
 	case "labels":
 		d.labels(section)
 	case "rule_test":
