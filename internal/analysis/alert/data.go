@@ -24,7 +24,7 @@ func appendData(dst []byte, e *event.Event) []byte {
 		dst = append(append(append(dst, '"'), field.Name()...), `":`...)
 		dst = jsontext.AppendRaw(dst, value)
 	}
-	if len(e.Dynamic) > 0 {
+	if len(e.Dynamic) > 0 && !e.IsFIM() { // appendSyscheck writes the fields of FIM events
 		dst = appendNested(dst, e.Dynamic, &e.Static)
 	}
 	if len(dst) == members {

@@ -49,6 +49,9 @@ func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labe
 	if form == Archive || !hasRule || !v.Rule.NoFullLog {
 		dst = appendMember(dst, `,"full_log":`, e.Full)
 	}
+	if e.IsFIM() {
+		dst = r.appendSyscheck(dst, e)
+	}
 	sender, hasSender := stampedHost(e.Full)
 	early := e.HasProgram || e.Stamp != ""
 	if early {

@@ -40,16 +40,26 @@ func (r *Renderer) AppendText(dst []byte, e *event.Event, v *event.Verdict, labe
 		}
 	}
 	dst = append(append(append(dst, '\n'), e.Full...), '\n')
-	for _, field := range e.Dynamic {
-		if field.Value != "" {
-			dst = append(append(append(dst, field.Name...), ": "...), field.Value...)
-			dst = append(dst, '\n')
-		}
+	if e.IsFIM() {
+		dst = r.appendAttributeBlock(dst, e)
+	} else {
+		dst = appendFieldLines(dst, e.Dynamic)
 	}
 	for _, text := range v.Earlier {
 		dst = append(append(dst, text...), '\n')
 	}
 	return append(dst, '\n'), gap
+}
+
+// appendFieldLines appends a line for each field that isn't empty.
+func appendFieldLines(dst []byte, fields []event.Named) []byte {
+	for _, field := range fields {
+		if field.Value != "" {
+			dst = append(append(append(dst, field.Name...), ": "...), field.Value...)
+			dst = append(dst, '\n')
+		}
+	}
+	return dst
 }
 
 // AppendArchive appends e's line of archives.log.
