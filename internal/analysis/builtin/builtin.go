@@ -10,6 +10,8 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/module/ciscat"
+	"testudo/internal/analysis/module/dbsync"
+	"testudo/internal/analysis/module/fim"
 	"testudo/internal/analysis/module/hostinfo"
 	"testudo/internal/analysis/module/rootcheck"
 	"testudo/internal/analysis/module/sca"
@@ -42,6 +44,8 @@ func New(o Options) *Set {
 func (s *Set) Worker() module.Decoder {
 	return byKind{
 		'3': s.hosts,
+		'5': dbsync.New(s.o.Env),
+		'8': fim.New(s.o.Env, s.o.Settings.FileIntegrity),
 		'9': rootcheck.New(s.o.Env),
 		'd': syscollector.New(s.o.Env),
 		'e': ciscat.New(s.o.Env, s.o.Settings.Options.DecoderOrderSize),

@@ -1,11 +1,7 @@
 package replay
 
-// pending lists the kinds of messages that have no decoder yet.
-const pending = "" +
-	"8" +
-	"5" +
-
-	"dpe"
+// pending lists the kinds of messages that the embedded database can't store yet.
+const pending = "dpe58"
 
 // An exception is a deliberate difference from Wazuh. The recorded part is compared after
 // replacing wazuh with ours; the test fails if the part doesn't contain wazuh.
@@ -16,7 +12,7 @@ type exception struct {
 	reason      string
 }
 
-var exceptions = []exception{}
+var exceptions = fimExceptions
 
 func init() {
 	for _, name := range []string{"hostinfo-new", "host-0", "host-1", "host-3", "host-agent"} {

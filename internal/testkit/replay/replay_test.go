@@ -55,6 +55,9 @@ func replay(t *testing.T, realDatabase bool) {
 				}
 				r.hasGaps = name == "builtin"
 				got := p.process(t, &r) // even if -run selects other records, which depend on this one
+				if realDatabase && r.Message != "" && strings.Contains(pending, r.Message[:1]) {
+					continue
+				}
 				t.Run(r.Name, func(t *testing.T) { r.compare(t, got) })
 			}
 		})
@@ -63,9 +66,6 @@ func replay(t *testing.T, realDatabase bool) {
 
 func (r *record) compare(t *testing.T, got results) {
 	t.Helper()
-	if r.Message != "" && strings.Contains(pending, r.Message[:1]) {
-		t.Skip("no decoder yet")
-	}
 	want := r.results(t)
 	for _, x := range exceptions {
 		if x.record == r.Name {

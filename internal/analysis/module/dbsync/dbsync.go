@@ -1,0 +1,182 @@
+// Package dbsync is the manager's side of the synchronisation that keeps an agent's
+// tables of files and inventory equal to the agent's own (docs/modules.md).
+//
+// The agent sends the checksum of a range of rows. If the database holds something
+// else, the manager says so, and the agent splits the range or sends its rows.
+package dbsync
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"testudo/internal/analysis/cjson"
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/fold"
+	"testudo/internal/analysis/module"
+)
+
+// maxMessage is the size in bytes of the largest database request or reply to an agent.
+const maxMessage = 65535
+
+// components lists the tables that an agent may synchronise, each with the socket of
+// the module that keeps the table on this node ("" if none does). A component becomes
+// the verb of a database request, so no other name may pass.
+var components = map[string]module.Socket{
+	"syscheck":                      module.SyscheckSocket,
+	"fim_file":                      module.SyscheckSocket,
+	"fim_registry":                  "",
+	"fim_registry_key":              "",
+	"fim_registry_value":            "",
+	"syscollector_hotfixes":         module.ModulesSocket,
+	"syscollector_hwinfo":           module.ModulesSocket,
+	"syscollector_network_address":  module.ModulesSocket,
+	"syscollector_network_iface":    module.ModulesSocket,
+	"syscollector_network_protocol": module.ModulesSocket,
+	"syscollector_osinfo":           module.ModulesSocket,
+	"syscollector_packages":         module.ModulesSocket,
+	"syscollector_ports":            module.ModulesSocket,
+	"syscollector_processes":        module.ModulesSocket,
+}
+
+// These errors use Wazuh's wording, which operators search for.
+var (
+	errJSON      = errors.New("dbsync: Cannot parse JSON")
+	errComponent = errors.New("dbsync: Corrupt message: cannot get component member")
+	errType      = errors.New("dbsync: Corrupt message: cannot get type member")
+	errData      = errors.New("dbsync: Corrupt message: cannot get data member")
+	errLongQuery = errors.New("dbsync: Cannot build query: input is too long")
+	errLongReply = errors.New("dbsync: Cannot build query for agent: query is too long")
+)
+
+// Decoder handles synchronisation messages. It is not safe for concurrent use.
+type Decoder struct {
+	env      module.Env
+	document cjson.Document
+	buffer   []byte
+}
+
+// New returns a Decoder.
+func New(env module.Env) *Decoder { return &Decoder{env: env} }
+
+// message is a valid synchronisation message.
+type message struct {
+	agent     string
+	component string // a key of components
+	verb      string // the database command for the message's type
+	data      cjson.Value
+}
+
+const checkPrefix = "integrity_check_"
+
+// Decode implements module.Decoder. No synchronisation message goes on to the rules.
+func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
+	m, err := d.parse(e)
+	if err != nil {
+		return false, err
+	}
+	d.buffer = m.data.Append(appendWords(d.buffer[:0], "agent", m.agent, m.component, m.verb))
+	if len(d.buffer) > maxMessage {
+		return false, errLongQuery
+	}
+	if strings.HasPrefix(m.verb, checkPrefix) {
+		return false, d.check(ctx, m, string(d.buffer))
+	}
+	if err := d.env.Database.Post(ctx, string(d.buffer)); err != nil {
+		return false, fmt.Errorf("dbsync: Cannot communicate with database: %w", err)
+	}
+	return false, nil
+}
+
+func (d *Decoder) parse(e *event.Event) (message, error) {
+	root, ok := d.document.Parse(e.Log)
+	if !ok {
+		return message{}, errJSON
+	}
+	component, kind := root.Get("component"), root.Get("type")
+	m := message{agent: e.AgentID, component: component.Text(), verb: verbOf(kind.Text()), data: root.Get("data")}
+	_, isKnown := components[m.component]
+	switch {
+	case !component.IsString():
+		return m, errComponent
+	case !kind.IsString():
+		return m, errType
+	case m.verb == "":
+		return m, fmt.Errorf("dbsync: Wrong message type '%.64s' received from agent %s", kind.Text(), m.agent)
+	case !m.data.IsObject():
+		return m, errData
+	case !isKnown:
+		return m, fmt.Errorf("dbsync: unknown component %.64q", m.component)
+	}
+	return m, nil
+}
+
+// verbOf returns the database command for a type of message, or "" for an unknown type.
+func verbOf(kind string) string {
+	switch kind {
+	case "state":
+		return "save2"
+	case "integrity_clear":
+		return kind
+	}
+	// Agents send "global", "left" and "right". For any other word, the database only
+	// compares the checksums.
+	if word, ok := strings.CutPrefix(kind, checkPrefix); ok && strings.Trim(word, "abcdefghijklmnopqrstuvwxyz") == "" {
+		return kind
+	}
+	return ""
+}
+
+// check has the database compare the checksum of a range, and tells the agent if it
+// differs.
+func (d *Decoder) check(ctx context.Context, m message, request string) error {
+	answer, err := d.env.Database.Query(ctx, request)
+	if err != nil {
+		return fmt.Errorf("dbsync: Cannot get response from database: %w", err)
+	}
+	switch status, result, _ := strings.Cut(answer, " "); {
+	case status != "ok":
+		return fmt.Errorf("dbsync: Bad response from database: %.128s", result)
+	case result == "":
+		return nil
+	default:
+		return d.reply(m, result)
+	}
+}
+
+// reply sends the range back with the result of the comparison: "checksum_fail" or
+// "no_data".
+func (d *Decoder) reply(m message, result string) error {
+	to, text := module.AgentQueue, d.buffer[:0]
+	if m.agent != "000" {
+		text = appendWords(text, "(msg_to_agent) [] N!S", m.agent)
+	} else if to = components[m.component]; to == "" {
+		return fmt.Errorf("dbsync: unknown location '%s'", m.component)
+	}
+	text = append(appendWords(text, m.component, "dbsync", result), '{')
+	start := len(text)
+	for member := range m.data.All() {
+		if name := member.Name(); fold.Equal(name, "tail") || fold.Equal(name, "checksum") {
+			continue
+		}
+		if len(text) > start {
+			text = append(text, ',')
+		}
+		text = member.AppendMember(text)
+	}
+	text = append(text, '}')
+	if len(text) > maxMessage {
+		return errLongReply
+	}
+	d.env.Sender.Send(to, string(text))
+	return nil
+}
+
+// appendWords appends each word and a space after it.
+func appendWords(dst []byte, words ...string) []byte {
+	for _, word := range words {
+		dst = append(append(dst, word...), ' ')
+	}
+	return dst
+}

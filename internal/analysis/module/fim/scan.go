@@ -1,0 +1,68 @@
+package fim
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+
+	"testudo/internal/analysis/event"
+)
+
+// maxScanEnds is the number of old agents for which a Decoder caches the end of the last
+// scan.
+const maxScanEnds = 1 << 14
+
+var errScanMark = errors.New("(1277): Invalid syscheck message received")
+
+// decodeScanMark handles the word with which an old agent marks the start or the end of
+// a scan.
+func (d *Decoder) decodeScanMark(ctx context.Context, e *event.Event) error {
+	now := strconv.FormatInt(e.Received.Unix(), 10)
+	update := func(column string) error { return d.post(ctx, d.request(e, "scan_info_update ", column, " ", now)) }
+	switch e.Log {
+	case "fim-db-start-first-scan":
+		return errors.Join(update("first_start"), d.post(ctx, d.request(e, "control ", now)))
+	case "fim-db-start-scan":
+		return update("start_scan")
+	case "fim-db-end-first-scan", "fim-db-end-scan":
+		// Ignore the end of a scan whose start is unknown: the table may be incomplete.
+		if start, err := d.query(ctx, d.request(e, "scan_info_get start_scan")); err != nil || toNumber(start) == 0 {
+			return err
+		}
+	case "syscheck-db-completed":
+	default:
+		return errScanMark
+	}
+	end := e.Received.Unix()
+	if _, ok := d.scanEnds[e.AgentID]; !ok {
+		end += 2 // as in Wazuh: reports that trail the mark still belong to the first scan
+	}
+	d.cacheScanEnd(e.AgentID, end)
+	if e.Log == "fim-db-end-first-scan" {
+		return errors.Join(update("first_end"), d.post(ctx, d.request(e, "cleandb ")))
+	}
+	return update("end_scan")
+}
+
+// reportsNewFiles reports whether an old agent's new file makes an event. It doesn't
+// until the agent's first scan has ended, because that scan finds only new files.
+func (d *Decoder) reportsNewFiles(ctx context.Context, e *event.Event) (bool, error) {
+	end, ok := d.scanEnds[e.AgentID]
+	if !ok {
+		text, err := d.query(ctx, d.request(e, "scan_info_get end_scan"))
+		if err != nil {
+			return false, err
+		}
+		end = toNumber(text)
+		d.cacheScanEnd(e.AgentID, end)
+	}
+	return d.settings.AlertNewFiles && end != 0 && end <= e.Received.Unix(), nil
+}
+
+func (d *Decoder) cacheScanEnd(agent string, end int64) {
+	if len(d.scanEnds) >= maxScanEnds {
+		clear(d.scanEnds) // the database has the times too
+	}
+	d.scanEnds[strings.Clone(agent)] = end
+}
