@@ -27,10 +27,6 @@ func init() {
 
 		exception{"old-program", []string{"requests"}, "de|sc", "de¦sc", "the bar would shift the later columns"},
 		exception{"sca-check-percent-pipe", []string{"requests"}, "7008|c|d|", "7008|c¦d|", "the bar would shift the later columns"},
-		exception{
-			"sca-check-percent-pipe", []string{"alerts.json", "archives.json"}, `"firedtimes":3`, `"firedtimes":2`,
-			"the recording lacks an earlier message that fired the same rule",
-		},
 		exception{"sca-unknown-agent", []string{"requests"}, "", "agent 077 sca query_scan p1\n", "the first refusal ends the requests"},
 		exception{"sca2-odd", []string{"requests"}, "agent 001 sca insert_compliance 7101|a|(null)\n", "", "an array isn't a requirement"},
 	)

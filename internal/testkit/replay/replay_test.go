@@ -38,6 +38,10 @@ type results map[string]string
 // restart names the record before which Wazuh was restarted with empty agent databases.
 const restart = "sync2-state-a"
 
+// missingWrites maps a record to a request that its recorded answers imply, but that
+// belongs to an earlier message which the recording lacks.
+var missingWrites = map[string]string{"sca-policies-empty": "agent 001 sca delete_policy p2"}
+
 // The decoders get Wazuh's recorded answers, so a failure here is not the database's.
 func TestReplay_RecordedAnswers(t *testing.T) { replay(t, false) }
 
@@ -52,6 +56,11 @@ func replay(t *testing.T, realDatabase bool) {
 			for _, r := range records {
 				if p == nil || r.Name == restart {
 					p = newPipeline(t, name == "live", records, realDatabase)
+				}
+				if request := missingWrites[r.Name]; request != "" && realDatabase {
+					if err := p.database.Post(t.Context(), request); err != nil {
+						t.Fatal(err)
+					}
 				}
 				r.hasGaps = name == "builtin"
 				got := p.process(t, &r) // even if -run selects other records, which depend on this one
