@@ -11,9 +11,9 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// TestReplay_RealAgent feeds the file integrity and synchronisation messages of a real
-// agent to the decoders and a real database. The agent must get the same replies as from
-// Wazuh, which shows that the tables had the same checksums at every step.
+// TestReplay_RealAgent feeds the file integrity, inventory and synchronisation messages
+// of a real agent to the decoders and a real database. The agent must get the same replies
+// as from Wazuh, which shows that the tables had the same checksums at every step.
 func TestReplay_RealAgent(t *testing.T) {
 	for _, scenario := range []string{"file-integrity", "inventory"} {
 		t.Run(scenario, func(t *testing.T) {
@@ -27,14 +27,14 @@ func TestReplay_RealAgent(t *testing.T) {
 				if reply, ok := strings.CutPrefix(message, "#!-"); ok && strings.Contains(reply, " dbsync ") {
 					wantReplies += "queue/alerts/ar (msg_to_agent) [] N!S 001 " + reply + "\n"
 				}
-				if kind, rest, _ := strings.Cut(message, ":"); kind == "5" || kind == "8" {
+				if kind, rest, _ := strings.Cut(message, ":"); kind == "5" || kind == "8" || kind == "d" {
 					e := new(event.Event)
 					if err := e.Parse(kind+":[001] (web-01) any->"+rest, time.Unix(1797632185, 0), host); err != nil {
 						t.Fatal(err)
 					}
 					if toRules, err := p.modules.Decode(t.Context(), e); err != nil {
 						t.Errorf("%s: %v", message, err)
-					} else if toRules {
+					} else if toRules && e.IsFIM() {
 						summaries = append(summaries, e.Full)
 					}
 				}

@@ -147,12 +147,36 @@ type source struct {
 	isNumber bool
 }
 
-var attributeSources = map[string]source{
-	"size": {event.FIMSize, true}, "inode": {event.FIMInode, true}, "mtime": {event.FIMModTime, true},
-	"perm": {field: event.FIMPerm}, "attributes": {field: event.FIMWinAttributes},
-	"uid": {field: event.FIMUID}, "user_name": {field: event.FIMOwner},
-	"gid": {field: event.FIMGID}, "group_name": {field: event.FIMGroup},
-	"hash_md5": {field: event.FIMMD5}, "hash_sha1": {field: event.FIMSHA1}, "hash_sha256": {field: event.FIMSHA256},
+// attributeSource returns the source for a member of attributes or old_attributes. A map
+// would make decoding a tenth slower (BenchmarkModified).
+func attributeSource(name string) (source, bool) {
+	switch name {
+	case "size":
+		return source{event.FIMSize, true}, true
+	case "inode":
+		return source{event.FIMInode, true}, true
+	case "mtime":
+		return source{event.FIMModTime, true}, true
+	case "perm":
+		return source{field: event.FIMPerm}, true
+	case "attributes":
+		return source{field: event.FIMWinAttributes}, true
+	case "uid":
+		return source{field: event.FIMUID}, true
+	case "user_name":
+		return source{field: event.FIMOwner}, true
+	case "gid":
+		return source{field: event.FIMGID}, true
+	case "group_name":
+		return source{field: event.FIMGroup}, true
+	case "hash_md5":
+		return source{field: event.FIMMD5}, true
+	case "hash_sha1":
+		return source{field: event.FIMSHA1}, true
+	case "hash_sha256":
+		return source{field: event.FIMSHA256}, true
+	}
+	return source{}, false
 }
 
 var auditSources = map[string]source{
@@ -167,7 +191,7 @@ var auditSources = map[string]source{
 // readAttributes sets the fields for an entry's attributes before or after the change.
 func (d *Decoder) readAttributes(attributes cjson.Value, isBefore bool) {
 	for m := range attributes.All() {
-		s, ok := attributeSources[m.Name()]
+		s, ok := attributeSource(m.Name())
 		if ok && isBefore {
 			s.field = s.field.Before()
 		}
