@@ -335,7 +335,7 @@ func TestLive_Recorded(t *testing.T) {
 			}
 			archive := decode[object](t, want.ArchivesJSON[0])
 			if archive.get("syscheck") != nil {
-				t.Skip("a FIM event")
+				t.Skip("a FIM event: package replay compares those")
 			}
 			const stamp = "2026 Dec 18 21:38:02 "
 			full := decode[string](t, archive.get("full_log"))

@@ -15,13 +15,25 @@ import (
 // of a real agent to the decoders and a real database. The agent must get the same replies
 // as from Wazuh, which shows that the tables had the same checksums at every step.
 func TestReplay_RealAgent(t *testing.T) {
+	// The recording "inventory" deletes a row by hand, which the agent then restores.
+	const (
+		lossTime = 24
+		loss     = `agent 001 dbsync packages DELETED {"name":"bash","version":"5.2.15-2","architecture":"amd64","format":"deb","location":" "}`
+	)
 	for _, scenario := range []string{"file-integrity", "inventory"} {
 		t.Run(scenario, func(t *testing.T) {
 			p := newPipeline(t, false, nil, true)
 			p.got = results{}
 			var wantReplies string
 			var summaries, wantSummaries []string
-			for _, line := range recording.Lines[struct{ Message string }](t, "golden/agent/"+scenario+"-000.jsonl") {
+			isLost := false
+			for _, line := range recording.Lines[agentRecord](t, "golden/agent/"+scenario+"-000.jsonl") {
+				if scenario == "inventory" && line.T > lossTime && !isLost {
+					if answer, err := p.database.Query(t.Context(), loss); !strings.HasPrefix(answer, "ok") {
+						t.Fatal(answer, err)
+					}
+					isLost = true
+				}
 				const counters = "021210000000000:0001:"
 				message := line.Message[min(len(counters), len(line.Message)):]
 				if reply, ok := strings.CutPrefix(message, "#!-"); ok && strings.Contains(reply, " dbsync ") {
@@ -49,6 +61,12 @@ func TestReplay_RealAgent(t *testing.T) {
 			}
 		})
 	}
+}
+
+// agentRecord is a message from or to an agent.
+type agentRecord struct {
+	T       float64 // seconds since the connection began
+	Message string
 }
 
 // managerRecord is what Wazuh made of an agent's connection.

@@ -1,8 +1,5 @@
 package replay
 
-// pending lists the kinds of messages that the embedded database can't store yet.
-const pending = "58"
-
 // An exception is a deliberate difference from Wazuh. The recorded part is compared after
 // replacing wazuh with ours; the test fails if the part doesn't contain wazuh.
 type exception struct {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"testudo/internal/analysis/alert"
 	"testudo/internal/analysis/builtin"
@@ -54,7 +55,7 @@ func newPipeline(t *testing.T, isLive bool, records []record, realDatabase bool)
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { e.Close() })
-	p := &pipeline{engine: e.Worker(), renderer: alert.New(alert.Options{Manager: host, LogLevel: settings.LogAlertLevel, MailLevel: settings.EmailAlertLevel})}
+	p := &pipeline{engine: e.Worker(), renderer: alert.New(alert.Options{Manager: host, Zone: time.UTC, LogLevel: settings.LogAlertLevel, MailLevel: settings.EmailAlertLevel})}
 	var own []alert.Label
 	if isLive {
 		own = []alert.Label{{Key: "site", Value: "hq"}, {Key: "hid", Value: "zz", Hidden: true}}

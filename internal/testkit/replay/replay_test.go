@@ -40,7 +40,11 @@ const restart = "sync2-state-a"
 
 // missingWrites maps a record to a request that its recorded answers imply, but that
 // belongs to an earlier message which the recording lacks.
-var missingWrites = map[string]string{"sca-policies-empty": "agent 001 sca delete_policy p2"}
+var missingWrites = map[string]string{
+	"sca-policies-empty": "agent 001 sca delete_policy p2",
+	"sync-right-fail":    `agent 001 fim_file save2 {"path":"/b","timestamp":1,"attributes":{"type":"file","checksum":"b"}}`,
+	"sync-inv-check":     `agent 001 syscollector_packages save2 {"attributes":{"name":"p","format":"deb","scan_time":"t","item_id":"i1","checksum":"p"}}`,
+}
 
 // The decoders get Wazuh's recorded answers, so a failure here is not the database's.
 func TestReplay_RecordedAnswers(t *testing.T) { replay(t, false) }
@@ -64,9 +68,6 @@ func replay(t *testing.T, realDatabase bool) {
 				}
 				r.hasGaps = name == "builtin"
 				got := p.process(t, &r) // even if -run selects other records, which depend on this one
-				if realDatabase && r.Message != "" && strings.Contains(pending, r.Message[:1]) {
-					continue
-				}
 				t.Run(r.Name, func(t *testing.T) { r.compare(t, got) })
 			}
 		})
