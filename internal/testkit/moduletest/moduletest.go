@@ -5,11 +5,10 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
@@ -101,8 +100,8 @@ func (n *Node) Check(t *testing.T, d module.Decoder, header string, c Case) {
 	if toRules == c.Ends {
 		t.Errorf("toRules is %v", toRules)
 	}
-	if diff := cmp.Diff(c.Traffic, n.Traffic); diff != "" {
-		t.Errorf("traffic (-want +got):\n%s", diff)
+	if !slices.Equal(n.Traffic, c.Traffic) {
+		t.Errorf("traffic:\ngot  %q\nwant %q", n.Traffic, c.Traffic)
 	}
 	var fields []string
 	for _, f := range e.Dynamic {
@@ -110,8 +109,8 @@ func (n *Node) Check(t *testing.T, d module.Decoder, header string, c Case) {
 			fields = append(fields, f.Name+"="+f.Value)
 		}
 	}
-	if diff := cmp.Diff(c.Fields, fields); diff != "" && !c.Ends {
-		t.Errorf("fields (-want +got):\n%s", diff)
+	if !slices.Equal(fields, c.Fields) && !c.Ends {
+		t.Errorf("fields:\ngot  %q\nwant %q", fields, c.Fields)
 	}
 }
 
