@@ -23,7 +23,7 @@ func packageCommand(n int) string {
 
 func fileCommand(n int) string {
 	sum := checksum(n)
-	return `syscheck save2 {"path":"/usr/lib/` + sum[:2] + "/" + sum[2:12] + `","timestamp":1714557600,"attributes":{"type":"file","size":4096,` +
+	return `syscheck save2 {"path":"/usr/lib/` + checksum(n / 20)[:8] + "/" + sum[:10] + `","timestamp":1714557600,"attributes":{"type":"file","size":4096,` +
 		`"perm":"rw-r--r--","uid":"0","gid":"0","user_name":"root","group_name":"root","inode":` + strconv.Itoa(n) + `,"mtime":1714557000,` +
 		`"hash_md5":"` + sum[:32] + `","hash_sha1":"` + sum + `","hash_sha256":"` + sum + sum[:24] + `","checksum":"` + sum + `"}}`
 }
@@ -41,7 +41,7 @@ func BenchmarkPost(b *testing.B) {
 // result, and then stores the new one.
 func BenchmarkQuery(b *testing.B) {
 	benchmarkAgents(b, "checks", func(s *Store, id agent.ID, n int) error {
-		check := strconv.Itoa(n % 200)
+		check := strconv.Itoa(1 + n%200)
 		reply, err := s.Query(b.Context(), id, "sca query "+check)
 		switch {
 		case err != nil:

@@ -96,7 +96,7 @@ func (s *Store) Query(ctx context.Context, id agent.ID, text string) (reply stri
 	s.addLocked(f, c)
 	// The background writer skips locked files, so it may keep missing a busy one.
 	missed := s.fullLocked(f) || c.arrived.Sub(f.oldest) > s.delayLocked()+minDelay
-	if s.cacheBytes > maxCacheBytes {
+	if s.cacheFullLocked() {
 		s.trimLocked(s.o.MaxIdle)
 	}
 	s.mu.Unlock()

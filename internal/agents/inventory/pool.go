@@ -15,9 +15,9 @@ const (
 	// uses up to three descriptors, and most must remain for the agents' connections.
 	descriptorShare = 8
 
-	// maxCacheBytes limits the pages that all open transactions keep in memory. The
-	// allocator rounds a page up to twice its size.
-	maxCacheBytes = 32 << 20
+	// cachePerFile is the average size of the pages that an open transaction may keep in
+	// memory. The allocator rounds a page up to twice its size.
+	cachePerFile = 64 << 10
 )
 
 // openLimit returns the effective value of o.MaxOpen.
@@ -35,6 +35,11 @@ func openLimit(o Options) int {
 		limit = int(min(uint64(limit), descriptors.Cur/descriptorShare)) //nolint:gosec // at most limit, which is positive
 	}
 	return max(limit, 1)
+}
+
+// cacheFullLocked reports whether the open transactions keep too many pages in memory.
+func (s *Store) cacheFullLocked() bool {
+	return s.cacheBytes > max(s.o.MaxOpen, defaultMaxOpen)*cachePerFile
 }
 
 // ensureOpen opens a locked file unless it is open already. It closes other files to
@@ -80,14 +85,14 @@ func (s *Store) reserve(ctx context.Context, f *file) error {
 	return nil
 }
 
-// trimLocked closes files until at most maxIdle are idle and the open transactions fit
-// into maxCacheBytes. It releases s.mu meanwhile.
+// trimLocked closes files until at most maxIdle are idle and the pages of the open
+// transactions fit in memory. It releases s.mu meanwhile.
 func (s *Store) trimLocked(maxIdle int) {
 	for {
 		switch c := s.candidatesLocked(); {
 		case c.idle > maxIdle:
 			s.evictLocked(c.oldestIdle)
-		case s.cacheBytes > maxCacheBytes && c.largestActive != nil:
+		case s.cacheFullLocked() && c.largestActive != nil:
 			s.evictLocked(c.largestActive)
 		default:
 			return
@@ -95,18 +100,21 @@ func (s *Store) trimLocked(maxIdle int) {
 	}
 }
 
-// candidates describes the open files that aren't locked. Active files have a
-// transaction, and idle ones don't.
+// candidates describes the open files that aren't locked. An active file has a
+// transaction, or will soon get one; the others are idle.
 type candidates struct {
 	idle                                 int
 	oldestIdle, anyActive, largestActive *file
 }
 
 func (s *Store) candidatesLocked() (c candidates) {
+	// If more agents are sending than files may be open, keeping some of their files
+	// would cost much memory and save little.
+	keepPending := len(s.pending) <= s.o.MaxOpen
 	for f := range s.open {
 		switch {
 		case f.locked:
-		case f.tx == nil:
+		case f.tx == nil && (f.bytes == 0 || !keepPending):
 			if c.idle++; c.oldestIdle == nil || f.used < c.oldestIdle.used {
 				c.oldestIdle = f
 			}

@@ -35,7 +35,7 @@ type Options struct {
 	Health   *status.Board // receives reports of files that can't be written; may be nil
 	Backups  string        // directory for the backups taken before an upgrade; defaults to Dir
 
-	// MaxIdle is how many files stay open without a transaction; 0 means 64.
+	// MaxIdle is how many files stay open although their agents send nothing; 0 means 64.
 	MaxIdle int
 	// MaxOpen limits all open files. By default it is MaxIdle if that is below 64, and
 	// otherwise at least 512. It is lowered to fit the process's limit on open files.

@@ -22,7 +22,7 @@ const (
 	tick = 100 * time.Millisecond
 
 	// sampleSize limits how many files the scheduler compares to choose one.
-	sampleSize = 2048
+	sampleSize = 256
 )
 
 func (s *Store) delayLocked() time.Duration {
