@@ -54,9 +54,14 @@ func (s *Store) noteFailure(f *file, err error) {
 	f.failure.err = err
 	f.failure.retryAt = now.Add(min(max(now.Sub(f.failure.since), minRetry), maxRetry))
 	s.counts.Failures++
-	s.lastFailure = now
+	s.raiseConditionLocked(f, err)
+}
+
+func (s *Store) raiseConditionLocked(f *file, err error) {
+	s.lastFailure = time.Now()
 	s.o.Health.Raise(condUnwritable, status.Critical, "The database "+s.path(f.id)+" can't be written: "+sqlitedb.Text(err)+".",
-		"Check the free space and the permissions of queue/db, and that no other program locks the file. The node recovers automatically.")
+		"Check the free space and the permissions of queue/db, and that no other program locks the file. "+
+			"Delete a file that comes from a later release. The node recovers automatically.")
 	wakeup.Notify(s.wake)
 }
 
@@ -90,6 +95,7 @@ func (s *Store) discard(f *file, cause error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counts.Lost += uint64(n) //nolint:gosec // a length
+	s.raiseConditionLocked(f, cause)
 }
 
 // noteRefusal reports that a posted command was answered with an error.

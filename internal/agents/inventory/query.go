@@ -76,8 +76,8 @@ func (s *Store) Fragmentation(ctx context.Context, id agent.ID) (fragmentation, 
 }
 
 // withDB is like withFile, but for work that may be slow. The context passed to fn ends
-// when the store closes, or when fn has run for slowTime and events or a removal are
-// waiting for the file.
+// when the store closes, or when fn has run for Options.SlowTime and events or a
+// removal are waiting for the file.
 func (s *Store) withDB(ctx context.Context, id agent.ID, fn func(context.Context, *sqlitedb.DB) error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -92,13 +92,10 @@ func (s *Store) withDB(ctx context.Context, id agent.ID, fn func(context.Context
 	})
 }
 
-// slowTime is how long a statement may run regardless of who waits for it.
-const slowTime = 2 * time.Second
-
 // waitForInterruption returns the reason to interrupt the holder of f's lock, or nil
 // when ctx ends.
 func (s *Store) waitForInterruption(ctx context.Context, f *file) error {
-	timer := time.NewTimer(slowTime)
+	timer := time.NewTimer(s.o.SlowTime)
 	defer timer.Stop()
 	for {
 		select {

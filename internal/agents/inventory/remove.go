@@ -85,8 +85,8 @@ func (s *Store) remove(f *file) Removal {
 	s.mu.Unlock()
 	path := s.path(f.id)
 	err := errors.Join(removeSidecars(path), removeIfExists(path+damagedSuffix), removeSidecars(path+damagedSuffix))
-	if err == nil {
-		err = os.Remove(path)
+	if mainErr := os.Remove(path); err == nil {
+		err = mainErr
 	}
 	switch missing := errors.Is(err, fs.ErrNotExist); {
 	case err == nil, missing && queued > 0:

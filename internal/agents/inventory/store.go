@@ -23,6 +23,7 @@ import (
 const (
 	defaultMaxIdle    = 64
 	defaultTimeout    = 30 * time.Second
+	defaultSlowTime   = 2 * time.Second
 	defaultQueueBytes = 96 << 20
 )
 
@@ -31,6 +32,7 @@ type Options struct {
 	Dir      string        // directory of the databases: HOME/queue/db
 	Writable bool          // whether Store.SQL may write
 	Timeout  time.Duration // timeout of Store.SQL; 0 means 30 s
+	SlowTime time.Duration // how long Store.SQL may keep the agent's events waiting; 0 means 2 s
 	Log      *slog.Logger  // nil disables logging
 	Health   *status.Board // receives reports of files that can't be written; may be nil
 	Backups  string        // directory for the backups taken before an upgrade; defaults to Dir
@@ -131,6 +133,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Timeout <= 0 {
 		o.Timeout = defaultTimeout
+	}
+	if o.SlowTime <= 0 {
+		o.SlowTime = defaultSlowTime
 	}
 	if o.Backups == "" {
 		o.Backups = o.Dir

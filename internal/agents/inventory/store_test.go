@@ -122,8 +122,9 @@ func TestSQL_Writes(t *testing.T) {
 	}
 }
 
+const endless = "with recursive n(x) as (values (1) union all select x + 1 from n) select max(x) from n"
+
 func TestSQL_TimesOut(t *testing.T) {
-	const endless = "with recursive n(x) as (values (1) union all select x + 1 from n) select max(x) from n"
 	s := openStore(t, Options{Timeout: 50 * time.Millisecond})
 	if _, err := s.SQL(t.Context(), 1, endless); !errors.Is(err, ErrQuery) {
 		t.Errorf("%v, want ErrQuery", err)

@@ -21,15 +21,16 @@ import (
 const maxTransaction = time.Second
 
 // attempt calls work, which writes to the file. If work fails, attempt rolls back, so
-// that the uncommitted commands will run again. If the file turns out to be damaged or
-// overwritten, attempt calls work once more with a usable one.
+// that the uncommitted commands will run again. If the file turns out to be damaged,
+// overwritten or deleted, attempt calls work once more with a usable one.
 func (s *Store) attempt(ctx context.Context, f *file, work func() error) error {
 	err := work()
 	if err == nil {
 		return nil
 	}
 	s.rollback(f)
-	if s.closeIfUnusable(ctx, f, err) {
+	// SQLite calls a deleted file read-only. The next transaction rebuilds it.
+	if s.closeIfUnusable(ctx, f, err) || errors.Is(err, sqlitedb.ErrReadOnly) {
 		if err = work(); err == nil {
 			return nil
 		}

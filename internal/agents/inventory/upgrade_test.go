@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"testudo/internal/agents/agenttable"
@@ -82,7 +83,11 @@ func TestUpgrade_EachVersion(t *testing.T) {
 		if query(t, s, id, shape) != query(t, s, 99, shape) {
 			t.Errorf("version %d: the schema isn't that of a new file", id)
 		}
-		must(t, addHotfix(t, s, id, "KB1"))
+		for _, command := range []string{hotfix("KB1"), packageCommand(1), fileCommand(1), "sca query 1", "rootcheck save 1 x"} {
+			if reply, err := s.Exec(t.Context(), id, command); err != nil || !strings.HasPrefix(reply, "ok") {
+				t.Errorf("version %d: %.30s: %q, %v", id, command, reply, err)
+			}
+		}
 		_, err := os.Stat(filepath.Join(s.o.Backups, fmt.Sprintf("%s.db-backup-v%d-pre_upgrade", id, id)))
 		must(t, err)
 	}
@@ -92,7 +97,11 @@ func TestUpgrade_NewerIsOnlyRead(t *testing.T) {
 	s := openStore(t, Options{})
 	oldFile(t, s.path(1), agenttable.SchemaVersion+1)
 	before, _ := os.ReadFile(s.path(1))
+	must(t, s.Post(t.Context(), 1, hotfix("KB0")))
 	query(t, s, 1, "SELECT * FROM notes")
+	if lost := s.Status().Lost; lost != 1 {
+		t.Errorf("%d commands are counted as lost", lost)
+	}
 	_, err := s.SQL(t.Context(), 1, "delete from fim_entry")
 	if after, _ := os.ReadFile(s.path(1)); err == nil || !bytes.Equal(before, after) {
 		t.Errorf("the file was written: %v", err)

@@ -1,0 +1,107 @@
+package inventory
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"strconv"
+	"testing"
+
+	"testudo/internal/installation/agent"
+)
+
+// crashDirEnv names the environment variable that passes the directory to TestCrash's
+// child process.
+const crashDirEnv = "INVENTORY_CRASH_DIR"
+
+const crashAgents = 6
+
+// storedHotfixes returns the number of an agent's hotfixes, and checks that none is
+// missing in between.
+func storedHotfixes(t *testing.T, s *Store, id agent.ID) int {
+	t.Helper()
+	var rows []struct{ Ordered, Other int }
+	must(t, json.Unmarshal([]byte(query(t, s, id, inOrder)), &rows))
+	if rows[0].Other != 0 {
+		t.Fatalf("agent %v has lost commands other than the last: %+v", id, rows[0])
+	}
+	return rows[0].Ordered
+}
+
+// writeForever continues each agent's series of hotfixes by all three kinds of request.
+// It prints the agent and the number of its hotfixes after each committed request.
+func writeForever(t *testing.T, dir string) {
+	s := openStore(t, Options{Dir: dir, QueueBytes: 64 << 10, MaxOpen: crashAgents - 2})
+	var next [crashAgents]int
+	for id := range agent.ID(crashAgents) {
+		next[id] = storedHotfixes(t, s, id)
+	}
+	for i := 0; ; i++ {
+		id := agent.ID(i % crashAgents)
+		command := hotfix(strconv.Itoa(next[id]))
+		next[id]++
+		var err error
+		switch {
+		case i%199 == 0:
+			if _, err = s.Exec(t.Context(), id, command); err == nil {
+				_, err = fmt.Fprintln(os.Stdout, int(id), next[id])
+			}
+		case i%43 == 0:
+			_, err = s.Query(t.Context(), id, command)
+		default:
+			err = s.Post(t.Context(), id, command)
+		}
+		must(t, err)
+	}
+}
+
+// TestCrash repeatedly kills a process in the middle of writing. Each file must stay
+// intact and hold a prefix of its commands that includes every acknowledged one.
+func TestCrash(t *testing.T) {
+	if dir := os.Getenv(crashDirEnv); dir != "" {
+		writeForever(t, dir)
+	}
+	dir := t.TempDir()
+	for round := range 6 {
+		acknowledged := killAfter(t, dir, 1+round)
+		s := openStore(t, Options{Dir: dir})
+		for id := range agent.ID(crashAgents) {
+			if got := query(t, s, id, "PRAGMA integrity_check"); got != `[{"integrity_check":"ok"}]` {
+				t.Fatalf("agent %v: %s", id, got)
+			}
+			if got := storedHotfixes(t, s, id); got < acknowledged[id] {
+				t.Fatalf("agent %v has %d hotfixes, but %d were acknowledged", id, got, acknowledged[id])
+			}
+		}
+		must(t, s.Close())
+	}
+}
+
+// killAfter runs writeForever in a child process and kills it after some
+// acknowledgements, which it returns.
+func killAfter(t *testing.T, dir string, lines int) (acknowledged [crashAgents]int) {
+	t.Helper()
+	program, err := os.Executable()
+	must(t, err)
+	child := exec.CommandContext(t.Context(), program, "-test.run=^TestCrash$") //nolint:gosec // the test binary itself
+	child.Env = append(os.Environ(), crashDirEnv+"="+dir)
+	out, err := child.StdoutPipe()
+	must(t, err)
+	must(t, child.Start())
+	defer func() {
+		must(t, child.Process.Kill())
+		_ = child.Wait() // reports the signal
+	}()
+	scanner := bufio.NewScanner(out)
+	for range lines {
+		var id, count int
+		scanner.Scan()
+		if _, err := fmt.Sscan(scanner.Text(), &id, &count); err != nil {
+			t.Fatalf("the child process printed %q", scanner.Text())
+		}
+		acknowledged[id] = count
+	}
+	return acknowledged
+}

@@ -1,0 +1,107 @@
+package inventory
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/status"
+	"testudo/internal/testkit/filelimit"
+)
+
+// breakFile makes the database of agent 1 impossible to open, even for root.
+func breakFile(t *testing.T, s *Store) { must(t, os.Symlink(s.path(1), s.path(1))) }
+
+func TestPost_RetriesUntilTheFileIsWritable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		board := status.NewBoard()
+		s := openStore(t, Options{Health: board})
+		breakFile(t, s)
+		postHotfixes(t, s, 1, 0, 10)
+		postHotfixes(t, s, 2, 0, 10)
+		advance(time.Minute)
+		wantCommitted(t, s, 2, 10)
+		if all := board.All(); len(all) != 1 || !strings.Contains(all[0].Detail, "001.db") {
+			t.Errorf("conditions: %+v", all)
+		}
+		if _, err := s.Query(t.Context(), 1, hotfix("refused")); !errors.Is(err, ErrOpen) {
+			t.Errorf("%v, want ErrOpen", err)
+		}
+		must(t, os.Remove(s.path(1)))
+		advance(maxRetry + tick)
+		wantCommitted(t, s, 1, 10)
+		if all := board.All(); len(all) != 0 || s.Status().Lost != 0 {
+			t.Errorf("conditions: %+v, %+v", all, s.Status())
+		}
+	})
+}
+
+func TestPost_DiscardsForAnUnwritableFileWhenMemoryIsShort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const rows = 1000
+		var log strings.Builder
+		s := openStore(t, Options{QueueBytes: 256 << 10, Log: slog.New(slog.NewTextHandler(&log, nil))})
+		breakFile(t, s)
+		began := time.Now()
+		for n := range rows {
+			postHotfixes(t, s, 1, n, n+1)
+			postHotfixes(t, s, 2, n, n+1)
+		}
+		if waited := time.Since(began); waited < graceTime || waited > graceTime+time.Second {
+			t.Errorf("the sender waited %v", waited)
+		}
+		if err := s.Close(); err == nil && s.Status().Lost != rows {
+			t.Error("Close doesn't report the loss")
+		}
+		wantCommitted(t, s, 2, rows)
+		if got := s.Status(); got.Lost != rows || strings.Count(log.String(), "Discarding") != 1 {
+			t.Errorf("%+v\n%s", got, &log)
+		}
+	})
+}
+
+func TestCommit_FullDiskLosesNothing(t *testing.T) {
+	filelimit.Run(t, func(limit filelimit.Limit) {
+		board := status.NewBoard()
+		s := openStore(t, Options{Health: board})
+		must(t, addHotfix(t, s, 1, "0"))
+		info, err := os.Stat(s.path(1))
+		must(t, err)
+		limit(info.Size(), func() {
+			// The query's change must survive the rollback as well.
+			_, err := s.Query(t.Context(), 1, hotfix("1"))
+			must(t, err)
+			postHotfixes(t, s, 1, 2, 2000)
+			if _, err := s.Exec(t.Context(), 1, hotfix("refused")); !sqlitedb.IsFull(err) || len(board.All()) != 1 {
+				t.Errorf("%v, conditions %+v", err, board.All())
+			}
+		})
+		if got := query(t, s, 1, inOrder); got != `[{"ordered":2000,"other":0}]` || len(board.All()) != 0 {
+			t.Errorf("%s, conditions %+v", got, board.All())
+		}
+	})
+}
+
+func TestQuery_FileVanishesDuringTheTransaction(t *testing.T) {
+	for name, change := range map[string]string{"after a write": hotfix("1"), "after a read": "sca query 1"} {
+		t.Run(name, func(t *testing.T) {
+			s := openStore(t, Options{})
+			must(t, addHotfix(t, s, 1, "0"))
+			_, err := s.Query(t.Context(), 1, change)
+			must(t, err)
+			must(t, os.Remove(s.path(1)))
+			for n := 1; n < 3; n++ {
+				_, err = s.Query(t.Context(), 1, hotfix(strconv.Itoa(n)))
+				must(t, err)
+			}
+			must(t, s.Close())
+			wantCommitted(t, s, 1, 3)
+		})
+	}
+}

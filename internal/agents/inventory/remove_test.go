@@ -1,0 +1,86 @@
+package inventory
+
+import (
+	"errors"
+	"os"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"testudo/internal/installation/agent"
+)
+
+func wantFiles(t *testing.T, s *Store, want string) {
+	t.Helper()
+	entries, err := os.ReadDir(s.o.Dir)
+	must(t, err)
+	got := ""
+	for _, e := range entries {
+		got += e.Name() + " "
+	}
+	if got != want {
+		t.Errorf("files: %q, want %q", got, want)
+	}
+}
+
+func TestRemove_DropsUncommittedCommands(t *testing.T) {
+	s := openStore(t, Options{})
+	_, err := s.Query(t.Context(), 1, hotfix("in the transaction"))
+	must(t, err)
+	postHotfixes(t, s, 1, 5, 10)
+	postHotfixes(t, s, 2, 5, 10) // has no file yet
+	if got := s.Remove(t.Context(), []agent.ID{1, 2}); got[1] != Removed || got[2] != Removed {
+		t.Error(got)
+	}
+	postHotfixes(t, s, 1, 0, 1) // from a new agent with this id
+	must(t, s.Close())
+	wantFiles(t, s, "001.db ")
+	wantCommitted(t, s, 1, 1)
+}
+
+func TestRemove_LateCommandsDontRecreateTheFile(t *testing.T) {
+	var removed atomic.Bool
+	s := openStore(t, Options{QueueBytes: 64 << 10, Registered: func(agent.ID) bool { return !removed.Load() }})
+	var senders sync.WaitGroup
+	for _, send := range []func() error{
+		func() error { return s.Post(t.Context(), 1, hotfix("KB1")) },
+		func() error { _, err := s.Query(t.Context(), 1, hotfix("KB2")); return err },
+		func() error { _, err := s.SQL(t.Context(), 1, "select 1"); return err },
+	} {
+		must(t, send())
+		senders.Go(func() {
+			err := send()
+			for ; err == nil; err = send() {
+			}
+			if !errors.Is(err, ErrNoAgent) {
+				t.Error(err)
+			}
+		})
+	}
+	removed.Store(true)
+	s.Remove(t.Context(), []agent.ID{1})
+	senders.Wait()
+	must(t, s.Close())
+	wantFiles(t, s, "")
+}
+
+func TestRemoveOrphans(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := openStore(t, Options{})
+		for id := range agent.ID(4) {
+			must(t, addHotfix(t, s, id, "KB1"))
+		}
+		must(t, s.Close())
+
+		// Agent 1 was removed while the node was down, and agents 2 and 5 lose their rows now.
+		var later atomic.Bool
+		s = openStore(t, Options{Dir: s.o.Dir, Registered: func(id agent.ID) bool { return id == 3 || id != 1 && !later.Load() }})
+		postHotfixes(t, s, 2, 0, 1)
+		postHotfixes(t, s, 5, 0, 1)
+		later.Store(true)
+		advance(2 * minDelay)
+		must(t, s.RemoveOrphans(t.Context()))
+		wantFiles(t, s, "000.db 003.db ")
+	})
+}

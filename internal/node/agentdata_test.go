@@ -1,0 +1,102 @@
+package node
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"testudo/internal/agents/enrolment"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/testkit/peertest"
+)
+
+// storeHotfix gives an agent a database with one committed and one queued command.
+func (s site) storeHotfix(n *Node, id agent.ID) {
+	s.Helper()
+	eventually(s.T, "the node knows the agent", func() bool { return n.agents.store.Has(id) })
+	request := "agent " + id.String() + ` dbsync hotfixes INSERTED {"checksum":"c","hotfix":"KB1"}`
+	s.must(n.agents.queries.Post(s.Context(), request))
+	s.must(n.agents.inventory.Commit(s.Context(), id))
+	s.must(n.agents.queries.Post(s.Context(), request))
+}
+
+func (s site) awaitDatabases(n *Node, want string) {
+	s.Helper()
+	eventually(s.T, n.cfg.Cluster.NodeName+" has the databases "+want, func() bool {
+		paths, err := filepath.Glob(filepath.Join(n.cfg.Home, databaseDir, "[0-9]*"))
+		s.must(err)
+		for i := range paths {
+			paths[i] = filepath.Base(paths[i])
+		}
+		return strings.Join(paths, " ") == want
+	})
+}
+
+// editKeys replaces the line of an agent in client.keys.
+func (s site) editKeys(c *config.Config, id agent.ID, replace func(fields []string) string) {
+	s.Helper()
+	path := filepath.Join(c.Home, home.KeysPath)
+	text, err := os.ReadFile(path)
+	s.must(err)
+	var edited strings.Builder
+	for line := range strings.Lines(string(text)) {
+		if fields := strings.Fields(line); fields[0] == id.String() {
+			line = replace(fields)
+		}
+		edited.WriteString(line)
+	}
+	s.must(os.WriteFile(path+".new", []byte(edited.String()), 0o640))
+	s.must(os.Rename(path+".new", path))
+}
+
+func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
+	ln, port := listenOnFreePort(t)
+	ln.Close()
+	s := site{t, port, peertest.NewLines()}
+	m, stopMaster := s.start(s.home("m", config.Master))
+	w, _ := s.start(s.home("w", config.Worker))
+	for i := range 5 {
+		key, err := enrol(t, m, enrolment.Request{Name: fmt.Sprint("host", i)})
+		s.must(err)
+		s.storeHotfix(m, key.ID)
+	}
+	for id := range agent.ID(5) {
+		s.storeHotfix(w, id+1)
+	}
+
+	// Agent 1 is removed properly.
+	if answer := callAuthSocket(t, m.cfg, `{"function":"remove","arguments":{"id":"001"}}`); !strings.Contains(answer, `"error":0`) {
+		t.Fatal(answer)
+	}
+	s.awaitDatabases(m, "002.db 003.db 004.db 005.db")
+	s.awaitDatabases(w, "002.db 003.db 004.db 005.db")
+
+	// While the master is down, agent 2 loses its key, id 3 goes to another agent, and
+	// agent 4 is renamed. The file 009.db belongs to no agent.
+	stopMaster()
+	s.editKeys(m.cfg, 2, func([]string) string { return "" })
+	s.editKeys(m.cfg, 3, func([]string) string { return "003 other any " + strings.Repeat("f", 64) + "\n" })
+	s.editKeys(m.cfg, 4, func(fields []string) string { return "004 renamed any " + fields[3] + "\n" })
+	s.must(os.WriteFile(filepath.Join(m.cfg.Home, databaseDir, "009.db"), nil, 0o640))
+	m, _ = s.start(m.cfg)
+	s.awaitDatabases(m, "004.db 005.db")
+	s.awaitDatabases(w, "004.db 005.db")
+}
+
+func TestAgentData_IsNotInheritedByANewAgent(t *testing.T) {
+	ln, port := listenOnFreePort(t)
+	ln.Close()
+	s := site{t, port, peertest.NewLines()}
+	m, _ := s.start(s.home("m", config.Master))
+	s.must(m.registrarAgents().Insert(t.Context(), newcomer(7)))
+	s.storeHotfix(m, 7)
+	s.must(m.agents.store.DeleteAgent(t.Context(), 7)) // leaves the file
+	s.must(m.registrarAgents().Insert(t.Context(), newcomer(7)))
+	if answer, err := m.agents.queries.Query(t.Context(), "agent 007 sql select * from sys_hotfixes"); answer != "ok []" {
+		t.Errorf("%q, %v", answer, err)
+	}
+}
