@@ -13,7 +13,7 @@ import (
 )
 
 // newDatabase opens a node's databases with the three agents of the recordings.
-func newDatabase(t *testing.T, home string) *wdb.Server {
+func newDatabase(t testing.TB, home string) *wdb.Server {
 	t.Helper()
 	dir := filepath.Join(home, "queue/db")
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
