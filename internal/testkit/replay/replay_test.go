@@ -78,7 +78,7 @@ func (r *record) compare(t *testing.T, got results) {
 	t.Helper()
 	want := r.results(t)
 	for _, x := range exceptions {
-		if x.record == r.Name {
+		if slices.Contains(strings.Fields(x.records), r.Name) {
 			x.apply(t, want)
 		}
 	}
@@ -91,7 +91,7 @@ func (r *record) compare(t *testing.T, got results) {
 
 func (x *exception) apply(t *testing.T, want results) {
 	t.Helper()
-	for _, part := range x.parts {
+	for part := range strings.FieldsSeq(x.parts) {
 		switch {
 		case x.wazuh == "":
 			want[part] = x.ours
