@@ -93,7 +93,9 @@ func (g *guard) Post(ctx context.Context, request string) error {
 
 // Send implements module.Sender.
 func (g *guard) Send(to module.Socket, message string) {
-	var report struct{ Parameters struct{ Agents json.RawMessage } }
+	var report struct {
+		Parameters struct{ Agents json.RawMessage }
+	}
 	switch {
 	case to == module.AgentQueue && strings.HasPrefix(message, "(msg_to_agent) [] N!S "+g.agent+" "):
 	case to == module.DumpQueue && strings.HasPrefix(message, g.agent+":sca-dump:"):
