@@ -75,6 +75,7 @@ type Node struct {
 	analysis analysis
 	monitor  *monitor.Monitor // nil if the agent database or the analysis is external
 	listen   listenerParts
+	notify   notifications
 
 	provided []string // daemons whose work a config.Service of this node does; see provide
 	standIns []string // uninstalled daemons whose pid files the API needs; see missingDaemons
@@ -153,6 +154,9 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	if err = n.addAnalysis(ctx, o); err != nil {
 		return n, err
 	}
+	if err = n.addNotifications(o); err != nil {
+		return n, err
+	}
 	n.addMonitor()
 	if err = n.addListener(o); err != nil {
 		return n, err
@@ -185,6 +189,7 @@ func (n *Node) Close() {
 	if err := n.listen.close(); err != nil {
 		n.log.Error("Closing the sockets of the listener failed", "error", err)
 	}
+	n.notify.close()
 	if err := n.analysis.close(); err != nil {
 		n.log.Error("Closing the analysis failed", "error", err)
 	}

@@ -28,6 +28,7 @@ func (n *Node) publish() {
 	if n.agents.inventory != nil {
 		status.Publish(r, "agent_data", n.agents.inventory.Status)
 	}
+	status.Publish(r, "notifications", n.notify.forwarders.Status)
 	status.Publish(r, "conditions", n.board.All)
 }
 

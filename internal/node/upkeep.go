@@ -47,7 +47,7 @@ func (n *Node) sockets() (all []upkeep.Socket) {
 	if n.analysis.service != nil {
 		add("services.analysis", home.AnalysisDaemon, n.analysis.service.Sockets()...)
 	}
-	return all
+	return append(all, n.notify.sockets...)
 }
 
 // stepAside sets a service to "external" if another process has taken over its socket,

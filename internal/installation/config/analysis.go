@@ -86,8 +86,8 @@ type ActiveResponse struct {
 	Timeout    int // seconds
 }
 
-// ReportedSettings are options of <global> that have no effect. The node only shows
-// them when it is asked for its configuration.
+// ReportedSettings are options of <global> that have no effect on the analysis. It only
+// shows them when it is asked for its configuration.
 type ReportedSettings struct {
 	EmailNotification bool
 	IntegrityChecking int

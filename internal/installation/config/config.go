@@ -44,6 +44,8 @@ type Config struct {
 	// Analysis holds the settings of event analysis. They are ignored if an external
 	// daemon does the analysis.
 	Analysis Analysis
+	// Notifications holds the destinations of alerts.
+	Notifications Notifications
 	// Testudo holds the settings from etc/testudo.yaml.
 	Testudo Settings
 
@@ -190,7 +192,7 @@ func Default(home string) *Config {
 		DistributedAPI: true, Agents: defaultAgents(), Backup: defaultBackup(),
 		Database: defaultDatabase(), Shared: defaultShared(), Auth: defaultAuth(),
 		Analysis: defaultAnalysis(), Remote: defaultRemote(), Monitor: defaultMonitor(),
-		Testudo: defaultSettings(), sources: map[string]string{},
+		Notifications: defaultNotifications(), Testudo: defaultSettings(), sources: map[string]string{},
 	}
 }
 

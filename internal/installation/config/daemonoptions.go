@@ -15,7 +15,7 @@ import (
 // replaces, but that the node itself ignores.
 var otherOptions = strings.Fields(`analysisd.dbsync_threads analysisd.geoip_jsonout analysisd.hostinfo_threads
 	analysisd.rootcheck_threads analysisd.sca_threads analysisd.syscheck_threads analysisd.syscollector_threads
-	analysisd.winevt_threads authd.debug monitord.compress monitord.daily_rotations monitord.day_wait monitord.debug
+	analysisd.winevt_threads authd.debug maild.geoip monitord.compress monitord.daily_rotations monitord.day_wait monitord.debug
 	monitord.keep_log_days monitord.rotate_log monitord.sign monitord.size_rotate wazuh_db.debug wazuh_db.rlimit_nofile`)
 
 // optionFile is a file of internal options.
@@ -107,7 +107,7 @@ func (f *field) setOption(c *Config, text string) error {
 // Wazuh release with other options.
 func (o *optionFile) strayLines(values, shipped map[string]optionValue) {
 	known := append(slices.Clone(otherOptions), debugOption)
-	for _, f := range slices.Concat(optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields()) {
+	for _, f := range slices.Concat(optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields(), mailOptionFields()) {
 		known = append(known, f.path)
 	}
 	for i, line := range strings.Split(o.text, "\n") {

@@ -68,6 +68,7 @@ func (d *daemonReader) all(roots []*ossecxml.Element) {
 	if analysis {
 		d.responsesDone()
 	}
+	d.notifications(roots)
 }
 
 // databases reads <wdb>. The agent database is the only one with backups.

@@ -49,6 +49,7 @@ func (c *Config) Explain() []Setting {
 		tables = append([][]field{analysisFields(), analysisOptionFields()}, tables...)
 		c.explainAnalysis(add)
 	}
+	c.explainNotifications(add)
 	add(debugOption, strconv.Itoa(c.Debug))
 	c.explainItems(add)
 	for _, fields := range tables {

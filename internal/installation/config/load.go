@@ -74,6 +74,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 		conf.check(c, lines)
 	}
 	c.readDebug(shipped, local)
+	c.readMailOptions(shipped, local)
 	c.readDaemonOptions(shipped, local)
 
 	return c, slices.Concat(installed.problems, own.problems, c.clusterRelations(), conf.problems,

@@ -24,6 +24,8 @@ type Settings struct {
 	Integrity   IntegritySettings
 	Correlation CorrelationSettings
 	Limits      Limits
+
+	Notifications NotificationSettings
 }
 
 // Values of the services.* settings. An embedded service runs in this node. An external
@@ -197,7 +199,8 @@ func defaultSettings() Settings {
 		Integrity: IntegritySettings{
 			HoldBroken: true, HoldShrink: true, ShrinkRatio: 0.5, Watch: true, CacheBytes: 1 << 30,
 		},
-		Correlation: CorrelationSettings{MemoryBytes: 128 << 20},
+		Notifications: NotificationSettings{MaxAge: 24 * time.Hour},
+		Correlation:   CorrelationSettings{MemoryBytes: 128 << 20},
 		Limits: Limits{
 			HelloTimeout: 30 * time.Second, HelloBytes: 4 << 10, FrameTimeout: time.Minute,
 			Connections: 1024, ConnectionsPerAddress: 256, StrangersPerAddress: 64,

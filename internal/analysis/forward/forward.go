@@ -1,0 +1,114 @@
+// Package forward delivers alerts to destinations such as mail addresses, programs and
+// syslog servers (docs/notifications.md).
+//
+// The files in logs/alerts are the queue. Each destination reads them at its own pace
+// and saves its position, so a slow destination holds up neither the analysis nor
+// another destination, and a restart loses nothing. A crash can repeat the deliveries of
+// the last second.
+package forward
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/status"
+)
+
+// Destination describes a receiver of alerts. One goroutine calls its functions.
+type Destination struct {
+	// Name appears in logs and metrics, and identifies the saved position. If several
+	// destinations have the same name, New numbers them.
+	Name   string
+	Source Source
+
+	// WantsRule rules out most alerts before they are parsed. Wants decides about the
+	// others.
+	WantsRule func(id, level int, mail bool) bool
+	Wants     func(*Alert) bool
+
+	// Send delivers one alert, or several if Group or PerHour is set. After an error it
+	// is called again up to Retries times; see also Unavailable and Rejected.
+	Send    func(ctx context.Context, alerts []*Alert) error
+	Retries int
+	Close   func() // called after the last Send; may be nil
+
+	Group   bool          // send all waiting alerts together
+	Delay   time.Duration // how long an alert waits for others to join it
+	PerHour int           // deliveries in one clock hour; 0 means no limit
+}
+
+// Unavailable marks an error of Send that has nothing to do with the alerts, such as a
+// refused connection. Send is called again until the alerts are too old, the next time
+// after at least the given pause.
+func Unavailable(err error, pause time.Duration) error { return &unavailableError{err, pause} }
+
+type unavailableError struct {
+	error
+	pause time.Duration
+}
+
+func (e *unavailableError) Unwrap() error { return e.error }
+
+// Rejected marks an error of Send that a retry wouldn't change.
+func Rejected(err error) error { return &rejectedError{err} }
+
+type rejectedError struct{ error }
+
+func (e *rejectedError) Unwrap() error { return e.error }
+
+// Options configures the delivery to all destinations.
+type Options struct {
+	Home     confine.Dir
+	UID, GID int           // owner of new files; -1 keeps the process's user
+	MaxAge   time.Duration // older alerts are skipped
+	Log      *slog.Logger
+	Health   *status.Board // may be nil
+}
+
+// Forwarders delivers alerts to several destinations.
+type Forwarders []*Forwarder
+
+// New prepares the delivery to each destination. A destination without a saved position
+// starts behind the alerts that exist now. New deletes the positions of all other
+// destinations, so that one which is configured again later gets no old alerts.
+func New(o Options, destinations []Destination) (Forwarders, error) {
+	all := make(Forwarders, 0, len(destinations))
+	count, keep := map[string]int{}, map[string]bool{}
+	for _, d := range destinations {
+		if count[d.Name]++; count[d.Name] > 1 {
+			d.Name = fmt.Sprintf("%s #%d", d.Name, count[d.Name])
+		}
+		f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name), stateFile: stateFile(d.Name, d.Source)}
+		f.in = reader{dir: filepath.Join(o.Home.Name(), "logs", "alerts"), source: d.Source, lost: f.reportGap}
+		f.losses = status.Losses{Board: o.Health, Name: "alerts-lost:" + d.Name}
+		f.restore()
+		all, keep[f.stateFile] = append(all, f), true
+	}
+	return all, removeOthers(o.Home, keep)
+}
+
+// Run delivers alerts until ctx ends.
+func (all Forwarders) Run(ctx context.Context) error {
+	var running sync.WaitGroup
+	for _, f := range all {
+		running.Go(func() { f.run(ctx) })
+	}
+	running.Wait()
+	return nil
+}
+
+// sleep waits for the given time, and reports false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

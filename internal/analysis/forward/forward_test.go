@@ -1,0 +1,336 @@
+package forward
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/status"
+)
+
+// site is a home in which a test writes alerts as the analysis does. The tests run in
+// virtual time, which begins at midnight.
+type site struct {
+	t      *testing.T
+	source Source
+	home   confine.Dir
+	board  *status.Board
+	all    Forwarders
+	stop   func()
+
+	mu       sync.Mutex
+	received []string // for each delivery, the descriptions of its alerts
+	failure  func(description string) error
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func newSite(t *testing.T, source Source) *site {
+	home, err := confine.Open(t.TempDir())
+	must(t, err)
+	s := &site{t: t, source: source, home: home, board: status.NewBoard(), stop: func() {}}
+	t.Cleanup(func() {
+		s.stop()
+		home.Close()
+	})
+	s.rotate("2000/Jan/ossec-alerts-01")
+	return s
+}
+
+// forBothSources runs a test in virtual time with each source.
+func forBothSources(t *testing.T, test func(s *site)) {
+	for _, source := range []Source{JSON, Text} {
+		t.Run(string(source), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { test(newSite(t, source)) })
+		})
+	}
+}
+
+func (s *site) path(name string) string {
+	return filepath.Join(s.home.Name(), "logs/alerts", name+"."+string(s.source))
+}
+
+// rotate makes an empty file the current one.
+func (s *site) rotate(name string) {
+	must(s.t, os.MkdirAll(filepath.Dir(s.path(name)), 0o750))
+	must(s.t, os.WriteFile(s.path(name), nil, 0o640))
+	must(s.t, os.Link(s.path(name), s.path("new")))
+	must(s.t, os.Rename(s.path("new"), s.path("alerts")))
+}
+
+func (s *site) compress(name string) {
+	text, err := os.ReadFile(s.path(name))
+	must(s.t, err)
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, err = w.Write(text)
+	must(s.t, errors.Join(err, w.Close()))
+	must(s.t, errors.Join(os.WriteFile(s.path(name)+".gz", packed.Bytes(), 0o640), os.Remove(s.path(name))))
+}
+
+func record(source Source, level int, description string) string {
+	now := time.Now()
+	if source == JSON {
+		return fmt.Sprintf(`{"timestamp":%q,"rule":{"level":%d,"description":%q,"id":"5712","mail":true,"groups":["sshd"]},`+
+			`"agent":{"id":"000","name":"m"},"full_log":"a log","location":"/var/log/auth.log"}`+"\n", now.Format(jsonTime), level, description)
+	}
+	return fmt.Sprintf("** Alert %d.0: mail  - sshd,\n%s m->/var/log/auth.log\nRule: 5712 (level %d) -> '%s'\na log\n\nwith an empty line\n\n",
+		now.Unix(), now.Format("2006 Jan 02 15:04:05"), level, description)
+}
+
+func (s *site) write(text string) {
+	file, err := os.OpenFile(s.path("alerts"), os.O_WRONLY|os.O_APPEND, 0)
+	must(s.t, err)
+	_, err = file.WriteString(text)
+	must(s.t, errors.Join(err, file.Close()))
+}
+
+// alert writes an alert that the destination wants for each description.
+func (s *site) alert(descriptions ...string) {
+	var text strings.Builder
+	for _, description := range descriptions {
+		text.WriteString(record(s.source, 10, description))
+	}
+	s.write(text.String())
+}
+
+// fail sets the function that decides the result of each delivery.
+func (s *site) fail(failure func(description string) error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.failure = failure
+}
+
+func (s *site) send(_ context.Context, alerts []*Alert) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.failure != nil {
+		if err := s.failure(alerts[0].Description); err != nil {
+			return err
+		}
+	}
+	descriptions := make([]string, len(alerts))
+	for i, a := range alerts {
+		descriptions[i] = a.Description
+	}
+	s.received = append(s.received, strings.Join(descriptions, "+"))
+	return nil
+}
+
+// start stops any earlier forwarders and starts new ones. It completes each destination.
+func (s *site) start(destinations ...Destination) {
+	s.stop()
+	for i := range destinations {
+		d := &destinations[i]
+		d.Name, d.Source = "test", s.source
+		d.WantsRule = func(_, level int, _ bool) bool { return level >= 7 }
+		d.Wants = func(a *Alert) bool { return a.Description != "unwanted" }
+		if d.Send == nil {
+			d.Send = s.send
+		}
+	}
+	all, err := New(Options{Home: s.home, UID: -1, GID: -1, MaxAge: 3 * time.Hour, Log: slog.New(slog.DiscardHandler), Health: s.board}, destinations)
+	must(s.t, err)
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { _ = all.Run(ctx) })
+	s.all, s.stop = all, func() {
+		cancel()
+		running.Wait()
+	}
+	synctest.Wait()
+}
+
+// expect lets time pass, and checks the deliveries since its last call.
+func (s *site) expect(after time.Duration, want ...string) {
+	s.t.Helper()
+	time.Sleep(after)
+	synctest.Wait()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !slices.Equal(s.received, want) {
+		s.t.Fatalf("received %.40q, want %.40q", s.received, want)
+	}
+	s.received = nil
+}
+
+func (s *site) expectStatus(want Status, conditions ...string) {
+	s.t.Helper()
+	want.Name = "test"
+	if got := s.all.Status()[0]; got != want {
+		s.t.Errorf("status is %+v, want %+v", got, want)
+	}
+	var names []string
+	for _, c := range s.board.All() {
+		names = append(names, c.Name)
+	}
+	if slices.Sort(names); !slices.Equal(names, conditions) {
+		s.t.Errorf("conditions are %q, want %q", names, conditions)
+	}
+}
+
+func TestForwarder_SendsOnlyNewAndWantedAlerts(t *testing.T) {
+	forBothSources(t, func(s *site) {
+		s.alert("old")
+		s.start(Destination{})
+		s.alert("a", "unwanted")
+		s.write(strings.Repeat(record(s.source, 3, "low"), readTurn+1))
+		s.alert("b")
+		s.expect(time.Second, "a", "b")
+		s.expectStatus(Status{Delivered: 2})
+	})
+}
+
+func TestForwarder_StartsBeforeTheFirstFileExists(t *testing.T) {
+	forBothSources(t, func(s *site) {
+		must(s.t, s.home.RemoveAll("logs"))
+		s.start(Destination{})
+		s.expect(time.Second)
+		s.rotate("2000/Jan/ossec-alerts-01")
+		s.alert("a")
+		s.expect(time.Second, "a")
+		s.expectStatus(Status{Delivered: 1})
+	})
+}
+
+func TestForwarder_FollowsRotationsAndRestarts(t *testing.T) {
+	forBothSources(t, func(s *site) {
+		s.start(Destination{})
+		s.alert("a")
+		s.rotate("2000/Jan/ossec-alerts-01-001")
+		s.alert("b", "c")
+		s.expect(time.Second, "a", "b", "c")
+
+		s.stop()
+		s.alert("d")
+		for _, name := range []string{"2000/Jan/ossec-alerts-31", "2000/Feb/ossec-alerts-01", "2000/Feb/ossec-alerts-01-002", "2001/Jan/ossec-alerts-01"} {
+			s.rotate(name)
+			s.alert(name[:8])
+		}
+		s.compress("2000/Jan/ossec-alerts-01-001")
+		s.compress("2000/Feb/ossec-alerts-01")
+		s.start(Destination{})
+		s.expect(time.Second, "d", "2000/Jan", "2000/Feb", "2000/Feb", "2001/Jan")
+		s.expectStatus(Status{Delivered: 5})
+	})
+}
+
+func TestForwarder_SavesItsPositionWhileRunning(t *testing.T) {
+	forBothSources(t, func(s *site) {
+		s.start(Destination{})
+		s.alert("a", "b")
+		s.expect(2*time.Second, "a", "b")
+		atCrash, err := s.home.ReadFile(stateFile("test", s.source))
+		must(s.t, err)
+		s.alert("c")
+		s.expect(time.Second, "c")
+		s.stop()
+		must(s.t, s.home.WriteFile(stateFile("test", s.source), atCrash, 0o640))
+		s.start(Destination{})
+		s.expect(time.Second, "c")
+	})
+}
+
+func TestForwarder_ForgetsRemovedDestinations(t *testing.T) {
+	forBothSources(t, func(s *site) {
+		s.start(Destination{})
+		s.start()
+		s.alert("while it wasn't configured")
+		s.start(Destination{})
+		s.expect(time.Second)
+	})
+}
+
+func TestForwarder_SurvivesAccidents(t *testing.T) {
+	const first, second = "2000/Jan/ossec-alerts-01", "2000/Jan/ossec-alerts-02"
+	for name, test := range map[string]struct {
+		accident   func(s *site)
+		unreadable uint64
+	}{
+		"an unfinished record is truncated": {accident: func(s *site) {
+			info, err := os.Stat(s.path(first))
+			must(s.t, err)
+			s.write(record(s.source, 10, "half")[:50])
+			s.expect(time.Second)
+			must(s.t, os.Truncate(s.path(first), info.Size()))
+		}},
+		"the file is emptied": {accident: func(s *site) { must(s.t, os.Truncate(s.path(first), 0)) }},
+		"the file is replaced": {accident: func(s *site) {
+			must(s.t, os.Remove(s.path(first)))
+			s.rotate(first)
+			s.alert("unwanted", "unwanted", "unwanted")
+		}},
+		"a power cut shortens the file": {accident: func(s *site) {
+			info, err := os.Stat(s.path(first))
+			must(s.t, err)
+			s.stop()
+			must(s.t, os.Truncate(s.path(first), info.Size()/2))
+			s.start(Destination{})
+		}},
+		"the file is deleted while the node is down": {unreadable: 1, accident: func(s *site) {
+			s.stop()
+			s.rotate(second)
+			must(s.t, os.Remove(s.path(first)))
+			s.start(Destination{})
+		}},
+		"the compressed file is damaged": {unreadable: 1, accident: func(s *site) {
+			s.stop()
+			s.rotate(second)
+			s.compress(first)
+			must(s.t, os.Truncate(s.path(first)+".gz", 30))
+			s.start(Destination{})
+		}},
+		"the position is damaged": {unreadable: 1, accident: func(s *site) {
+			s.stop()
+			must(s.t, s.home.WriteFile(stateFile("test", s.source), []byte("{"), 0o640))
+			s.start(Destination{})
+		}},
+		"the clock is set back": {unreadable: 1, accident: func(s *site) {
+			s.rotate("1999/Dec/ossec-alerts-31")
+			s.expect(time.Second)
+		}},
+		"a record is garbage": {unreadable: 1, accident: func(s *site) {
+			s.write(map[Source]string{JSON: "{\n", Text: "what?\n\n"}[s.source])
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			forBothSources(t, func(s *site) {
+				s.start(Destination{})
+				s.alert("a", "b")
+				s.expect(time.Second, "a", "b")
+				test.accident(s)
+				s.alert("c")
+				s.expect(time.Second, "c")
+				if got := s.all.Status()[0].Unreadable; got != test.unreadable {
+					s.t.Errorf("%d records or files are unreadable, want %d", got, test.unreadable)
+				}
+			})
+		})
+	}
+}
+
+func TestSource_BoundsTheLengthOfRecords(t *testing.T) {
+	endless := make([]byte, maxRecord)
+	for _, source := range []Source{JSON, Text} {
+		if short, long := source.recordLength(endless[1:], true), source.recordLength(endless, false); short != 0 || long != maxRecord {
+			t.Errorf("%s: records of %d and %d bytes", source, short, long)
+		}
+	}
+}

@@ -1,0 +1,83 @@
+package forward
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"time"
+
+	"testudo/internal/platform/logging"
+)
+
+// Program is a command that a destination runs for a delivery.
+type Program struct {
+	Args    []string // the program and its arguments
+	Dir     string   // the working directory
+	Env     []string // added to the node's environment
+	Input   []byte
+	Timeout time.Duration
+	Secrets []string // texts that an error must not contain
+}
+
+const (
+	outputBytes = 32 << 10 // how much of the end of a program's output is kept
+	quotedBytes = 250      // how much of it an error quotes
+)
+
+// Run runs the program in a process group of its own, and kills that group when the
+// timeout expires or ctx ends. If the program fails, the error wraps an *exec.ExitError
+// and quotes its last line of output. If it can't be started, the error is marked as
+// Unavailable.
+func (p Program) Run(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
+	defer cancel()
+	var output tail
+	cmd := exec.CommandContext(ctx, p.Args[0], p.Args[1:]...) //nolint:gosec // the operator configures the program
+	cmd.Dir = p.Dir
+	cmd.Env = append(os.Environ(), p.Env...)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(p.Input), &output, &output
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd.WaitDelay = 100 * time.Millisecond // a child in the background may keep the output open
+	if err := cmd.Start(); err != nil {
+		return Unavailable(err, 0)
+	}
+	err := cmd.Wait()
+	switch {
+	case cmd.ProcessState != nil && cmd.ProcessState.Success():
+		return nil
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return fmt.Errorf("the program was killed after %v", p.Timeout)
+	}
+	text := strings.TrimSpace(Redact(string(output), p.Secrets))
+	if text = text[strings.LastIndexByte(text, '\n')+1:]; text == "" {
+		return err
+	}
+	return fmt.Errorf("%w: %s", err, logging.Quote(text[max(len(text)-quotedBytes, 0):]))
+}
+
+// Redact replaces each of the secrets in text with "***".
+func Redact(text string, secrets []string) string {
+	for _, secret := range secrets {
+		if secret != "" {
+			text = strings.ReplaceAll(text, secret, "***")
+		}
+	}
+	return text
+}
+
+// tail is a writer that keeps the last outputBytes.
+type tail []byte
+
+func (t *tail) Write(p []byte) (int, error) {
+	*t = append(*t, p...)
+	if extra := len(*t) - outputBytes; extra > 0 {
+		*t = (*t)[:copy(*t, (*t)[extra:])]
+	}
+	return len(p), nil
+}

@@ -1,0 +1,256 @@
+package forward
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"testudo/internal/platform/openfile"
+)
+
+const (
+	readSize  = 64 << 10
+	maxRecord = 8 << 20 // a longer record is cut into pieces, which are then unreadable
+	headBytes = 128     // length of the start of a file that identifies it
+
+	// endOffset stands for the end of a file that couldn't be opened yet.
+	endOffset = math.MaxInt64
+)
+
+// position is a place in the sequence of day files.
+type position struct {
+	File   string `json:"file"`   // relative to logs/alerts, without ".gz"; "" is before all files
+	Offset int64  `json:"offset"` // in the uncompressed file
+	// Head is the CRC-32 of the file's first headBytes, or of those before Offset if they
+	// are fewer. It reveals that a file was replaced by another of the same name.
+	Head uint32 `json:"head"`
+}
+
+// reader returns the records of one source in order, from file to file.
+type reader struct {
+	dir    string // logs/alerts
+	source Source
+	lost   func(file string, err error) // reports that the rest of a file can't be read
+
+	at     position    // behind the last record that next returned
+	file   *os.File    // nil if at.File isn't open
+	info   os.FileInfo // identity of file
+	stream io.Reader   // file, or a decompressor that reads it
+	start  []byte      // the first headBytes of the stream, as far as they have been consumed
+	buffer []byte      // buffer[used:] has been read, but not returned
+	used   int
+}
+
+// seekEnd moves behind all alerts that exist.
+func (r *reader) seekEnd() error {
+	r.close()
+	r.at = position{File: findCurrent(r.dir, r.source, listFiles(r.dir, r.source)), Offset: endOffset}
+	if r.at.File == "" {
+		r.at.Offset = 0
+		return nil
+	}
+	return r.open()
+}
+
+// open opens the file at r.at. If another file has taken its name, it starts at the
+// beginning of that file.
+func (r *reader) open() error {
+	want := r.at
+	if err := r.openStream(); err != nil {
+		return err
+	}
+	err := r.skip(want.Offset)
+	switch {
+	case err != nil:
+		r.close()
+		r.at = want
+	case r.at.Head != want.Head && want.Offset != endOffset:
+		r.close()
+		r.at = position{File: want.File}
+		return r.openStream()
+	}
+	return err
+}
+
+// openStream opens r.at.File, or else its compressed form, at offset 0.
+func (r *reader) openStream() error {
+	path := filepath.Join(r.dir, r.at.File)
+	file, info, err := openfile.Regular(os.OpenFile, path)
+	var stream io.Reader = file
+	if isMissing(err) {
+		if file, info, err = openfile.Regular(os.OpenFile, path+".gz"); err == nil {
+			if stream, err = gzip.NewReader(file); err != nil {
+				return errors.Join(fmt.Errorf("%w: %w", errDamaged, err), file.Close())
+			}
+		}
+	}
+	if err != nil {
+		return err
+	}
+	r.file, r.info, r.stream = file, info, stream
+	r.at, r.start, r.buffer, r.used = position{File: r.at.File}, r.start[:0], r.buffer[:0], 0
+	return nil
+}
+
+var errDamaged = errors.New("the compressed file is damaged")
+
+// skip moves from the start of the stream to offset, or to the end if that comes first.
+func (r *reader) skip(offset int64) error {
+	start, err := io.ReadAll(io.LimitReader(r.stream, min(offset, headBytes)))
+	r.advance(start)
+	switch {
+	case err != nil || len(start) < headBytes:
+	case r.isCompressed():
+		var n int64
+		n, err = io.Copy(io.Discard, io.LimitReader(r.stream, offset-r.at.Offset))
+		r.at.Offset += n
+	default:
+		r.at.Offset, err = r.file.Seek(max(min(offset, r.info.Size()), headBytes), io.SeekStart)
+	}
+	return r.describe(err)
+}
+
+func (r *reader) isCompressed() bool { return r.stream != io.Reader(r.file) }
+
+// describe marks an error from reading a compressed file as permanent.
+func (r *reader) describe(err error) error {
+	if err != nil && r.isCompressed() {
+		return fmt.Errorf("%w: %w", errDamaged, err)
+	}
+	return err
+}
+
+// advance moves the position behind text.
+func (r *reader) advance(text []byte) {
+	r.at.Offset += int64(len(text))
+	if missing := headBytes - len(r.start); missing > 0 {
+		r.start = append(r.start, text[:min(len(text), missing)]...)
+		r.at.Head = crc32.ChecksumIEEE(r.start)
+	}
+}
+
+func (r *reader) close() {
+	if r.file != nil {
+		_ = r.file.Close() // it was only read
+	}
+	r.file = nil
+}
+
+// next returns the next record without its final newline, or nil if there is none yet.
+// The record is valid until the next call. After an error, next may be called again.
+func (r *reader) next() ([]byte, error) {
+	for {
+		record, err := r.nextInFile()
+		if record != nil || err != nil && !isMissing(err) && !errors.Is(err, errDamaged) {
+			return record, err
+		}
+		if err == nil && r.isBeingWritten() {
+			return nil, nil
+		}
+		names := listFiles(r.dir, r.source)
+		current := findCurrent(r.dir, r.source, names)
+		if err == nil && r.file != nil {
+			// The analysis may have written more before it turned to another file.
+			if record, err = r.nextInFile(); record != nil {
+				return record, nil
+			}
+		}
+		if moved, err := r.moveOn(names, current, err); !moved {
+			return nil, err
+		}
+	}
+}
+
+// isBeingWritten reports whether the analysis still appends to the open file.
+func (r *reader) isBeingWritten() bool {
+	link, err := os.Stat(linkPath(r.dir, r.source))
+	return err == nil && r.file != nil && os.SameFile(link, r.info) && link.Size() >= r.at.Offset
+}
+
+// moveOn leaves a file that has been read to its end, or whose reading failed with
+// cause. It reports false if there is nothing more to read yet.
+func (r *reader) moveOn(names []string, current string, cause error) (moved bool, err error) {
+	switch order := compareFiles(r.at.File, current); {
+	case current == "":
+		return false, nil
+	case order > 0: // the clock was set back, or the newest files were deleted
+		r.lost(r.at.File, errors.New("the analysis has returned to the older file "+current))
+		return false, r.seekEnd()
+	case order == 0:
+		info, err := os.Stat(filepath.Join(r.dir, current))
+		if err == nil && r.file != nil && (!os.SameFile(info, r.info) || info.Size() < r.at.Offset) {
+			r.close() // it was replaced or truncated; open finds out where to go on
+			return true, nil
+		}
+		return false, nil
+	}
+	if cause != nil && (r.at.Offset > 0 || !isMissing(cause)) { // the analysis deletes empty files
+		r.lost(r.at.File, cause)
+	}
+	r.close()
+	following := slices.IndexFunc(names, func(name string) bool { return compareFiles(name, r.at.File) > 0 })
+	r.at = position{File: names[following]}
+	return true, nil
+}
+
+// nextInFile returns the next record of the file at r.at, or nil at its end.
+func (r *reader) nextInFile() ([]byte, error) {
+	if r.at.File == "" {
+		return nil, nil
+	}
+	if r.file == nil {
+		if err := r.open(); err != nil {
+			return nil, err
+		}
+	}
+	for atEnd := false; ; {
+		rest := r.buffer[r.used:]
+		if length := r.source.recordLength(rest, atEnd); length > 0 {
+			r.used += length
+			r.advance(rest[:length])
+			return rest[:length-1], nil
+		}
+		if atEnd {
+			return nil, r.unreadRest()
+		}
+		r.buffer, r.used = slices.Grow(r.buffer[:copy(r.buffer, rest)], readSize), 0
+		n, err := r.stream.Read(r.buffer[len(r.buffer):cap(r.buffer)])
+		r.buffer = r.buffer[:len(r.buffer)+n]
+		if atEnd = n == 0; atEnd && !errors.Is(err, io.EOF) {
+			return nil, r.describe(err)
+		}
+	}
+}
+
+// unreadRest forgets an incomplete record at the end of the file, because the analysis
+// may truncate it after a crash.
+func (r *reader) unreadRest() (err error) {
+	if r.used < len(r.buffer) && !r.isCompressed() {
+		r.buffer, r.used = r.buffer[:0], 0
+		_, err = r.file.Seek(r.at.Offset, io.SeekStart)
+	}
+	return err
+}
+
+// recordLength returns the length of the first record in text, or 0 if it is
+// incomplete. atEnd says that the file has no more text so far.
+func (s Source) recordLength(text []byte, atEnd bool) (length int) {
+	if s == JSON {
+		length = bytes.IndexByte(text, '\n') + 1
+	} else if i := bytes.Index(text, []byte("\n\n"+textStart)); i >= 0 {
+		length = i + 2
+	} else if atEnd && bytes.HasSuffix(text, []byte("\n\n")) {
+		length = len(text)
+	}
+	if length == 0 && len(text) >= maxRecord {
+		return len(text)
+	}
+	return length
+}

@@ -1,0 +1,116 @@
+package forward
+
+import (
+	"fmt"
+	"log/slog"
+	"time"
+
+	"testudo/internal/platform/status"
+)
+
+// Status describes one destination. The counters start with the node.
+type Status struct {
+	Name       string  `json:"name"`
+	Delivered  uint64  `json:"delivered"`       // alerts that the destination took
+	Failed     uint64  `json:"failed"`          // alerts that it refused
+	Skipped    uint64  `json:"skipped"`         // alerts that became too old
+	Unreadable uint64  `json:"unreadable"`      // damaged records, and files that vanished unread
+	Errors     uint64  `json:"errors"`          // failed attempts, including retries
+	Behind     float64 `json:"behind_seconds"`  // age of the oldest waiting alert
+	Error      string  `json:"error,omitempty"` // why the latest attempt failed, if it did
+}
+
+// Statuses is a snapshot of all destinations.
+type Statuses []Status
+
+// Status returns the state of each destination, or nil if there is none.
+func (all Forwarders) Status() (list Statuses) {
+	for _, f := range all {
+		f.mu.Lock()
+		s := f.status
+		if !f.oldest.IsZero() {
+			s.Behind = max(time.Since(f.oldest), 0).Round(time.Millisecond).Seconds()
+		}
+		f.mu.Unlock()
+		s.Name = f.d.Name
+		list = append(list, s)
+	}
+	return list
+}
+
+// Measure implements status.Measurer.
+func (list Statuses) Measure(m status.Samples) {
+	for _, s := range list {
+		for result, n := range map[string]uint64{"delivered": s.Delivered, "failed": s.Failed, "skipped": s.Skipped, "unreadable": s.Unreadable} {
+			m.Counter("notification_alerts_total", "Alerts for a mail address, integration or syslog server, by result (delivered, failed, skipped, unreadable).",
+				float64(n), "destination", s.Name, "result", result)
+		}
+		m.Counter("notification_errors_total", "Failed attempts to deliver alerts.", float64(s.Errors), "destination", s.Name)
+		m.Gauge("notification_behind_seconds", "Age of the oldest alert that waits for a destination.", s.Behind, "destination", s.Name)
+	}
+}
+
+func (f *Forwarder) setOldest(t time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.oldest = t
+}
+
+// reportSend records the result of an attempt to deliver a number of alerts.
+func (f *Forwarder) reportSend(alerts int, err error) {
+	f.mu.Lock()
+	wasFailing := f.status.Error != ""
+	if err == nil {
+		f.status.Delivered += uint64(alerts) //nolint:gosec // a length
+		f.status.Error = ""
+	} else {
+		f.status.Errors++
+		f.status.Error = err.Error()
+	}
+	f.mu.Unlock()
+	switch {
+	case err != nil:
+		f.sendLog.Fail(f.log, slog.LevelError, "Can't deliver alerts.", slog.Any("error", err))
+		f.o.Health.Raise("alerts-undelivered:"+f.d.Name, status.Warning, fmt.Sprintf("Can't deliver alerts to %s: %v.", f.d.Name, err),
+			"Check the destination and its settings in ossec.conf.")
+	case wasFailing:
+		f.sendLog.Recovered(f.log, "Alerts are delivered again.")
+		f.o.Health.Clear("alerts-undelivered:" + f.d.Name)
+	}
+}
+
+// reportRead records whether the source could be read.
+func (f *Forwarder) reportRead(err error) {
+	condition := "alerts-unread:" + f.d.Name
+	if err == nil {
+		f.readLog.Recovered(f.log, "The file of alerts can be read again.")
+		f.o.Health.Clear(condition)
+		return
+	}
+	f.readLog.Fail(f.log, slog.LevelError, "Can't read the file of alerts; retrying.", slog.Any("error", err))
+	f.o.Health.Raise(condition, status.Warning, fmt.Sprintf("Can't read the alerts for %s: %v.", f.d.Name, err),
+		"Check the permissions in logs/alerts.")
+}
+
+// reportGap records that an unknown number of alerts was lost with a file.
+func (f *Forwarder) reportGap(file string, err error) {
+	f.lose(&f.status.Unreadable, 1, "A destination may have missed alerts.", fmt.Sprintf("%s: %v", file, err))
+}
+
+// lose adds n to a counter of f.status, and logs the message with its cause.
+func (f *Forwarder) lose(counter *uint64, n int, message, cause string) {
+	f.mu.Lock()
+	*counter += uint64(n) //nolint:gosec // a length
+	f.mu.Unlock()
+	f.lastLoss = cause
+	f.lossLog.Fail(f.log, slog.LevelWarn, message, slog.String("cause", cause))
+}
+
+// warnOfLosses keeps a warning raised for some time after alerts were lost.
+func (f *Forwarder) warnOfLosses() {
+	lost := f.status.Failed + f.status.Skipped + f.status.Unreadable // only this goroutine writes them
+	f.losses.Update(time.Now(), lost, func() (detail, remedy string) {
+		return fmt.Sprintf("%d alerts didn't reach %s; the latest: %s.", lost, f.d.Name, f.lastLoss),
+			"Look them up in logs/alerts. Repair the destination, or select fewer alerts for it."
+	})
+}

@@ -1,0 +1,194 @@
+package config
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Notifications holds the destinations to which the node sends its alerts
+// (docs/notifications.md). It holds only those of services that the node runs.
+type Notifications struct {
+	Mail         Mail
+	Integrations []Integration
+	Syslog       []SyslogOutput
+	// Unusable lists the destinations that were left out because of a mistake in their
+	// settings. Such a mistake doesn't keep a node from starting.
+	Unusable []Problem
+}
+
+// NotificationSettings is the "notifications" section of testudo.yaml.
+type NotificationSettings struct {
+	MaxAge time.Duration // a destination skips the alerts that are older than this
+}
+
+// Mail holds the mail options of <global>, the <email_alerts> sections and the internal
+// options maild.*.
+type Mail struct {
+	Enabled    bool     // <email_notification> is yes, and the settings are usable
+	Server     string   // HOST, HOST:PORT, or a command line that begins with a slash
+	From       string   // the sender's address
+	To         []string // addresses that get all alerts that are marked for mail
+	ReplyTo    string
+	IDSName    string // value of the header X-IDS-OSSEC
+	Helo       string // the name with which the node greets the server
+	MaxPerHour int    // mails to one address in one hour
+	FromText   bool   // read alerts.log instead of alerts.json
+	Rules      []MailRule
+
+	StrictChecking bool // treat a server's refusal of a complete message as an error
+	Grouping       bool // put alerts that arrive close together into one mail
+	FullSubject    bool // include the rule's description in the subject
+}
+
+// MailRule is an <email_alerts> section.
+type MailRule struct {
+	To     []string
+	Format MailFormat
+	AlertFilter
+}
+
+// MailFormat says how and when a MailRule sends an alert.
+type MailFormat int
+
+// The formats. If a section names several, the one that comes last here wins.
+const (
+	MailFull MailFormat = iota
+	MailNoDelay
+	MailNoGroup
+	MailSMS
+)
+
+// String returns the word that selects the format in ossec.conf.
+func (f MailFormat) String() string {
+	return [...]string{"full", "do_not_delay", "do_not_group", "sms"}[f]
+}
+
+// AlertFilter selects the alerts that meet all of its conditions. A condition with the
+// zero value always holds.
+type AlertFilter struct {
+	Level    int // the lowest level
+	RuleIDs  []int
+	Group    string // an OS_Match pattern; for an Integration, names separated by commas
+	Location string // an OS_Match pattern
+}
+
+// Integration is an <integration> section.
+type Integration struct {
+	Name            string // the program's name in the directory integrations
+	HookURL, APIKey Secret
+	Secrets         string // how a program gets these two: "", SecretsInArguments or SecretsInEnvironment
+	Format          string // <alert_format>
+	MaxLog          int    // maximum length of the log if the format isn't JSON
+	Options         Secret // a JSON object, which may contain credentials
+	Timeout         time.Duration
+	Retries         int
+	AlertFilter
+}
+
+// Values of the attribute "secrets" of <integration>.
+const (
+	SecretsInArguments   = "arguments"
+	SecretsInEnvironment = "environment"
+)
+
+// IsJSON reports whether the integration's program gets alerts as JSON.
+func (i *Integration) IsJSON() bool { return strings.HasPrefix(i.Format, "json") }
+
+// SyslogOutput is a <syslog_output> section.
+type SyslogOutput struct {
+	Server  string
+	Port    int
+	Format  string // "default", "cef", "splunk" or "json"
+	UseFQDN bool   // send the node's host name with its domain
+	AlertFilter
+}
+
+func defaultNotifications() Notifications {
+	return Notifications{Mail: Mail{MaxPerHour: 12, StrictChecking: true, Grouping: true}}
+}
+
+// mailOptionFields returns the internal options maild.*.
+func mailOptionFields() []field {
+	return []field{
+		{path: "maild.strict_checking", max: 1, at: func(c *Config) any { return &c.Notifications.Mail.StrictChecking }},
+		{path: "maild.grouping", max: 1, at: func(c *Config) any { return &c.Notifications.Mail.Grouping }},
+		{path: "maild.full_subject", max: 1, at: func(c *Config) any { return &c.Notifications.Mail.FullSubject }},
+	}
+}
+
+// notificationFields returns the settings in the "notifications" section of
+// testudo.yaml.
+func notificationFields() []field {
+	return []field{{
+		path: "notifications.max_age", min: 1, max: year, at: func(c *Config) any { return &c.Testudo.Notifications.MaxAge },
+		doc: "How far a mail address, integration or syslog server may fall behind. Older alerts\nare skipped and counted.",
+	}}
+}
+
+// readMailOptions applies the internal options maild.*. An invalid value only causes a
+// warning.
+func (c *Config) readMailOptions(shipped, local *optionFile) {
+	if !c.Notifications.Mail.Enabled {
+		return
+	}
+	for _, file := range []*optionFile{shipped, local} {
+		values := parseOptions(file.text)
+		for _, f := range mailOptionFields() {
+			value, ok := values[f.path]
+			if !ok {
+				continue
+			}
+			if err := f.setOption(c, value.text); err != nil {
+				file.ifEnabled(c).warnf(value.line, f.path, "%s; the line is ignored", err)
+				continue
+			}
+			c.sources[f.path] = fmt.Sprintf("%s:%d", file.file, value.line)
+		}
+	}
+}
+
+// explainNotifications adds the settings of mail, and one line for each other
+// destination.
+func (c *Config) explainNotifications(add func(path, value string)) {
+	n := &c.Notifications
+	if m := &n.Mail; m.Enabled {
+		add("global.smtp_server", strconv.Quote(m.Server))
+		add("global.email_from", strconv.Quote(m.From))
+		add("global.email_to", quoteAll(m.To))
+		add("global.email_maxperhour", strconv.Itoa(m.MaxPerHour))
+		for _, f := range mailOptionFields() {
+			add(f.path, show(f.at(c)))
+		}
+		for i, rule := range m.Rules {
+			add(numbered("email_alerts", i), fmt.Sprintf("%s format=%s%s", quoteAll(rule.To), rule.Format, rule.describe()))
+		}
+	}
+	for i := range n.Integrations {
+		add(numbered("integration", i), strconv.Quote(n.Integrations[i].Name)+n.Integrations[i].describe())
+	}
+	for i, out := range n.Syslog {
+		add(numbered("syslog_output", i), fmt.Sprintf("%q port=%d format=%s%s", out.Server, out.Port, out.Format, out.describe()))
+	}
+}
+
+// numbered returns the path under which Explain lists one of several equal sections.
+func numbered(section string, index int) string { return section + "." + strconv.Itoa(index+1) }
+
+// describe returns the filter's conditions, each with a space before it.
+func (f *AlertFilter) describe() (text string) {
+	if f.Level > 0 {
+		text += fmt.Sprintf(" level=%d", f.Level)
+	}
+	if f.RuleIDs != nil {
+		text += fmt.Sprintf(" rule_id=%d", f.RuleIDs)
+	}
+	if f.Group != "" {
+		text += fmt.Sprintf(" group=%q", f.Group)
+	}
+	if f.Location != "" {
+		text += fmt.Sprintf(" location=%q", f.Location)
+	}
+	return text
+}

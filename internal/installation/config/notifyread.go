@@ -1,0 +1,234 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"testudo/internal/installation/ossecxml"
+)
+
+// The valid options of the sections that describe a destination for alerts.
+var (
+	integrationOptions = strings.Fields("alert_format api_key event_location group hook_url level max_log name options retries rule_id timeout")
+	syslogOutOptions   = strings.Fields("format group level location port rule_id server use_fqdn")
+)
+
+// maxPatternBytes is the length of the longest valid OS_Match pattern.
+const maxPatternBytes = 20480
+
+// alertFiles says which files of alerts the analysis writes in a form that can be read
+// back. It is read separately from Analysis, because the analysis may be external.
+type alertFiles struct {
+	json, text bool
+}
+
+const (
+	needsJSON = "needs alerts.json; set <jsonout_output> to yes"
+	needsText = "needs alerts.log in its usual format; set <alerts_log> to yes and remove <custom_alert_output>"
+)
+
+// notifications reads the destinations of the services that the node runs.
+func (d *daemonReader) notifications(roots []*ossecxml.Element) {
+	sections := map[string][]*ossecxml.Element{}
+	for _, root := range roots {
+		for _, section := range root.Children {
+			if root.Name == confRoot {
+				sections[section.Name] = append(sections[section.Name], section)
+			}
+		}
+	}
+	global := &ossecxml.Element{} // the options of all <global> sections
+	for _, section := range sections["global"] {
+		global.Children = append(global.Children, section.Children...)
+	}
+	files := alertFiles{
+		json: childText(global, "jsonout_output") != "no",
+		text: childText(global, "alerts_log") != "no" && childText(global, "custom_alert_output") == "",
+	}
+	if d.config.Runs(MailService) {
+		d.mail(global, sections["email_alerts"], files)
+	}
+	if d.config.Runs(IntegrationService) {
+		for _, section := range sections["integration"] {
+			d.integration(section, files)
+		}
+	}
+	if d.config.Runs(SyslogOutputService) {
+		for _, section := range sections["syslog_output"] {
+			d.syslogOutput(section, files)
+		}
+	}
+}
+
+// childText returns the trimmed text of the last child with that name, or "".
+func childText(e *ossecxml.Element, name string) string {
+	if child := e.Child(name); child != nil {
+		return strings.TrimSpace(child.Text)
+	}
+	return ""
+}
+
+// destinationReader reads one section that describes a destination. Any mistake makes
+// the section unusable, because ignoring a condition would send more than the operator
+// meant to.
+type destinationReader struct {
+	*daemonReader
+	section     *ossecxml.Element
+	consequence string // what a mistake leads to, for messages
+	failed      bool
+}
+
+// destination returns a reader for a section whose valid options are known.
+func (d *daemonReader) destination(section *ossecxml.Element, known []string) *destinationReader {
+	r := &destinationReader{daemonReader: d, section: section, consequence: "the section is ignored"}
+	for _, option := range section.Children {
+		switch last := section.Child(option.Name); {
+		case !slices.Contains(known, option.Name):
+			r.reject(option.Name, "there is no such option%s", strings.TrimSuffix(didYouMean(option.Name, known), "?"))
+		case last.Text != option.Text && option.Name != "email_to" && option.Name != "rule_id":
+			d.warnf(last.Line, section.Name+"."+option.Name, "overrides the value on line %d; remove one of the two", option.Line)
+		}
+	}
+	return r
+}
+
+// reject reports a mistake in the named option, which may be missing.
+func (r *destinationReader) reject(name, format string, args ...any) {
+	r.rejectAt(cmp.Or(r.section.Child(name), r.section).Line, name, format, args...)
+}
+
+func (r *destinationReader) rejectAt(line int, name, format string, args ...any) {
+	r.failed = true
+	path := strings.TrimSuffix(r.section.Name+"."+printable(name), ".")
+	r.warnf(line, path, "%s; %s", fmt.Sprintf(format, args...), r.consequence)
+	r.config.Notifications.Unusable = append(r.config.Notifications.Unusable, *last(r.problems))
+}
+
+// accept reports whether the section is usable. If so, it records the section's line
+// for Explain; index is the section's number among the usable ones.
+func (r *destinationReader) accept(index int) bool {
+	if !r.failed {
+		r.config.sources[numbered(r.section.Name, index)] = fmt.Sprintf("%s:%d", r.file, r.section.Line)
+	}
+	return !r.failed
+}
+
+// text returns the text of an option that must fit on one line. Messages don't quote
+// it, because it may be a secret.
+func (r *destinationReader) text(name string) string {
+	text := childText(r.section, name)
+	if strings.ContainsFunc(text, unicode.IsControl) {
+		r.reject(name, "contains a line break or another control character")
+	}
+	return text
+}
+
+// number returns the value of a numeric option, or standard if it is missing.
+func (r *destinationReader) number(name string, standard, low, high int) int {
+	if r.section.Child(name) == nil {
+		return standard
+	}
+	text := childText(r.section, name)
+	number, err := parseDigits(text)
+	if err != nil || int(number) < low || int(number) > high {
+		r.reject(name, "must be a whole number from %d to %d, not %.32q", low, high, text)
+	}
+	return int(number)
+}
+
+// choice returns the value of an option, which must be one of values. The first one is
+// the default.
+func (r *destinationReader) choice(name string, values ...string) string {
+	text := cmp.Or(childText(r.section, name), values[0])
+	if !slices.Contains(values, text) {
+		r.reject(name, "must be one of %s, not %.32q", strings.Join(values, ", "), text)
+	}
+	return text
+}
+
+var hostName = regexp.MustCompile(`^[\w.-]{1,253}$`)
+
+func isHost(text string) bool {
+	_, err := netip.ParseAddr(text)
+	return err == nil || hostName.MatchString(text)
+}
+
+// filter reads the conditions. location is the name that the section uses for that
+// option.
+func (r *destinationReader) filter(location string) AlertFilter {
+	f := AlertFilter{Level: r.number("level", 0, 0, 255), Group: r.text("group"), Location: r.text(location)}
+	if max(len(f.Group), len(f.Location)) > maxPatternBytes {
+		r.reject("", "has a pattern of more than %d bytes", maxPatternBytes)
+	}
+	for _, option := range r.section.Children {
+		if option.Name != "rule_id" {
+			continue
+		}
+		for word := range strings.FieldsFuncSeq(option.Text, func(c rune) bool { return c == ',' || unicode.IsSpace(c) }) {
+			id, err := parseDigits(word)
+			if err != nil {
+				r.rejectAt(option.Line, option.Name, "must be numbers separated by commas, not %.32q", word)
+				break
+			}
+			f.RuleIDs = append(f.RuleIDs, int(id))
+		}
+	}
+	return f
+}
+
+var programName = regexp.MustCompile(`^\w[\w.+@-]{0,127}$`)
+
+func (d *daemonReader) integration(section *ossecxml.Element, files alertFiles) {
+	r := d.destination(section, integrationOptions)
+	i := Integration{
+		Name: r.text("name"), HookURL: Secret(r.text("hook_url")), APIKey: Secret(r.text("api_key")),
+		Format: r.text("alert_format"), MaxLog: r.number("max_log", 165, 165, 1024), Options: Secret(childText(section, "options")),
+		Timeout: time.Duration(r.number("timeout", 30, 1, hour)) * time.Second, Retries: r.number("retries", 3, 0, 100),
+		AlertFilter: r.filter("event_location"),
+	}
+	if !programName.MatchString(i.Name) {
+		r.reject("name", "must be a file name such as slack or custom-chat, not %.32q", i.Name)
+	}
+	i.Secrets, _ = section.Attr("secrets")
+	if i.Secrets != "" && i.Secrets != SecretsInArguments && i.Secrets != SecretsInEnvironment {
+		r.reject("", "the attribute secrets must be %s or %s", SecretsInArguments, SecretsInEnvironment)
+	}
+	if i.HookURL == "" && slices.Contains([]string{"slack", "shuffle", "maltiverse"}, i.Name) {
+		r.reject("hook_url", "is missing")
+	}
+	if i.APIKey == "" && slices.Contains([]string{"pagerduty", "virustotal", "maltiverse"}, i.Name) {
+		r.reject("api_key", "is missing")
+	}
+	if !files.json {
+		r.reject("", needsJSON)
+	}
+	if list := &d.config.Notifications.Integrations; r.accept(len(*list)) {
+		*list = append(*list, i)
+	}
+}
+
+func (d *daemonReader) syslogOutput(section *ossecxml.Element, files alertFiles) {
+	r := d.destination(section, syslogOutOptions)
+	out := SyslogOutput{
+		Server: childText(section, "server"), Port: r.number("port", 514, 1, 65535),
+		Format: r.choice("format", "default", "cef", "splunk", "json"), UseFQDN: r.choice("use_fqdn", "no", "yes") == "yes",
+		AlertFilter: r.filter("location"),
+	}
+	if !isHost(out.Server) {
+		r.reject("server", "must be a host name or an IP address, not %.64q", out.Server)
+	}
+	if out.Format == "json" && !files.json {
+		r.reject("", needsJSON)
+	} else if out.Format != "json" && !files.text {
+		r.reject("", needsText)
+	}
+	if list := &d.config.Notifications.Syslog; r.accept(len(*list)) {
+		*list = append(*list, out)
+	}
+}

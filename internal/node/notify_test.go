@@ -1,0 +1,86 @@
+package node
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"testudo/internal/analysis/forward"
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/unixsock"
+)
+
+// An alert reaches each kind of destination once, also the one that is down until the
+// node has restarted.
+func TestNotifications_ReachAllDestinations(t *testing.T) {
+	var hookIsUp atomic.Bool
+	posts := make(chan string, 16)
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); hookIsUp.Load() {
+			posts <- string(body)
+		} else {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	}))
+	defer hook.Close()
+	syslog, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer syslog.Close()
+
+	c := eventHome(t, goodRules)
+	mailbox := filepath.Join(c.Home, "mailbox")
+	filter := config.AlertFilter{RuleIDs: []int{100}}
+	c.Analysis.EmailAlertLevel = 5
+	c.Notifications = config.Notifications{
+		Mail:         config.Mail{Enabled: true, Server: "/usr/bin/env tee -a mailbox", From: "node", To: []string{"ops"}, MaxPerHour: 12},
+		Integrations: []config.Integration{{Name: "hook", HookURL: config.Secret(hook.URL), Timeout: time.Minute, AlertFilter: filter}},
+		Syslog:       []config.SyslogOutput{{Server: "127.0.0.1", Port: syslog.LocalAddr().(*net.UDPAddr).Port, Format: "cef", AlertFilter: filter}},
+	}
+	alarm := func(t *testing.T, n *Node, text string) {
+		t.Helper()
+		awaitReady(t, n)
+		if err := n.events().Submit(t.Context(), []byte("1:/var/log/app:"+text)); err != nil {
+			t.Fatal(err)
+		}
+		buffer := make([]byte, 4096)
+		_ = syslog.SetReadDeadline(time.Now().Add(time.Minute))
+		if size, err := syslog.Read(buffer); err != nil || !strings.HasSuffix(string(buffer[:size]), " msg="+text) {
+			t.Fatalf("the syslog server got %q: %v", buffer[:size], err)
+		}
+		eventually(t, "the mail is sent", func() bool {
+			return metricValues(n)[`notification_alerts_total{destination="mail ops",result="delivered"}`] == "1"
+		})
+	}
+
+	t.Run("before the restart", func(t *testing.T) {
+		n := run(t, c)
+		alarm(t, n, "first alarm")
+		eventually(t, "the node warns", func() bool { return strings.Contains(fmt.Sprint(n.board.All()), "alerts-undelivered:integration hook") })
+		socket := filepath.Join(c.Home, forward.ConfigSocket(config.MailService))
+		reply, err := unixsock.Ask(t.Context(), socket, unixsock.DefaultLimits(), []byte("getconfig global"))
+		if err != nil || !strings.HasPrefix(string(reply), `ok {"global":{"email_to":["ops"]`) {
+			t.Errorf("the active configuration is %s: %v", reply, err)
+		}
+	})
+	hookIsUp.Store(true)
+	t.Run("after the restart", func(t *testing.T) {
+		alarm(t, run(t, c), "second alarm")
+		eventually(t, "the webhook has both alerts", func() bool { return len(posts) == 2 })
+	})
+	mails, _ := os.ReadFile(mailbox)
+	for _, text := range []string{"first alarm", "second alarm"} {
+		if len(posts) == 0 || !strings.Contains(<-posts, text) || strings.Count(string(mails), text) != 1 {
+			t.Errorf("%q didn't arrive exactly once; the mails are %q", text, mails)
+		}
+	}
+}
