@@ -24,15 +24,30 @@ type realAgent struct {
 // available node in nodes.
 func (c *cluster) startAgent(name string, nodes ...*node) *realAgent {
 	c.t.Helper()
-	a := &realAgent{c: c, home: filepath.Join(c.dir, name), log: filepath.Join(c.dir, name+".log")}
-	if err := os.WriteFile(a.log, nil, 0o600); err != nil {
-		c.t.Fatal(err)
-	}
+	a := c.newAgent(name)
 	args := []string{a.home, name, a.log, strconv.Itoa(c.master.enrolPort)}
 	for _, n := range nodes {
 		args = append(args, strconv.Itoa(n.agentPort))
 	}
-	cmd := exec.Command(filepath.Join(c.reference, "agent"), args...)
+	a.run("agent", args...)
+	return a
+}
+
+// newAgent creates the log file for an agent whose home will be the directory name.
+func (c *cluster) newAgent(name string) *realAgent {
+	c.t.Helper()
+	a := &realAgent{c: c, home: filepath.Join(c.dir, name), log: filepath.Join(c.dir, name+".log")}
+	if err := os.WriteFile(a.log, nil, 0o600); err != nil {
+		c.t.Fatal(err)
+	}
+	return a
+}
+
+// run runs the agent with a program of the reference until the test ends.
+func (a *realAgent) run(program string, args ...string) {
+	c := a.c
+	c.t.Helper()
+	cmd := exec.Command(filepath.Join(c.reference, program), args...)
 	cmd.SysProcAttr = attributes()
 	if err := cmd.Start(); err != nil {
 		c.t.Fatalf("start the agent: %v", err)
@@ -45,10 +60,9 @@ func (c *cluster) startAgent(name string, nodes ...*node) *realAgent {
 			c.t.Errorf("the agent ended: %v", err)
 		}
 		if c.t.Failed() {
-			c.t.Log("--- agent:\n" + a.read("logs/ossec.log"))
+			c.t.Log("--- agent:\n" + lastLines(filepath.Join(a.home, "logs/ossec.log"), 40))
 		}
 	})
-	return a
 }
 
 // read returns a file of the agent, or "" if it isn't there.

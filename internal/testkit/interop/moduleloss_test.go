@@ -1,0 +1,153 @@
+package interop
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"zombiezen.com/go/sqlite"
+
+	"testudo/internal/platform/sqlitedb"
+)
+
+// slowSyncFiles is enough files for a first synchronisation of several seconds.
+const slowSyncFiles = 600
+
+// lossTest is a Wazuh agent with all modules that reaches a Testudo master through a
+// relay.
+type lossTest struct {
+	*cluster
+	host  *host
+	relay *relay
+	agent *realAgent
+}
+
+func startLossTest(t *testing.T, files int, workers ...impl) *lossTest {
+	t.Helper()
+	needReference(t)
+	t.Parallel()
+	l := &lossTest{cluster: newManager(t, ours, workers...)}
+	l.host = l.newHost(files)
+	l.master.write("etc/testudo.yaml", "metrics:\n  address: \"\"\nagentdb:\n  sql_writes: true\n")
+	l.startManager()
+	l.relay = newRelay(t, l.master)
+	l.agent = l.startModules("agent", l.host, l.relay.port)
+	return l
+}
+
+// waitHalfway waits until the node has some of the agent's files, and fails the test if
+// it has all of them.
+func (l *lossTest) waitHalfway(n *node) {
+	l.t.Helper()
+	var rows int
+	wait(l.t, agentTimeout, func() string {
+		if rows = n.countRows("fim_entry"); rows < slowSyncFiles/8 {
+			return fmt.Sprintf("%s has only %d files", n, rows)
+		}
+		return ""
+	})
+	if rows >= slowSyncFiles {
+		l.t.Fatalf("%s had finished the synchronisation before the test could interrupt it", n)
+	}
+}
+
+// changeHost changes the host, and waits until the agent has noticed all changes.
+func (l *lossTest) changeHost() {
+	l.t.Helper()
+	l.agent.waitFor(0, watching)
+	l.host.change()
+	l.host.startProcess()
+	// The next scan may have begun before the change.
+	scans := []string{policyScanned, filesScanned, inventoryScanned}
+	before := make([]int, 0, len(scans))
+	for _, line := range scans {
+		before = append(before, l.agent.count(line))
+	}
+	for i, line := range scans {
+		l.agent.waitFor(before[i]+1, line)
+	}
+}
+
+// The agent's messages about changes are lost, and then its connection is cut.
+func TestModules_ConnectionCut(t *testing.T) {
+	l := startLossTest(t, 100)
+	l.agent.waitMirrored(l.master, resultsBefore)
+	l.relay.discard.Store(true)
+	l.changeHost()
+	if l.agent.differsAt(l.master, fileMirror()) == "" || l.master.policyResults() != resultsBefore {
+		t.Fatal("the node knows of changes whose messages were discarded")
+	}
+	l.relay.moveTo(l.master)
+	l.agent.waitMirrored(l.master, resultsAfter)
+	l.checkLogs()
+}
+
+// The node is killed during the agent's first synchronisation.
+func TestModules_NodeKilled(t *testing.T) {
+	l := startLossTest(t, slowSyncFiles)
+	l.waitHalfway(l.master)
+	l.master.end(syscall.SIGKILL)
+	l.startMaster()
+	l.agent.waitMirrored(l.master, resultsBefore)
+	l.checkLogs()
+}
+
+// The agent moves to a worker during its first synchronisation. Later it returns to the
+// master, whose tables are incomplete and out of date.
+func TestModules_AgentMoves(t *testing.T) {
+	l := startLossTest(t, slowSyncFiles, ours)
+	second := l.workers[0]
+	l.waitHalfway(l.master)
+	l.relay.moveTo(second)
+	l.agent.waitMirrored(second, resultsBefore)
+	l.changeHost()
+	l.agent.waitMirrored(second, resultsAfter)
+	l.relay.moveTo(l.master)
+	l.agent.waitMirrored(l.master, resultsAfter)
+	l.checkLogs()
+}
+
+// Rows vanish or change in the node's tables while the agent's data stays the same.
+func TestModules_RowsDeleted(t *testing.T) {
+	l := startLossTest(t, 100)
+	m := l.master
+	damage := []string{
+		"DELETE FROM fim_entry WHERE rowid % 7 = 0",
+		"UPDATE fim_entry SET checksum = 'wrong', size = 0 WHERE rowid % 11 = 0",
+		"DELETE FROM sys_programs WHERE rowid % 50 = 0",
+		"DELETE FROM sys_netaddr",
+		"DELETE FROM sca_check WHERE id = 2",
+	}
+	// Wazuh skips the comparison if the agent's checksum has matched before, so wait for
+	// that state.
+	settle := func() {
+		t.Helper()
+		l.agent.waitMirrored(m, resultsBefore)
+		wait(t, agentTimeout, slowly(func() string {
+			if m.countRows("sync_info WHERE component IN ('fim_file', 'syscollector-packages') AND last_manager_checksum <> ''") != 2 {
+				return "the checksums of files and packages haven't matched"
+			}
+			return ""
+		}))
+	}
+
+	settle()
+	for _, statement := range damage {
+		m.exec("agent 001 sql " + statement)
+	}
+	settle()
+
+	m.stop()
+	conn, err := sqlite.OpenConn(filepath.Join(m.home, "queue/db/001.db"), sqlite.OpenReadWrite)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(sqlitedb.ExecAll(conn, damage...), conn.Close()); err != nil {
+		t.Fatal(err)
+	}
+	l.startMaster()
+	settle()
+	l.checkLogs()
+}
