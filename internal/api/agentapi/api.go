@@ -67,7 +67,7 @@ func (r *storedRow) AppendText(dst []byte, column int) []byte {
 type Config struct {
 	Home     confine.Dir
 	Database Database
-	Tasks    SQLQuerier       // the task database; nil if there is none
+	Tasks    query.SQLQuerier // the task database; nil if there is none
 	Now      func() time.Time // defaults to time.Now
 }
 

@@ -119,11 +119,11 @@ func (a *API) groupFile(c *dapi.Call, groups []string, name string) ([]byte, err
 }
 
 type fileConfArgs struct {
-	Groups []string   `json:"group_list" required:"true"`
-	Name   string     `json:"filename"`
-	Type   stringList `json:"type_conf"`
-	Format string     `json:"return_format"` // "xml" returns agent.conf as text
-	Raw    bool       `json:"raw"`
+	Groups []string     `json:"group_list" required:"true"`
+	Name   string       `json:"filename"`
+	Type   query.Values `json:"type_conf"`
+	Format string       `json:"return_format"` // "xml" returns agent.conf as text
+	Raw    bool         `json:"raw"`
 }
 
 // Values of the type_conf argument.
@@ -170,7 +170,7 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 
 // fileType returns the requested file type or, if none was requested, derives it from
 // the file name. The type of the file ar.conf is "ar.conf".
-func fileType(name string, asked stringList) (string, error) {
+func fileType(name string, asked query.Values) (string, error) {
 	if len(asked) > 0 && asked[0] != "" {
 		known := []string{typeConf, typeFiles, typeTrojans, typeRCL}
 		if !slices.Contains(known, asked[0]) {

@@ -18,10 +18,10 @@ import (
 )
 
 type deleteArgs struct {
-	Agents  nameList `json:"agent_list"`
-	Purge   bool     `json:"purge"` // don't keep the agent in client.keys marked as removed
-	Filters filters  `json:"filters"`
-	Q       string   `json:"q"`
+	Agents  nameList      `json:"agent_list"`
+	Purge   bool          `json:"purge"` // don't keep the agent in client.keys marked as removed
+	Filters query.Filters `json:"filters"`
+	Q       string        `json:"q"`
 }
 
 // deleteAgents implements delete_agents: it asks the enrolment daemon to remove the
@@ -135,7 +135,7 @@ func (x *Changes) deleteOne(ctx context.Context, id agent.ID, purge bool) (failu
 
 // matching returns the agents in ids that match the filters and the query. It records
 // the others in r as failed items with error 1731.
-func (x *Changes) matching(ctx context.Context, r *result.Affected, ids []agent.ID, f filters, q string) ([]agent.ID, error) {
+func (x *Changes) matching(ctx context.Context, r *result.Affected, ids []agent.ID, f query.Filters, q string) ([]agent.ID, error) {
 	if len(ids) == 0 || len(f) == 0 && q == "" {
 		return ids, nil
 	}

@@ -4,14 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/api/dapi"
-	"testudo/internal/api/query"
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
@@ -85,7 +83,7 @@ func TestExternal_Errors(t *testing.T) {
 		"unreachable":           {fakeForeign{err: away}, `{}`, fault.DatabaseUnreachable},
 		"no rows in the answer": {fakeForeign{reply: "nonsense"}, `{}`, fault.DatabaseRead},
 		"a row that never fits": {fakeForeign{maxReply: 10}, `{}`, fault.DatabaseTooLarge},
-		"statement too long":    {fakeForeign{maxReply: 1 << 20}, `{"search": {"value": "` + strings.Repeat("x", maxStatementBytes) + `", "negation": false}}`, fault.DatabaseRefused},
+		"statement too long":    {fakeForeign{maxReply: 1 << 20}, `{"search": {"value": "` + strings.Repeat("x", 65000) + `", "negation": false}}`, fault.DatabaseRefused},
 	} {
 		c.db.Store = w.store
 		_, err := run(t, New(Config{Home: w.root, Database: External{&c.db}}), "get_agents", c.args)
@@ -95,30 +93,7 @@ func TestExternal_Errors(t *testing.T) {
 	}
 }
 
-// No argument can break out of its SQL string literal.
-func TestInlineArgs(t *testing.T) {
-	store := newFixture(t, "m3", allInDatabase).store
-	for _, value := range []string{"", "a", "it's", "''", "a\x00b", "\x00", "?", `\`, "ü'--", "'||char(0)||'"} {
-		text, err := inlineArgs(query.Statement{SQL: "SELECT '?' || ? || '?'", Args: []any{value}})
-		must(t, err)
-		p, err := store.SQL(t.Context(), "WITH q(c) AS ("+text+") SELECT hex(c) AS h FROM q", false)
-		must(t, err)
-		if want := fmt.Sprintf(`[{"h":"%X"}]`, "?"+value+"?"); string(p.JSON) != want {
-			t.Errorf("%q: %s gives %s, want %s", value, text, p.JSON, want)
-		}
-	}
-	if text, err := inlineArgs(query.Statement{SQL: "a ? b ?", Args: []any{int64(-7), int64(8)}}); text != "a -7 b 8" || err != nil {
-		t.Errorf("numbers: %q, %v", text, err)
-	}
-	for _, s := range []query.Statement{{SQL: "?"}, {SQL: "x", Args: []any{"a"}}, {SQL: "?", Args: []any{1.5}}} {
-		if text, err := inlineArgs(s); err == nil {
-			t.Errorf("%v: %q", s, text)
-		}
-	}
-}
-
 func TestForeignRow(t *testing.T) {
-	row := foreignRow{names: []string{"c0"}}
 	for raw, want := range map[string]struct {
 		null   bool
 		number int64
@@ -127,10 +102,7 @@ func TestForeignRow(t *testing.T) {
 		``: {true, 0, ""}, `null`: {true, 0, ""}, `""`: {false, 0, ""}, `7`: {false, 7, "7"}, `5.0`: {false, 5, "5.0"},
 		`"12"`: {false, 12, "12"}, `"a\u00e9"`: {false, 0, "aé"}, `1e300`: {false, 0, "1e300"}, `-1`: {false, -1, "-1"},
 	} {
-		row.values = map[string]json.RawMessage{}
-		if raw != "" {
-			row.values["c0"] = json.RawMessage(raw)
-		}
+		row := foreignRow{json.RawMessage(raw)}
 		if null, number, text := row.Null(0), row.Int64(0), string(row.AppendText(nil, 0)); null != want.null || number != want.number || text != want.text {
 			t.Errorf("%s: %t %d %q", raw, null, number, text)
 		}

@@ -3,7 +3,6 @@ package agentapi
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -16,38 +15,10 @@ import (
 // defaultLimit is the page size for a request without a limit.
 const defaultLimit = 500
 
-// filters maps a field name to its accepted values. A row passes a filter if the field
-// has one of the values.
-type filters map[string]stringList
-
-// stringList is an argument that accepts a single value or an array of values.
-type stringList []string
-
-// UnmarshalJSON accepts a string, a number or an array of them. null becomes
-// query.Null.
-func (t *stringList) UnmarshalJSON(data []byte) error {
-	var list []json.RawMessage
-	if err := json.Unmarshal(data, &list); err != nil || list == nil {
-		list = []json.RawMessage{data}
-	}
-	for _, raw := range list {
-		s := query.Null
-		if err := json.Unmarshal(raw, &s); err != nil {
-			var n json.Number
-			if err := json.Unmarshal(raw, &n); err != nil {
-				return fmt.Errorf("neither a string nor a number: %w", err)
-			}
-			s = n.String()
-		}
-		*t = append(*t, s)
-	}
-	return nil
-}
-
 type agentsArgs struct {
 	query.Args
-	Agents  []string `json:"agent_list"`
-	Filters filters  `json:"filters"`
+	Agents  []string      `json:"agent_list"`
+	Filters query.Filters `json:"filters"`
 }
 
 func agentMessages() *result.Affected {
@@ -174,7 +145,7 @@ func (d rowReader) byKeys(ctx context.Context, t *query.Table, keys []int64, fie
 
 // where builds the WHERE clause from the permissions, filters, query and search of a
 // request.
-func (a *API) where(table *query.Table, p *permit, f filters, req *query.Request, also func(*query.Where) error) (*query.Where, error) {
+func (a *API) where(table *query.Table, p *permit, f query.Filters, req *query.Request, also func(*query.Where) error) (*query.Where, error) {
 	w := table.Where()
 	if err := p.restrict(w); err != nil {
 		return nil, err
@@ -197,7 +168,7 @@ func (a *API) where(table *query.Table, p *permit, f filters, req *query.Request
 }
 
 // filter adds the condition of one filter to w.
-func (a *API) filter(w *query.Where, name string, values stringList) error {
+func (a *API) filter(w *query.Where, name string, values query.Values) error {
 	if name != "older_than" {
 		return w.Filter(name, values)
 	}

@@ -38,7 +38,7 @@ var taskFilters = map[string]string{"task_list": "task_id", "agent_list": "agent
 
 type tasksArgs struct {
 	query.Args
-	Filters filters `json:"filters"`
+	Filters query.Filters `json:"filters"`
 }
 
 // tasks implements get_task_status: it lists agent upgrade tasks.
@@ -73,7 +73,7 @@ func (a *API) tasks(ctx context.Context, c *dapi.Call, args tasksArgs) (result.R
 	return r, err
 }
 
-func tasksWhere(t *query.Table, f filters, req *query.Request) (*query.Where, error) {
+func tasksWhere(t *query.Table, f query.Filters, req *query.Request) (*query.Where, error) {
 	w := t.Where()
 	for _, name := range slices.Sorted(maps.Keys(f)) {
 		field := name

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// taskDB implements SQLQuerier with replies in the format of wazuh-db.
+// taskDB implements query.SQLQuerier with replies in the format of wazuh-db.
 type taskDB struct{ *sqlitedb.DB }
 
 func (d taskDB) SQL(ctx context.Context, statement string) ([]byte, error) {

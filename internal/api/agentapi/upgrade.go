@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/api/dapi"
+	"testudo/internal/api/query"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
@@ -41,15 +42,15 @@ const (
 var perAgentErrors = []fault.Code{fault.Upgrade + 9, fault.Upgrade + 10, fault.Upgrade + 11, fault.Upgrade + 12}
 
 type upgradeArgs struct {
-	Agents    nameList `json:"agent_list"`
-	Repo      *string  `json:"wpk_repo"`
-	Version   *string  `json:"version"`
-	HTTP      bool     `json:"use_http"`
-	Force     bool     `json:"force"`
-	File      *string  `json:"file_path"` // path of a custom WPK package
-	Installer *string  `json:"installer"`
-	Filters   filters  `json:"filters"`
-	Q         string   `json:"q"`
+	Agents    nameList      `json:"agent_list"`
+	Repo      *string       `json:"wpk_repo"`
+	Version   *string       `json:"version"`
+	HTTP      bool          `json:"use_http"`
+	Force     bool          `json:"force"`
+	File      *string       `json:"file_path"` // path of a custom WPK package
+	Installer *string       `json:"installer"`
+	Filters   query.Filters `json:"filters"`
+	Q         string        `json:"q"`
 }
 
 type upgradeParameters struct {
@@ -82,9 +83,9 @@ func (x *Changes) upgrade(ctx context.Context, c *dapi.Call, a upgradeArgs) (res
 }
 
 type upgradeResultArgs struct {
-	Agents  nameList `json:"agent_list"`
-	Filters filters  `json:"filters"`
-	Q       string   `json:"q"`
+	Agents  nameList      `json:"agent_list"`
+	Filters query.Filters `json:"filters"`
+	Q       string        `json:"q"`
 }
 
 // upgradeResult implements get_upgrade_result: it returns the status of upgrade tasks.

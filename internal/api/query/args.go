@@ -3,7 +3,8 @@
 // database; Items works on items in memory. Both implement the query language of the
 // `q` argument, including the differences that Wazuh has between the two.
 //
-// User input reaches the database only as bound parameters, never as SQL text.
+// User input reaches the database only as bound parameters or, through [EachRow], as
+// escaped literals.
 package query
 
 import (

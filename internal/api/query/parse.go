@@ -153,7 +153,7 @@ scan:
 		case r == ']':
 			square = max(0, square-1)
 		case r == ',':
-		case !isWord(r) && !strings.ContainsRune(` -.:?\/'"=@%<>{}[]`, r):
+		case !isWord(r) && !strings.ContainsRune(` -.:?\/'"=@%<>{}[]$`, r):
 			return false
 		}
 	}

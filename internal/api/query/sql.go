@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -34,6 +35,8 @@ type Field struct {
 	Order   []string // SQL expressions that take precedence over Column when sorting by this field
 	Epoch   bool     // for a Timestamp: read a bare number in a filter as Unix time, not as a duration
 	Version *Version // set if the field is text that holds a version number
+	Seconds string   // for a Timestamp that is stored as text: SQL expression for its Unix time
+	HasAll  bool     // "all" is an ordinary value of the field, and doesn't disable a filter
 	Hidden  bool     // the field can only be used for sorting
 }
 
@@ -130,7 +133,7 @@ func (w *Where) Filter(name string, values []string) error {
 	if f == nil || f.Hidden {
 		return w.t.unknown(name)
 	}
-	if slices.Contains(values, "all") || len(values) == 0 {
+	if slices.Contains(values, "all") && !f.HasAll || len(values) == 0 {
 		return nil
 	}
 	if len(values) > maxClauses {
@@ -185,7 +188,7 @@ func (w *Where) node(n Node) (string, error) {
 		if f == nil || f.Hidden {
 			return "", w.t.unknown(n.Clause.Field)
 		}
-		if n.Clause.Value == "all" {
+		if n.Clause.Value == "all" && !f.HasAll {
 			return "", nil
 		}
 		return w.compare(f, *n.Clause)
@@ -254,25 +257,26 @@ func (w *Where) timestamp(f *Field, c Clause) (string, error) {
 	if c.Op == Contains {
 		return "", fault.New(fault.BadOperator, string(c.Op))
 	}
+	column := cmp.Or(f.Seconds, f.Column)
 	if n, err := strconv.ParseInt(c.Value, 10, 64); err == nil && f.Epoch {
 		w.args = append(w.args, n)
-		return f.Column + " " + string(c.Op) + " ?", nil
+		return column + " " + string(c.Op) + " ?", nil
 	}
-	also := " AND " + f.Column + " > 0" // 0 means never, not 1970
+	also := " AND " + column + " > 0" // 0 means never, not 1970
 	if w.t.TimestampFilter != "" {
 		also += " AND " + w.t.TimestampFilter
 	}
 	if seconds, ok := Span(c.Value); ok {
 		w.args = append(w.args, w.t.now().Unix()-seconds)
 		sign := map[Op]string{Less: " > ?", Equal: " > ?", Greater: " < ?", Unequal: " < ?"}[c.Op]
-		return "(" + f.Column + sign + also + ")", nil
+		return "(" + column + sign + also + ")", nil
 	}
 	at, ok := date(c.Value)
 	if !ok {
 		return "", fault.New(fault.BadDate, clip(c.Value))
 	}
 	w.args = append(w.args, at.Unix())
-	return "(" + f.Column + " " + string(c.Op) + " ?" + also + ")", nil
+	return "(" + column + " " + string(c.Op) + " ?" + also + ")", nil
 }
 
 func (t *Table) now() time.Time {

@@ -66,7 +66,7 @@ func (w *Where) Count(distinct []*Field) Statement {
 	if distinct == nil {
 		return Statement{"SELECT count(*) FROM " + w.t.From + w.String(), w.args, 1}
 	}
-	return Statement{"SELECT count(*) FROM (SELECT DISTINCT " + columns(distinct) + " FROM " + w.t.From + w.String() + ")", w.args, 1}
+	return Statement{"SELECT count(*) FROM (SELECT DISTINCT " + Columns(distinct) + " FROM " + w.t.From + w.String() + ")", w.args, 1}
 }
 
 // Plain reports whether the request needs no filtering, no DISTINCT and no sorting
@@ -95,7 +95,7 @@ func (t *Table) RowsOf(keys []int64, fields []*Field) (Statement, error) {
 	wanted, args, err := t.keyTable(keys)
 	// SQLite never reorders a CROSS JOIN, so the rows keep the order of keys.
 	return Statement{
-		"SELECT " + columns(fields) + " FROM " + wanted + " CROSS JOIN " + t.From +
+		"SELECT " + Columns(fields) + " FROM " + wanted + " CROSS JOIN " + t.From +
 			" ON " + t.From + "." + t.Field(t.Key).Column + " = wanted",
 		args, len(fields),
 	}, err
@@ -126,11 +126,11 @@ func (w *Where) Rows(r *Request, fields []*Field) (Statement, error) {
 		s.SQL += "DISTINCT "
 		order = onlySelected(order, fields)
 	}
-	s.SQL += columns(fields) + " FROM " + w.t.From + w.String()
+	s.SQL += Columns(fields) + " FROM " + w.t.From + w.String()
 	if order != nil {
 		s.SQL += " ORDER BY " + strings.Join(expressions(order, r.Sort), ", ")
 	}
-	s.SQL += r.limitClause()
+	s.SQL += r.LimitClause()
 	return s, nil
 }
 
@@ -151,22 +151,29 @@ func (w *Where) Groups(r *Request, fields []*Field) (Statement, error) {
 		first.Column = "min(" + first.Column + ")"
 		order[i] = &first
 	}
-	by := columns(fields)
+	by := Columns(fields)
 	return Statement{
 		"SELECT " + by + ", count(*) FROM " + w.t.From + w.String() + " GROUP BY " + by +
-			" ORDER BY " + strings.Join(expressions(order, r.Sort), ", ") + r.limitClause(),
+			" ORDER BY " + strings.Join(expressions(order, r.Sort), ", ") + r.LimitClause(),
 		w.args, len(fields) + 1,
 	}, nil
 }
 
-// limitClause returns LIMIT and OFFSET. The numbers are literals, because SQLite
+// LimitClause returns LIMIT and OFFSET. The numbers are literals, because SQLite
 // prepares a statement a second time if its limit is a bound parameter.
-func (r *Request) limitClause() string {
+func (r *Request) LimitClause() string {
 	limit := -1
 	if r.Limit > 0 {
 		limit = r.Limit
 	}
 	return " LIMIT " + strconv.Itoa(limit) + " OFFSET " + strconv.Itoa(r.Offset)
+}
+
+// OrderBy returns the terms of an ORDER BY clause for s. It returns fault.BadSortField
+// for an unknown field.
+func (t *Table) OrderBy(s *Sort) (string, error) {
+	order, err := t.order(s)
+	return strings.Join(expressions(order, s), ", "), err
 }
 
 // order returns the fields to sort by, followed by the primary key as a tie-breaker.
@@ -272,7 +279,8 @@ func (w *Where) Filled(fields []*Field) {
 	}
 }
 
-func columns(fields []*Field) string {
+// Columns returns the SQL expressions of the fields, separated by commas.
+func Columns(fields []*Field) string {
 	list := make([]string, len(fields))
 	for i, f := range fields {
 		list[i] = f.Column

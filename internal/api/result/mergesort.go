@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"math"
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -60,6 +61,30 @@ func (o ordering) merge(a, b []json.RawMessage) ([]json.RawMessage, error) {
 		}
 	}
 	return append(append(merged, left.list...), right.list...), nil
+}
+
+// Sort puts the items in the order that SortFields, SortCasting and SortAscending
+// specify. Equal items keep their order. It returns an error if an item can't be
+// compared.
+func (a *Affected) Sort() error {
+	type keyed struct {
+		item json.RawMessage
+		keys []sortKey
+	}
+	o := newOrdering(a)
+	list := make([]keyed, len(a.Items))
+	for i, item := range a.Items {
+		keys, err := o.keys(item)
+		if err != nil {
+			return err
+		}
+		list[i] = keyed{item, keys}
+	}
+	slices.SortStableFunc(list, func(x, y keyed) int { return o.compare(x.keys, y.keys) })
+	for i := range list {
+		a.Items[i] = list[i].item
+	}
+	return nil
 }
 
 // cursor holds the remaining items of a list and caches the sort keys of the first
