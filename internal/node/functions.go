@@ -3,11 +3,14 @@ package node
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"testudo/internal/agents/groups"
 	"testudo/internal/api/agentapi"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/functions"
+	"testudo/internal/api/mitreapi"
+	"testudo/internal/api/moduleapi"
 	"testudo/internal/api/rulesetapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -17,13 +20,15 @@ import (
 // functionRegistry returns the table of API functions that this node can run.
 func (n *Node) functionRegistry(info functions.Nodes) (*dapi.Registry, error) {
 	agents, changes := n.agentFunctions()
+	ruleset := rulesetapi.New(rulesetapi.Config{Home: n.home, Identity: home.Identity, ExternalAnalysis: !n.cfg.AnalysisEmbedded()})
 	section := &n.cfg.Cluster
 	registry, err := dapi.NewRegistry(functions.Table(functions.Deps{
 		Cluster: section.Name, Role: string(section.Role), Enabled: section.Present && !section.Disabled,
 		Config: n.clusterSection().JSON, Nodes: info,
 		Parts: []functions.Part{
-			agents, changes, n.managerFunctions(),
-			rulesetapi.New(rulesetapi.Config{Home: n.home, Identity: home.Identity, ExternalAnalysis: !n.cfg.AnalysisEmbedded()}),
+			agents, changes, n.managerFunctions(), ruleset,
+			moduleapi.New(moduleapi.Config{Home: n.home, Database: n.agents.queries, Agents: changes}),
+			mitreapi.New(mitreapi.Config{Path: filepath.Join(n.cfg.Home, mitreFile), Techniques: ruleset.Techniques}),
 		},
 	})...)
 	if err != nil {

@@ -11,6 +11,8 @@ import (
 	"testudo/internal/api/agentapi"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/managerapi"
+	"testudo/internal/api/mitreapi"
+	"testudo/internal/api/moduleapi"
 	"testudo/internal/api/rulesetapi"
 )
 
@@ -60,6 +62,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 	agents := agentapi.New(agentapi.Config{})
 	registry, err := dapi.NewRegistry(Table(Deps{Parts: []Part{
 		agents, agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}), managerapi.New(managerapi.Config{}), rulesetapi.New(rulesetapi.Config{}),
+		moduleapi.New(moduleapi.Config{}), mitreapi.New(mitreapi.Config{}),
 	}})...)
 	if err != nil {
 		t.Fatal(err)

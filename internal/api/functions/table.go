@@ -34,7 +34,7 @@ type Deps struct {
 	Config  func() ([]byte, error) // returns the <cluster> section as JSON
 	Nodes   Nodes
 
-	Parts []Part // further functions, from agentapi, managerapi and rulesetapi
+	Parts []Part // further functions, such as those of agentapi and managerapi
 }
 
 // Table returns all functions.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"testudo/internal/api/dapi"
@@ -74,7 +75,7 @@ func New(cfg Config) *API {
 
 // Functions returns the functions to register with the distributed API.
 func (a *API) Functions() []dapi.Function {
-	return append(a.managerFunctions(), a.statsFunctions()...)
+	return slices.Concat(a.managerFunctions(), a.statsFunctions(), a.analysisFunctions())
 }
 
 func (a *API) managerFunctions() []dapi.Function {

@@ -204,7 +204,7 @@ func TestPermissions(t *testing.T) {
 		kwargs := map[string]string{
 			"totals": `{"date": {"__wazuh_datetime__": "2026-11-22"}}`, "get_agent_config": `{"agent_list": ["001"]}`,
 			"get_daemons_stats_agents": `{"agent_list": ["001"]}`, "get_agents_component_stats_json": `{"agent_list": ["001"], "component": "agent"}`,
-			"deprecated_get_daemons_stats": `{"filename": "/x"}`,
+			"deprecated_get_daemons_stats": `{"filename": "/x"}`, "send_event_to_analysisd": `{"events": ["a"]}`,
 		}[f.Name]
 		if kwargs == "" {
 			kwargs = "{}"

@@ -64,6 +64,7 @@ const (
 	DecoderFolderDefault Code = 1506
 	DecoderFolderAbsent  Code = 1507
 
+	BadFindingStatus  Code = 1603 // the status of a rootcheck finding is unknown
 	CommandMissing    Code = 1650 // an active response has no command
 	CommandUnknown    Code = 1652 // agents don't have this active-response command
 	ManagerAgent      Code = 1703 // the action isn't available for agent 000
@@ -119,6 +120,9 @@ const (
 
 	EmptyUpdate Code = 4001
 	ContentType Code = 6002
+
+	LogtestRefused Code = 7000
+	LogtestToken   Code = 7001 // the session token is missing
 )
 
 // lastUpgrade is the highest code reserved for the upgrade module.

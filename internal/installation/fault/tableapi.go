@@ -63,6 +63,7 @@ var apiCodes = map[Code]definition{
 	DecoderFolderDefault: {ClassBadRequest, "The bundled decoders cannot be changed", ""},
 	DecoderFolderAbsent:  {ClassBadRequest, "The decoder directory does not exist", ""},
 
+	BadFindingStatus:  {ClassBadRequest, "Invalid status. Valid statuses are: all, solved and outstanding", ""},
 	CommandMissing:    {ClassBadRequest, "A command is needed", ""},
 	CommandUnknown:    {ClassBadRequest, "Agents have no such command", "Use a command from etc/shared/ar.conf, or start a custom command with an exclamation mark."},
 	ManagerAgent:      {ClassBadRequest, "Action not available for Manager (agent 000)", ""},
@@ -114,6 +115,9 @@ var apiCodes = map[Code]definition{
 
 	EmptyUpdate: {ClassBadRequest, "There is nothing to change in the request", ""},
 	ContentType: {ClassNotAcceptable, "Content type not supported", ""},
+
+	LogtestRefused: {ClassBadRequest, "Error trying to get logtest response", ""},
+	LogtestToken:   {ClassBadRequest, "Error trying to read logtest session token", ""},
 }
 
 // define returns the definition of a code. ok is false for an unknown code.

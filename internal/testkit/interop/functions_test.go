@@ -125,8 +125,8 @@ func TestRequests_Executor(t *testing.T) {
 		}
 		var answers []string
 		for _, id := range []string{"002", "001"} { // 002 is on the Testudo worker, 001 on the Wazuh worker
-			r := request{module: "wazuh.syscollector", function: "get_item_agent", kind: distributed, nodes: c.names(),
-				args: map[string]any{"agent_list": []string{id}, "element_type": "hardware"}, complete: true}
+			r := request{module: "wazuh.vulnerability", function: "get_agent_cve", kind: distributed, nodes: c.names(),
+				args: map[string]any{"agent_list": []string{id}}, complete: true}
 			answer := anyWorkerName.Replace(answerInOrder(normalise(w.askByOurs("dapi", r.json()))))
 			answers = append(answers, strings.ReplaceAll(answer, id, "AGENT"))
 			t.Logf("agent %s: %.1500s", id, answer)
