@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"testing"
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -15,6 +16,7 @@ import (
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/agents/nodedb"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/sqlfile"
 )
 
 // createAgents implements the script command "agents HOME N", which creates an agent
@@ -52,6 +54,13 @@ func createAgents(ts *testscript.TestScript, _ bool, args []string) {
 		return nil
 	}))
 	ts.Check(db.Close())
+}
+
+// createAgentData implements the script command "reported FILE SCRIPT", which creates an
+// agent's own database and runs an SQL script on it.
+func createAgentData(ts *testscript.TestScript, _ bool, args []string) {
+	t := ts.Value(testingKey{}).(testing.TB)
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), sqlfile.Agent(t, sqlfile.Read(t, ts.MkAbs(args[1]))...), 0o660))
 }
 
 // watched implements the script command "watched FILE PATTERN COMMAND ARG...". It runs

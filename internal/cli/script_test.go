@@ -61,6 +61,7 @@ func TestCommandLine(t *testing.T) {
 				return err
 			}
 			e.Defer(func() { _ = os.RemoveAll(public) })
+			e.Values[testingKey{}] = e.T()
 			e.Setenv("PUBLIC", public)
 			e.Setenv("TMPDIR", e.WorkDir)
 			e.Setenv("TZ", "UTC")
@@ -71,6 +72,9 @@ func TestCommandLine(t *testing.T) {
 		},
 	})
 }
+
+// testingKey is the key under which script commands find their testing.TB.
+type testingKey struct{}
 
 func scriptCommands() map[string]func(ts *testscript.TestScript, neg bool, args []string) {
 	return map[string]func(ts *testscript.TestScript, neg bool, args []string){
@@ -86,6 +90,7 @@ func scriptCommands() map[string]func(ts *testscript.TestScript, neg bool, args 
 		"takes":      takeSocket,
 		"owned":      owned,
 		"agents":     createAgents,
+		"reported":   createAgentData,
 		"watched":    watched,
 	}
 }

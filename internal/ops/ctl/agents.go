@@ -15,12 +15,21 @@ import (
 type arguments map[string]any
 
 // callMaster runs an API function of the module wazuh.agent on the master and returns
-// the "affected items" of its result. If the result lists failed items, it returns the
-// error of the first one.
+// the "affected items" of its result.
 func (c *Client) callMaster(ctx context.Context, function string, args arguments) ([]json.RawMessage, error) {
+	affected, err := c.call(ctx, "wazuh.agent", function, "local_master", args)
+	if err != nil {
+		return nil, err
+	}
+	return affected.Items, nil
+}
+
+// call runs an API function with a request of the given type. If the result lists
+// failed items, it returns the error of the first one.
+func (c *Client) call(ctx context.Context, module, function, requestType string, args arguments) (*result.Affected, error) {
 	request, err := json.Marshal(map[string]any{
-		"f":        result.Callable{Name: function, Module: "wazuh.agent", Qualname: function, Type: "function"},
-		"f_kwargs": args, "request_type": "local_master",
+		"f":        result.Callable{Name: function, Module: module, Qualname: function, Type: "function"},
+		"f_kwargs": args, "request_type": requestType,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("call %s: %w", function, err)
@@ -41,7 +50,7 @@ func (c *Client) callMaster(ctx context.Context, function string, args arguments
 	case len(affected.Failed) > 0:
 		return nil, affected.Failed[0].Err
 	}
-	return affected.Items, nil
+	return affected, nil
 }
 
 // agentsPerRequest is the page size for listing agents. It keeps each answer far below

@@ -1,0 +1,187 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"testudo/internal/api/result"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/screen"
+)
+
+// agentDataCmd implements "testudo agents data".
+type agentDataCmd struct {
+	nodeFlags
+	Agent  string   `arg:"" help:"ID or name of the agent."`
+	Kind   string   `arg:"" enum:"files,os,hardware,packages,hotfixes,processes,ports,interfaces,addresses,gateways,sca,rootcheck,ciscat" help:"What to show: ${enum}."`
+	Policy string   `placeholder:"ID" help:"With sca: list the checks of this policy."`
+	Search string   `placeholder:"TEXT" help:"Only rows that contain this text."`
+	Query  string   `placeholder:"QUERY" help:"Only rows that match this API query, such as 'name~ssh;size>100'."`
+	Fields []string `placeholder:"FIELD" help:"Show these fields. With --json, the default is all fields."`
+	Sort   string   `placeholder:"FIELD" help:"Sort by this field."`
+	Desc   bool     `help:"Sort in descending order."`
+	Offset int      `help:"Skip this many rows."`
+	Limit  int      `default:"100" help:"Maximum number of rows; 0 for all."`
+	byFlag
+}
+
+// dataKind says which API function lists a kind of data, and how to show it.
+type dataKind struct {
+	module, function string
+	element          string // the argument element_type, if the function has it
+	columns          string // fields of the table, separated by spaces
+	order            string // field to sort by; "" for the function's own order
+}
+
+func inventoryKind(element, columns, order string) dataKind {
+	return dataKind{"wazuh.syscollector", "get_item_agent", element, columns, order}
+}
+
+// dataKinds holds the kinds of "testudo agents data" by name.
+var dataKinds = map[string]dataKind{
+	"files":      {"wazuh.syscheck", "files", "", "file size uname mtime changes", "file"},
+	"os":         inventoryKind("os", "hostname os.name os.version architecture scan.time", ""),
+	"hardware":   inventoryKind("hardware", "cpu.name cpu.cores ram.total ram.free board_serial", ""),
+	"packages":   inventoryKind("packages", "name version architecture format", "name"),
+	"hotfixes":   inventoryKind("hotfixes", "hotfix scan_time", "hotfix"),
+	"processes":  inventoryKind("processes", "pid ppid euser name cmd", "name"),
+	"ports":      inventoryKind("ports", "protocol local.ip local.port state pid process", "local.port"),
+	"interfaces": inventoryKind("netiface", "name type state mtu mac", "name"),
+	"addresses":  inventoryKind("netaddr", "iface proto address netmask", "iface"),
+	"gateways":   inventoryKind("netproto", "iface type gateway dhcp", "iface"),
+	"sca":        {"wazuh.sca", "get_sca_list", "", "policy_id pass fail invalid score end_scan", "policy_id"},
+	"rootcheck":  {"wazuh.rootcheck", "get_rootcheck_agent", "", "status date_last log", ""},
+	"ciscat":     {"wazuh.ciscat", "get_ciscat_results", "", "benchmark profile pass fail score scan.time", ""},
+}
+
+// policyChecks is the kind "sca" with --policy.
+var policyChecks = dataKind{"wazuh.sca", "get_sca_checks", "", "id result title", ""}
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*agentDataCmd) Help() string {
+	return "The node must be running. It asks the node that the agent reports to, so the command works anywhere in the cluster."
+}
+
+// Validate rejects invalid flag values.
+func (c *agentDataCmd) Validate() error {
+	switch {
+	case c.Limit < 0 || c.Offset < 0:
+		return errors.New("--limit and --offset must not be negative")
+	case c.Policy != "" && c.Kind != "sca":
+		return errors.New("--policy is only for sca")
+	}
+	return nil
+}
+
+// dataReport is the JSON output of "testudo agents data".
+type dataReport struct {
+	ID    string          `json:"id"`
+	Name  string          `json:"name"`
+	Total int             `json:"total"`
+	Items []result.Object `json:"items"`
+}
+
+// Run prints a page of the agent's data.
+func (c *agentDataCmd) Run(e *env) error {
+	client, dir, err := c.client()
+	if err != nil {
+		return err
+	}
+	key, err := c.find(dir, c.Agent)
+	if err != nil {
+		return err
+	}
+	kind := dataKinds[c.Kind]
+	if c.Policy != "" {
+		kind = policyChecks
+	}
+	items, total, err := client.AgentData(e.ctx, kind.module, kind.function, c.arguments(kind, key.ID.String()))
+	// This form of error 2007 means that the agent has no database.
+	if f, ok := errors.AsType[*fault.Error](err); ok && f.Code == fault.DatabaseRead && f.Class == fault.ClassBadRequest {
+		err = nil
+	}
+	switch {
+	case err != nil:
+		return withRemedy(err, dir)
+	case c.JSON:
+		enc := json.NewEncoder(e.out) // not writeJSON: its aliases would call an interface's "type" a "role"
+		enc.SetIndent("", "  ")
+		enc.SetEscapeHTML(false)
+		return enc.Encode(dataReport{key.Text, key.Name, total, append([]result.Object{}, items...)})
+	case total == 0 && c.Search+c.Query+c.Policy == "":
+		return e.print(printable(fmt.Sprintf("Agent %s, %s, has reported no data of the kind %s.", key.Text, key.Name, c.Kind)) + "\n")
+	case total == 0:
+		return e.print("No such rows.\n")
+	}
+	names := c.Fields
+	if len(names) == 0 {
+		names = strings.Fields(kind.columns)
+	}
+	text := dataTable(names, items, screen.New(e.out).Width())
+	if len(items) < total {
+		text += fmt.Sprintf("%d of %s; see --offset and --limit.\n", len(items), plural(total, "row"))
+	}
+	return e.print(text)
+}
+
+// arguments converts the flags to the arguments of the API function.
+func (c *agentDataCmd) arguments(kind dataKind, id string) map[string]any {
+	args := map[string]any{"agent_list": []string{id}, "offset": c.Offset, "limit": c.Limit, "q": c.Query, "select": c.Fields}
+	if c.Limit == 0 {
+		args["limit"] = nil
+	}
+	if c.Search != "" {
+		args["search"] = map[string]any{"value": c.Search, "negation": false}
+	}
+	if by := cmp.Or(c.Sort, kind.order); by != "" || c.Desc {
+		order := map[bool]string{false: "asc", true: "desc"}[c.Desc]
+		args["sort"] = map[string]any{"fields": strings.Fields(by), "order": order}
+	}
+	switch {
+	case kind.element != "":
+		args["element_type"] = kind.element
+	case c.Policy != "":
+		args["policy_id"] = c.Policy
+	case c.Kind == "rootcheck":
+		args["filters"] = map[string]string{"status": "all"} // a Wazuh node needs this filter
+	}
+	return args
+}
+
+// dataTable formats the named fields of the items as a table.
+func dataTable(names []string, items []result.Object, width int) string {
+	columns := make([]screen.Column, len(names))
+	for i, name := range names {
+		columns[i].Title = strings.ToUpper(name)
+	}
+	rows := make([][]string, len(items))
+	for i, item := range items {
+		for _, name := range names {
+			rows[i] = append(rows[i], printable(fieldText(item, name)))
+		}
+	}
+	return screen.Table(columns, rows, width)
+}
+
+// fieldText returns the value of a field such as "name" or "os.name" as text, or "-" if
+// the item has none.
+func fieldText(item result.Object, name string) string {
+	outer, inner, nested := strings.Cut(name, ".")
+	value := item.Get(outer)
+	if value == nil {
+		return "-"
+	}
+	if nested && value[0] == '{' {
+		if object, err := result.SplitObject(value); err == nil {
+			return fieldText(object, inner)
+		}
+	}
+	var text string
+	if json.Unmarshal(value, &text) != nil {
+		return string(value)
+	}
+	return cmp.Or(text, "-")
+}
