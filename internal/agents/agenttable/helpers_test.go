@@ -69,7 +69,7 @@ func (db testDB) runAt(command string, now time.Time) string {
 func (db testDB) rows(statement string) (rows []string) {
 	db.t.Helper()
 	err := sqlitedb.SelectOnce(db.conn, statement, func(row *sqlitedb.Stmt) error {
-		rows = append(rows, string(AppendRow(nil, row)))
+		rows = append(rows, string(sqlitedb.AppendRow(nil, row)))
 		return nil
 	})
 	if err != nil {

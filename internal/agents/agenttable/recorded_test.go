@@ -13,7 +13,7 @@ import (
 )
 
 // Each file in testdata is a dialogue on a new database: "> COMMAND", then "< REPLY".
-// dbsync.txt was recorded from Wazuh.
+// Other lines are comments. All but differences.txt were recorded from Wazuh.
 func TestRun_Dialogues(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(paths) == 0 {

@@ -136,10 +136,13 @@ func runOSInfo(s *session, command string) string {
 }
 
 // inheritTriage copies the vulnerability detector's notes from the packages of earlier
-// scans to the same packages of the scan ?1.
-const inheritTriage = `UPDATE sys_programs AS p SET cpe = old.cpe, msu_name = old.msu_name, triaged = coalesce(old.triaged, 0)
-FROM sys_programs AS old WHERE p.scan_id = ?1 AND old.scan_id <> ?1 AND p.name IS old.name AND p.version IS old.version
-	AND p.architecture IS old.architecture AND p.format IS old.format AND p.vendor IS old.vendor`
+// scans to the same packages of the scan ?1. CROSS JOIN makes SQLite look those up by key.
+const inheritTriage = `WITH notes AS MATERIALIZED (
+	SELECT p.rowid AS id, old.cpe, old.msu_name, old.triaged FROM sys_programs AS old CROSS JOIN sys_programs AS p
+	WHERE old.scan_id <> ?1 AND p.scan_id = ?1 AND p.name IS old.name AND p.version IS old.version
+	AND p.architecture IS old.architecture AND p.format IS old.format AND p.vendor IS old.vendor)
+UPDATE sys_programs SET cpe = notes.cpe, msu_name = notes.msu_name, triaged = coalesce(notes.triaged, 0)
+FROM notes WHERE sys_programs.rowid = notes.id`
 
 // runPackage executes "save", "del" and the vulnerability detector's "get".
 func runPackage(s *session, command string) string {

@@ -2,6 +2,7 @@ package agenttable
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -46,7 +47,7 @@ type table struct {
 	sync    *component
 
 	upsert, update, remove string // for changes; see runDBSync
-	removeOlder            string // deletes the rows with this key, except the one inserted last
+	removeOlder            string // deletes the rows with this sync key, except the one inserted last
 	insert, replace        string // take the scan id as an additional parameter
 	removeOtherScans       string // takes only the scan id
 }
@@ -122,7 +123,7 @@ func newTable(name, componentName, syncKey string, groups ...[]column) *table {
 		extraName, extraValue = ", triaged", ", 0"
 	}
 	var names, params, defaulted, assignments []string
-	where, whereStored := " WHERE "+scope, " WHERE "+scope
+	where := " WHERE " + scope
 	for i, c := range t.columns {
 		param := fmt.Sprintf("?%d", i+1)
 		t.members = append(t.members, c.member)
@@ -130,7 +131,6 @@ func newTable(name, componentName, syncKey string, groups ...[]column) *table {
 		defaulted = append(defaulted, c.kind.withDefault(param))
 		if c.key {
 			where += " AND " + c.name + " IS " + c.kind.withDefault(param)
-			whereStored += " AND " + c.name + " IS " + param
 		} else {
 			assignments = append(assignments, c.name+" = "+param)
 		}
@@ -143,7 +143,8 @@ func newTable(name, componentName, syncKey string, groups ...[]column) *table {
 	t.upsert = "INSERT" + into(defaulted, "0") + " ON CONFLICT DO UPDATE" + set
 	t.update = "UPDATE " + name + set + where
 	t.remove = "DELETE FROM " + name + where
-	t.removeOlder = "DELETE FROM " + name + whereStored + " AND rowid <> last_insert_rowid()"
+	t.removeOlder = "DELETE FROM " + name + " WHERE " + syncKey + " = " + params[slices.Index(names, syncKey)] +
+		" AND rowid <> last_insert_rowid()"
 	t.insert = "INSERT" + into(params, "?")
 	t.replace = "REPLACE" + into(params, "?")
 	t.removeOtherScans = "DELETE FROM " + name + " WHERE scan_id <> ?1"

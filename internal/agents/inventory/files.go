@@ -68,6 +68,7 @@ func (s *Store) openFile(ctx context.Context, id agent.ID) (db *sqlitedb.DB, rea
 
 func (s *Store) openExisting(ctx context.Context, id agent.ID) (db *sqlitedb.DB, readOnly bool, err error) {
 	var version int
+	var needsReindex bool
 	o := sqlitedb.Options{
 		Path:          s.path(id),
 		Existing:      true, // keep the file's journal mode, which other programs rely on
@@ -75,12 +76,17 @@ func (s *Store) openExisting(ctx context.Context, id agent.ID) (db *sqlitedb.DB,
 		NoForeignKeys: true, // Wazuh's files contain rows whose parent rows don't exist
 		BusyTimeout:   busyTimeout,
 		Setup: func(c *sqlitedb.Conn) (err error) {
-			version, err = readVersion(c)
+			if version, err = readVersion(c); err == nil && version == agenttable.SchemaVersion {
+				needsReindex, err = agenttable.NeedsReindex(c)
+			}
 			return err
 		},
 	}
 	if db, err = sqlitedb.Open(ctx, o); err != nil {
 		return nil, false, err
+	}
+	if needsReindex {
+		s.reindex(ctx, db)
 	}
 	current, err := s.makeCurrent(ctx, db, version)
 	if err == nil && !current {

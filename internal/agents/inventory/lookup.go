@@ -21,7 +21,7 @@ func Lookup(ctx context.Context, path, statement string) (rows []byte, err error
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 	err = db.Read(ctx, func(c *sqlitedb.Conn) (err error) {
-		rows, err = runStatement(c, statement)
+		rows, err = sqlitedb.SelectJSON(c, statement, MaxReply)
 		return err
 	})
 	switch {

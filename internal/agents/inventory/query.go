@@ -30,7 +30,7 @@ var routineWrite = regexp.MustCompile(`(?i)^\s*(delete from (fim_entry|pm_event)
 func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte, error) {
 	var rows []byte
 	run := func(c *sqlitedb.Conn) (err error) {
-		rows, err = runStatement(c, statement)
+		rows, err = sqlitedb.SelectJSON(c, statement, MaxReply)
 		return err
 	}
 	timed, cancel := context.WithTimeout(ctx, s.o.Timeout)
@@ -128,30 +128,3 @@ func queryError(ctx context.Context, err error) error {
 	}
 	return fmt.Errorf("%w: %w", ErrQuery, err)
 }
-
-// runStatement runs a client's statement and returns the rows as JSON. SQLite itself
-// rejects statements that access other files, such as ATTACH.
-func runStatement(c *sqlitedb.Conn, statement string) (rows []byte, err error) {
-	err = sqlitedb.Guard(c, func() error {
-		rows = []byte{'['}
-		err := sqlitedb.SelectOne(c, statement, func(stmt *sqlitedb.Stmt) error {
-			if len(rows) > MaxReply {
-				return errReplyFull
-			}
-			if len(rows) > 1 {
-				rows = append(rows, ',')
-			}
-			rows = appendRow(rows, stmt)
-			return nil
-		})
-		if errors.Is(err, errReplyFull) {
-			err = nil
-		}
-		rows = append(rows, ']')
-		return err
-	})
-	return rows, err
-}
-
-// errReplyFull stops a statement when the reply has no room for more rows.
-var errReplyFull = errors.New("enough rows")

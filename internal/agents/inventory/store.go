@@ -62,6 +62,7 @@ type Store struct {
 	wake    chan struct{}  // wakes the scheduler
 
 	refusals, failures, losses logging.Recurring
+	reindexFailures            logging.Recurring
 
 	mu          sync.Mutex
 	files       map[agent.ID]*file // the agents that have a database or queued commands

@@ -65,6 +65,15 @@ func (s *Store) makeCurrent(ctx context.Context, db *sqlitedb.DB, version int) (
 	return true, nil
 }
 
+// reindex gives a database that Wazuh created our indexes. The database also works
+// without them, so a failure is only logged.
+func (s *Store) reindex(ctx context.Context, db *sqlitedb.DB) {
+	if err := db.Write(ctx, agenttable.Reindex); err != nil {
+		s.reindexFailures.Fail(s.o.Log, slog.LevelWarn, "Can't replace the indexes of an agent's database; writing to it is slower.",
+			slog.String("file", db.Path()), slog.Any("error", err))
+	}
+}
+
 // upgrade backs up a database of any older version and brings it to the current one in
 // one transaction.
 func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version int) error {

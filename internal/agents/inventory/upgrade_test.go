@@ -145,3 +145,16 @@ func TestStore_FileVanishes(t *testing.T) {
 		})
 	}
 }
+
+// A current file with Wazuh's indexes gets ours and keeps its rows.
+func TestOpen_ReplacesIndexes(t *testing.T) {
+	s := openStore(t, Options{Writable: true})
+	must(t, addHotfix(t, s, 1, "KB1"))
+	query(t, s, 1, "DROP INDEX fim_file_sync")
+	query(t, s, 1, "CREATE INDEX fim_file_index ON fim_entry (file)")
+	must(t, s.CloseFile(t.Context(), 1))
+	const want = `[{"name":"fim_file_sync","hotfix":"KB1"}]`
+	if got := query(t, s, 1, "SELECT name, hotfix FROM sqlite_schema, sys_hotfixes WHERE name LIKE 'fim_file%'"); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
