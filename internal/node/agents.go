@@ -29,6 +29,7 @@ const (
 	databaseFile    = databaseDir + "/global.db"
 	databaseSocket  = databaseDir + "/wdb"
 	databaseBackups = "backup/db"
+	taskDatabase    = "queue/tasks/tasks.db"
 )
 
 // pushInterval is the minimum interval between two early pushes. Between Testudo nodes,
@@ -38,12 +39,13 @@ const pushInterval = time.Second
 // agents holds the node's embedded agent database and its tasks, or the client of an
 // external wazuh-db.
 type agents struct {
-	store      *agentdb.Store   // nil if the database is external
-	inventory  *inventory.Store // nil if the database is external
-	watcher    *filetree.Tree   // watches client.keys and etc/shared; nil when external
-	client     *wdb.Client      // nil if the database is embedded
-	external   *wdb.External    // wraps client; nil when embedded
-	queries    requester        // runs queries written in the wazuh-db socket protocol
+	store      *agentdb.Store    // nil if the database is external
+	inventory  *inventory.Store  // nil if the database is external
+	watcher    *filetree.Tree    // watches client.keys and etc/shared; nil when external
+	client     *wdb.Client       // nil if the database is embedded
+	external   *wdb.External     // wraps client; nil when embedded
+	queries    requester         // runs queries written in the wazuh-db socket protocol
+	tasks      wdb.EmbeddedTasks // the task database, if the agent database is embedded
 	listener   *unixsock.Listener
 	reconciler *reconcile.Reconciler // nil if the database is external
 
@@ -112,7 +114,7 @@ func (n *Node) addAgents(ctx context.Context, o Options) (database, error) {
 	if err != nil {
 		return nil, fmt.Errorf("serve agent database: %w", err)
 	}
-	n.agents.listener, n.agents.queries = listener, socket
+	n.agents.listener, n.agents.queries, n.agents.tasks = listener, socket, socket.Tasks()
 	store := n.agents.store
 	n.group.Add("agent database", store.Run)
 	n.group.Add("agent database socket", func(ctx context.Context) error { return socket.Serve(ctx, listener) })
@@ -179,7 +181,8 @@ func (n *Node) databaseSocket(o Options) (*wdb.Server, *unixsock.Listener, error
 	server := wdb.NewServer(n.agents.store, n.agents.inventory, wdb.Options{
 		Path: filepath.Join(n.cfg.Home, databaseSocket), UID: o.UID, GID: o.GID,
 		Connections: set.Connections, MessageBytes: int(set.MessageBytes), MessageTime: set.MessageTime, QueryTime: set.QueryTime,
-		SQLWrites: set.SQLWrites, Mitre: filepath.Join(n.cfg.Home, mitreFile), Backup: n.cfg.Backup, Internal: n.cfg.Database, Log: n.log, Metrics: n.metrics,
+		SQLWrites: set.SQLWrites, Mitre: filepath.Join(n.cfg.Home, mitreFile), Tasks: filepath.Join(n.cfg.Home, taskDatabase),
+		Backup: n.cfg.Backup, Internal: n.cfg.Database, Log: n.log, Metrics: n.metrics,
 	})
 	listener, err := server.Listen()
 	return server, listener, err

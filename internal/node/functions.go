@@ -49,6 +49,7 @@ func (n *Node) agentFunctions() (*agentapi.API, *agentapi.Changes) {
 	}
 	if n.agents.store != nil {
 		read.Database, change.Groups = agentapi.Embedded{Store: n.agents.store}, n.agents.store
+		read.Tasks = n.agents.tasks
 	} else if n.agents.external != nil {
 		read.Database, read.Tasks = agentapi.External{Foreign: n.agents.external}, n.agents.external.Tasks()
 		change.Groups, change.States = n.agents.external, n.agents.external

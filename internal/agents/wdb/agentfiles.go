@@ -13,12 +13,6 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// cannotOpen returns a handler that fails every request. It is for a Wazuh database,
-// such as "task", that this node doesn't have.
-func cannotOpen(name string) func(context.Context, string) reply {
-	return func(context.Context, string) reply { return fail("Couldn't open DB " + name) }
-}
-
 // handleAgent answers "agent ID VERB ..." (docs/protocol/agentdb-socket.md#requests).
 func (s *Server) handleAgent(ctx context.Context, rest string) reply {
 	word, rest, found := cut(rest)

@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/agents/inventory"
+	"testudo/internal/agents/taskdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -33,6 +34,7 @@ type Options struct {
 	AgentQueries int           // limit on concurrent "agent ID sql" requests; default 8
 	SQLWrites    bool          // allow "sql" to modify the database
 	Mitre        string        // path of the MITRE database, HOME/var/db/mitre.db; "" for none
+	Tasks        string        // path of the task database, HOME/queue/tasks/tasks.db; "" for none
 
 	// The settings that the JSON command getconfig reports.
 	Backup   config.Backup
@@ -69,6 +71,7 @@ type Server struct {
 	o       Options
 	store   *agentdb.Store
 	inv     *inventory.Store
+	tasks   *taskdb.DB
 	actors  map[string]*actor
 	agents  *actor // actors["agent"]
 	started time.Time
@@ -78,8 +81,9 @@ type Server struct {
 	queries      *limiter // an additional limit for "global sql" and "mitre sql"
 	agentQueries *limiter // an additional limit for "agent ID sql"
 
-	groupsCut logging.Recurring
-	refusals  logging.Recurring
+	groupsCut    logging.Recurring
+	taskFailures logging.Recurring
+	refusals     logging.Recurring
 }
 
 // NewServer returns a server for a node's databases. If inv is nil, requests for the
@@ -87,7 +91,7 @@ type Server struct {
 func NewServer(store *agentdb.Store, inv *inventory.Store, o Options) *Server {
 	o = o.withDefaults()
 	s := &Server{
-		o: o, store: store, inv: inv, started: time.Now(),
+		o: o, store: store, inv: inv, tasks: taskdb.New(o.Tasks), started: time.Now(),
 		requests: newLimiter(o.Requests, o.QueryTime), queries: newLimiter(o.Queries, 0), agentQueries: newLimiter(o.AgentQueries, 0),
 	}
 	s.socket = unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{

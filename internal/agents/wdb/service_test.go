@@ -94,7 +94,6 @@ func TestServer_Statistics(t *testing.T) {
 func TestServer_NotServed(t *testing.T) {
 	w := newWorld(t, Options{})
 	w.want("agent 000 nothing x", "err Invalid DB query syntax, near 'nothing'")
-	w.want("task upgrade {}", "err Couldn't open DB task")
 	w.want("mitre sql select 1", "err Couldn't open DB mitre")
 }
 

@@ -1,8 +1,7 @@
 package wdb
 
 // table returns the commands of every database, keyed by a request's first word
-// (docs/protocol/agentdb-socket.md). The last section of that document lists the Wazuh
-// commands that aren't implemented.
+// (docs/protocol/agentdb-socket.md).
 func (s *Server) table() map[string]*actor {
 	agents := s.newActor(s.agentVerbs())
 	agents.dispatch = s.handleAgent
@@ -15,9 +14,7 @@ func (s *Server) table() map[string]*actor {
 		"agent":   agents,
 		"wazuhdb": files,
 		"mitre":   mitre,
-		// The task database belongs to Wazuh's task manager, which Testudo doesn't
-		// implement.
-		"task": {stats: newActorStats(0), dispatch: cannotOpen("task")},
+		"task":    s.newActor(s.taskVerbs()),
 	}
 }
 

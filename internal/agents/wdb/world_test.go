@@ -64,6 +64,7 @@ func worldAt(t testing.TB, home string, o Options) *world {
 		t.Fatal(err)
 	}
 	o.Path, o.UID, o.GID = w.socket, -1, -1
+	o.Tasks = filepath.Join(home, "queue/tasks/tasks.db")
 	o.Backup = config.Backup{Enabled: true, Interval: 24 * time.Hour, MaxFiles: 3}
 	o.Internal = config.DatabaseOptions{
 		Workers: 8, CommitTimeMin: 10 * time.Second, CommitTimeMax: time.Minute, OpenFiles: 64, MaxFragmentation: 90,
