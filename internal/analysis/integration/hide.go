@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -19,10 +20,14 @@ const (
 	keyVariable  = "TESTUDO_API_KEY" //nolint:gosec // a name, not a key
 	hookVariable = "TESTUDO_HOOK_URL"
 
-	pythonPrelude = `import sys, os
+	pythonArguments = `import sys, os
 del sys.argv[0]
 sys.argv[2:4] = os.environ.pop("` + keyVariable + `"), os.environ.pop("` + hookVariable + `")
-if sys.path[0] == "": sys.path[0] = os.path.dirname(os.path.realpath(sys.argv[0]))
+`
+	// pythonSplit does what a launcher's $@ without quotes does: empty arguments vanish.
+	pythonSplit = `sys.argv[1:] = " ".join(sys.argv[1:]).split()
+`
+	pythonRun = `if sys.path[0] == "": sys.path[0] = os.path.dirname(os.path.realpath(sys.argv[0]))
 import runpy
 runpy.run_path(sys.argv[0], run_name="__main__")`
 
@@ -54,19 +59,33 @@ func hidingCommand(path, home string) ([]string, error) {
 		}
 	}
 	isShell := slices.Contains([]string{"sh", "ash", "bash", "dash", "ksh"}, interpreter)
+	launch := pythonLaunch.FindString(script)
 	switch {
 	case strings.HasPrefix(interpreter, "python"):
-		return append(words, "-c", pythonPrelude, path), nil
-	case isShell && !strings.Contains(script, "WPYTHON_BIN"):
+		return append(words, "-c", pythonArguments+pythonRun, path), nil
+	case isShell && launch == "":
 		return append(words, "-c", shellPrelude, path), nil
-	case isShell && !strings.Contains(script, "export "):
-		// Wazuh's launcher only passes its arguments on to NAME.py, which would show them.
-		if _, err := os.Stat(path + ".py"); err == nil {
-			return []string{findPython(home), "-c", pythonPrelude, path + ".py"}, nil
+	case isShell && isWazuhLauncher(path, script):
+		prelude := pythonArguments
+		if !strings.Contains(launch, `"$@"`) {
+			prelude += pythonSplit
 		}
+		return []string{findPython(home), "-c", prelude + pythonRun, path + ".py"}, nil
 	}
 	return nil, fmt.Errorf(`%s would show api_key and hook_url in the process list; `+
 		`allow that with <integration secrets="arguments">, or change the program and write secrets="environment"`, path)
+}
+
+// pythonLaunch matches a line of a shell script that passes all arguments on to Python,
+// whose process would then show them.
+var pythonLaunch = regexp.MustCompile(`(?im)^[^#\n]*python.*\$[@*].*`)
+
+// isWazuhLauncher reports whether a shell script is a copy of the one that Wazuh puts
+// before each of its integrations. That script only runs NAME.py with the bundled
+// Python, so it can be skipped.
+func isWazuhLauncher(path, script string) bool {
+	_, err := os.Stat(path + ".py")
+	return err == nil && strings.Contains(script, bundledPython) && strings.Contains(script, "PYTHON_SCRIPT") && !strings.Contains(script, "export ")
 }
 
 // findPython returns the Python of Wazuh's installation, or else that of the system.

@@ -74,7 +74,9 @@ if __name__ == "__main__" and __file__ == sys.argv[0]:
         print(open(a[1]).read() + open(a[5]).read() + stat.filemode(os.stat(a[1]).st_mode), file=out)
         print(open("/proc/self/cmdline").read().count("the-key"), str(os.environ).count("the-key"), sep="\n", file=out)`
 
-	launcher = "#!/bin/sh\nWPYTHON_BIN=python3\n$WPYTHON_BIN \"$0.py\" \"$@\""
+	launcher = `#!/bin/sh
+PYTHON_SCRIPT=$0.py
+framework/python/bin/python3 "$PYTHON_SCRIPT" "$@"`
 )
 
 func TestProgram_GetsSecretsWithoutShowingThem(t *testing.T) {
@@ -102,6 +104,20 @@ func TestProgram_GetsSecretsWithoutShowingThem(t *testing.T) {
 				t.Errorf("error %v\n got %q\nwant %q", err, got, want)
 			}
 		})
+	}
+}
+
+// Some copies of the launcher lack the quotes around $@, and their scripts count on that.
+func TestProgram_LauncherWithoutQuotes(t *testing.T) {
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("needs python3")
+	}
+	got, err := send(t, config.Integration{Name: "custom-x", HookURL: hook, Format: "json"}, map[string]string{
+		"custom-x":    strings.Replace(launcher, `"$@"`, "$@", 1),
+		"custom-x.py": `import sys; open("out", "w").write(sys.argv[2])`,
+	})
+	if err != nil || got != hook {
+		t.Errorf("the second argument is %q: %v", got, err)
 	}
 }
 
