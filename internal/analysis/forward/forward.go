@@ -75,7 +75,8 @@ type Forwarders []*Forwarder
 
 // New prepares the delivery to each destination. A destination without a saved position
 // starts behind the alerts that exist now. New deletes the positions of all other
-// destinations, so that one which is configured again later gets no old alerts.
+// destinations, so that one which is configured again later gets no old alerts. An error
+// only concerns that deletion; the Forwarders are usable.
 func New(o Options, destinations []Destination) (Forwarders, error) {
 	all := make(Forwarders, 0, len(destinations))
 	count, keep := map[string]int{}, map[string]bool{}
@@ -89,7 +90,7 @@ func New(o Options, destinations []Destination) (Forwarders, error) {
 		f.restore()
 		all, keep[f.stateFile] = append(all, f), true
 	}
-	return all, removeOthers(o.Home, keep)
+	return all, removeOthers(o, keep)
 }
 
 // Run delivers alerts until ctx ends.

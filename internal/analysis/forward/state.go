@@ -25,15 +25,17 @@ const (
 
 // state is the content of a destination's file in StateDir.
 type state struct {
-	Destination string `json:"destination"` // only for people who read the file
+	Destination string `json:"destination"` // only for messages
 	position
 	Hour int64 `json:"hour,omitempty"` // start of the hour to which Sent refers, in Unix time
 	Sent int   `json:"sent,omitempty"` // number of deliveries
 }
 
+const stateSuffix = ".position"
+
 func stateFile(name string, source Source) string {
 	sum := sha256.Sum256([]byte(name))
-	return path.Join(StateDir, fmt.Sprintf("%x.%s.position", sum[:8], source))
+	return path.Join(StateDir, fmt.Sprintf("%x.%s%s", sum[:8], source, stateSuffix))
 }
 
 // restore reads the saved position. If there is none, it saves the end of the source.
@@ -100,15 +102,21 @@ func MakeStateDir(home confine.Dir, uid, gid int) error {
 }
 
 // removeOthers deletes the files in StateDir that aren't in keep.
-func removeOthers(home confine.Dir, keep map[string]bool) error {
-	entries, err := fs.ReadDir(home.FS(), StateDir)
+func removeOthers(o Options, keep map[string]bool) error {
+	entries, err := fs.ReadDir(o.Home.FS(), StateDir)
 	if isMissing(err) {
 		return nil
 	}
 	for _, entry := range entries {
-		if name := path.Join(StateDir, entry.Name()); !keep[name] {
-			err = errors.Join(err, home.Remove(name))
+		name := path.Join(StateDir, entry.Name())
+		if keep[name] {
+			continue
 		}
+		var old state
+		if data, _ := o.Home.ReadFile(name); path.Ext(name) == stateSuffix && json.Unmarshal(data, &old) == nil {
+			o.Log.Info("A destination is no longer in use; alerts that were waiting for it won't be sent.", "destination", old.Destination)
+		}
+		err = errors.Join(err, o.Home.Remove(name))
 	}
 	return err
 }
