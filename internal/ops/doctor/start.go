@@ -20,7 +20,7 @@ var checkOfSetting = map[string]string{
 
 // start adds the problems that `testudo node -t` finds, so that the two commands never
 // disagree. It skips a problem if the matching check already has a finding that is at
-// least as severe.
+// least as severe. No other check looks at the programs of integrations.
 func (x *exam) start(ctx context.Context) {
 	if ctx.Err() != nil || config.HasErrors(x.problems) || x.cfg.Cluster.Disabled {
 		return
@@ -36,7 +36,7 @@ func (x *exam) start(ctx context.Context) {
 			severity = Error
 		}
 		isKnown := slices.ContainsFunc(own, func(f Finding) bool { return f.Check == check && f.Severity.rank() >= severity.rank() })
-		if isKnown || word == "services" { // other checks report on the "services" settings
+		if isKnown && word != "integration" || word == "services" { // other checks report on the "services" settings
 			continue
 		}
 		x.Findings = slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Check == check && f.Severity == Fine })
