@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/analysis/engine"
+	"testudo/internal/agents/agenttable"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/analysis/ruletest"
 	"testudo/internal/installation/config"
@@ -67,7 +67,7 @@ func runRuleTests(ctx context.Context, source *ruleset.Source, a *config.Analysi
 	}
 	cases, mistakes := ruletest.ReadFiles(files)
 	report.Errors = append(report.Errors, mistakes...)
-	options := engine.Options{FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize, DropFirewall: a.Options.LogFirewall}
+	options := ruletest.Options{Settings: a, NewDatabase: func() ruletest.Database { return new(agenttable.Memory) }}
 	if report.Cases, err = ruletest.Run(ctx, rules, options, cases); err != nil {
 		return nil, err
 	}

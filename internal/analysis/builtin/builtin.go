@@ -25,8 +25,8 @@ import (
 type Options struct {
 	Env      module.Env
 	Settings *config.Analysis
-	Home     string
-	UID, GID int // owner of new files; -1 means the process's own user or group
+	Home     string // "" to write no files
+	UID, GID int    // owner of new files; -1 means the process's own user or group
 }
 
 // Set holds what the decoders of all analysis workers share.

@@ -38,14 +38,24 @@ type recorder struct {
 // Explain is like Process but also records its steps. It tries the rules without the
 // indexes, which is slower but gives the same verdict.
 func (w *Worker) Explain(e *event.Event) (v event.Verdict, x *Explanation) {
+	var decoders []decoder.Step
+	x = w.recorded(func() { decoders = w.decoders.Explain(e, func() { v = w.Process(e) }) })
+	if x.Decoders = decoders; !v.Dropped {
+		x.Category = w.category()
+	}
+	return v, x
+}
+
+// Steps calls analyse, which passes one event to Process or Evaluate, and returns the
+// root rules that were tried.
+func (w *Worker) Steps(analyse func()) []*Step { return w.recorded(analyse).Roots }
+
+func (w *Worker) recorded(analyse func()) *Explanation {
 	r, plain := new(recorder), w.noIndex
 	w.recorder, w.noIndex = r, true
-	r.Decoders = w.decoders.Explain(e, func() { v = w.Process(e) })
+	analyse()
 	w.recorder, w.noIndex = nil, plain
-	if !v.Dropped {
-		r.Category = w.category()
-	}
-	return v, &r.Explanation
+	return &r.Explanation
 }
 
 // record adds a step with the result of Worker.matches for rule r.

@@ -7,9 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/analysis/engine"
+	"testudo/internal/agents/agenttable"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/analysis/ruletest"
+	"testudo/internal/installation/config"
 )
 
 const baseDecoders = `
@@ -107,7 +108,7 @@ func failures(t *testing.T, s *ruleset.Source, intent string) []ruletest.Failure
 	if err != nil || mistakes != nil {
 		t.Fatal(err, problems, mistakes)
 	}
-	results, err := ruletest.Run(t.Context(), rules, engine.Options{}, cases)
+	results, err := ruletest.Run(t.Context(), rules, ruletest.Options{Settings: &config.Default("").Analysis, NewDatabase: func() ruletest.Database { return new(agenttable.Memory) }}, cases)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,10 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/analysis/engine"
+	"testudo/internal/agents/agenttable"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/analysis/ruletest"
 	"testudo/internal/analysis/workspace"
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/testkit/recording"
 )
@@ -66,7 +67,7 @@ func original(t *testing.T) *ruleset.Ruleset {
 func runCases(t *testing.T, rules *ruleset.Ruleset, files []string) []ruletest.Result {
 	t.Helper()
 	cases, mistakes := ruletest.ReadFiles(files)
-	results, err := ruletest.Run(t.Context(), rules, engine.Options{DropFirewall: true}, cases)
+	results, err := ruletest.Run(t.Context(), rules, ruletest.Options{Settings: &config.Default("").Analysis, NewDatabase: func() ruletest.Database { return new(agenttable.Memory) }}, cases)
 	if err != nil || len(mistakes) > 0 {
 		t.Fatal(mistakes, err)
 	}

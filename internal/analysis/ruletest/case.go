@@ -29,11 +29,12 @@ type Case struct {
 
 // log is one log line of a case, with its source, time and repeat count.
 type log struct {
-	text, location string
-	agent          string // agent id; "" for the manager itself
-	agentName      string
-	at             time.Time
-	count          int
+	source
+	text      string
+	agent     string // agent id; "" for the manager itself
+	agentName string
+	at        time.Time
+	count     int
 }
 
 // message formats the log as a message for the analysis queue socket.
@@ -42,7 +43,7 @@ func (l *log) message() string {
 	if l.agent != "" {
 		location = "[" + l.agent + "] (" + l.agentName + ") any->" + location
 	}
-	return "1:" + event.EscapeLocation(location) + ":" + l.text
+	return string(l.kind) + ":" + event.EscapeLocation(location) + ":" + l.text
 }
 
 // none is the value that test files use for a missing rule, level or decoder.

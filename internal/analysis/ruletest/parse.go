@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,7 +25,7 @@ const maxRepeat = 100_000
 
 // firstLog holds the settings with which each test case starts: the location, arrival
 // time and repeat count of a log. The date is a Wednesday.
-var firstLog = log{location: "/var/log/test", at: time.Date(2025, time.January, 1, 12, 0, 0, 0, time.UTC), count: 1}
+var firstLog = log{source: logLines, at: time.Date(2025, time.January, 1, 12, 0, 0, 0, time.UTC), count: 1}
 
 // Parse returns the cases of a test file. It leaves out sections that have mistakes.
 func Parse(file string, content []byte) ([]Case, []Mistake) {
@@ -121,7 +122,7 @@ func (s *section) set(line int, words []string, value string) error {
 	switch key {
 	case "repeat":
 		return s.repeat(value)
-	case "location", "agent", "wait", "time":
+	case "module", "location", "agent", "wait", "time":
 		s.pending = line
 		return s.next.set(key, value)
 	}
@@ -165,6 +166,11 @@ func (s *section) repeat(value string) error {
 // that follow it.
 func (l *log) set(key, value string) error {
 	switch key {
+	case "module":
+		var known bool
+		if l.source, known = sources[strings.ToLower(value)]; !known {
+			return fmt.Errorf("module must be one of %s, not %.40q", strings.Join(slices.Sorted(maps.Keys(sources)), ", "), value)
+		}
 	case "location":
 		if value == "" || value[0] == '[' {
 			return errors.New("location must name the source of the log, such as /var/log/auth.log")
@@ -227,7 +233,7 @@ func (s *section) expect(line int, words []string, value string) error {
 		}
 		x.value = strconv.FormatUint(number, 10)
 	case x.key != "decoder" && x.key != "group" && x.key != "description":
-		return fmt.Errorf("unknown key %.40q; the keys are log, repeat, location, agent, wait, time, rule, level, decoder, group, description and field NAME", x.key)
+		return fmt.Errorf("unknown key %.40q; the keys are log, repeat, module, location, agent, wait, time, rule, level, decoder, group, description and field NAME", x.key)
 	}
 	s.expected = append(s.expected, x)
 	return nil

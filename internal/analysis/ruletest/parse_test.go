@@ -46,6 +46,7 @@ func TestParse_Mistakes(t *testing.T) {
 		"[a]\nlog = a\nrepeat = 100001":     "3 repeat must be",
 		"[a]\nwait = 90":                    "2 wait must be",
 		"[a]\ntime = 25:00":                 "2 time must be",
+		"[a]\nmodule = fim":                 "2 module must be one of",
 		"[a]\nagent = web":                  "2 agent must be",
 		"[a]\nlog = a\nagent = 2\nrule = 1": "3 this line applies",
 		"[a]\nlog = caf\xe9":                "UTF-8",

@@ -2,7 +2,6 @@ package ruletest
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"runtime"
 	"slices"
@@ -13,8 +12,10 @@ import (
 
 	"testudo/internal/analysis/engine"
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/rule"
 	"testudo/internal/analysis/ruleset"
+	"testudo/internal/installation/config"
 )
 
 // Result is the outcome of a case.
@@ -62,9 +63,15 @@ func ReadFiles(paths []string) (cases []Case, mistakes []Mistake) {
 	return cases, mistakes
 }
 
-// Run runs each case with its own engine and returns the results in the same order. The
-// option o.Home must be empty.
-func Run(ctx context.Context, rules *ruleset.Ruleset, o engine.Options, cases []Case) ([]Result, error) {
+// Options configures Run.
+type Options struct {
+	Settings    *config.Analysis
+	NewDatabase func() Database // returns an empty database
+}
+
+// Run runs each case with its own engine and database, and returns the results in the
+// same order.
+func Run(ctx context.Context, rules *ruleset.Ruleset, o Options, cases []Case) ([]Result, error) {
 	results := make([]Result, len(cases))
 	var group errgroup.Group
 	group.SetLimit(runtime.GOMAXPROCS(0))
@@ -73,50 +80,69 @@ func Run(ctx context.Context, rules *ruleset.Ruleset, o engine.Options, cases []
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			results[i], err = cases[i].run(rules, o)
+			results[i], err = cases[i].run(ctx, rules, o)
 			return err
 		})
 	}
 	return results, group.Wait()
 }
 
-func (c *Case) run(rules *ruleset.Ruleset, o engine.Options) (Result, error) {
+func (c *Case) run(ctx context.Context, rules *ruleset.Ruleset, o Options) (Result, error) {
 	r := Result{File: c.File, Line: c.Line, Name: c.Name, Status: Skipped}
 	if c.inverted && slices.ContainsFunc(c.expected, func(x expectation) bool { return x.empty }) {
 		return r, nil
 	}
-	if c.original {
-		o.DropFirewall, o.TestSession = false, true
-	}
-	fresh, err := engine.New(rules, o)
+	set := &o.Settings.Options
+	fresh, err := engine.New(rules, engine.Options{
+		FTSListSize: set.FTSListSize, FTSMinSizeStr: set.FTSMinSize, DropFirewall: set.LogFirewall && !c.original, TestSession: c.original,
+	})
 	if err != nil {
 		return r, err
 	}
 	defer fresh.Close()
-	w := fresh.Worker()
-	e, err := c.feed(w)
+	db := o.NewDatabase()
+	defer db.Close()
+	last, err := c.feed(ctx, fresh.Worker(), newModules(o.Settings, db))
 	if err != nil {
-		return r, fmt.Errorf("%s:%d: %w", c.File, c.Line, err)
+		r.Status, r.Failures = Failed, []Failure{{c.Line, "valid messages", err.Error()}}
+		return r, nil //nolint:nilerr // a malformed message fails only its own case
 	}
-	v, steps := w.Explain(e)
-	if r.Status, r.Failures = Passed, c.failures(rules.Rules, e, &v); r.Failures != nil {
+	if r.Status, r.Failures = Passed, c.failures(rules.Rules, last.event, &last.verdict); r.Failures != nil {
 		r.Status = Failed
 	} else if !c.inverted {
-		r.tested = testedRules(&v, steps.Roots)
+		r.tested = testedRules(&last.verdict, last.roots)
 	}
 	return r, nil
 }
 
-// feed processes all events of the case but the last, and returns that one.
-func (c *Case) feed(w *engine.Worker) (last *event.Event, err error) {
-	for _, l := range c.logs {
-		for range l.count {
-			if last != nil {
-				w.Process(last)
+// outcome is what became of one log.
+type outcome struct {
+	event   *event.Event
+	verdict event.Verdict
+	roots   []*engine.Step
+}
+
+// feed processes all logs of the case, and returns the outcome of the last.
+func (c *Case) feed(ctx context.Context, w *engine.Worker, modules module.Decoder) (last outcome, err error) {
+	for i, l := range c.logs {
+		for n := range l.count {
+			last = outcome{event: new(event.Event)}
+			if err := last.event.Parse(l.message(), l.at, host); err != nil {
+				return last, err
 			}
-			last = new(event.Event)
-			if err := last.Parse(l.message(), l.at, host); err != nil {
-				return nil, err
+			analyse, toRules := w.Process, true
+			if l.kind != logLines.kind {
+				analyse = w.Evaluate
+				if toRules, err = modules.Decode(ctx, last.event); err != nil {
+					return last, err
+				}
+			}
+			switch {
+			case !toRules:
+			case i < len(c.logs)-1 || n < l.count-1:
+				analyse(last.event)
+			default:
+				last.roots = w.Steps(func() { last.verdict = analyse(last.event) })
 			}
 		}
 	}

@@ -5,8 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/analysis/engine"
+	"testudo/internal/agents/agenttable"
 	"testudo/internal/analysis/ruleset"
+	"testudo/internal/installation/config"
 )
 
 const (
@@ -30,7 +31,7 @@ func runText(t *testing.T, text string) (*ruleset.Ruleset, []Result) {
 	if err != nil || mistakes != nil {
 		t.Fatal(problems, mistakes)
 	}
-	results, err := Run(t.Context(), rules, engine.Options{DropFirewall: true}, cases)
+	results, err := Run(t.Context(), rules, Options{Settings: &config.Default("").Analysis, NewDatabase: func() Database { return new(agenttable.Memory) }}, cases)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,6 +51,10 @@ func TestRun(t *testing.T) {
 		{"log = app; not level = 3", "failed[{3 not level 3 level 3}]"},
 		{"log = app; rule = 99", "failed[{3 rule 99 rule 10 (seen); rule 99 isn't loaded, see 'testudo ruleset check'}]"},
 		{"log = fw; rule = none", "passed[]"},
+		{"module = rootcheck; log = File '/x' is hidden.; decoder = rootcheck; field file = /x", "passed[]"},
+		{"module = hostinfo; log = Host: a, 22; log = Host: a, 23; decoder = hostinfo_modified", "passed[]"},
+		{"module = hostinfo; log = Host: a, 22; module = none; log = app; rule = 10", "passed[]"},
+		{"module = hostinfo; log = nothing; rule = none", `failed[{1 valid messages expected "Host: ADDRESS, PORTS"}]`},
 
 		// Wazuh 4.7.5's test format.
 		{"log 1 pass = fw; rule = 2", "passed[]"},

@@ -156,3 +156,7 @@ func SelectOne(c *Conn, query string, each func(*Stmt) error) (err error) {
 		}
 	}
 }
+
+// OpenMemory returns a connection to a new database in memory. Closing the connection
+// discards the database.
+func OpenMemory() (*Conn, error) { return sqlite.OpenConn(":memory:", sqlite.OpenReadWrite) }

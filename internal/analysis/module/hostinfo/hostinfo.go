@@ -42,13 +42,18 @@ type Decoder struct {
 	fileSize int64             // of the file as last written; if it differs, the file is rewritten
 }
 
-// New returns a Decoder. A uid or gid of -1 leaves the file's owner unchanged.
+// New returns a Decoder. If home is "", it keeps the hosts in memory only. A uid or gid
+// of -1 leaves the file's owner unchanged.
 func New(home string, uid, gid int) *Decoder {
-	return &Decoder{
-		path: filepath.Join(home, File), uid: uid, gid: gid, limit: maxBytes,
+	d := &Decoder{
+		uid: uid, gid: gid, limit: maxBytes,
 		added:   event.Decoder{Name: "hostinfo_new", Type: module.Type},
 		changed: event.Decoder{Name: "hostinfo_modified", Type: module.Type},
 	}
+	if home != "" {
+		d.path = filepath.Join(home, File)
+	}
+	return d
 }
 
 // Decode reads "Host: ADDRESS (NAME), PORTS". The event goes to the rules if the host is
@@ -120,6 +125,9 @@ func (d *Decoder) remember(address, ports string) bool {
 // save appends a line to the file. It rewrites the file instead if it has grown too
 // large, or may end in half a line.
 func (d *Decoder) save(line string) error {
+	if d.path == "" {
+		return nil
+	}
 	info, err := os.Stat(d.path)
 	if err != nil || d.fileSize == 0 || info.Size() != d.fileSize || int(d.fileSize)+len(line) > 2*d.limit {
 		return d.rewrite()
