@@ -1,15 +1,12 @@
 <!--
   Windows events by channel. The rules read the fields win.system.* and
-  win.eventdata.*, whichever decoder has made them. Backslashes in values can be
-  single or doubled.
+  win.eventdata.*, from an agent's event channel or from a log line in JSON.
+  Backslashes in values can be single or doubled.
 -->
 <group name="windows,">
-  <!--
-    Log lines in JSON arrive below rule 1. With a second parent, if_matched_group
-    would count every Windows event twice.
-  -->
   <rule id="60000" level="0">
-    <if_sid>1</if_sid>
+    <category>ossec</category>
+    <decoded_as>windows_eventchannel</decoded_as>
     <field name="win.system.providerName">\.</field>
     <description>Windows: event.</description>
   </rule>
