@@ -18,6 +18,7 @@ type benchCmd struct {
 	Events    benchEventsCmd    `cmd:"" help:"Measure how fast the analysis turns events into alerts."`
 	Enroll    benchEnrollCmd    `cmd:"" help:"Measure enrolment at the master and through a worker."`
 	Line      benchLineCmd      `cmd:"" name:"agents-line" help:"Measure the whole path from connected agents to alerts. Also measure the cost of idle agents."`
+	Inventory benchInventoryCmd `cmd:"" help:"Measure many agents that synchronise their whole inventory at once."`
 
 	BareSocket benchBareSocketCmd `cmd:"" name:"bare-socket" hidden:"" help:"Serve an inherited socket; used internally by bench dapi."`
 }

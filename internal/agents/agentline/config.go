@@ -41,6 +41,9 @@ type Config struct {
 	// "getconfig client". If Answer is nil or returns "", the agent replies as if its
 	// modules weren't running.
 	Answer func(target, text string) string
+	// Command, if not nil, receives the node's commands for the agent's modules, such as
+	// "fim_file dbsync no_data {...}". It must not block.
+	Command func(text string)
 
 	Dialer  *net.Dialer // default: a 10 s timeout
 	Watcher Watcher     // may be nil

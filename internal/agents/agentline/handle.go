@@ -41,8 +41,12 @@ func (l *link) handle(m envelope.Message) error {
 		if bytes.Contains(rest, []byte("restart-wazuh")) || bytes.Contains(rest, []byte("restart-ossec")) {
 			l.a.out.end(restart)
 		}
+	default:
+		if l.a.c.Command != nil {
+			l.a.c.Command(string(text))
+		}
 	}
-	return nil // other commands are for modules that we don't simulate
+	return nil
 }
 
 // answer replies to a request of the form "COUNTER TARGET TEXT".

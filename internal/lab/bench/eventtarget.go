@@ -67,9 +67,14 @@ func (t *eventTarget) send(ctx context.Context, message []byte) error {
 	}
 }
 
-// eventCounts holds how many events the analysis has processed and how many alerts it
-// has written.
-type eventCounts struct{ processed, alerts int }
+// eventCounts holds the counters of an analysis.
+type eventCounts struct {
+	processed    int // events that the rules have seen
+	synchronised int // messages of the synchronisation, which the rules don't see
+	alerts       int
+}
+
+func (c eventCounts) finished() int { return c.processed + c.synchronised }
 
 func (t *eventTarget) counts(ctx context.Context) (c eventCounts, err error) {
 	answer, err := unixsock.Ask(ctx, filepath.Join(t.home, analysisSocket), unixsock.Limits{}, []byte(`{"command":"getstats"}`))
@@ -81,7 +86,10 @@ func (t *eventTarget) counts(ctx context.Context) (c eventCounts, err error) {
 			Metrics struct {
 				Events struct {
 					Processed int
-					Written   struct{ Alerts int } `json:"written_breakdown"`
+					Received  struct {
+						Decoded struct{ DBSync int } `json:"decoded_breakdown"`
+					} `json:"received_breakdown"`
+					Written struct{ Alerts int } `json:"written_breakdown"`
 				}
 			}
 		}
@@ -90,5 +98,5 @@ func (t *eventTarget) counts(ctx context.Context) (c eventCounts, err error) {
 		return c, fmt.Errorf("answer to getstats: %w", err)
 	}
 	e := &reply.Data.Metrics.Events
-	return eventCounts{e.Processed, e.Written.Alerts}, nil
+	return eventCounts{e.Processed, e.Received.Decoded.DBSync, e.Written.Alerts}, nil
 }

@@ -2,12 +2,8 @@ package bench
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -58,10 +54,10 @@ type lineBench struct {
 	target *eventTarget
 	// All agents share one secret, so they can all send the same pre-encrypted events.
 	// This keeps the sender's CPU time very low.
-	secret string
-	sealed [][]byte
-	agents []*agentline.Agent
-	next   int // index in sealed of the next event to send
+	allKeys []agent.Key
+	sealed  [][]byte
+	agents  []*agentline.Agent
+	next    int // index in sealed of the next event to send
 }
 
 // Line measures the whole path from connected agents to alerts on disk. It first
@@ -69,12 +65,12 @@ type lineBench struct {
 // Finally it sends at half that rate and measures how soon an alert can be read.
 func Line(ctx context.Context, o LineOptions) (report *LineReport, err error) {
 	o.Progress = orDiscard(o.Progress)
-	b := &lineBench{o: o, secret: rand.Text()}
+	b := &lineBench{o: o, allKeys: sharedKeys(o.Agents + o.Idle + probeAgents)}
 	if err := errors.Join(b.seal(), allowFiles(o.Agents+o.Idle)); err != nil {
 		return nil, err
 	}
 	o.Progress("starting a node")
-	f, err := startEventNode(ctx, o.Dir, b.prepare)
+	f, err := startEventNode(ctx, o.Dir, func(n *fleet.Node) error { return install(n.Home, o.Ruleset, b.allKeys) })
 	if err != nil {
 		return nil, err
 	}
@@ -106,30 +102,13 @@ func Line(ctx context.Context, o LineOptions) (report *LineReport, err error) {
 	return report, nil
 }
 
-func (b *lineBench) key(i int) agent.Key {
-	id := agent.ID(i + 1)
-	return agent.Key{ID: id, Text: id.String(), Name: "bench-" + id.String(), Address: "any", Secret: agent.NewSecret(b.secret)}
-}
-
-// prepare writes the ruleset and the keys of all agents into the node's directory.
-func (b *lineBench) prepare(n *fleet.Node) error {
-	if err := useRuleset(n.Home, b.o.Ruleset); err != nil {
-		return err
-	}
-	var text strings.Builder
-	for i := range b.o.Agents + b.o.Idle + probeAgents {
-		text.WriteString(b.key(i).Line() + "\n")
-	}
-	return os.WriteFile(filepath.Join(n.Home, keysPath), []byte(text.String()), 0o640)
-}
-
 // seal generates and encrypts the events in advance.
 func (b *lineBench) seal() error {
 	source, err := eventmix.New(b.o.Mix, 1)
 	if err != nil {
 		return err
 	}
-	k := b.key(0)
+	k := b.allKeys[0]
 	key, counter := envelope.NewKey(k.Text, k.Name, k.Secret), envelope.Counter{}
 	var event []byte
 	b.sealed = make([][]byte, eventCount)
@@ -144,13 +123,7 @@ func (b *lineBench) seal() error {
 }
 
 // keys returns count consecutive keys, starting at index first.
-func (b *lineBench) keys(first, count int) []agent.Key {
-	keys := make([]agent.Key, count)
-	for i := range keys {
-		keys[i] = b.key(first + i)
-	}
-	return keys
-}
+func (b *lineBench) keys(first, count int) []agent.Key { return b.allKeys[first : first+count] }
 
 func (b *lineBench) servers() []agentline.Server {
 	return []agentline.Server{{Address: b.node.AgentAddress()}}

@@ -85,7 +85,11 @@ var (
 // agents send. data holds alternating names and values.
 func windowsEvent(id, task, keywords, message string, data ...string) string {
 	var b strings.Builder
-	b.WriteString(`{"Message":"` + message + `","Event":"<Event xmlns='http://schemas.microsoft.com/win/2004/08/events/event'><System>` +
+	b.WriteString(`{"Message":"` + message + `\r\n`)
+	for i := 0; i+1 < len(data); i += 2 { // Windows repeats the values in the message
+		b.WriteString(`\r\n\t` + data[i] + `:\t\t` + data[i+1])
+	}
+	b.WriteString(`","Event":"<Event xmlns='http://schemas.microsoft.com/win/2004/08/events/event'><System>` +
 		`<Provider Name='Microsoft-Windows-Security-Auditing' Guid='{54849625-5478-4994-a5ba-3e3b0328c30d}'/><EventID>` + id +
 		`</EventID><Version>2</Version><Level>0</Level><Task>` + task + `</Task><Opcode>0</Opcode><Keywords>` + keywords +
 		`</Keywords><TimeCreated SystemTime='{{utctime}}'/><EventRecordID>{{count}}</EventRecordID><Correlation/>` +

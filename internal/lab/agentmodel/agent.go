@@ -1,0 +1,175 @@
+package agentmodel
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/agents/agentline"
+	"testudo/internal/platform/wakeup"
+)
+
+// maxReplies limits the replies of the node that wait for an Agent. It ignores more.
+const maxReplies = 1 << 16
+
+// Agent is a connected agent that synchronises its tables with its node.
+type Agent struct {
+	// Line is the agent's connection.
+	Line *agentline.Agent
+	// Offer queues a message, and returns false if there is no room. NewAgent sets it to
+	// Line.Offer. It may be replaced before Run, which is its only caller.
+	Offer func(message []byte) bool
+
+	counts counts
+	tables []*Table
+	work   chan struct{} // wakes Run
+	using  sync.Mutex    // held while the tables are in use
+
+	mu      sync.Mutex
+	id      int      // of the latest synchronisation
+	due     bool     // its first checks aren't sent yet
+	replies []string // not handled yet
+}
+
+// counts is the agentline.Watcher of an Agent.
+type counts struct {
+	agentline.NopWatcher
+	connections, sent, states, replies atomic.Int64
+	room                               chan struct{} // notified when the line has sent messages
+}
+
+func (c *counts) Connected(agentline.Server, time.Duration) { c.connections.Add(1) }
+
+func (c *counts) Sent(events int) {
+	c.sent.Add(int64(events))
+	wakeup.Notify(c.room)
+}
+
+// Counts holds the counters of an Agent.
+type Counts struct {
+	Connections int // connections that a node has accepted
+	Sent        int // messages written to a connection
+	States      int // rows queued for sending
+	Replies     int // replies to checks
+}
+
+// NewAgent returns an agent that isn't connected yet. It sets c.Watcher and c.Command.
+// Agents may share tables that don't change.
+func NewAgent(c agentline.Config, tables []*Table) (*Agent, error) {
+	a := &Agent{tables: tables, work: make(chan struct{}, 1)}
+	a.counts.room = make(chan struct{}, 1)
+	c.Watcher, c.Command = &a.counts, a.receive
+	var err error
+	if a.Line, err = agentline.New(c); err != nil {
+		return nil, err
+	}
+	a.Offer = a.Line.Offer
+	return a, nil
+}
+
+// Counts returns the current counters.
+func (a *Agent) Counts() Counts {
+	c := &a.counts
+	return Counts{int(c.connections.Load()), int(c.sent.Load()), int(c.states.Load()), int(c.replies.Load())}
+}
+
+// Synchronise starts a synchronisation of all tables, as a real agent does after each
+// interval. It returns the synchronisation's id, and doesn't wait. The agent ignores
+// replies that belong to earlier synchronisations.
+func (a *Agent) Synchronise() (id int) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.id, a.due = max(a.id+1, epoch), true
+	wakeup.Notify(a.work)
+	return a.id
+}
+
+// Change calls change, which may modify the tables, while the agent doesn't use them.
+func (a *Agent) Change(change func()) {
+	a.using.Lock()
+	defer a.using.Unlock()
+	change()
+}
+
+// receive queues a command of the node if it is a reply to a check.
+func (a *Agent) receive(command string) {
+	if _, rest, _ := strings.Cut(command, " "); !strings.HasPrefix(rest, "dbsync ") {
+		return
+	}
+	a.counts.replies.Add(1)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if len(a.replies) < maxReplies {
+		a.replies = append(a.replies, command)
+		wakeup.Notify(a.work)
+	}
+}
+
+// Run keeps the agent connected and answers the node until ctx ends.
+func (a *Agent) Run(ctx context.Context) {
+	var line sync.WaitGroup
+	defer line.Wait()
+	line.Go(func() { a.Line.Run(ctx) })
+	for {
+		select {
+		case <-a.work:
+			a.Change(func() { a.step(ctx) })
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// step starts a synchronisation that is due, and handles the waiting replies.
+func (a *Agent) step(ctx context.Context) {
+	a.mu.Lock()
+	id, due, replies := a.id, a.due, a.replies
+	a.due, a.replies = false, nil
+	a.mu.Unlock()
+	if due {
+		for _, t := range a.tables {
+			a.sendCheck(ctx, t, FirstCheck(t, id))
+		}
+	}
+	for _, reply := range replies {
+		a.handle(ctx, id, reply)
+	}
+}
+
+// handle reacts to a reply of the form "COMPONENT dbsync RESULT JSON".
+func (a *Agent) handle(ctx context.Context, id int, reply string) {
+	component, rest, _ := strings.Cut(reply, " dbsync ")
+	result, data, _ := strings.Cut(rest, " ")
+	at := slices.IndexFunc(a.tables, func(t *Table) bool { return t.Component() == component })
+	var c Check
+	if at < 0 || json.Unmarshal([]byte(data), &c) != nil || c.ID != id {
+		return
+	}
+	t := a.tables[at]
+	checks, states := React(t, c, result)
+	for _, c := range checks {
+		a.sendCheck(ctx, t, c)
+	}
+	for _, i := range states {
+		a.send(ctx, t.State(i).Append(nil))
+		a.counts.states.Add(1)
+	}
+}
+
+func (a *Agent) sendCheck(ctx context.Context, t *Table, c Check) {
+	a.send(ctx, t.message(c.Type, c.Data()).Append(nil))
+}
+
+// send queues a message. It waits for room, unless ctx ends.
+func (a *Agent) send(ctx context.Context, message []byte) {
+	for ctx.Err() == nil && !a.Offer(message) {
+		select {
+		case <-a.counts.room:
+		case <-ctx.Done():
+		}
+	}
+}
