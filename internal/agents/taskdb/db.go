@@ -63,7 +63,7 @@ func (db *DB) withFile(ctx context.Context, fn func(*sqlitedb.DB) error) error {
 		return context.Cause(ctx)
 	}
 	if err := sqlitedb.MakeDir(filepath.Dir(db.path)); err != nil {
-		return fmt.Errorf("%w: %w", ErrOpen, err)
+		return fmt.Errorf("%w: %w; run 'testudo init --force' as root", ErrOpen, err)
 	}
 	file, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: db.path, Readers: 1, Setup: createTables})
 	if err != nil {

@@ -62,6 +62,7 @@ func layout() []directory {
 		{"queue/fts", 0o750, true},
 		{"queue/rids", 0o770, true},
 		{"queue/sockets", 0o770, true},
+		{"queue/tasks", 0o770, true},
 		{"ruleset", 0o750, false},
 		{"ruleset/decoders", 0o750, false},
 		{"ruleset/rules", 0o750, false},
