@@ -15,7 +15,7 @@ import (
 type agentsCmd struct {
 	List   agentsListCmd  `cmd:"" default:"withargs" help:"List the agents with their states, nodes and groups."`
 	Groups agentGroupsCmd `cmd:"" help:"Show or change the groups of an agent."`
-	Data   agentDataCmd   `cmd:"" help:"Show what an agent has reported: files, packages, policy results and more."`
+	Data   agentDataCmd   `cmd:"" help:"Show the files, inventory and policy results of an agent."`
 	keyVerbs
 }
 

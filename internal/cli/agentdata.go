@@ -16,7 +16,7 @@ import (
 type agentDataCmd struct {
 	nodeFlags
 	Agent  string   `arg:"" help:"ID or name of the agent."`
-	Kind   string   `arg:"" enum:"files,os,hardware,packages,hotfixes,processes,ports,interfaces,addresses,gateways,sca,rootcheck,ciscat" help:"What to show: ${enum}."`
+	Kind   string   `arg:"" enum:"files,os,hardware,packages,hotfixes,processes,ports,interfaces,addresses,gateways,sca,rootcheck,ciscat" help:"What to show: files, os, hardware, packages, hotfixes, processes, ports, interfaces, addresses, gateways, sca, rootcheck or ciscat."`
 	Policy string   `placeholder:"ID" help:"With sca: list the checks of this policy."`
 	Search string   `placeholder:"TEXT" help:"Only rows that contain this text."`
 	Query  string   `placeholder:"QUERY" help:"Only rows that match this API query, such as 'name~ssh;size>100'."`
@@ -155,7 +155,7 @@ func (c *agentDataCmd) arguments(kind dataKind, id string) map[string]any {
 func dataTable(names []string, items []result.Object, width int) string {
 	columns := make([]screen.Column, len(names))
 	for i, name := range names {
-		columns[i].Title = strings.ToUpper(name)
+		columns[i].Title = name
 	}
 	rows := make([][]string, len(items))
 	for i, item := range items {
