@@ -53,6 +53,7 @@ type root struct {
 	Stop   stopCmd   `cmd:"" group:"Node" help:"Stop the node and wait for it to exit."`
 	Doctor doctorCmd `cmd:"" group:"Node" help:"Check a node and its home for problems, and suggest fixes. The exit code is 1 for warnings, 2 for errors."`
 	DB     dbCmd     `cmd:"" group:"Node" name:"db" help:"Back up, restore and check a node's agent database."`
+	Alerts alertsCmd `cmd:"" group:"Node" help:"Verify the checksums of old alerts and archives."`
 
 	Ctl   ctlCmd   `cmd:"" group:"Cluster" help:"Show the cluster's nodes, health and problems."`
 	Files filesCmd `cmd:"" group:"Cluster" help:"Show the synchronisation state of files on each node."`

@@ -52,8 +52,9 @@ func (n *Node) provide(service config.Service, run func(ctx context.Context) err
 // file keeps Wazuh's control script from starting the original daemon. So
 // wazuh-monitord gets none if the daily work on logs is left to it.
 func (n *Node) daemonsWithPIDFile() []string {
-	installed := managerapi.Daemons{Dir: n.cfg.Home}.Installed
-	daemons := slices.DeleteFunc(Daemons(n.cfg), func(d string) bool { return d == home.MonitorDaemon && installed(d) })
+	daemons := slices.DeleteFunc(Daemons(n.cfg), func(d string) bool {
+		return d == home.MonitorDaemon && !n.cfg.Runs(config.MonitorService)
+	})
 	for _, daemon := range slices.Concat(n.provided, n.standIns) {
 		if !slices.Contains(daemons, daemon) {
 			daemons = append(daemons, daemon)

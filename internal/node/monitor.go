@@ -15,8 +15,8 @@ func (n *Node) addMonitor() {
 		return
 	}
 	c := monitor.Config{Store: n.agents.store, Events: n.events(), AlertAfter: n.cfg.Agents.DisconnectionAlertTime, Log: n.log}
-	if n.cfg.Cluster.Role != config.Worker { // not on a worker, where a silent agent may just have moved to another node
-		c.Report = n.cfg.Monitor.Report
+	if n.cfg.Monitor.Report && n.cfg.Cluster.Role != config.Worker { // not on a worker, where a silent agent may just have moved to another node
+		c.Report = true
 		c.RemoveAfter = time.Duration(n.cfg.Monitor.DeleteOld) * time.Minute
 		c.Remove = monitor.RemoveThrough(n.cfg.Home)
 	}

@@ -158,6 +158,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 		return n, err
 	}
 	n.addMonitor()
+	n.addDaily(o)
 	if err = n.addListener(o); err != nil {
 		return n, err
 	}

@@ -127,19 +127,26 @@ func (f *file) name(day time.Time, number int) string {
 }
 
 // openDay opens f's file for the day on which now falls. It continues the day's
-// highest-numbered file, or starts the next one if that file exceeds Options.MaxSize.
+// highest-numbered file. It starts the next one if that file exceeds Options.MaxSize, or
+// has been signed or compressed, which is the case after the clock was set back.
 func (j *Journal) openDay(f *file, now time.Time) error {
 	number := 0
-	for {
-		_, err := os.Lstat(j.path(f, now, number+1))
-		if err != nil {
-			info, err := os.Lstat(j.path(f, now, number))
-			if j.o.MaxSize == 0 || err != nil || info.Size() <= j.o.MaxSize {
-				return j.openFile(f, now, number)
-			}
-		}
+	for exists(j.path(f, now, number+1)) || exists(j.path(f, now, number+1)+".gz") {
 		number++
 	}
+	path := j.path(f, now, number)
+	info, err := os.Lstat(path)
+	isTooLarge := err == nil && j.o.MaxSize > 0 && info.Size() > j.o.MaxSize
+	isSigned := err == nil && exists(j.path(f, now, 0)+".sum")
+	if isTooLarge || isSigned || exists(path+".gz") {
+		number++
+	}
+	return j.openFile(f, now, number)
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
 }
 
 func (j *Journal) path(f *file, now time.Time, number int) string {

@@ -10,8 +10,8 @@ import (
 
 // Rotate switches to new files when the day changes, or when rotate_interval or
 // max_output_size requires it. Call it once a second with the arrival time of the
-// latest event. Because it runs only once a second, events from the first second of a
-// day can end up in the previous day's files, as they do in Wazuh.
+// latest event, or a later time. Because it runs only once a second, events from the
+// first second of a day can end up in the previous day's files, as they do in Wazuh.
 //
 // If a new file can't be opened, the old one stays in use and the next call tries
 // again.

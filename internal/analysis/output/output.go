@@ -6,6 +6,7 @@
 package output
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -48,6 +49,7 @@ type Output struct {
 	journal    *journal.Journal
 	statistics *statistics.Statistics
 	excessive  *event.Rule
+	opened     time.Time
 
 	mu      sync.Mutex
 	workers []*Worker
@@ -60,7 +62,7 @@ const excessiveID = 11
 // normally an engine.Engine.
 func Open(o Options, rules statistics.Rules) (*Output, error) {
 	now := time.Now()
-	out := &Output{o: o, rules: rules, renderer: alert.New(o.Alert)}
+	out := &Output{o: o, rules: rules, renderer: alert.New(o.Alert), opened: now}
 	for _, f := range []struct {
 		on   bool
 		file journal.Files
@@ -106,9 +108,27 @@ func (o *Output) Run(ctx context.Context) error {
 		}
 		if last := o.lastArrival(); !last.IsZero() {
 			o.statistics.Advance(last, o.rules)
-			o.journal.Rotate(last)
 		}
+		o.journal.Rotate(o.rotationTime())
 	}
+}
+
+// quietDelay is how long after midnight the files are rotated if no event of the new day
+// has done it. Until then the daily work can't sign and compress them.
+const quietDelay = time.Minute
+
+// rotationTime returns the arrival time of the latest event, or the current time if that
+// event is of an earlier day.
+func (o *Output) rotationTime() time.Time {
+	clock := o.lastArrival()
+	if clock.IsZero() {
+		clock = o.opened
+	}
+	now := time.Now().Add(-quietDelay)
+	if zone := cmp.Or(o.o.Journal.Zone, time.Local); now.After(clock) && now.In(zone).YearDay() != clock.In(zone).YearDay() {
+		return now
+	}
+	return clock
 }
 
 func (o *Output) lastArrival() time.Time {

@@ -123,6 +123,28 @@ func TestDayChange_Recorded(t *testing.T) {
 	compareFiles(t, home, want.Files)
 }
 
+// TestDayChange_Quiet checks that the files are rotated without an event, so that the
+// daily work can finish the previous day.
+func TestDayChange_Quiet(t *testing.T) {
+	home := t.TempDir()
+	synctest.Test(t, func(t *testing.T) { // starts at midnight UTC on 1 January 2000
+		<-time.After(24*time.Hour - time.Minute)
+		out, err := Open(options(home), hits{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, stop := context.WithTimeout(t.Context(), time.Minute+quietDelay+2*time.Second)
+		defer stop()
+		if err := errors.Join(out.Run(ctx), out.Close(t.Context())); err != nil {
+			t.Error(err)
+		}
+	})
+	names, _ := filepath.Glob(filepath.Join(home, "logs/alerts/*/*/*.json"))
+	if len(names) != 1 || filepath.Base(names[0]) != "ossec-alerts-02.json" {
+		t.Errorf("files: %v", names)
+	}
+}
+
 // compareFiles compares the files below directory home with recorded ones.
 func compareFiles(t *testing.T, home string, want map[string]string) {
 	t.Helper()

@@ -46,6 +46,8 @@ type Config struct {
 	Analysis Analysis
 	// Notifications holds the destinations of alerts.
 	Notifications Notifications
+	// Daily holds the options of the daily work on old logs.
+	Daily DailyOptions
 	// Testudo holds the settings from etc/testudo.yaml.
 	Testudo Settings
 
@@ -191,7 +193,7 @@ func Default(home string) *Config {
 		Home: home, Cluster: defaultCluster(), Items: manifest.DefaultItems(), Intervals: defaultIntervals(),
 		DistributedAPI: true, Agents: defaultAgents(), Backup: defaultBackup(),
 		Database: defaultDatabase(), Shared: defaultShared(), Auth: defaultAuth(),
-		Analysis: defaultAnalysis(), Remote: defaultRemote(), Monitor: defaultMonitor(),
+		Analysis: defaultAnalysis(), Remote: defaultRemote(), Monitor: defaultMonitor(), Daily: defaultDaily(),
 		Notifications: defaultNotifications(), Testudo: defaultSettings(), sources: map[string]string{},
 	}
 }

@@ -15,8 +15,7 @@ import (
 // replaces, but that the node itself ignores.
 var otherOptions = strings.Fields(`analysisd.dbsync_threads analysisd.geoip_jsonout analysisd.hostinfo_threads
 	analysisd.rootcheck_threads analysisd.sca_threads analysisd.syscheck_threads analysisd.syscollector_threads
-	analysisd.winevt_threads authd.debug maild.geoip monitord.compress monitord.daily_rotations monitord.day_wait monitord.debug
-	monitord.keep_log_days monitord.rotate_log monitord.sign monitord.size_rotate wazuh_db.debug wazuh_db.rlimit_nofile`)
+	analysisd.winevt_threads authd.debug maild.geoip monitord.debug wazuh_db.debug wazuh_db.rlimit_nofile`)
 
 // optionFile is a file of internal options.
 type optionFile struct {
@@ -75,6 +74,25 @@ func (c *Config) readDaemonOptions(shipped, local *optionFile) {
 	}
 }
 
+// readLenientOptions applies internal options for which an invalid value only causes a
+// warning.
+func (c *Config) readLenientOptions(fields []field, shipped, local *optionFile) {
+	for _, file := range []*optionFile{shipped, local} {
+		values := parseOptions(file.text)
+		for _, f := range fields {
+			value, ok := values[f.path]
+			if !ok {
+				continue
+			}
+			if err := f.setOption(c, value.text); err != nil {
+				file.ifEnabled(c).warnf(value.line, f.path, "%s; the line is ignored", err)
+				continue
+			}
+			c.sources[f.path] = fmt.Sprintf("%s:%d", file.file, value.line)
+		}
+	}
+}
+
 // apply sets an option. It returns false if the line is ignored.
 func (o *optionFile) apply(c *Config, f *field, value optionValue) bool {
 	switch err := f.setOption(c, value.text); {
@@ -107,7 +125,7 @@ func (f *field) setOption(c *Config, text string) error {
 // Wazuh release with other options.
 func (o *optionFile) strayLines(values, shipped map[string]optionValue) {
 	known := append(slices.Clone(otherOptions), debugOption)
-	for _, f := range slices.Concat(optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields(), mailOptionFields()) {
+	for _, f := range slices.Concat(optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields(), mailOptionFields(), dailyOptionFields()) {
 		known = append(known, f.path)
 	}
 	for i, line := range strings.Split(o.text, "\n") {

@@ -50,6 +50,9 @@ func (c *Config) Explain() []Setting {
 		c.explainAnalysis(add)
 	}
 	c.explainNotifications(add)
+	if c.Runs(MonitorService) {
+		tables = append([][]field{dailyOptionFields()}, tables...)
+	}
 	add(debugOption, strconv.Itoa(c.Debug))
 	c.explainItems(add)
 	for _, fields := range tables {

@@ -75,11 +75,14 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	}
 	c.readDebug(shipped, local)
 	c.readMailOptions(shipped, local)
+	if c.Runs(MonitorService) {
+		c.readLenientOptions(dailyOptionFields(), shipped, local)
+	}
 	c.readDaemonOptions(shipped, local)
 
 	return c, slices.Concat(installed.problems, own.problems, c.clusterRelations(), conf.problems,
 		shipped.problems, local.problems, settings.problems, c.settingsRelations(), c.authRelations(),
-		c.remoteRelations(), c.analysisRelations())
+		c.remoteRelations(), c.analysisRelations(), c.dailyRelations())
 }
 
 // check validates the <cluster> section, unless the cluster is disabled.

@@ -130,22 +130,8 @@ func notificationFields() []field {
 // readMailOptions applies the internal options maild.*. An invalid value only causes a
 // warning.
 func (c *Config) readMailOptions(shipped, local *optionFile) {
-	if !c.Notifications.Mail.Enabled {
-		return
-	}
-	for _, file := range []*optionFile{shipped, local} {
-		values := parseOptions(file.text)
-		for _, f := range mailOptionFields() {
-			value, ok := values[f.path]
-			if !ok {
-				continue
-			}
-			if err := f.setOption(c, value.text); err != nil {
-				file.ifEnabled(c).warnf(value.line, f.path, "%s; the line is ignored", err)
-				continue
-			}
-			c.sources[f.path] = fmt.Sprintf("%s:%d", file.file, value.line)
-		}
+	if c.Notifications.Mail.Enabled {
+		c.readLenientOptions(mailOptionFields(), shipped, local)
 	}
 }
 

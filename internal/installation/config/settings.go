@@ -26,6 +26,7 @@ type Settings struct {
 	Limits      Limits
 
 	Notifications NotificationSettings
+	Retention     RetentionSettings
 }
 
 // Values of the services.* settings. An embedded service runs in this node. An external

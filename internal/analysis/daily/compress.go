@@ -1,0 +1,149 @@
+package daily
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+
+	"github.com/klauspost/compress/gzip"
+
+	"testudo/internal/platform/openfile"
+)
+
+// compressDay compresses the uncompressed files of a day.
+func (w *worker) compressDay(ctx context.Context, d *day) error {
+	for i, p := range d.parts {
+		if !p.plain {
+			continue
+		}
+		name := d.name(d.date, p.number)
+		if err := w.compress(ctx, name); err != nil {
+			return fmt.Errorf("compress %s: %w", name, err)
+		}
+		d.parts[i] = part{number: p.number, compressed: true}
+		w.Metrics.Add(filesTotal, 1, "compressed")
+	}
+	return nil
+}
+
+var errChanged = errors.New("another program is writing to the file")
+
+// compress replaces a file by NAME.gz. It deletes the file only after the compressed one
+// is on disk.
+func (w *worker) compress(ctx context.Context, name string) error {
+	file, before, err := openfile.Regular(os.OpenFile, w.path(name))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if err := w.write(name+".gz", gzipped(w.pacer.reader(ctx, file))); err != nil {
+		return err
+	}
+	after, err := os.Stat(w.path(name))
+	if err != nil {
+		return err
+	}
+	if !os.SameFile(before, after) || before.Size() != after.Size() {
+		return errChanged // the next round replaces the compressed file
+	}
+	return w.remove(name)
+}
+
+// gzipped returns a reader of the compressed form of r.
+func gzipped(r io.Reader) io.Reader {
+	const chunk = 256 << 10
+	var out bytes.Buffer
+	z, atEnd := gzip.NewWriter(&out), false
+	return readerFunc(func(buffer []byte) (int, error) {
+		for out.Len() == 0 && !atEnd {
+			_, err := io.CopyN(z, r, chunk)
+			if atEnd = errors.Is(err, io.EOF); atEnd {
+				err = z.Close()
+			}
+			if err != nil {
+				return 0, err
+			}
+		}
+		return out.Read(buffer)
+	})
+}
+
+// separate deals with files that exist in both forms, so that compressing them loses
+// nothing. After a crash the compressed form holds the start or all of the plain one, and
+// may be replaced. If it holds anything else, the plain file gets the day's next number.
+func (w *worker) separate(ctx context.Context, d *day) error {
+	for i, p := range d.parts {
+		if !p.plain || !p.compressed {
+			continue
+		}
+		name := d.name(d.date, p.number)
+		isCopy, err := w.isCopy(ctx, name)
+		if err != nil {
+			return fmt.Errorf("compare %s with its compressed form: %w", name, err)
+		}
+		if isCopy {
+			continue
+		}
+		next := d.parts[len(d.parts)-1].number + 1
+		if err := os.Rename(w.path(name), w.path(d.name(d.date, next))); err != nil {
+			return err
+		}
+		d.parts[i].plain = false
+		d.parts = append(d.parts, part{number: next, plain: true})
+		w.Log.Warn("A log file differs from the compressed file of the same name; both are kept.", "path", name, "renamed", d.name(d.date, next))
+	}
+	return nil
+}
+
+// isCopy reports whether the named file begins with everything that NAME.gz holds.
+func (w *worker) isCopy(ctx context.Context, name string) (bool, error) {
+	compressed, plain := sha256.New(), sha256.New()
+	size, err := copyCompressed(ctx, &w.pacer, compressed, w.path(name)+".gz")
+	if _, isIO := errors.AsType[*fs.PathError](err); isIO || ctx.Err() != nil {
+		return false, err
+	}
+	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, io.EOF) {
+		return false, nil //nolint:nilerr // damaged, and not just cut short: keep it
+	}
+	file, _, err := openfile.Regular(os.OpenFile, w.path(name))
+	if err != nil {
+		return false, err
+	}
+	defer file.Close()
+	_, err = io.Copy(plain, w.pacer.reader(ctx, io.LimitReader(file, size)))
+	return bytes.Equal(compressed.Sum(nil), plain.Sum(nil)), err
+}
+
+// copyContent writes the content of the file at path, or else of its compressed form, to
+// dst.
+func copyContent(ctx context.Context, p *pacer, dst io.Writer, path string) error {
+	file, _, err := openfile.Regular(os.OpenFile, path)
+	if errors.Is(err, fs.ErrNotExist) {
+		_, err = copyCompressed(ctx, p, dst, path+".gz")
+		return err
+	}
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	_, err = io.Copy(dst, p.reader(ctx, file))
+	return err
+}
+
+func copyCompressed(ctx context.Context, p *pacer, dst io.Writer, path string) (int64, error) {
+	file, _, err := openfile.Regular(os.OpenFile, path)
+	if err != nil {
+		return 0, err
+	}
+	defer file.Close()
+	z, err := gzip.NewReader(file)
+	if err != nil {
+		return 0, err
+	}
+	return io.Copy(dst, p.reader(ctx, z))
+}

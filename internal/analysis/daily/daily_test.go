@@ -1,0 +1,143 @@
+package daily
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/analysis/forward"
+	"testudo/internal/analysis/journal"
+	"testudo/internal/platform/confine"
+)
+
+func openJournal(t *testing.T, w *worker) *journal.Journal {
+	t.Helper()
+	w.Unused = nil
+	j, err := journal.Open(journal.Options{Dir: w.path("logs"), Use: journal.AlertsJSON, UID: -1, GID: -1}, time.Now())
+	must(t, err)
+	t.Cleanup(func() { must(t, j.Close(context.Background())) })
+	return j
+}
+
+// appendAlert writes an alert of the given rule, and returns its line.
+func appendAlert(j *journal.Journal, rule int) string {
+	line := fmt.Sprintf(`{"timestamp":%q,"rule":{"level":5,"id":"%d"},"full_log":%q}`+"\n",
+		time.Now().Format("2006-01-02T15:04:05.000-0700"), rule, strings.Repeat("x", 200))
+	b := journal.Batch{Text: []byte(line)}
+	b.End(journal.AlertsJSON, -1)
+	j.Append(&b)
+	advance(time.Second)
+	return line
+}
+
+func TestRun_WaitsForTheJournal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		advance(untilMidnight() + 23*time.Hour)
+		w := newWorker(t, nil)
+		j, evening := openJournal(t, w), time.Now()
+		name := journalSeries[0].name(dateOf(evening), 0)
+		defer start(t, w)()
+		text := appendAlert(j, 1)
+		advance(untilMidnight() + 5*time.Minute)
+		text += appendAlert(j, 2) // the journal hasn't been rotated yet
+		j.Rotate(time.Now())
+		advance(2 * openInterval)
+		if got := read(t, w, name+".gz"); got != text {
+			t.Errorf("got %q, want %q", got, text)
+		}
+		if got := problems(t, w); got != nil {
+			t.Error(got)
+		}
+
+		j.Rotate(evening) // the clock was set back
+		late := appendAlert(j, 3)
+		if got := read(t, w, journalSeries[0].name(dateOf(evening), 1)); got != late {
+			t.Errorf("got %q, want %q", got, late)
+		}
+	})
+}
+
+func TestRun_DayWaitAndRotateLog(t *testing.T) {
+	for _, rotate := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			advance(untilMidnight() + 23*time.Hour)
+			line := time.Now().Format("2006/01/02 15:04:05 x\n")
+			name := journalSeries[0].name(dateOf(time.Now()), 0)
+			w := newWorker(t, files{name: "a", "logs/ossec.log": line})
+			must(t, os.Chtimes(w.path("logs/ossec.log"), time.Now(), time.Now()))
+			w.Settings.DayWait, w.Settings.Rotate = 5*time.Minute, rotate
+			want := files{name + ".gz": "a", name + ".sum": "", "logs/ossec.log": line}
+			if rotate {
+				want["logs/ossec.log"], want[daemonSeries[0].name(dateOf(time.Now()), 0)+".gz"] = "", line
+			}
+			defer start(t, w)()
+			advance(untilMidnight() + 4*time.Minute)
+			wantFiles(t, w, files{name: "a", "logs/ossec.log": line})
+			advance(2 * time.Minute)
+			wantFiles(t, w, want)
+		})
+	}
+}
+
+func TestRun_RotatesBySizeDuringTheDay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		advance(untilMidnight() + time.Hour)
+		w := newWorker(t, nil)
+		w.Settings.RotateMiB = 1
+		defer start(t, w)()
+		advance(time.Minute)
+		large := time.Now().Format("2006/01/02 ") + strings.Repeat("z", 1<<20)
+		put(t, w, files{"logs/ossec.log": large})
+		advance(2 * checkInterval)
+		wantFiles(t, w, files{"logs/ossec.log": "", daemonSeries[0].name(dateOf(time.Now()), 0) + ".gz": large})
+	})
+}
+
+// TestRun_DestinationContinuesInCompressedFile stops a destination of alerts in the middle
+// of a file, which is compressed before the destination starts again.
+func TestRun_DestinationContinuesInCompressedFile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		advance(untilMidnight() + 23*time.Hour)
+		w := newWorker(t, files{"queue/db/x": ""})
+		home, err := confine.Open(w.Home)
+		must(t, err)
+		defer home.Close()
+		j, name := openJournal(t, w), journalSeries[0].name(dateOf(time.Now()), 0)
+		var got []int
+		forwardDuring := func(f func()) {
+			all, err := forward.New(forward.Options{Home: home, UID: -1, GID: -1, MaxAge: 24 * time.Hour, Log: w.Log}, []forward.Destination{{
+				Name: "test", Source: forward.JSON,
+				WantsRule: func(int, int, bool) bool { return true }, Wants: func(*forward.Alert) bool { return true },
+				Send: func(_ context.Context, alerts []*forward.Alert) error {
+					got = append(got, alerts[0].RuleID)
+					return nil
+				},
+			}})
+			must(t, err)
+			ctx, cancel := context.WithCancel(t.Context())
+			go func() { _ = all.Run(ctx) }()
+			f()
+			cancel()
+			advance(time.Minute)
+		}
+		defer start(t, w)()
+		forwardDuring(func() { appendAlert(j, 1) })
+		appendAlert(j, 2)
+		advance(untilMidnight())
+		j.Rotate(time.Now())
+		appendAlert(j, 3)
+		advance(time.Minute)
+		if _, err := os.Stat(w.path(name)); err == nil {
+			t.Errorf("%s isn't compressed", name)
+		}
+		forwardDuring(func() { appendAlert(j, 4) })
+		if !slices.Equal(got, []int{1, 2, 3, 4}) {
+			t.Errorf("delivered %v", got)
+		}
+	})
+}

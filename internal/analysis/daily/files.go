@@ -1,0 +1,146 @@
+package daily
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"time"
+
+	"testudo/internal/platform/atomicfile"
+)
+
+const (
+	directoryMode = 0o770
+	fileMode      = 0o640
+)
+
+func (w *worker) path(name string) string { return filepath.Join(w.Home, name) }
+
+// write creates or replaces a file atomically and durably.
+func (w *worker) write(name string, content io.Reader) error {
+	if err := w.makeMonth(path.Dir(name)); err != nil {
+		return err
+	}
+	dir, err := os.OpenRoot(w.path(path.Dir(name)))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	_, err = atomicfile.WriteFrom(dir, path.Base(name), content, atomicfile.Options{Mode: fileMode, UID: w.UID, GID: w.GID, Sync: true})
+	return err
+}
+
+// makeMonth creates the directory of a month, and the two above it.
+func (w *worker) makeMonth(month string) error {
+	year := path.Dir(month)
+	for _, name := range []string{path.Dir(year), year, month} {
+		dir := w.path(name)
+		err := os.Mkdir(dir, directoryMode)
+		if err == nil {
+			err = errors.Join(os.Chmod(dir, directoryMode), os.Lchown(dir, w.UID, w.GID)) // override the umask
+		}
+		if err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// remove deletes a file, unless it is already gone.
+func (w *worker) remove(name string) error {
+	if err := os.Remove(w.path(name)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// list returns the days of s, and deletes the temporary files that a crash has left.
+func (w *worker) list(s series) ([]*day, error) {
+	days, temporary, err := s.list(w.Home)
+	for _, name := range temporary {
+		err = errors.Join(err, w.remove(name))
+	}
+	return days, err
+}
+
+// expire deletes the days of which more than keep whole days have passed, and returns the
+// others.
+func (w *worker) expire(ctx context.Context, days []*day, today time.Time, keep int) ([]*day, error) {
+	var failed failures
+	for ; len(days) > 0 && days[0].date.Before(today.AddDate(0, 0, -keep)) && ctx.Err() == nil; days = days[1:] {
+		failed.add(w.removeDay(days[0]))
+	}
+	return days, failed.first
+}
+
+// removeDay deletes a day's files. The checksum goes first, so that a crash doesn't leave
+// one that fails to verify.
+func (w *worker) removeDay(d *day) error {
+	if err := w.remove(d.sumName(d.date)); err != nil {
+		return err
+	}
+	for _, p := range d.parts {
+		if err := w.removePart(d, p); err != nil {
+			return err
+		}
+	}
+	w.Log.Info("Deleted the logs of a day that is too old.", "path", d.name(d.date, 0))
+	return nil
+}
+
+func (w *worker) removePart(d *day, p part) error {
+	for _, suffix := range p.suffixes() {
+		if err := w.remove(d.name(d.date, p.number) + suffix); err != nil {
+			return err
+		}
+		w.Metrics.Add(filesTotal, 1, "deleted")
+	}
+	return nil
+}
+
+// failures keeps the first of a round's errors, so that one bad file doesn't hold up the
+// others.
+type failures struct{ first error }
+
+func (f *failures) add(err error) {
+	if f.first == nil {
+		f.first = err
+	}
+}
+
+const (
+	workSlice = 25 * time.Millisecond
+	restSlice = 75 * time.Millisecond
+)
+
+// pacer limits the work on files to about a quarter of one processor.
+type pacer struct{ rested time.Time }
+
+// reader returns a reader of r that rests now and then, and fails when ctx ends. The nil
+// pacer never rests.
+func (p *pacer) reader(ctx context.Context, r io.Reader) io.Reader {
+	return readerFunc(func(buffer []byte) (int, error) {
+		if p != nil {
+			p.rest(ctx)
+		}
+		if err := ctx.Err(); err != nil {
+			return 0, err
+		}
+		return r.Read(buffer)
+	})
+}
+
+func (p *pacer) rest(ctx context.Context) {
+	if time.Since(p.rested) >= workSlice {
+		sleep(ctx, restSlice)
+		p.rested = time.Now()
+	}
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(buffer []byte) (int, error) { return f(buffer) }

@@ -1,0 +1,108 @@
+package daily
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// finishDays deletes, signs and compresses the past days of the journal's files. It
+// deletes first, because that may free the space that the other steps need.
+func (w *worker) finishDays(ctx context.Context, today time.Time) error {
+	var (
+		failed  failures
+		waiting error
+	)
+	finished := make([][]*day, 0, len(journalSeries))
+	for _, s := range journalSeries {
+		days, err := w.list(s)
+		failed.add(err)
+		end := today
+		if open, ok := w.openDay(s, days); ok && open.Before(today) {
+			end, waiting = open, errStillOpen
+		}
+		days = slices.DeleteFunc(days, func(d *day) bool { return !d.date.Before(end) })
+		if keep := w.keepDays(s); keep > 0 {
+			days, err = w.expire(ctx, days, today, keep)
+			failed.add(err)
+		}
+		// Like Wazuh, record that yesterday had no file.
+		if yesterday := today.AddDate(0, 0, -1); end.Equal(today) && len(days) > 0 && days[len(days)-1].date.Before(yesterday) {
+			days = append(days, &day{series: s, date: yesterday})
+		}
+		finished = append(finished, days)
+	}
+	for _, days := range finished {
+		failed.add(w.finishSeries(ctx, days))
+	}
+	failed.add(waiting)
+	return failed.first
+}
+
+func (w *worker) keepDays(s series) int {
+	return map[string]int{
+		"logs/alerts": w.Retention.AlertDays, "logs/archives": w.Retention.ArchiveDays, "logs/firewall": w.Retention.FirewallDays,
+	}[s.dir]
+}
+
+// openDay returns the day to which the analysis may still append. The analysis completes
+// a file before it points the link at the next one. If the link leads to none of the
+// files, the newest one counts as open.
+func (w *worker) openDay(s series, days []*day) (date time.Time, ok bool) {
+	if len(days) == 0 || slices.Contains(w.Unused, path.Base(s.current)) {
+		return date, false
+	}
+	if link, err := os.Stat(w.path(s.current)); err == nil {
+		for _, d := range slices.Backward(days) {
+			for _, name := range d.names() {
+				if info, err := os.Stat(w.path(name)); err == nil && os.SameFile(link, info) {
+					return d.date, true
+				}
+			}
+		}
+	}
+	newest := days[len(days)-1]
+	return newest.date, newest.hasPlain()
+}
+
+// finishSeries signs and compresses days, oldest first. It skips a day that fails. A full
+// disk ends the compression, and a checksum that doesn't fit ends the round, which keeps
+// the chain in order.
+func (w *worker) finishSeries(ctx context.Context, days []*day) error {
+	var (
+		failed   failures
+		previous *day
+	)
+	compress := w.Settings.Compress
+	for _, d := range days {
+		err := w.separate(ctx, d)
+		// A day that was compressed without a checksum stays that way: signing it afterwards
+		// would cover up a change.
+		if err == nil && w.Settings.Sign && !d.signed && (d.hasPlain() || len(d.parts) == 0) {
+			if err = w.sign(ctx, d, previous); err != nil {
+				err = fmt.Errorf("sign %s: %w", d.name(d.date, 0), err)
+			}
+		}
+		if isDiskFull(err) || ctx.Err() != nil {
+			return err
+		}
+		if d.signed {
+			previous = d
+		}
+		if err == nil && compress {
+			err = w.compressDay(ctx, d)
+			compress = !isDiskFull(err)
+		}
+		failed.add(err)
+	}
+	return failed.first
+}
+
+func isDiskFull(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}

@@ -1,0 +1,148 @@
+package daily
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"time"
+
+	"testudo/internal/platform/openfile"
+)
+
+const (
+	logMode = 0o660
+	// writerGrace is how long a rotated file stays untouched. Wazuh's daemons open the log
+	// for each line, so only a line that is being written can still reach it.
+	writerGrace = time.Second
+)
+
+// isLogFull reports whether a log has reached the size at which it is rotated.
+func (w *worker) isLogFull() bool {
+	return slices.ContainsFunc(daemonSeries, func(s series) bool {
+		info, err := os.Stat(w.path(s.current))
+		return err == nil && w.isFull(info)
+	})
+}
+
+func (w *worker) isFull(info fs.FileInfo) bool {
+	return w.Settings.RotateMiB > 0 && info.Size() >= int64(w.Settings.RotateMiB)<<20
+}
+
+// rotateLogs rotates ossec.log and ossec.json if that is due, and deletes and compresses
+// the rotated files.
+func (w *worker) rotateLogs(ctx context.Context, today time.Time) error {
+	var failed failures
+	for _, s := range daemonSeries {
+		failed.add(w.rotate(ctx, s, today))
+		days, err := w.list(s)
+		failed.add(err)
+		days, err = w.expire(ctx, days, today, w.Settings.KeepLogDays)
+		failed.add(err)
+		for _, d := range days {
+			if w.Settings.Compress && ctx.Err() == nil {
+				if err = w.separate(ctx, d); err == nil {
+					err = w.compressDay(ctx, d)
+				}
+				failed.add(err)
+			}
+		}
+	}
+	return failed.first
+}
+
+// rotate moves the current file of s to logs/wazuh if it has lines of an earlier day, or
+// is too large.
+func (w *worker) rotate(ctx context.Context, s series, today time.Time) error {
+	first, info, err := firstDate(w.path(s.current))
+	if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	date := today
+	switch {
+	case first.Before(today):
+		w.Log.Info("Running daily rotation of log files.", "path", s.current)
+		if date = dateOf(info.ModTime()); !date.Before(today) {
+			date = today.AddDate(0, 0, -1)
+		}
+	case w.isFull(info):
+		w.Log.Info(fmt.Sprintf("Rotating '%s' file: Maximum size reached.", s.current))
+	default:
+		return nil
+	}
+	name, err := w.makeRoom(s, date)
+	if err != nil {
+		return err
+	}
+	if err := os.Rename(w.path(s.current), w.path(name)); err != nil {
+		return err
+	}
+	w.Metrics.Add(filesTotal, 1, "rotated")
+	err = w.createLog(s.current)
+	sleep(ctx, writerGrace)
+	return err
+}
+
+var lineDate = regexp.MustCompile(`(?m)^(?:\{"timestamp":")?(\d{4}/\d\d/\d\d) `)
+
+// firstDate returns the date of a log's first line. If the first lines have none, it
+// returns the date of the last change.
+func firstDate(path string) (time.Time, fs.FileInfo, error) {
+	file, info, err := openfile.Regular(os.OpenFile, path)
+	if err != nil {
+		return time.Time{}, nil, err
+	}
+	defer file.Close()
+	start, err := io.ReadAll(io.LimitReader(file, 64<<10))
+	if match := lineDate.FindSubmatch(start); match != nil {
+		if date, err := time.Parse("2006/01/02", string(match[1])); err == nil {
+			return date, info, nil
+		}
+	}
+	return dateOf(info.ModTime()), info, err
+}
+
+// makeRoom returns the name for the next rotated file of a day. If the day already has
+// Settings.DailyRotations files, it deletes the oldest and renumbers the others.
+func (w *worker) makeRoom(s series, date time.Time) (name string, err error) {
+	days, err := w.list(s)
+	if err != nil {
+		return "", err
+	}
+	d := &day{series: s, date: date}
+	if i := slices.IndexFunc(days, func(d *day) bool { return d.date.Equal(date) }); i >= 0 {
+		d = days[i]
+	}
+	for ; len(d.parts) >= w.Settings.DailyRotations; d.parts = d.parts[1:] {
+		if err := w.removePart(d, d.parts[0]); err != nil {
+			return "", err
+		}
+	}
+	for number, p := range d.parts {
+		for _, suffix := range p.suffixes() {
+			if err := os.Rename(w.path(s.name(date, p.number)+suffix), w.path(s.name(date, number)+suffix)); err != nil {
+				return "", err
+			}
+		}
+	}
+	name = s.name(date, len(d.parts))
+	return name, w.makeMonth(path.Dir(name))
+}
+
+// createLog creates an empty log, because the API reports a missing one as an error.
+func (w *worker) createLog(name string) error {
+	file, err := os.OpenFile(w.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, logMode) //nolint:gosec // Wazuh's daemons write to it through the group
+	if errors.Is(err, fs.ErrExist) {
+		return nil // a daemon was quicker
+	} else if err != nil {
+		return err
+	}
+	return errors.Join(file.Chown(w.UID, w.GID), file.Chmod(logMode), file.Close())
+}

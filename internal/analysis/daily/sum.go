@@ -1,0 +1,134 @@
+package daily
+
+import (
+	"context"
+	"crypto/md5"  //nolint:gosec // Wazuh's format has it beside SHA-256
+	"crypto/sha1" //nolint:gosec // the same
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// sums holds the checksums of some files, in hexadecimal and in the order of labels.
+type sums [3]string
+
+var (
+	labels = [...]string{"MD5 ", "SHA1", "SHA256"}
+	noSums = sums{"none", "none", "none"} // stands for a file that doesn't exist
+)
+
+// sumFiles returns the checksums of the concatenated, uncompressed content of files.
+func sumFiles(ctx context.Context, p *pacer, home string, names ...string) (s sums, err error) {
+	hashes := [...]hash.Hash{md5.New(), sha1.New(), sha256.New()} //nolint:gosec // see the imports
+	for _, name := range names {
+		if err := copyContent(ctx, p, io.MultiWriter(hashes[0], hashes[1], hashes[2]), filepath.Join(home, name)); err != nil {
+			return s, fmt.Errorf("read %s: %w", name, err)
+		}
+	}
+	for i, h := range hashes {
+		s[i] = hex.EncodeToString(h.Sum(nil))
+	}
+	return s, nil
+}
+
+func (d *day) names() []string {
+	names := make([]string, len(d.parts))
+	for i, p := range d.parts {
+		names[i] = d.name(d.date, p.number)
+	}
+	return names
+}
+
+// sumFile is the content of a .sum file.
+type sumFile struct {
+	current section // covers all of a day's files, and names the first without its extension
+	chained section // covers the previous .sum file
+}
+
+type section struct {
+	name string
+	sums sums
+}
+
+const (
+	currentTitle = "Current checksum:\n"
+	chainedTitle = "Chained checksum:\n"
+)
+
+func (f sumFile) String() string {
+	return currentTitle + f.current.String() + "\n" + chainedTitle + f.chained.String() + "\n"
+}
+
+func (s section) String() string {
+	var text strings.Builder
+	for i, label := range labels {
+		fmt.Fprintf(&text, "%s (%s) = %s\n", label, s.name, s.sums[i])
+	}
+	return text.String()
+}
+
+var (
+	sumLine    = regexp.MustCompile(`(?m)^(MD5 |SHA1|SHA256) \((.+)\) = ([0-9a-f]+|none)$`)
+	errNotSums = errors.New("it isn't a checksum file")
+)
+
+// parseSumFile parses a .sum file. Those of old Wazuh versions have no SHA-256.
+func parseSumFile(text string) (f sumFile, err error) {
+	current, chained, _ := strings.Cut(text, chainedTitle)
+	f = sumFile{parseSection(current), parseSection(chained)}
+	if f.current.name == "" || f.chained.name == "" {
+		return f, errNotSums
+	}
+	return f, nil
+}
+
+func parseSection(text string) (s section) {
+	for _, match := range sumLine.FindAllStringSubmatch(text, -1) {
+		for i, label := range labels {
+			if match[1] == label {
+				s.name, s.sums[i] = match[2], match[3]
+			}
+		}
+	}
+	return s
+}
+
+// matches reports whether each checksum that s has equals the one in actual.
+func (s section) matches(actual sums) bool {
+	for i, sum := range s.sums {
+		if sum != "" && sum != actual[i] {
+			return false
+		}
+	}
+	return true
+}
+
+// sign writes the checksum file of d, and chains it to that of previous, which may be nil.
+func (w *worker) sign(ctx context.Context, d, previous *day) (err error) {
+	f := sumFile{section{d.stem(d.date), noSums}, section{d.sumName(d.date.AddDate(0, 0, -1)), noSums}}
+	if len(d.parts) > 0 {
+		if f.current.sums, err = sumFiles(ctx, &w.pacer, w.Home, d.names()...); err != nil {
+			return err
+		}
+	}
+	if previous != nil {
+		f.chained.name = d.sumName(previous.date)
+		if f.chained.sums, err = sumFiles(ctx, &w.pacer, w.Home, f.chained.name); err != nil {
+			return err
+		}
+	} else {
+		w.Log.Info(fmt.Sprintf("No previous sha256 checksum found: '%s'. Starting over.", f.chained.name))
+	}
+	if err := w.write(d.sumName(d.date), strings.NewReader(f.String())); err != nil {
+		return err
+	}
+	d.signed = true
+	w.Metrics.Add(filesTotal, 1, "signed")
+	return nil
+}

@@ -1,0 +1,119 @@
+package daily
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/platform/openfile"
+)
+
+// Chain is the result of verifying one kind of file, such as alerts.json.
+type Chain struct {
+	Name     string   `json:"name"`
+	First    string   `json:"first,omitempty"` // first and last day with a checksum, as YYYY-MM-DD
+	Last     string   `json:"last,omitempty"`
+	Days     int      `json:"days"`     // days with a checksum
+	Unsigned int      `json:"unsigned"` // days before the first checksum or after the last, such as today
+	Restarts []string `json:"restarts"` // checksum files that begin a new chain although earlier ones exist
+	Problems []string `json:"problems"`
+}
+
+// Verify compares the alerts, archives and firewall logs of a home with their checksums,
+// and each checksum file with the next one. It skips the days before since, and the kinds
+// of files that the home doesn't have. A node may be running.
+func Verify(ctx context.Context, home string, since time.Time) ([]Chain, error) {
+	chains := []Chain{}
+	for _, s := range journalSeries {
+		days, _, err := s.list(home)
+		if err != nil {
+			return nil, err
+		}
+		if len(days) > 0 {
+			chains = append(chains, verifySeries(ctx, home, days, dateOf(since)))
+		}
+	}
+	return chains, ctx.Err()
+}
+
+func verifySeries(ctx context.Context, home string, days []*day, since time.Time) Chain {
+	c := Chain{Name: filepath.Base(days[0].current), Restarts: []string{}, Problems: []string{}}
+	isSigned := func(d *day) bool { return d.signed }
+	for i, d := range days {
+		switch {
+		case d.date.Before(since) || ctx.Err() != nil:
+		case d.signed:
+			c.Last = d.date.Format(time.DateOnly)
+			if c.Days++; c.Days == 1 {
+				c.First = c.Last
+			}
+			c.verifyDay(ctx, home, d, slices.DeleteFunc(slices.Clone(days[:i]), func(d *day) bool { return !d.signed }))
+		case slices.ContainsFunc(days[:i], isSigned) && slices.ContainsFunc(days[i:], isSigned):
+			c.fail("%s has no checksum file", d.name(d.date, 0))
+		default:
+			c.Unsigned++
+		}
+	}
+	return c
+}
+
+func (c *Chain) fail(format string, args ...any) {
+	c.Problems = append(c.Problems, fmt.Sprintf(format, args...))
+}
+
+// verifyDay verifies a day that has a checksum file. earlier lists the signed days before
+// it.
+func (c *Chain) verifyDay(ctx context.Context, home string, d *day, earlier []*day) {
+	name := d.sumName(d.date)
+	f, err := readSumFile(filepath.Join(home, name))
+	if err != nil {
+		c.fail("%s can't be read: %v", name, err)
+		return
+	}
+	switch actual, err := sumFiles(ctx, nil, home, d.names()...); {
+	case err != nil:
+		c.fail("can't %v", err)
+	case f.current.matches(actual), len(d.parts) == 0 && f.current.matches(noSums):
+	case len(d.parts) == 0:
+		c.fail("%s is missing", d.name(d.date, 0))
+	default:
+		c.fail("%s doesn't match the checksum in %s", strings.Join(d.names(), " + "), filepath.Base(name))
+	}
+	if len(earlier) == 0 { // the oldest days may have been deleted on purpose
+		return
+	}
+	if f.chained.matches(noSums) {
+		c.Restarts = append(c.Restarts, name)
+		return
+	}
+	// Old Wazuh versions wrote absolute paths.
+	i := slices.IndexFunc(earlier, func(e *day) bool { return strings.HasSuffix(f.chained.name, e.sumName(e.date)) })
+	if i < 0 {
+		c.fail("%s is chained to %q, which is missing", name, f.chained.name)
+		return
+	}
+	previous := d.sumName(earlier[i].date)
+	if actual, err := sumFiles(ctx, nil, home, previous); err != nil {
+		c.fail("can't %v", err)
+	} else if !f.chained.matches(actual) {
+		c.fail("%s doesn't match the chained checksum in %s", previous, filepath.Base(name))
+	}
+}
+
+func readSumFile(path string) (sumFile, error) {
+	file, _, err := openfile.Regular(os.OpenFile, path)
+	if err != nil {
+		return sumFile{}, err
+	}
+	defer file.Close()
+	text, err := io.ReadAll(io.LimitReader(file, 16<<10))
+	if err != nil {
+		return sumFile{}, err
+	}
+	return parseSumFile(string(text))
+}
