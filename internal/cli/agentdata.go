@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"strings"
 
+	"testudo/internal/agents/nodekeys"
 	"testudo/internal/api/result"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/screen"
 )
@@ -15,7 +17,7 @@ import (
 // agentDataCmd implements "testudo agents data".
 type agentDataCmd struct {
 	nodeFlags
-	Agent  string   `arg:"" help:"ID or name of the agent."`
+	Agent  string   `arg:"" help:"ID or name of the agent; 000 for the master itself."`
 	Kind   string   `arg:"" enum:"files,os,hardware,packages,hotfixes,processes,ports,interfaces,addresses,gateways,sca,rootcheck,ciscat" help:"What to show: files, os, hardware, packages, hotfixes, processes, ports, interfaces, addresses, gateways, sca, rootcheck or ciscat."`
 	Policy string   `placeholder:"ID" help:"With sca: list the checks of this policy."`
 	Search string   `placeholder:"TEXT" help:"Only rows that contain this text."`
@@ -90,9 +92,11 @@ func (c *agentDataCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	key, err := c.find(dir, c.Agent)
-	if err != nil {
-		return err
+	key := agent.Key{ID: agent.Manager, Text: agent.Manager.String(), Name: "master"} // it has no line in client.keys
+	if c.Agent != key.Text || c.By == nodekeys.ByName {
+		if key, err = c.find(dir, c.Agent); err != nil {
+			return err
+		}
 	}
 	kind := dataKinds[c.Kind]
 	if c.Policy != "" {

@@ -84,6 +84,7 @@ func (a *API) inventory(ctx context.Context, s *agentapi.Selection, args invento
 	if kind != "os" || l.request.Select != nil {
 		return r, a.addAgents(ctx, r, s, l, nil)
 	}
+	// The default fields of "os" depend on each agent's system.
 	all := l.fields
 	windows := slices.DeleteFunc(slices.Clone(all), func(f *query.Field) bool { return slices.Contains(unixFields, f.Name) })
 	return r, a.addAgents(ctx, r, s, l, func(id agent.ID) ([]*query.Field, error) {

@@ -147,8 +147,8 @@ func addChecks(ctx context.Context, r *result.Affected, db query.SQLQuerier, l *
 	return nil
 }
 
-// read returns the selected fields of the checks' entries, by check ID. It
-// counts their size against the limit of l.
+// read returns the selected fields of the checks' entries, by check ID. It counts their
+// size against the limit of l.
 func (c checkList) read(ctx context.Context, db query.SQLQuerier, l *listing, selected []*query.Field, checks []result.Object) (map[string][]json.RawMessage, error) {
 	entries := map[string][]json.RawMessage{}
 	order := " ORDER BY id_check, " + c.fields[0].Column + ", " + c.fields[1].Column

@@ -54,7 +54,7 @@ func (v *view) item(selected []*query.Field, row []json.RawMessage) result.Objec
 	var nested result.Object
 	for i, f := range selected {
 		value := row[i]
-		if value == nil || string(value) == `"(null)"` { // old agents report a missing value so
+		if value == nil || string(value) == `"(null)"` { // Wazuh treats this text as a missing value
 			continue
 		}
 		if convert := v.formats[f.Name]; convert != nil {
