@@ -52,6 +52,7 @@ type root struct {
 	Status statusCmd `cmd:"" group:"Node" help:"Show whether the node is running and ready."`
 	Stop   stopCmd   `cmd:"" group:"Node" help:"Stop the node and wait for it to exit."`
 	Doctor doctorCmd `cmd:"" group:"Node" help:"Check a node and its home for problems, and suggest fixes. The exit code is 1 for warnings, 2 for errors."`
+	Execd  execdCmd  `cmd:"" group:"Node" help:"Run active responses in a separate process, which can be root."`
 	DB     dbCmd     `cmd:"" group:"Node" name:"db" help:"Back up, restore and check a node's agent database."`
 	Alerts alertsCmd `cmd:"" group:"Node" help:"Verify the checksums of old alerts and archives."`
 

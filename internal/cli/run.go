@@ -134,27 +134,39 @@ func (r *runner) inUse(e *home.InUseError) error {
 
 // serve runs the node. If another process, such as a Wazuh daemon, takes over the
 // socket of one of the node's services, serve rebuilds the node without that service
-// and runs it again.
+// and runs it again. It also rebuilds the node when the API asks for a restart.
 func (r *runner) serve(lock *home.Hold) error {
 	hangup := make(chan os.Signal, 1) // registered early, because an unhandled SIGHUP ends the process
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
-	o := node.Options{Config: r.cfg, Log: r.log.Logger(), UID: r.owner.uid, GID: r.owner.gid, Lock: lock}
+	o := node.Options{Log: r.log.Logger(), UID: r.owner.uid, GID: r.owner.gid, Lock: lock}
 	for {
-		o.Metrics = r.metrics
-		err := r.runNode(o, hangup)
-		taken, ok := errors.AsType[*upkeep.TakenError](err)
-		if !ok {
+		ctx, stop := context.WithCancel(r.ctx)
+		o.Config, o.Metrics = r.cfg, r.metrics
+		o.Restart = func(cfg *config.Config, warnings []config.Problem) {
+			r.cfg, r.problems = cfg, warnings
+			stop()
+		}
+		err := r.runNode(ctx, o, hangup)
+		stop()
+		switch taken, ok := errors.AsType[*upkeep.TakenError](err); {
+		case ok:
+			o.SteppedAside = append(o.SteppedAside, taken)
+		case r.cfg != o.Config && r.ctx.Err() == nil:
+			if err != nil {
+				r.log.Logger().Error(err.Error())
+			}
+			r.logProblems()
+		default:
 			return err
 		}
-		o.SteppedAside = append(o.SteppedAside, taken)
 		r.resetMetrics()
 	}
 }
 
 // runNode builds a node and runs it together with the tasks that maintain the log.
-func (r *runner) runNode(o node.Options, hangup <-chan os.Signal) error {
-	built, err := node.New(r.ctx, o)
+func (r *runner) runNode(ctx context.Context, o node.Options, hangup <-chan os.Signal) error {
+	built, err := node.New(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -167,7 +179,7 @@ func (r *runner) runNode(o node.Options, hangup <-chan os.Signal) error {
 	tasks.Add("reopen log", r.reopen(hangup))
 	tasks.Add("node", built.Run)
 	tasks.Add("signal", r.logSignal)
-	return tasks.Run(r.ctx)
+	return tasks.Run(ctx)
 }
 
 // detach finishes starting as a daemon and tells the waiting parent process that it can

@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"testudo/internal/agents/eventsocket"
-	"testudo/internal/agents/groups"
 	"testudo/internal/analysis/alert"
 	"testudo/internal/analysis/builtin"
 	"testudo/internal/analysis/label"
 	"testudo/internal/analysis/mitre"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/outbox"
+	"testudo/internal/analysis/response"
 	"testudo/internal/analysis/service"
 	"testudo/internal/cluster/sightings"
 	"testudo/internal/files/filetree"
@@ -37,7 +37,8 @@ type analysis struct {
 	outbox  *outbox.Outbox      // nil when external
 	rules   *filetree.Tree      // watches the files of the ruleset; nil when external
 
-	sightings *sightings.Worker // sends events to the master for cluster-wide correlation; may be nil
+	responses *response.Responder // nil when external
+	sightings *sightings.Worker   // sends events to the master for cluster-wide correlation; may be nil
 }
 
 // events is the input of the analysis service. It accepts messages of the form
@@ -53,9 +54,6 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 		n.analysis.socket = eventsocket.New(filepath.Join(n.cfg.Home, eventQueue), n.log)
 		return nil
 	}
-	if err := groups.WriteRestartCommands(n.home, groups.Owner{UID: o.UID, GID: o.GID}); err != nil {
-		n.log.Warn("Can't write etc/shared/ar.conf, which agents need to accept a restart request.", "err", err)
-	}
 	var err error
 	if n.analysis.rules, err = filetree.Open(n.cfg.Home, filetree.Options{Items: ruleFiles()}); err != nil {
 		return fmt.Errorf("open files of the ruleset: %w", err)
@@ -70,7 +68,7 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 		Home: n.cfg.Home, Settings: &n.cfg.Analysis, NodeName: n.cfg.Cluster.NodeName,
 		UID: o.UID, GID: o.GID, Health: n.board, Metrics: n.metrics, Log: n.log,
 		Database: n.agents.queries, Labels: n.labels(), Techniques: n.techniques(ctx),
-		Modules: modules.Worker, Sender: n.analysis.outbox,
+		Modules: modules.Worker, Sender: n.analysis.outbox, Responses: n.addResponses(o, log),
 		Watch: n.analysis.rules.Watch, Replacing: n.tree.IsApplying, ConfFile: n.cfg.ConfFile,
 		Reload: n.reloadAnalysis, MemoryBytes: int64(n.cfg.Testudo.Correlation.MemoryBytes),
 	}

@@ -30,6 +30,9 @@ func Daemons(cfg *config.Config) []string {
 			daemons = append(daemons, home.MonitorDaemon)
 		}
 	}
+	if cfg.Runs(config.ExecService) {
+		daemons = append(daemons, home.ExecDaemon)
+	}
 	return daemons
 }
 
@@ -71,7 +74,10 @@ func (n *Node) missingDaemons() []string {
 	if !n.cfg.AgentDBEmbedded() {
 		return nil
 	}
-	demanded := []string{home.ExecDaemon, home.ModulesDaemon}
+	demanded := []string{home.ModulesDaemon}
+	if !n.cfg.Runs(config.ExecService) {
+		demanded = append(demanded, home.ExecDaemon)
+	}
 	if !n.cfg.ListenerEmbedded() && n.cfg.Testudo.Services.Listener != config.External {
 		demanded = append(demanded, home.ListenerDaemon) // no listener runs, because ossec.conf has no <remote> section
 	}

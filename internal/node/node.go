@@ -53,6 +53,10 @@ type Options struct {
 	// SteppedAside lists the services that the node must treat as external, because
 	// another process has taken over their socket since this process started.
 	SteppedAside []*upkeep.TakenError
+	// Restart is called when the API asks for a restart, with the new configuration and
+	// its warnings. It must end the context of Run, and build a new node afterwards. If
+	// it is nil, the node logs such a request as an error.
+	Restart func(*config.Config, []config.Problem)
 }
 
 // Node is one node of a cluster. New builds it and Run runs it.
@@ -72,6 +76,7 @@ type Node struct {
 	enrol   enroller
 	api     api
 
+	execd    execdParts
 	analysis analysis
 	monitor  *monitor.Monitor // nil if the agent database or the analysis is external
 	listen   listenerParts
@@ -107,6 +112,9 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	}()
 	n.leaveToOthers(ctx)
 	n.stepAside(o.SteppedAside)
+	if err = n.addExecd(o); err != nil {
+		return n, err
+	}
 	n.standIns = n.missingDaemons()
 	if n.home, err = confine.Open(cfg.Home); err != nil {
 		return n, fmt.Errorf("open home: %w", err)
@@ -175,7 +183,7 @@ func (n *Node) Run(ctx context.Context) error {
 		n.log.Debug("Can't notify systemd of readiness", "error", err)
 	}
 	err := n.group.Run(ctx)
-	if _, goesOn := errors.AsType[*upkeep.TakenError](err); !goesOn {
+	if _, goesOn := errors.AsType[*upkeep.TakenError](err); !goesOn && !n.execd.restarting {
 		_ = sdnotify.Stopping() // ignore the error: the node is stopping anyway
 	}
 	return err
@@ -193,6 +201,9 @@ func (n *Node) Close() {
 	n.notify.close()
 	if err := n.analysis.close(); err != nil {
 		n.log.Error("Closing the analysis failed", "error", err)
+	}
+	if err := n.execd.close(); err != nil {
+		n.log.Error("Closing the socket for active responses failed", "error", err)
 	}
 	if err := n.api.close(); err != nil {
 		n.log.Error("Closing the local socket failed", "error", err)

@@ -29,6 +29,7 @@ func (n *Node) publish() {
 		status.Publish(r, "agent_data", n.agents.inventory.Status)
 	}
 	status.Publish(r, "notifications", n.notify.forwarders.Status)
+	n.publishResponses()
 	status.Publish(r, "conditions", n.board.All)
 }
 

@@ -35,6 +35,9 @@ func (n *Node) sockets() (all []upkeep.Socket) {
 	if n.api.execSocket != nil {
 		add("", home.ExecDaemon, n.api.execSocket)
 	}
+	if n.execd.socket != nil {
+		add(config.ExecService.Setting(), home.ExecDaemon, n.execd.socket)
+	}
 	if n.agents.listener != nil {
 		add("services.agentdb", home.DatabaseDaemon, n.agents.listener)
 	}
@@ -57,6 +60,7 @@ func (n *Node) stepAside(taken []*upkeep.TakenError) {
 	settings := map[string]*string{
 		home.DatabaseDaemon: &set.AgentDB, home.EnrolmentDaemon: &set.Enrolment,
 		home.ListenerDaemon: &set.Listener, home.AnalysisDaemon: &set.Analysis,
+		home.ExecDaemon: &set.Choice[config.ExecService],
 	}
 	for _, t := range taken {
 		*settings[t.Daemon] = config.External

@@ -41,6 +41,7 @@ func (l *link) handle(m envelope.Message) error {
 		if bytes.Contains(rest, []byte("restart-wazuh")) || bytes.Contains(rest, []byte("restart-ossec")) {
 			l.a.out.end(restart)
 		}
+		fallthrough
 	default:
 		if l.a.c.Command != nil {
 			l.a.c.Command(string(text))

@@ -35,7 +35,7 @@ type Rule struct {
 	NoMail    bool // option no_email_alert: never mark alerts for email
 	AlwaysLog bool // option log_alert: write alerts even below log_alert_level
 	NoLog     bool // option no_log: never write an alert
-	NoAR      bool // option no_ar (no active response); parsed, but not used
+	NoAR      bool // option no_ar, or accuracy="0": never trigger an active response
 	NoFullLog bool // option no_full_log: leave full_log out of alerts
 	NoCounter bool // option no_counter: leave firedtimes out of alerts
 }

@@ -138,6 +138,7 @@ func (j *Journal) Append(b *Batch) {
 		j.take(b.Text, start, r, full)
 		start = r.end
 	}
+	b.Position = j.position
 	much := false
 	var lossy []*folder
 	for _, f := range j.files {

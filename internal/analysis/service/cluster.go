@@ -1,6 +1,7 @@
 package service
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -44,16 +45,17 @@ func (s *Service) CountSightings(records [][]byte, skew time.Duration) error {
 	}
 	c.correlator.Update()
 	for _, record := range records {
-		if err := c.count(record, skew); err != nil {
+		if err := s.countSighting(record, skew); err != nil {
 			c.failures.Fail(s.log, slog.LevelWarn, "Cluster-wide frequency rules may miss an event from another node", slog.Any("error", err))
 		}
 	}
 	return nil
 }
 
-// count applies the cluster-wide frequency rules to the event in one record, and writes
-// an alert if a rule fires. The caller holds c.mu.
-func (c *clusterCounter) count(record []byte, skew time.Duration) (err error) {
+// countSighting applies the cluster-wide frequency rules to the event in one record. If
+// a rule fires, it writes an alert and responds. The caller holds s.cluster.mu.
+func (s *Service) countSighting(record []byte, skew time.Duration) (err error) {
+	c := &s.cluster
 	defer func() {
 		if v := recover(); v != nil { // don't crash: the sender would resend the record and crash us again
 			c.output.Cut()
@@ -67,6 +69,7 @@ func (c *clusterCounter) count(record []byte, skew time.Duration) (err error) {
 	if v.Rule != nil {
 		e.Received = time.Now()
 		c.output.WriteAlert(e, &v)
+		s.respond(context.Background(), c.output, e, &v, true)
 	} else if age := time.Since(e.Received); age > engine.NodeLateness {
 		return fmt.Errorf("it arrives %v late, so related events may have expired", age.Round(time.Second))
 	}

@@ -130,6 +130,9 @@ func (l *loader) poll() (rules *ruleset.Ruleset, changing bool) {
 			return l.fallBack([]*ruleset.Problem{{Text: err.Error()}}), false
 		}
 		l.settings, l.confStamp = RulesetSettings(a), now.conf
+		if l.c.Responses != nil {
+			l.c.Responses.Use(a)
+		}
 		return nil, true // poll again: the new settings may name other ruleset files
 	}
 	c := l.compile(now)

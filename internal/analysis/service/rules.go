@@ -33,6 +33,9 @@ func (s *Service) use(rules *ruleset.Ruleset) {
 		}
 	}
 	s.output.Renderer().ForgetRules()
+	if s.c.Responses != nil {
+		s.c.Responses.ForgetRules()
+	}
 }
 
 // RulesetSettings converts the settings from ossec.conf into the form that ruleset.Load

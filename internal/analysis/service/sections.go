@@ -27,9 +27,9 @@ func (s *Service) section(name string) any {
 	case "internal":
 		return map[string]any{name: map[string]any{"analysisd": newInternalSection(&a.Options)}}
 	case "command":
-		return map[string]any{name: commandsSection(a)}
+		return map[string]any{name: commandsSection(s.responseSettings())}
 	case "active_response":
-		return map[string]any{"active-response": responsesSection(a)}
+		return map[string]any{"active-response": responsesSection(s.responseSettings())}
 	case "decoders":
 		return map[string]any{name: s.rules.Load().Decoders.Config()}
 	case "rules":
@@ -160,7 +160,7 @@ func responsesSection(a *config.Analysis) any {
 	}
 	responses := make([]response, 0, len(a.Responses))
 	for _, r := range a.Responses {
-		responses = append(responses, response{r.Command, r.AgentID, r.RulesID, r.RulesGroup, r.Timeout, r.Level, responseLocations[r.Location]})
+		responses = append(responses, response{r.Command, r.AgentID, r.RulesID, r.RulesGroup, r.Timeout, r.Level, responseLocations[r.Locations[0]]})
 	}
 	return responses
 }

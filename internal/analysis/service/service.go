@@ -24,6 +24,7 @@ import (
 	"testudo/internal/analysis/engine"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/output"
+	"testudo/internal/analysis/response"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
@@ -50,6 +51,10 @@ type Config struct {
 	// Modules returns one worker's decoder for the messages that aren't log lines. If it
 	// is nil, these messages are only archived.
 	Modules func() module.Decoder
+
+	// Responses sends active responses. The service passes it each new version of
+	// ossec.conf. It may be nil.
+	Responses *response.Responder
 
 	// MemoryBytes limits the memory that each worker uses to remember events for
 	// frequency rules.

@@ -136,6 +136,7 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 		o.processed = true
 	}
 	w.output.Write(e, &v)
+	w.service.respond(ctx, w.output, e, &v, false)
 	w.service.outcome(e, &v, &o)
 	w.counter.count(e, len(message), o)
 }

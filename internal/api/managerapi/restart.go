@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 
@@ -34,15 +35,18 @@ func (a *API) restart(ctx context.Context, c *dapi.Call, _ noArgs) (result.Resul
 	})
 }
 
-// askRestart asks wazuh-execd to restart this node. Errors: fault.ExecQueueMissing,
-// ExecQueueRefused, SocketTalk, or the context's cause if it is cancelled.
+// askRestart asks wazuh-execd, or the service that replaces it, to restart this node.
+// Errors: fault.ExecQueueMissing, ExecQueueRefused, SocketTalk, or the context's cause if
+// it is cancelled.
 func (a *API) askRestart(ctx context.Context) error {
 	unlock, err := a.lock(ctx)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	if !exists(a.path(executeSocket)) {
+	// "testudo execd" serves the socket too, but can't restart the node.
+	canRestart := a.hasExecutor() || slices.Contains(a.cfg.Embedded, executorDaemon)
+	if !canRestart || !exists(a.path(executeSocket)) {
 		return fault.New(fault.ExecQueueMissing, nil)
 	}
 	text, err := newMessage("restart-wazuh", map[string]any{"extra_args": []string{}, "alert": map[string]string{}})

@@ -16,9 +16,10 @@ const frameworkDir = "framework/wazuh"
 // ListenAsExecutor creates the socket of wazuh-execd, so that Testudo can answer in
 // that daemon's place. Wazuh's API queries this socket before it shows logs or accepts
 // a configuration. ListenAsExecutor returns a nil listener unless Wazuh's API is
-// installed and wazuh-execd is not. Call it before any API function runs.
+// installed, and wazuh-execd is missing or replaced by this node. Call it before any API
+// function runs.
 func (a *API) ListenAsExecutor(uid, gid int) (*unixsock.Listener, error) {
-	if !slices.Contains(a.cfg.StandIns, executorDaemon) || !exists(a.path(frameworkDir)) {
+	if !slices.Contains(slices.Concat(a.cfg.StandIns, a.cfg.Embedded), executorDaemon) || !exists(a.path(frameworkDir)) {
 		return nil, nil
 	}
 	listener, err := unixsock.Listen(a.path(comSocket), 0o660, uid, gid)

@@ -45,9 +45,9 @@ func (a *API) validation(ctx context.Context, c *dapi.Call, _ noArgs) (result.Re
 }
 
 // hasExecutor reports whether the real wazuh-execd is available: it is installed, or
-// another process has created its socket.
+// another process has created its socket, and this node doesn't replace it.
 func (a *API) hasExecutor() bool {
-	return !a.ownsComSocket && (a.daemons.Installed(executorDaemon) || exists(a.path(comSocket)))
+	return !a.ownsComSocket && !slices.Contains(a.cfg.Embedded, executorDaemon) && (a.daemons.Installed(executorDaemon) || exists(a.path(comSocket)))
 }
 
 // validate checks the stored configuration in the same way that update_ossec_conf

@@ -78,12 +78,14 @@ type ResponseCommand struct {
 // ActiveResponse is an <active-response> that is not disabled.
 type ActiveResponse struct {
 	Command    string
-	Location   string // where it runs: "local", "server", "defined-agent" or "all"
+	Location   string   // the text of <location>
+	Locations  []string // the places that Location names: "server", "local", "defined-agent" or "all", in this order
 	AgentID    string
 	RulesID    string
 	RulesGroup string
 	Level      int
 	Timeout    int // seconds
+	Line       int // line of the section in ossec.conf
 }
 
 // ReportedSettings are options of <global> that have no effect on the analysis. It only

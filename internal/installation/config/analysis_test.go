@@ -55,7 +55,6 @@ func TestAnalysis_Problems(t *testing.T) {
 	response := func(options string) string {
 		return command + "<active-response><command>drop</command>" + options + "</active-response>"
 	}
-	const noEffect = "warning: active-response: this node sends no active responses; the section has no effect"
 	tests := []struct{ name, section, want string }{
 		{"truth", "<global><logall>1</logall></global>", `error: global.logall: must be yes or no, not "1"`},
 		{"level", "<alerts><log_alert_level>high</log_alert_level></alerts>", `error: alerts.log_alert_level: must be a whole number, not "high"`},
@@ -77,20 +76,32 @@ func TestAnalysis_Problems(t *testing.T) {
 		{"hidden label", `<labels><label key="a" hidden="1">x</label></labels>`, `error: labels: hidden must be yes or no, not "1"`},
 		{"sessions", "<rule_test><max_sessions>501</max_sessions></rule_test>", "warning: rule_test.max_sessions: is lowered to 500, the largest value"},
 		{"command without program", "<command><name>x</name></command>", "error: command: needs <name> and <executable>"},
-		{"response", response("<location>local</location>"), noEffect},
+		{"response", response("<location>local</location>"), ""},
 		{"response switched off", response("<disabled>yes</disabled>"), ""},
 		{"response without place", response(""), "error: active-response: needs <command> and <location>"},
 		{"response elsewhere", response("<location>moon</location>"), `error: active-response.location: must be local, server, defined-agent or all, not "moon"`},
 		{"response at no agent", response("<location>defined-agent</location>"), "error: active-response.agent_id: is missing; the location defined-agent needs it"},
 		{"response with timeout", response("<location>all</location><timeout>5</timeout>"),
-			"warning: active-response.timeout: (1305): Timeout not allowed for command: 'drop'.\netc/ossec.conf:2: " + noEffect},
+			"warning: active-response.timeout: (1305): Timeout not allowed for command: 'drop'."},
 		{"response with a unit", response("<location>all</location><timeout>0m</timeout>"),
-			`warning: active-response.timeout: "0m" is not a whole number; it counts as 0` + "\netc/ossec.conf:2: " + noEffect},
-		{"response at two places", response("<location>local,Server</location>"), noEffect},
+			`warning: active-response.timeout: "0m" is not a whole number; it counts as 0`},
+		{"response at two places", response("<location>local,Server</location>"), ""},
 		{"response at no agent and here", response("<location>server defined-agent</location>"), "error: active-response.agent_id: is missing; the location defined-agent needs it"},
 		{"settings of execd and more", "<active-response><repeated_offenders>1,5</repeated_offenders><timeout>5</timeout></active-response>", ""},
 		{"response without command", "<active-response><command>x</command><location>all</location></active-response>",
 			`error: active-response.command: there is no <command> with the name "x"`},
+		{"response at the manager's id", response("<location>defined-agent</location><agent_id>000</agent_id>"),
+			"warning: active-response.agent_id: (1306): Invalid agent ID. Use location=server to run AR on the manager."},
+		{"rules without commas", response("<location>all</location><rules_id>1, 2 3,x,4</rules_id>"),
+			"warning: active-response.rules_id: must be numbers separated by commas; only [1 2] count"},
+		{"program elsewhere", "<command><name>drop</name><executable>../x</executable></command>" + response("<location>all</location>"),
+			`warning: active-response.command: the response is ignored: "../x" is not a file in active-response/bin`},
+		{"separator in a command", "<command><name>drop</name><executable>a - b</executable></command>" + response("<location>all</location>"),
+			`warning: active-response.command: the response is ignored: its command starts with "!", or has " - " or a line break`},
+		{"first response switched off", response("<disabled>yes</disabled>") + response("<location>server</location>"),
+			"warning: active-response.disabled: is the first of its kind, so it turns off all responses on this machine; put <disabled>no</disabled> into an earlier section"},
+		{"offenders with a unit", "<active-response><repeated_offenders>1,5h</repeated_offenders></active-response>",
+			`warning: active-response.repeated_offenders: must list up to five numbers of minutes; "5h" and the rest are ignored`},
 		{"settings of execd", "<active-response><repeated_offenders>1,5</repeated_offenders></active-response>", ""},
 	}
 	for _, test := range tests {
@@ -104,6 +115,18 @@ func TestAnalysis_Problems(t *testing.T) {
 				t.Errorf("problems (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+// The first <disabled> and the first <repeated_offenders> apply to the whole machine.
+func TestExecd_Options(t *testing.T) {
+	c, problems := loadConf(t, daemonConf(
+		"<active-response><repeated_offenders>1, 30</repeated_offenders></active-response>",
+		"<active-response><disabled>yes</disabled><repeated_offenders>7</repeated_offenders></active-response>",
+		"<active-response><disabled>no</disabled></active-response>"))
+	want := Execd{Disabled: true, RepeatedOffenders: []time.Duration{time.Minute, 30 * time.Minute}}
+	if diff := cmp.Diff(want, c.Execd); diff != "" || problems != "" {
+		t.Errorf("%s (-want +got):\n%s", problems, diff)
 	}
 }
 

@@ -48,6 +48,8 @@ type Config struct {
 	Notifications Notifications
 	// Daily holds the options of the daily work on old logs.
 	Daily DailyOptions
+	// Execd holds the settings for running active responses on this machine.
+	Execd Execd
 	// Testudo holds the settings from etc/testudo.yaml.
 	Testudo Settings
 

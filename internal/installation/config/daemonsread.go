@@ -18,8 +18,7 @@ type daemonReader struct {
 	newForce bool                // the current <auth> section has a <force> element
 	oldForce []*ossecxml.Element // the deprecated <force_insert> and <force_time>
 
-	rulesetLine   int   // line number of the latest <ruleset> section
-	responseLines []int // line number of each <active-response> section
+	rulesetLine int // line number of the latest <ruleset> section
 }
 
 // tableOf indexes fields by their paths.
@@ -69,6 +68,7 @@ func (d *daemonReader) all(roots []*ossecxml.Element) {
 		d.responsesDone()
 	}
 	d.notifications(roots)
+	d.execd(roots)
 }
 
 // databases reads <wdb>. The agent database is the only one with backups.

@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -54,8 +55,7 @@ func (d *daemonReader) command(section *ossecxml.Element) {
 	}
 }
 
-// activeResponse reads an <active-response>. It ignores the options that only
-// wazuh-execd reads.
+// activeResponse reads an <active-response>, except for the options of Config.Execd.
 func (d *daemonReader) activeResponse(section *ossecxml.Element) {
 	if e := section.Child("disabled"); e != nil {
 		switch text := strings.TrimSpace(e.Text); text {
@@ -94,9 +94,13 @@ func (d *daemonReader) activeResponse(section *ossecxml.Element) {
 		d.errorf(section.Line, "active-response.location", "must be local, server, defined-agent or all, not %.32q", r.Location)
 	case slices.Contains(locations, "defined-agent") && r.AgentID == "":
 		d.errorf(section.Line, "active-response.agent_id", "is missing; the location defined-agent needs it")
+	case slices.Contains(locations, "defined-agent") && r.Agent() == 0:
+		d.warnf(section.Line, "active-response.agent_id", "(1306): Invalid agent ID. Use location=server to run AR on the manager.")
 	default:
-		r.Location = locations[0]
-		d.responseLines = append(d.responseLines, section.Line)
+		r.Locations, r.Line = locations, section.Line
+		if len(r.RuleIDs()) < len(strings.FieldsFunc(r.RulesID, func(r rune) bool { return r == ',' || r <= ' ' })) {
+			d.warnf(section.Line, "active-response.rules_id", "must be numbers separated by commas; only %v count", r.RuleIDs())
+		}
 		return
 	}
 	*responses = (*responses)[:len(*responses)-1]
@@ -106,7 +110,7 @@ func (d *daemonReader) activeResponse(section *ossecxml.Element) {
 // "0". Wazuh parses the value this way.
 func (d *daemonReader) leadingNumber(option *ossecxml.Element) *ossecxml.Element {
 	text := strings.TrimSpace(option.Text)
-	number := cmp.Or(text[:len(text)-len(strings.TrimLeft(text, "0123456789"))], "0")
+	number := cmp.Or(leadingDigits(text), "0")
 	if number != text {
 		d.warnf(option.Line, "active-response."+option.Name, "%.32q is not a whole number; it counts as %.32s", text, number)
 	}
@@ -136,27 +140,63 @@ func responseLocations(text string) (locations []string) {
 	return locations
 }
 
-// responsesDone checks that the command of each response exists. It runs last, because
-// a command may be defined after its response.
+// responsesDone checks the command of each response, and drops the responses whose
+// command is unusable. It runs last, because a command may be defined after its response.
 func (d *daemonReader) responsesDone() {
-	for i := range d.config.Analysis.Responses {
-		r := &d.config.Analysis.Responses[i]
-		line := d.responseLines[i]
-		var command *ResponseCommand
-		for j := range d.config.Analysis.Commands {
-			if d.config.Analysis.Commands[j].Name == r.Command {
-				command = &d.config.Analysis.Commands[j]
-				break
-			}
-		}
-		if command == nil {
-			d.errorf(line, "active-response.command", "there is no <command> with the name %.64q", r.Command)
+	a := &d.config.Analysis
+	var usable []ActiveResponse
+	for _, r := range a.Responses {
+		command, ok := a.Command(r.Command)
+		both := command.Name + " " + command.Executable + " "
+		switch {
+		case !ok:
+			d.errorf(r.Line, "active-response.command", "there is no <command> with the name %.64q", r.Command)
 			continue
-		}
-		if r.Timeout > 0 && !command.TimeoutAllowed {
-			d.warnf(line, "active-response.timeout", "(1305): Timeout not allowed for command: '%s'.", printable(r.Command))
+		case command.Name[0] == '!' || strings.Contains(both, " - ") || strings.ContainsAny(both, "\r\n"):
+			d.warnf(r.Line, "active-response.command", `the response is ignored: its command starts with "!", or has " - " or a line break`)
+			continue
+		case !filepath.IsLocal(command.Executable):
+			d.warnf(r.Line, "active-response.command", "the response is ignored: %.64q is not a file in active-response/bin", command.Executable)
+			continue
+		case r.Timeout > 0 && !command.TimeoutAllowed:
+			d.warnf(r.Line, "active-response.timeout", "(1305): Timeout not allowed for command: '%s'.", printable(r.Command))
 			r.Timeout = 0
 		}
-		d.warnf(line, "active-response", "this node sends no active responses; the section has no effect")
+		usable = append(usable, r)
 	}
+	a.Responses = usable
+}
+
+// Command returns the first <command> with the given name.
+func (a *Analysis) Command(name string) (command ResponseCommand, ok bool) {
+	if i := slices.IndexFunc(a.Commands, func(c ResponseCommand) bool { return c.Name == name }); i >= 0 {
+		return a.Commands[i], true
+	}
+	return command, false
+}
+
+// Agent returns the number in <agent_id>, or 0 if there is none.
+func (r *ActiveResponse) Agent() int {
+	id, _ := parseDigits(leadingDigits(r.AgentID))
+	return int(id)
+}
+
+// RuleIDs returns the ids in <rules_id>. As in Wazuh, the list ends before the first
+// entry that doesn't start with a digit.
+func (r *ActiveResponse) RuleIDs() (ids []int) {
+	for entry := range strings.SplitSeq(r.RulesID, ",") {
+		if entry = strings.TrimSpace(entry); entry == "" {
+			continue
+		}
+		id, err := parseDigits(leadingDigits(entry))
+		if err != nil {
+			break
+		}
+		ids = append(ids, int(id))
+	}
+	return ids
+}
+
+func leadingDigits(text string) string {
+	return text[:len(text)-len(strings.TrimLeft(text, "0123456789"))]
 }

@@ -21,6 +21,7 @@ type Settings struct {
 	Enrolment   EnrolmentSettings
 	Requests    RequestSettings
 	Executor    ExecutorSettings
+	Execd       ExecdSettings
 	Integrity   IntegritySettings
 	Correlation CorrelationSettings
 	Limits      Limits
@@ -197,6 +198,7 @@ func defaultSettings() Settings {
 		},
 		Requests: RequestSettings{Open: 2048, Owed: 1024, AnswerBytes: 100 << 20},
 		Executor: ExecutorSettings{Processes: 2, IdleTime: 5 * time.Minute, AnswerBytes: 64 << 20, MemoryBytes: 1 << 30},
+		Execd:    ExecdSettings{TimeLimit: time.Minute},
 		Integrity: IntegritySettings{
 			HoldBroken: true, HoldShrink: true, ShrinkRatio: 0.5, Watch: true, CacheBytes: 1 << 30,
 		},

@@ -30,11 +30,12 @@ const host = "vm"
 // pipeline does the steps of an analysis worker, one message at a time and at the
 // recorded times. It is also the database and the sender of its decoders.
 type pipeline struct {
-	modules  module.Decoder
-	engine   *engine.Worker
-	renderer *alert.Renderer
-	labels   *label.Cache
-	database module.Database // nil to use the recorded answers
+	modules   module.Decoder
+	engine    *engine.Worker
+	renderer  *alert.Renderer
+	labels    *label.Cache
+	responses *responses
+	database  module.Database // nil to use the recorded answers
 
 	current *record
 	asked   map[int]bool // indexes of current.Requests whose answers are used up
@@ -61,6 +62,7 @@ func newPipeline(t *testing.T, isLive bool, records []record, realDatabase bool)
 		own = []alert.Label{{Key: "site", Value: "hq"}, {Key: "hid", Value: "zz", Hidden: true}}
 	}
 	p.labels = label.New(newGlobalAnswers(records), label.Options{Own: own})
+	p.responses = newResponses(t, settings)
 	if realDatabase {
 		p.database = newDatabase(t, home)
 	}
@@ -114,6 +116,7 @@ func (p *pipeline) process(t *testing.T, r *record) results {
 	}
 	if !v.Dropped {
 		p.render(e, &v)
+		p.respond(t, e, &v)
 	}
 	return p.got
 }

@@ -123,9 +123,6 @@ func (r *record) results(t *testing.T) results {
 	for _, sent := range r.Sent {
 		want["sent"] += sent[0] + " " + strings.TrimSuffix(sent[1], "\x00") + "\n"
 	}
-	if r.Message != "" && r.Message[0] == '1' { // active response is pending
-		delete(want, "sent")
-	}
 	return want
 }
 

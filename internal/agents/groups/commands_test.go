@@ -7,13 +7,12 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-func TestWriteRestartCommands(t *testing.T) {
+func TestWriteCommands(t *testing.T) {
 	const drop = "firewall-drop60 - firewall-drop - 60\n"
-	for _, test := range []struct{ name, before, after string }{
-		{"no file", "", restartCommands},
-		{"all there", restartCommands + drop, restartCommands + drop},
-		{"some there", "restart-wazuh0 - restart-wazuh - 0\n" + drop, restartCommands + drop},
-		{"none there", drop, restartCommands + drop},
+	for _, test := range []struct{ name, before string }{
+		{"no file", ""},
+		{"up to date", restartCommands + drop},
+		{"a removed response", restartCommands + "host-deny0 - host-deny - 0\n"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			home, err := os.OpenRoot(t.TempDir())
@@ -30,10 +29,10 @@ func TestWriteRestartCommands(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if err := WriteRestartCommands(home, Owner{UID: atomicfile.Keep, GID: atomicfile.Keep}); err != nil {
+			if err := WriteCommands(home, Owner{UID: atomicfile.Keep, GID: atomicfile.Keep}, drop); err != nil {
 				t.Fatal(err)
 			}
-			if got, err := home.ReadFile(name); string(got) != test.after {
+			if got, err := home.ReadFile(name); string(got) != restartCommands+drop {
 				t.Errorf("got %q, %v", got, err)
 			}
 		})

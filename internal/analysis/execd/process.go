@@ -1,0 +1,117 @@
+package execd
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+)
+
+const (
+	// maxOutput is the length at which a line of a program's output is cut.
+	maxOutput = 8 << 10
+	// pipeTime is how long a program's children can keep its output open after it exits.
+	pipeTime = 200 * time.Millisecond
+)
+
+// execute runs a program and writes input to it. If the program prints a line and reply
+// isn't nil, the result of reply is written too. At the time limit, or when ctx ends,
+// execute kills the program's process group.
+func (s *Service) execute(ctx context.Context, program, input string, reply func(line string) string) error {
+	s.slots <- struct{}{}
+	defer func() { <-s.slots }()
+	if err := s.checkProgram(program); err != nil { // again, because the command may have waited for a long time
+		return err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, s.c.TimeLimit, fmt.Errorf("killed after %v (execd.time_limit)", s.c.TimeLimit))
+	defer cancel()
+	cmd := exec.CommandContext(ctx, filepath.Join(s.c.Home, programDir, program)) //nolint:gosec // checkProgram has confined the path
+	cmd.Args[0] = path.Join(programDir, program)
+	cmd.Dir, cmd.Env, cmd.WaitDelay = s.c.Home, environment(), pipeTime
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	output, complaint := newFirstLine(), newFirstLine()
+	cmd.Stdout, cmd.Stderr = output, complaint
+	stdin, err := cmd.StdinPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return err
+	}
+	exited := make(chan error, 1)
+	go func() {
+		err := cmd.Wait() // also closes stdin, which ends a blocked write
+		output.end()
+		exited <- err
+	}()
+	// Ignore write errors: a program needn't read its input.
+	_, _ = io.WriteString(stdin, input)
+	if reply != nil {
+		if <-output.ended; len(output.text) > 0 {
+			_, _ = io.WriteString(stdin, reply(string(output.text)))
+		}
+	}
+	_ = stdin.Close()
+	switch err := <-exited; {
+	case err == nil || errors.Is(err, exec.ErrWaitDelay):
+		return nil
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case len(complaint.text) > 0:
+		return fmt.Errorf("%w: %.200q", err, bytes.TrimSpace(complaint.text))
+	default:
+		return err
+	}
+}
+
+// environment returns the variables that programs inherit. The others may hold secrets.
+func environment() []string {
+	kept := []string{}
+	for _, variable := range os.Environ() {
+		switch name, _, _ := strings.Cut(variable, "="); name {
+		case "PATH", "HOME", "LANG", "LC_ALL", "TZ", "TMPDIR":
+			kept = append(kept, variable)
+		}
+	}
+	return kept
+}
+
+// firstLine is a writer that keeps its first line and discards the rest.
+type firstLine struct {
+	text    []byte // complete once ended is closed
+	ended   chan struct{}
+	isEnded bool
+}
+
+func newFirstLine() *firstLine { return &firstLine{ended: make(chan struct{})} }
+
+func (l *firstLine) Write(p []byte) (int, error) {
+	if l.isEnded {
+		return len(p), nil
+	}
+	line := p[:min(len(p), maxOutput-len(l.text))]
+	end := bytes.IndexByte(line, '\n')
+	if end >= 0 {
+		line = line[:end+1]
+	}
+	if l.text = append(l.text, line...); end >= 0 || len(l.text) == maxOutput {
+		l.end()
+	}
+	return len(p), nil
+}
+
+func (l *firstLine) end() {
+	if !l.isEnded {
+		l.isEnded = true
+		close(l.ended)
+	}
+}

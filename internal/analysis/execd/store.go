@@ -1,0 +1,125 @@
+package execd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/openfile"
+)
+
+// The directories for the responses in force, relative to the home. Root needs its own,
+// because the node's account can write to queue/alerts and can't write to var.
+const (
+	stateDir     = "queue/alerts/testudo-responses"
+	rootStateDir = "var/testudo-responses"
+)
+
+// maxRecord is the number of bytes that are read of a record. Escapes can make a message
+// six times as long as its datagram.
+const maxRecord = 8 * maxDatagram
+
+// record says how to undo a response. Its file has one line for each field.
+type record struct {
+	Program string // path below programDir
+	Message string // the program's input, with its newline
+}
+
+// store keeps one file for each response in force, so that a crash doesn't make the
+// response permanent.
+type store struct {
+	dir    string
+	asRoot bool
+}
+
+func newStore(home string, asRoot bool) store {
+	if asRoot {
+		return store{filepath.Join(home, rootStateDir), true}
+	}
+	return store{filepath.Join(home, stateDir), false}
+}
+
+// save writes a record durably.
+func (s store) save(key string, r record) error {
+	if err := s.makeDir(); err != nil {
+		return err
+	}
+	root, err := os.OpenRoot(s.dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	o := atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
+	return atomicfile.Write(root, key, []byte(r.Program+"\n"+r.Message), o)
+}
+
+func (s store) makeDir() error {
+	if err := s.check(filepath.Dir(s.dir)); err != nil {
+		return err
+	}
+	if err := os.Mkdir(s.dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return s.check(s.dir)
+}
+
+func (s store) remove(key string) error {
+	if err := os.Remove(filepath.Join(s.dir, key)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// load returns the records by key. If some are unusable, it returns the others and an
+// error about the first unusable one.
+func (s store) load() (map[string]record, error) {
+	files, err := os.ReadDir(s.dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err = cmp.Or(err, s.check(s.dir)); err != nil {
+		return nil, err
+	}
+	records := make(map[string]record, len(files))
+	for _, file := range files {
+		if atomicfile.IsTemporary(file.Name()) { // its program was never told to continue
+			err = cmp.Or(err, s.remove(file.Name()))
+		} else if r, readErr := s.read(file.Name()); readErr != nil {
+			err = cmp.Or(err, readErr)
+		} else {
+			records[file.Name()] = r
+		}
+	}
+	return records, err
+}
+
+func (s store) read(key string) (r record, err error) {
+	name := filepath.Join(s.dir, key)
+	if err := s.check(name); err != nil {
+		return r, err
+	}
+	file, _, err := openfile.Regular(os.OpenFile, name)
+	if err != nil {
+		return r, err
+	}
+	defer file.Close()
+	text, err := io.ReadAll(io.LimitReader(file, maxRecord))
+	r.Program, r.Message, _ = strings.Cut(string(text), "\n")
+	if err == nil && !strings.HasSuffix(r.Message, "}\n") {
+		err = fmt.Errorf("%s is damaged", name)
+	}
+	return r, err
+}
+
+func (s store) check(name string) error {
+	if !s.asRoot {
+		return nil
+	}
+	return checkRootOnly(name)
+}

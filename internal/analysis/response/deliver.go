@@ -1,0 +1,184 @@
+package response
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/analysis/database"
+	"testudo/internal/analysis/module"
+)
+
+const (
+	// maxQueued is the capacity of each of the queues for Run.
+	maxQueued = 256
+	// relayers is the number of commands that can be on their way to other nodes.
+	relayers = 4
+	// pageSize is the number of agents in one reply of the database, which is limited to
+	// 64 KiB.
+	pageSize = 200
+	// lookupTime is how long an analysis worker waits for the database.
+	lookupTime = 2 * time.Second
+	// requestTime is the timeout for a page of agents, and for another node's answer.
+	requestTime = 30 * time.Second
+)
+
+var (
+	errQueueFull = fmt.Errorf("%d responses are waiting already; let fewer rules trigger this one", maxQueued)
+	errStopped   = errors.New("the node is stopping")
+)
+
+// agentRow is the part of an agent's row that decides how it gets a command.
+type agentRow struct {
+	ID      int
+	Version string
+	Node    string `json:"node_name"`
+	Status  string `json:"connection_status"`
+}
+
+// deliver sends or queues a command. If <location> names several places, the first
+// matching case wins, as in Wazuh.
+func (r *Responder) deliver(ctx context.Context, m *message, a *Alert) error {
+	switch {
+	case len(m.json) > maxMessage:
+		return errTooLong
+	case m.at(server), m.at(local) && a.Event.AgentID == "000":
+		r.send(module.ExecQueue, m.json)
+		return nil
+	case m.at(all):
+		return enqueue(r.broadcasts, m)
+	case m.at(definedAgent):
+		return r.toAgent(ctx, m, m.Agent(), true)
+	}
+	id, err := strconv.Atoi(a.Event.AgentID)
+	if err != nil {
+		return fmt.Errorf("%.20q is not an agent's id", a.Event.AgentID)
+	}
+	return r.toAgent(ctx, m, id, a.OfCluster)
+}
+
+func (r *Responder) send(to module.Socket, text string) {
+	r.c.Sender.Send(to, text)
+	r.sent.Add(1)
+}
+
+func enqueue[T any](queue chan<- T, item T) error {
+	select {
+	case queue <- item:
+		return nil
+	default:
+		return errQueueFull
+	}
+}
+
+// toAgent sends a command to one agent. anyNode says that the agent may be connected to
+// another node.
+func (r *Responder) toAgent(ctx context.Context, m *message, id int, anyNode bool) error {
+	ctx, cancel := context.WithTimeout(ctx, lookupTime)
+	defer cancel()
+	rows, _, err := database.Rows[agentRow](ctx, r.c.Database, "global get-agent-info "+strconv.Itoa(id))
+	switch {
+	case err != nil:
+		return fmt.Errorf("look up agent %03d: %w", id, err)
+	case len(rows) == 0:
+		return fmt.Errorf("there is no agent %03d", id)
+	}
+	isHere := rows[0].Node == r.c.Node && (rows[0].Status == "active" || rows[0].Status == "pending")
+	if anyNode && !isHere && r.c.Relay != nil {
+		return enqueue(r.relays, Command{Agent: id, Name: m.name, Arguments: m.extraArgs(), Alert: []byte(m.alert)})
+	}
+	return r.toListener(m, rows[0])
+}
+
+// toListener passes a command for an agent to this node's listener.
+func (r *Responder) toListener(m *message, agent agentRow) error {
+	text, err := m.forAgent(agent.ID, agent.Version)
+	if err != nil {
+		return fmt.Errorf("agent %03d: %w", agent.ID, err)
+	}
+	r.send(module.AgentQueue, text)
+	return nil
+}
+
+// Run sends the queued commands until ctx ends. Commands that are still queued then
+// count as failed. Stop the callers of Respond before cancelling ctx.
+func (r *Responder) Run(ctx context.Context) error {
+	var senders sync.WaitGroup
+	senders.Go(func() {
+		consume(ctx, r.broadcasts, func(m *message) {
+			if err := r.broadcast(ctx, m); err != nil {
+				r.fail(m.name, err)
+			}
+		})
+	})
+	for range relayers {
+		senders.Go(func() { consume(ctx, r.relays, func(c Command) { r.relay(ctx, c) }) })
+	}
+	senders.Wait()
+	return nil
+}
+
+// consume calls handle for each item of a queue, until ctx has ended and the queue is
+// empty.
+func consume[T any](ctx context.Context, queue <-chan T, handle func(T)) {
+	for ctx.Err() == nil || len(queue) > 0 {
+		select {
+		case item := <-queue:
+			handle(item)
+		case <-ctx.Done():
+		}
+	}
+}
+
+// broadcast sends a command to each agent that is connected to this node.
+func (r *Responder) broadcast(ctx context.Context, m *message) error {
+	for last := 0; ctx.Err() == nil; {
+		agents, err := r.activeAgents(ctx, last)
+		if err != nil {
+			return fmt.Errorf("list the agents after %03d: %w", last, err)
+		}
+		for _, agent := range agents {
+			if ctx.Err() != nil {
+				return errStopped
+			}
+			if err := r.toListener(m, agent); err != nil {
+				r.fail(m.name, err)
+			}
+			last = agent.ID
+		}
+		if len(agents) < pageSize {
+			return nil
+		}
+	}
+	return errStopped
+}
+
+// activeAgents returns the next page of this node's agents, after the id last.
+func (r *Responder) activeAgents(ctx context.Context, last int) ([]agentRow, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+	// The agent chooses its version, so limit its length.
+	request := fmt.Sprintf("global sql SELECT id, substr(version, 1, 40) AS version FROM agent "+
+		"WHERE id > %d AND connection_status = 'active' AND node_name = '%s' ORDER BY id LIMIT %d",
+		last, strings.ReplaceAll(r.c.Node, "'", "''"), pageSize)
+	rows, _, err := database.Rows[agentRow](ctx, r.c.Database, request)
+	return rows, err
+}
+
+func (r *Responder) relay(ctx context.Context, c Command) {
+	if ctx.Err() != nil {
+		r.fail(c.Name, errStopped)
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+	if err := r.c.Relay(ctx, c); err != nil {
+		r.fail(c.Name, fmt.Errorf("agent %03d isn't connected to this node, and no other node took the command: %w", c.Agent, err))
+		return
+	}
+	r.sent.Add(1)
+}

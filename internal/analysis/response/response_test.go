@@ -1,0 +1,302 @@
+package response
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module"
+	"testudo/internal/installation/config"
+)
+
+// fakeNode is the database and the sockets of a node called "here".
+type fakeNode struct {
+	agents []agentRow    // the agent with id N is at index N-1
+	gate   chan struct{} // if not nil, Send waits until it is closed
+
+	mu   sync.Mutex
+	sent []string
+}
+
+var page = regexp.MustCompile(`id > (\d+) .* LIMIT (\d+)$`)
+
+func (n *fakeNode) Query(_ context.Context, request string) (string, error) {
+	var first, count int
+	if id, ok := strings.CutPrefix(request, "global get-agent-info "); ok {
+		first, _ = strconv.Atoi(id)
+		first, count = first-1, 1
+	} else {
+		limits := page.FindStringSubmatch(request)
+		first, _ = strconv.Atoi(limits[1])
+		count, _ = strconv.Atoi(limits[2])
+	}
+	rows, err := json.Marshal(n.agents[min(first, len(n.agents)):min(first+count, len(n.agents))])
+	return "ok " + string(rows), err
+}
+
+func (n *fakeNode) Send(to module.Socket, message string) {
+	if n.gate != nil {
+		<-n.gate
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.sent = append(n.sent, string(to)+" "+message)
+}
+
+func nodeWith(versions ...string) *fakeNode {
+	n := &fakeNode{}
+	for i, version := range versions {
+		n.agents = append(n.agents, agentRow{ID: i + 1, Version: version, Node: "here", Status: "active"})
+	}
+	return n
+}
+
+func (n *fakeNode) responder(r config.ActiveResponse, whiteList ...string) *Responder {
+	r.Command = "block"
+	return New(Config{Node: "here", Database: n, Sender: n, Log: slog.New(slog.DiscardHandler)}, &config.Analysis{
+		Commands:  []config.ResponseCommand{{Name: "block", Executable: "block.sh", ExtraArgs: "-x  a;b"}},
+		Responses: []config.ActiveResponse{r}, WhiteList: whiteList,
+	})
+}
+
+// at returns a response to every alert.
+func at(locations ...string) config.ActiveResponse {
+	return config.ActiveResponse{Locations: locations, AgentID: "002", Level: 1, Timeout: 60}
+}
+
+// alertOf returns an alert whose JSON object holds only its log and URL.
+func alertOf(agent, log string) *Alert {
+	return &Alert{
+		Event:   &event.Event{AgentID: agent, Location: "/var/log/x", Full: log, Received: time.Unix(1700000000, 0)},
+		Verdict: &event.Verdict{Rule: &event.Rule{ID: 7, Level: 5}}, Position: 42,
+		Render: func(e *event.Event, _ *event.Verdict, _ int64) []byte {
+			url, _ := e.Static.Get(event.URL)
+			return fmt.Appendf(nil, `{"full_log":%q}`, e.Full+url)
+		},
+	}
+}
+
+func command(log string) string {
+	return `{"version":1,"origin":{"name":"here","module":"wazuh-analysisd"},"command":"block60",` +
+		`"parameters":{"extra_args":["-x","a;b"],"alert":{"full_log":"` + log + `"}}}`
+}
+
+func TestSelects(t *testing.T) {
+	ssh := event.Rule{ID: 5712, Level: 10, Groups: "syslog,sshd,"}
+	for _, test := range []struct {
+		name     string
+		response config.ActiveResponse
+		rule     event.Rule
+		want     bool
+	}{
+		{"no condition", config.ActiveResponse{}, ssh, false},
+		{"id", config.ActiveResponse{RulesID: "1,, 5712"}, ssh, true},
+		{"other id", config.ActiveResponse{RulesID: "571,57120"}, ssh, false},
+		{"id despite the level", config.ActiveResponse{RulesID: "5712", Level: 15}, ssh, true},
+		{"level", config.ActiveResponse{Level: 10}, ssh, true},
+		{"higher level", config.ActiveResponse{Level: 11}, ssh, false},
+		{"group", config.ActiveResponse{RulesGroup: "web|SSHD,"}, ssh, true},
+		{"group and level", config.ActiveResponse{RulesGroup: "sshd", Level: 10}, ssh, true},
+		{"group but not level", config.ActiveResponse{RulesGroup: "sshd", Level: 11}, ssh, false},
+		{"level but not group", config.ActiveResponse{RulesGroup: "web", Level: 1}, ssh, false},
+		{"invalid group", config.ActiveResponse{RulesGroup: "(sshd", Level: 1}, ssh, false},
+		{"level 0", config.ActiveResponse{RulesID: "1"}, event.Rule{ID: 1}, false},
+		{"no_ar", config.ActiveResponse{RulesID: "1"}, event.Rule{ID: 1, Level: 9, NoAR: true}, false},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if got := nodeWith().responder(test.response).Selects(&test.rule); got != test.want {
+				t.Errorf("selected: %t, want %t", got, test.want)
+			}
+		})
+	}
+}
+
+func TestSelects_AllocatesNothing(t *testing.T) {
+	r, rule := nodeWith().responder(config.ActiveResponse{RulesGroup: "web"}), &event.Rule{Level: 3, Groups: "sshd,"}
+	if n := testing.AllocsPerRun(10, func() { r.Selects(rule) }); n > 0 {
+		t.Errorf("%v allocations for a rule without a response", n)
+	}
+}
+
+func TestRespond_LocationsAndVersions(t *testing.T) {
+	const agents = "queue/alerts/ar (local_source) [] "
+	for _, test := range []struct {
+		name, agent, version string
+		response             config.ActiveResponse
+		want                 string
+	}{
+		{"server", "001", "Wazuh v4.7.5", at(server), "queue/alerts/execq " + command("it's $5!")},
+		{"server wins", "001", "Wazuh v4.7.5", at(server, local), "queue/alerts/execq " + command("it's $5!")},
+		{"local for the node", "000", "", at(local), "queue/alerts/execq " + command("it's $5!")},
+		{"local", "001", "Wazuh v4.7.5", at(local), agents + "NRN 001 " + command("it's $5!")},
+		{"defined agent", "001", "Wazuh v4.10.0", at(definedAgent), agents + "NNS 002 " + command("it's $5!")},
+		{"4.2.5", "001", "Wazuh v4.2.5", at(local), agents + "NRN 001 " + command("it's $5!")},
+		{"4.2.4", "001", "Wazuh v4.2.4", at(local), agents + "NRN 001 " + command(`it\\x27s \\x245\\x21`)},
+		{"4.1", "001", "Wazuh v4.1.5", at(local), agents + `NRN 001 block60 - - 1700000000.42 7 /var/log/x - -x  a\;b`},
+		{"unknown version", "001", "", at(local), ""},
+		{"unknown agent", "003", "Wazuh v4.7.5", at(local), ""},
+		{"invalid id", "x", "Wazuh v4.7.5", at(local), ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			n := nodeWith(test.version, test.version)
+			r := n.responder(test.response)
+			r.Respond(t.Context(), alertOf(test.agent, "it's $5!"))
+			if diff := cmp.Diff(test.want, strings.Join(n.sent, "\n")); diff != "" {
+				t.Errorf("sent (-want +got):\n%s", diff)
+			}
+			if s := r.Stats(); s.Sent != uint64(len(n.sent)) || s.Sent+s.Failed != 1 {
+				t.Errorf("counters: %+v", s)
+			}
+		})
+	}
+}
+
+func TestRespond_FileForAnOldAgent(t *testing.T) {
+	n, a := nodeWith("Wazuh v3.13.0"), alertOf("001", "")
+	a.Event.Decoder = &event.Decoder{Name: "syscheck_new_entry"}
+	a.Event.Dynamic = []event.Named{{Name: "file", Value: `/tmp/$(a)\;b`}}
+	a.Event.Static.Set(event.SrcIP, "::ffff:192.0.2.1")
+	a.Event.Static.Set(event.DstUser, "root")
+	n.responder(at(local)).Respond(t.Context(), a)
+	if want := `block60 root 192.0.2.1 1700000000.42 7 /var/log/x /tmp/\$\(a\)\;b `; len(n.sent) != 1 || !strings.Contains(n.sent[0], want) {
+		t.Errorf("sent %q, want %q in it", n.sent, want)
+	}
+}
+
+func TestRespond_UsersAndSources(t *testing.T) {
+	sent, listed, refused := Stats{Sent: 1}, Stats{WhiteListed: 1}, Stats{Refused: 1}
+	for _, test := range []struct {
+		user, source string
+		want         Stats
+	}{
+		{"a.b@c?_-9", "192.0.2.1", sent},
+		{"", "127.0.0.10", sent},
+		{"", "127.0.0.1", listed},
+		{"", "10.9.8.7", listed},
+		{"", "::ffff:10.9.8.7", listed},
+		{"", "2001:db8::7", listed},
+		{"", "gateway.example", listed},
+		{"", "my-gateway.example", sent},
+		{"a;b", "192.0.2.1", refused},
+		{"a\nb", "192.0.2.1", refused},
+		{"", "192.0.2.1/0", refused},
+		{"", "1 -j 2", refused},
+	} {
+		a := alertOf("000", "")
+		a.Event.Static.Set(event.DstUser, test.user)
+		a.Event.Static.Set(event.SrcIP, test.source)
+		n := nodeWith()
+		r := n.responder(at(server), "127.0.0.1", "10.9.0.0/16", "2001:db8::/32", "^gateway.example$", "999.1.1.1", "any")
+		if r.Respond(t.Context(), a); r.Stats() != test.want || uint64(len(n.sent)) != test.want.Sent {
+			t.Errorf("user %q from %q: %+v, want %+v", test.user, test.source, r.Stats(), test.want)
+		}
+	}
+}
+
+// Wazuh cuts a long command in the middle of its JSON, so the response doesn't run.
+func TestRespond_ShortensALongAlert(t *testing.T) {
+	n, a := nodeWith(), alertOf("000", strings.Repeat("x", 40000))
+	a.Event.Static.Set(event.URL, strings.Repeat("y", 40000))
+	n.responder(at(server)).Respond(t.Context(), a)
+	want := "queue/alerts/execq " + command(strings.Repeat("x", maxText)+strings.Repeat("y", maxText))
+	if len(n.sent) != 1 || n.sent[0] != want || len(a.Event.Full) != 40000 {
+		t.Errorf("sent %.200q; the event has %d bytes", n.sent, len(a.Event.Full))
+	}
+}
+
+// start runs r until the returned function is called.
+func start(t *testing.T, r *Responder) (stop func()) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { _ = r.Run(ctx) })
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+func TestRespond_AllAgents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const agents = 5*pageSize + 1
+		n := nodeWith(strings.Split(strings.Repeat("Wazuh v4.7.5,", agents), ",")...) // the last one has no version
+		n.gate = make(chan struct{})
+		r := n.responder(at(all))
+		defer start(t, r)()
+		r.Respond(t.Context(), alertOf("001", "x")) // returns although the listener is stuck
+		close(n.gate)
+		synctest.Wait()
+		if s := r.Stats(); s != (Stats{Sent: agents, Failed: 1}) {
+			t.Fatalf("counters: %+v", s)
+		}
+		for i, got := range n.sent {
+			if want := fmt.Sprintf("queue/alerts/ar (local_source) [] NNS %03d %s", i+1, command("x")); got != want {
+				t.Fatalf("sent %s, want %s", got, want)
+			}
+		}
+	})
+}
+
+func TestRespond_CountsWhatItDrops(t *testing.T) {
+	r := nodeWith("Wazuh v4.7.5").responder(at(all))
+	for range maxQueued + 3 {
+		r.Respond(t.Context(), alertOf("001", ""))
+	}
+	if s := r.Stats(); s != (Stats{Failed: 3}) {
+		t.Errorf("with a full queue: %+v", s)
+	}
+	start(t, r)()
+	if s := r.Stats(); s.Sent+s.Failed != maxQueued+3 {
+		t.Errorf("after the stop: %+v", s)
+	}
+}
+
+func TestRespond_AgentOfAnotherNode(t *testing.T) {
+	for _, test := range []struct {
+		name      string
+		response  config.ActiveResponse
+		ofCluster bool
+		failure   error
+		relayed   bool
+	}{
+		{"defined agent", at(definedAgent), false, nil, true},
+		{"agent of a cluster-wide alert", at(local), true, nil, true},
+		{"agent that has just moved here", at(local), false, nil, false},
+		{"agent that is connected nowhere", at(definedAgent), false, errors.New("not active"), true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n, a := nodeWith("", "Wazuh v4.7.5"), alertOf("002", "x")
+				n.agents[1].Node, a.OfCluster = "there", test.ofCluster
+				r := n.responder(test.response)
+				var got, want []Command
+				r.c.Relay = func(_ context.Context, c Command) error {
+					got = append(got, c)
+					return test.failure
+				}
+				defer start(t, r)()
+				r.Respond(t.Context(), a)
+				synctest.Wait()
+				if test.relayed {
+					want = []Command{{2, "block60", []string{"-x", "a;b"}, []byte(`{"full_log":"x"}`)}}
+				}
+				s := r.Stats()
+				if diff := cmp.Diff(want, got); diff != "" || len(got)+len(n.sent) != 1 || (s.Failed == 1) != (test.failure != nil) {
+					t.Errorf("counters %+v, sent %q, relayed (-want +got):\n%s", s, n.sent, diff)
+				}
+			})
+		})
+	}
+}

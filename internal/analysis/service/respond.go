@@ -1,0 +1,27 @@
+package service
+
+import (
+	"context"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/output"
+	"testudo/internal/analysis/response"
+	"testudo/internal/installation/config"
+)
+
+// respond sends the active responses to an event that has just been written to out.
+// ofCluster is set for the alert of a cluster-wide rule.
+func (s *Service) respond(ctx context.Context, out *output.Worker, e *event.Event, v *event.Verdict, ofCluster bool) {
+	if r := s.c.Responses; r != nil && !v.Dropped && r.Selects(v.Rule) {
+		verdict := *v // a copy, so that the caller's verdict stays on the stack
+		r.Respond(ctx, &response.Alert{Event: e, Verdict: &verdict, Position: out.Position(), Render: out.Render, OfCluster: ofCluster})
+	}
+}
+
+// responseSettings returns the settings from which the active responses in use come.
+func (s *Service) responseSettings() *config.Analysis {
+	if s.c.Responses == nil {
+		return s.c.Settings
+	}
+	return s.c.Responses.Settings()
+}

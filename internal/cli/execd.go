@@ -1,0 +1,38 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/node"
+	"testudo/internal/platform/logging"
+)
+
+// execdCmd implements "testudo execd".
+type execdCmd struct {
+	homeFlag
+}
+
+// Run runs active responses until a signal ends it. It logs only to standard error: root
+// must not open files in logs, where the node's account can put links.
+func (c *execdCmd) Run(e *env) error {
+	dir, err := c.locate("")
+	if err != nil {
+		return err
+	}
+	// Read the files as wazuh-clusterd does, which skips the sections of other services.
+	cfg, problems := home.ReadConfig(dir, home.Daemon)
+	if err := config.Error(problems); err != nil {
+		return err
+	}
+	if cfg.Testudo.Services.Choice[config.ExecService] != config.External {
+		return fmt.Errorf("the node may run active responses itself; set services.execd to external in %s and restart the node", config.SettingsPath)
+	}
+	log, err := logging.Open(logging.Options{Stderr: true, JSON: cfg.Testudo.Log.Format == "json"})
+	if err != nil {
+		return err
+	}
+	return errors.Join(node.RunExecd(e.ctx, cfg, log.Logger()), log.Close())
+}

@@ -1,0 +1,109 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"testudo/internal/agents/groups"
+	"testudo/internal/analysis/response"
+	"testudo/internal/api/dapi"
+	"testudo/internal/api/rbac"
+	"testudo/internal/api/result"
+	"testudo/internal/installation/home"
+	"testudo/internal/platform/status"
+)
+
+// relayTime is the time limit for another node to send a response to its agent.
+const relayTime = 10 * time.Second
+
+// addResponses builds the sender of active responses. Its task must be added before the
+// analysis, so that it stops later.
+func (n *Node) addResponses(o Options, log *slog.Logger) *response.Responder {
+	r := response.New(response.Config{
+		Node: n.cfg.Cluster.NodeName, Database: n.agents.queries, Sender: n.analysis.outbox, Log: log, Relay: n.relayResponse,
+		Publish: func(lines string) {
+			if err := groups.WriteCommands(n.home, groups.Owner{UID: o.UID, GID: o.GID}, lines); err != nil {
+				log.Warn("Can't write etc/shared/ar.conf, which agents need to accept active responses and restart requests.", "err", err)
+			}
+		},
+	}, &n.cfg.Analysis)
+	n.group.Add("active responses", r.Run)
+	n.warnOfFailures("responses-not-sent", "active responses couldn't be sent", func() uint64 { return r.Stats().Failed })
+	n.analysis.responses = r
+	return r
+}
+
+// relayResponse sends a response to an agent of another node. It calls the function of
+// the distributed API that does this for users, so the other node can be Wazuh's.
+func (n *Node) relayResponse(ctx context.Context, c response.Command) error {
+	request := dapi.Request{
+		Function: result.Callable{Name: "run_command", Qualname: "run_command", Module: "wazuh.active_response", Type: "function"},
+		Type:     dapi.DistributedMaster, Services: []string{home.DatabaseDaemon, home.ListenerDaemon}, Permissions: rbac.All(), Timeout: relayTime,
+	}
+	err := errors.Join(
+		request.Args.Set("agent_list", []string{fmt.Sprintf("%03d", c.Agent)}), request.Args.Set("command", c.Name),
+		request.Args.Set("arguments", append([]string{}, c.Arguments...)), request.Args.Set("alert", c.Alert))
+	if err != nil {
+		return err
+	}
+	return n.api.commands.DAPI(ctx, "active response", request.JSON(), func(answer ...[]byte) error {
+		outcome, err := result.Decode(slices.Concat(answer...), result.Limits{})
+		affected, _ := outcome.Result.(*result.Affected)
+		switch {
+		case err != nil:
+			return err
+		case outcome.Err != nil:
+			return outcome.Err
+		case affected != nil && len(affected.Failed) > 0:
+			return affected.Failed[0].Err
+		case affected == nil || affected.Total == 0:
+			return errors.New("the answer names no agent")
+		}
+		return nil
+	})
+}
+
+// failuresInterval is the time between two looks at a counter of failures.
+const failuresInterval = time.Second
+
+// warnOfFailures adds a task that raises a health condition while a counter grows. text
+// says what is counted.
+func (n *Node) warnOfFailures(condition, text string, count func() uint64) {
+	n.group.Add(condition, func(ctx context.Context) error {
+		losses := status.Losses{Board: n.board, Name: condition}
+		ticker := time.NewTicker(failuresInterval)
+		defer ticker.Stop()
+		for {
+			select {
+			case <-ctx.Done():
+				return nil
+			case now := <-ticker.C:
+				losses.Update(now, count(), func() (detail, remedy string) {
+					return fmt.Sprintf("Since the start, %d %s.", count(), text), "The log says why."
+				})
+			}
+		}
+	})
+}
+
+// responseStatus is the status of the sender of active responses, as /status shows it.
+type responseStatus struct{ response.Stats }
+
+// Measure implements status.Measurer.
+func (s responseStatus) Measure(m status.Samples) {
+	m.Counters("responses_total", "Active responses that rules triggered, by result (sent, white_listed, refused, failed).", "result",
+		map[string]uint64{"sent": s.Sent, "white_listed": s.WhiteListed, "refused": s.Refused, "failed": s.Failed})
+}
+
+func (n *Node) publishResponses() {
+	if r := n.analysis.responses; r != nil {
+		status.Publish(n.metrics, "responses", func() responseStatus { return responseStatus{r.Stats()} })
+	}
+	if s := n.execd.service; s != nil {
+		status.Publish(n.metrics, "execd", func() execdStatus { return execdStatus{s.Stats()} })
+	}
+}

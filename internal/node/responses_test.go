@@ -1,0 +1,194 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/agents/agentline"
+	"testudo/internal/agents/enrolment"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/testkit/peertest"
+)
+
+// responseFiles are a ruleset in which "attack from ADDRESS" fires rule 100100, and a
+// program that appends its actions to the file "actions".
+var responseFiles = map[string]string{
+	"etc/decoders/attack.xml": `<decoder name="attack"><prematch>^attack from </prematch><regex offset="after_prematch">(\S+)</regex><order>srcip</order></decoder>`,
+	"etc/rules/attack.xml":    `<group name="test,"><rule id="100100" level="9"><decoded_as>attack</decoded_as><description>Attack</description></rule></group>`,
+	"active-response/bin/note": `#!/bin/sh
+read -r line
+case $line in *'"command":"delete"'*) echo delete >>actions; exit; esac
+echo '{"version":1,"origin":{},"command":"check_keys","parameters":{"keys":["k"]}}'
+read -r line
+case $line in *'"command":"continue"'*) echo add >>actions; esac
+`,
+}
+
+const noteCommand = `<command><name>note</name><executable>note</executable><timeout_allowed>yes</timeout_allowed></command>`
+
+// responseHome returns a new home with responseFiles.
+func (s site) responseHome(name string, role config.Role) *config.Config {
+	c := s.home(name, role)
+	for name, text := range responseFiles {
+		path := filepath.Join(c.Home, name)
+		s.must(os.MkdirAll(filepath.Dir(path), 0o750))
+		s.must(os.WriteFile(path, []byte(text), 0o750))
+	}
+	return c
+}
+
+// appendConf adds sections to ossec.conf.
+func (s site) appendConf(c *config.Config, sections string) {
+	s.must(os.WriteFile(c.ConfFile+".new", []byte(contentOf(c, config.ConfPath)+"<ossec_config>"+sections+"</ossec_config>\n"), 0o640))
+	s.must(os.Rename(c.ConfFile+".new", c.ConfFile))
+}
+
+func contentOf(c *config.Config, name string) string {
+	text, _ := os.ReadFile(filepath.Join(c.Home, name))
+	return string(text)
+}
+
+// responder enrols an agent and connects it to a node. The channel gets the active
+// responses that the agent receives.
+func (s site) responder(name string, at, master *Node) (*agentline.Agent, <-chan string) {
+	key, err := enrol(s.T, at, enrolment.Request{Name: name})
+	s.must(err)
+	commands := make(chan string, 16)
+	a, err := agentline.New(agentline.Config{
+		Key: key, Servers: []agentline.Server{{Address: at.listen.listener.Addr().String()}}, NotifyTime: 200 * time.Millisecond,
+		RetryInterval: 50 * time.Millisecond,
+		Command: func(text string) {
+			if command, ok := strings.CutPrefix(text, "execd "); ok {
+				commands <- command
+			}
+		},
+	})
+	s.must(err)
+	s.background(func(ctx context.Context) { a.Run(ctx) })
+	eventually(s.T, "the master shows the agent at its node", func() bool {
+		row := rowOf(s.T, master, key.ID)
+		return strings.Contains(row, `"node_name":"`+at.cfg.Cluster.NodeName) && strings.Contains(row, `"active"`)
+	})
+	return a, commands
+}
+
+func (s site) nextCommand(commands <-chan string) string {
+	s.Helper()
+	select {
+	case command := <-commands:
+		return command
+	case <-time.After(time.Minute):
+		s.Fatalf("the agent got no command; the logs say:\n%s", s.log)
+		return ""
+	}
+}
+
+func TestResponses_FromEventToCommand(t *testing.T) {
+	ln, port := listenOnFreePort(t)
+	ln.Close()
+	s := site{t, port, peertest.NewLines()}
+	m, _ := s.start(s.responseHome("m", config.Master))
+	w, _ := s.start(s.responseHome("w", config.Worker))
+	victim, ofVictim := s.responder("web", m, m)
+	_, ofFirewall := s.responder("firewall", w, m)
+
+	// The responses are added while the node runs.
+	sections := noteCommand + "<global><white_list>10.0.0.0/8</white_list></global>"
+	for i, location := range []string{"server", "local", "defined-agent", "all"} {
+		sections += fmt.Sprintf(`<active-response><command>note</command><location>%s</location><agent_id>002</agent_id>
+<rules_id>100100</rules_id><timeout>%d</timeout></active-response>`, location, i+1)
+	}
+	s.appendConf(m.cfg, sections)
+	eventually(t, "the responses are in use", func() bool { return len(m.analysis.responses.Settings().Responses) == 4 })
+	if got := contentOf(m.cfg, "etc/shared/ar.conf"); !strings.HasSuffix(got, "exe - 0\nnote1 - note - 1\nnote2 - note - 2\nnote3 - note - 3\nnote4 - note - 4\n") {
+		t.Errorf("ar.conf:\n%s", got)
+	}
+	victim.Offer([]byte("1:/var/log/app:attack from 10.0.0.1"))
+	victim.Offer([]byte("1:/var/log/app:attack from 192.0.2.7"))
+
+	var alert string
+	eventually(t, "the second alert is written", func() bool {
+		alert = strings.TrimSpace(regexp.MustCompile(`.*192\.0\.2\.7.*\n`).FindString(contentOf(m.cfg, "logs/alerts/alerts.json")))
+		return alert != ""
+	})
+	for _, name := range []string{"note2", "note4"} {
+		want := `{"version":1,"origin":{"name":"m","module":"wazuh-analysisd"},"command":"` + name + `","parameters":{"extra_args":[],"alert":` + alert + "}}"
+		if got := s.nextCommand(ofVictim); got != want {
+			t.Errorf("the agent got\n%s\nwant\n%s", got, want)
+		}
+	}
+	if got := s.nextCommand(ofFirewall); !strings.Contains(got, `"note3"`) || !strings.Contains(got, alert) {
+		t.Errorf("the worker's agent got %s", got)
+	}
+	eventually(t, "the master's program has run and been undone", func() bool { return contentOf(m.cfg, "actions") == "add\ndelete\n" })
+	eventually(t, "the metrics count the responses", func() bool {
+		v := metricValues(m)
+		return v[`responses_total{result="sent"}`] == "4" && v[`responses_total{result="white_listed"}`] == "4" &&
+			v[`responses_total{result="failed"}`] == "0" && v[`execd_commands_total{result="undone"}`] == "1"
+	})
+}
+
+func TestRestart_OnlyWithAValidConfiguration(t *testing.T) {
+	ln, port := listenOnFreePort(t)
+	ln.Close()
+	s := site{t, port, peertest.NewLines()}
+	s.log.SetLevel(slog.LevelWarn)
+	c := s.home("m", config.Master)
+	// The check before a restart tries the ports in ossec.conf, so leave out the default ones.
+	conf := regexp.MustCompile(`(?s)<(auth|remote)>\n.*?</(auth|remote)>`).ReplaceAllString(contentOf(c, config.ConfPath), "")
+	s.must(os.WriteFile(c.ConfFile, []byte(conf+"<ossec_config><command/></ossec_config>"), 0o640))
+	lock, err := home.Lock(c.Home)
+	s.must(err)
+	defer lock.Release()
+	restarts := make(chan *config.Config, 1)
+	n, err := New(t.Context(), Options{Config: c, Log: s.log.Logger(), UID: -1, GID: -1, Restart: func(c *config.Config, _ []config.Problem) { restarts <- c }})
+	s.must(err)
+	s.background(func(ctx context.Context) {
+		if err := n.Run(ctx); err != nil {
+			t.Error(err)
+		}
+		n.Close()
+	})
+	restart := func() {
+		request := strings.Replace(apiRequest("restart", "local_any", "{}"), "wazuh.agent", "wazuh.manager", 1)
+		if answer, err := localClient(t, c)("dapi", request); err != nil || !strings.Contains(answer, `"affected_items": ["m"]`) {
+			t.Fatal(answer, err)
+		}
+	}
+	restart()
+	eventually(t, "the node refuses", func() bool { return strings.Contains(s.log.String(), "The node doesn't restart") })
+
+	s.must(os.WriteFile(c.ConfFile, []byte(conf+"<ossec_config>"+noteCommand+"</ossec_config>"), 0o640))
+	restart()
+	select {
+	case next := <-restarts:
+		if got := next.Analysis.Commands; len(got) != 1 {
+			t.Errorf("commands after the restart: %v", got)
+		}
+	case <-time.After(time.Minute):
+		t.Errorf("the node doesn't restart; the log says:\n%s", s.log)
+	}
+}
+
+// A node doesn't take the socket from a wazuh-execd that is running.
+func TestExecd_LeftToARunningDaemon(t *testing.T) {
+	c := eventHome(t, goodRules)
+	other, err := net.ListenPacket("unixgram", filepath.Join(c.Home, "queue/alerts/execq"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
+	if n := run(t, c); n.execd.service != nil || slices.Contains(Daemons(n.cfg), home.ExecDaemon) {
+		t.Errorf("the node does the work of %v", Daemons(n.cfg))
+	}
+}
