@@ -59,7 +59,7 @@ func (l *lossTest) changeHost() {
 	l.agent.waitFor(0, watching)
 	l.host.change()
 	l.host.startProcess()
-	// The next scan may have begun before the change.
+	// Wait for two scans of each kind, because the first may have begun before the change.
 	scans := []string{policyScanned, filesScanned, inventoryScanned}
 	before := make([]int, 0, len(scans))
 	for _, line := range scans {
