@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"testudo/internal/agents/agentline"
 )
 
 // syncedSet describes a component for the tests. In state, KEY and SUM stand for a row's
@@ -50,6 +52,7 @@ type fakeAgent struct {
 	db     testDB
 	random *rand.Rand
 	sums   map[string]string // the agent's rows: checksums by key
+	keys   []string          // of sums at the start of the round, sorted
 	lossy  bool              // whether some messages get lost
 	saved  int               // number of rows sent
 
@@ -74,31 +77,26 @@ func (a *fakeAgent) save(key, sum, alt string) {
 	a.send("save2 " + strings.NewReplacer("KEY", key, "SUM", sum, "ALT", alt).Replace(a.state))
 }
 
+// Len, Key and Checksum implement agentline.Rows.
+func (a *fakeAgent) Len() int              { return len(a.keys) }
+func (a *fakeAgent) Key(i int) string      { return a.keys[i] }
+func (a *fakeAgent) Checksum(i int) string { return a.sums[a.keys[i]] }
+
 // synchronise runs one round.
 func (a *fakeAgent) synchronise() {
-	if keys := slices.Sorted(maps.Keys(a.sums)); len(keys) > 0 {
-		a.check("global", keys, "")
-	} else {
-		a.send(`integrity_clear {"id":1}`)
-	}
+	a.keys = slices.Sorted(maps.Keys(a.sums))
+	a.check(agentline.FirstCheck(a, 1))
 }
 
 // check sends the checksum of a range and acts on the reply.
-func (a *fakeAgent) check(side string, keys []string, tail string) {
-	var sums strings.Builder
-	for _, key := range keys {
-		sums.WriteString(a.sums[key])
+func (a *fakeAgent) check(c agentline.Check) {
+	reply := a.send(c.Type + " " + string(c.Data()))
+	checks, states := agentline.React(a, c, strings.TrimPrefix(reply, "ok "))
+	for _, half := range checks {
+		a.check(half)
 	}
-	reply := a.send(fmt.Sprintf(`integrity_check_%s {"id":1,"begin":%q,"end":%q,"checksum":%q%s}`,
-		side, keys[0], keys[len(keys)-1], sha1Hex(sums.String()), tail))
-	switch middle := len(keys) / 2; {
-	case reply == "ok no_data", reply == "ok checksum_fail" && len(keys) == 1:
-		for _, key := range keys {
-			a.save(key, a.sums[key], "")
-		}
-	case reply == "ok checksum_fail":
-		a.check("left", keys[:middle], fmt.Sprintf(`,"tail":%q`, keys[middle]))
-		a.check("right", keys[middle:], "")
+	for _, i := range states {
+		a.save(a.Key(i), a.Checksum(i), "")
 	}
 }
 

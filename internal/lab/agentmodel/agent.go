@@ -132,7 +132,7 @@ func (a *Agent) step(ctx context.Context) {
 	a.mu.Unlock()
 	if due {
 		for _, t := range a.tables {
-			a.sendCheck(ctx, t, FirstCheck(t, id))
+			a.sendCheck(ctx, t, agentline.FirstCheck(t, id))
 		}
 	}
 	for _, reply := range replies {
@@ -145,12 +145,12 @@ func (a *Agent) handle(ctx context.Context, id int, reply string) {
 	component, rest, _ := strings.Cut(reply, " dbsync ")
 	result, data, _ := strings.Cut(rest, " ")
 	at := slices.IndexFunc(a.tables, func(t *Table) bool { return t.Component() == component })
-	var c Check
+	var c agentline.Check
 	if at < 0 || json.Unmarshal([]byte(data), &c) != nil || c.ID != id {
 		return
 	}
 	t := a.tables[at]
-	checks, states := React(t, c, result)
+	checks, states := agentline.React(t, c, result)
 	for _, c := range checks {
 		a.sendCheck(ctx, t, c)
 	}
@@ -160,7 +160,7 @@ func (a *Agent) handle(ctx context.Context, id int, reply string) {
 	}
 }
 
-func (a *Agent) sendCheck(ctx context.Context, t *Table, c Check) {
+func (a *Agent) sendCheck(ctx context.Context, t *Table, c agentline.Check) {
 	a.send(ctx, t.message(c.Type, c.Data()).Append(nil))
 }
 

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/lab/eventmix"
 )
 
-// Table is an agent's table of files, or one table of its inventory. It implements Rows.
-// Only Add, Modify and Delete change it; without them it is safe for concurrent use.
+// Table is an agent's table of files, or one table of its inventory. It implements
+// agentline.Rows. Several goroutines may use it while none calls Add, Modify or Delete.
 type Table struct {
 	kind *kind
 	rows []row // sorted by key

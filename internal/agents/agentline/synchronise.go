@@ -1,4 +1,4 @@
-package agentmodel
+package agentline
 
 import (
 	"crypto/sha1" //nolint:gosec // the agent's protocol prescribes it
@@ -7,7 +7,8 @@ import (
 	"sort"
 )
 
-// Rows is a table that an agent synchronises. Its rows are sorted by key.
+// Rows is a table that an agent synchronises with its node (docs/modules.md). Its rows
+// are sorted by key.
 type Rows interface {
 	Len() int
 	Key(i int) string
