@@ -11,7 +11,8 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// Eight failed logins, two at each of four nodes, trigger one frequency rule.
+// Eight failed logins, two at each of four nodes, trigger one frequency rule and its
+// active response.
 func TestCorrelation_OverFourNodes(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()
@@ -28,6 +29,8 @@ func TestCorrelation_OverFourNodes(t *testing.T) {
 	for i, role := range []config.Role{config.Master, config.Worker, config.Worker, config.Worker} {
 		c := homeOf(t, fmt.Sprint("n", i), role, port)
 		c.Testudo.Correlation.Cluster = true
+		c.Analysis.Commands = []config.ResponseCommand{{Name: "block", Executable: "block"}}
+		c.Analysis.Responses = []config.ActiveResponse{{Command: "block", Locations: []string{"server"}, RulesID: "11"}}
 		for name, text := range files {
 			path := filepath.Join(c.Home, name)
 			if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o770), os.WriteFile(path, []byte(text), 0o660)); err != nil {
@@ -55,5 +58,6 @@ func TestCorrelation_OverFourNodes(t *testing.T) {
 			t.Errorf("the alert lacks attempt %d: %s", i+1, attack)
 		}
 	}
+	eventually(t, "the master responds", func() bool { return nodes[0].analysis.responses.Stats().Sent == 1 })
 	eventually(t, "a worker has counted its events", func() bool { return metricValues(nodes[1])[`correlation_sightings_total{result="sent"}`] == "2" })
 }

@@ -59,7 +59,7 @@ func (n *Node) addExecd(o Options) (err error) {
 		return err
 	}
 	n.provide(config.ExecService, func(ctx context.Context) error { return n.execd.service.Run(ctx, socket) })
-	n.warnOfFailures("responses-failed", "active responses have failed on this machine", func() uint64 { return n.execd.service.Stats().Failed })
+	n.warnOfFailures("responses-failed", "Active responses have failed on this machine", func() uint64 { return n.execd.service.Stats().Failed })
 	return nil
 }
 

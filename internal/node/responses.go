@@ -32,7 +32,7 @@ func (n *Node) addResponses(o Options, log *slog.Logger) *response.Responder {
 		},
 	}, &n.cfg.Analysis)
 	n.group.Add("active responses", r.Run)
-	n.warnOfFailures("responses-not-sent", "active responses couldn't be sent", func() uint64 { return r.Stats().Failed })
+	n.warnOfFailures("responses-not-sent", "Active responses couldn't be sent", func() uint64 { return r.Stats().Failed })
 	n.analysis.responses = r
 	return r
 }
@@ -83,7 +83,7 @@ func (n *Node) warnOfFailures(condition, text string, count func() uint64) {
 				return nil
 			case now := <-ticker.C:
 				losses.Update(now, count(), func() (detail, remedy string) {
-					return fmt.Sprintf("Since the start, %d %s.", count(), text), "The log says why."
+					return fmt.Sprintf("%s (%d since the start).", text, count()), "The log says why."
 				})
 			}
 		}

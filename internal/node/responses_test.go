@@ -15,8 +15,10 @@ import (
 
 	"testudo/internal/agents/agentline"
 	"testudo/internal/agents/enrolment"
+	"testudo/internal/analysis/execd"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/peertest"
 )
 
@@ -39,6 +41,9 @@ const noteCommand = `<command><name>note</name><executable>note</executable><tim
 // responseHome returns a new home with responseFiles.
 func (s site) responseHome(name string, role config.Role) *config.Config {
 	c := s.home(name, role)
+	if err := execd.CheckRootOnly(c.Home); err != nil && os.Geteuid() == 0 {
+		s.Skipf("root runs no programs from this temporary directory: %v", err)
+	}
 	for name, text := range responseFiles {
 		path := filepath.Join(c.Home, name)
 		s.must(os.MkdirAll(filepath.Dir(path), 0o750))
@@ -112,6 +117,13 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 	eventually(t, "the responses are in use", func() bool { return len(m.analysis.responses.Settings().Responses) == 4 })
 	if got := contentOf(m.cfg, "etc/shared/ar.conf"); !strings.HasSuffix(got, "exe - 0\nnote1 - note - 1\nnote2 - note - 2\nnote3 - note - 3\nnote4 - note - 4\n") {
 		t.Errorf("ar.conf:\n%s", got)
+	}
+	control, err := unixsock.Dial(t.Context(), filepath.Join(m.cfg.Home, "queue/sockets/analysis"), unixsock.LengthPrefix(), unixsock.Limits{})
+	s.must(err)
+	defer control.Close()
+	shown, err := control.Call(t.Context(), []byte(`{"command":"getconfig","parameters":{"section":"active_response"}}`))
+	if !strings.Contains(string(shown), `"rules_id":"100100","timeout":4,"level":0,"location":"ALL_AGENTS"}]`) {
+		t.Errorf("getconfig: %s, %v", shown, err)
 	}
 	victim.Offer([]byte("1:/var/log/app:attack from 10.0.0.1"))
 	victim.Offer([]byte("1:/var/log/app:attack from 192.0.2.7"))

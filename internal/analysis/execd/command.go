@@ -121,7 +121,7 @@ func (s *Service) checkProgram(program string) error {
 	case !info.Mode().IsRegular():
 		return fmt.Errorf("%s is not a regular file", file)
 	case s.c.AsRoot:
-		return checkRootOnly(file)
+		return CheckRootOnly(file)
 	}
 	return nil
 }

@@ -9,12 +9,12 @@ import (
 	"syscall"
 )
 
-// maxLinks is the number of symbolic links that checkRootOnly follows.
+// maxLinks is the number of symbolic links that CheckRootOnly follows.
 const maxLinks = 40
 
-// checkRootOnly returns an error if an account other than root could change or replace
+// CheckRootOnly returns an error if an account other than root could change or replace
 // the file at an absolute path. It checks each directory and link on the way.
-func checkRootOnly(name string) error {
+func CheckRootOnly(name string) error {
 	at, rest := "/", strings.Split(name, "/")
 	shared := "" // the directory at which we are, if it is sticky and others can write to it
 	for links := 0; len(rest) > 0; {

@@ -12,7 +12,7 @@ const nobody = 65534
 func rootFixture(t *testing.T) *fixture {
 	t.Helper()
 	f := newFixture(t)
-	if err := checkRootOnly(f.Home); err != nil {
+	if err := CheckRootOnly(f.Home); err != nil {
 		t.Skipf("needs a temporary directory that only root can change: %v", err)
 	}
 	f.AsRoot = true

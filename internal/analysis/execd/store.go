@@ -121,5 +121,5 @@ func (s store) check(name string) error {
 	if !s.asRoot {
 		return nil
 	}
-	return checkRootOnly(name)
+	return CheckRootOnly(name)
 }

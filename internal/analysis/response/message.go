@@ -17,8 +17,8 @@ const (
 	// maxAlert is the size above which an alert's texts are shortened. It leaves room
 	// for the rest of the command.
 	maxAlert = 60000
-	// maxText is the length of a shortened text.
-	maxText = 1024
+	// maxText is the length of a shortened text. The longest Linux path still fits.
+	maxText = 4096
 	// maxLine is the length at which Wazuh cuts a command for agents before 4.2.
 	maxLine = 1023
 )
