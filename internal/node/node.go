@@ -116,25 +116,8 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 		return n, err
 	}
 	n.standIns = n.missingDaemons()
-	if n.home, err = confine.Open(cfg.Home); err != nil {
-		return n, fmt.Errorf("open home: %w", err)
-	}
-	n.tree, err = filetree.Open(cfg.Home, filetree.Options{
-		Items: cfg.Items, CacheFile: digestFile, Workers: cfg.Intervals.Master.ProcessPoolSize,
-		UID: o.UID, GID: o.GID, Log: n.log,
-	})
-	if err != nil {
-		return n, fmt.Errorf("open file tree: %w", err)
-	}
-	if _, err = n.tree.CleanTemporary(ctx); err != nil {
-		return n, fmt.Errorf("clean file tree: %w", err)
-	}
-	if err := groups.CleanRemoved(n.home); err != nil { // not fatal: leftover files only waste space
-		n.log.Warn("Can't delete the files of removed groups; remove etc/.testudo-removed-* by hand.", slog.Any("error", err))
-	}
-	n.states, err = filestate.Open(ctx, filepath.Join(cfg.Home, stateFile), n.log, filestate.WithHealth(n.board))
-	if err != nil {
-		return n, fmt.Errorf("open file states: %w", err)
+	if err = n.openFiles(ctx, o); err != nil {
+		return n, err
 	}
 	key, err := wire.NewKey(cfg.Cluster.Key.Reveal())
 	if err != nil {
@@ -175,6 +158,32 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	}
 	n.addOps(ctx)
 	return n, n.addUpkeep(o)
+}
+
+// openFiles opens the home, its synchronised files and the database of their states.
+func (n *Node) openFiles(ctx context.Context, o Options) (err error) {
+	cfg := n.cfg
+	if n.home, err = confine.Open(cfg.Home); err != nil {
+		return fmt.Errorf("open home: %w", err)
+	}
+	n.tree, err = filetree.Open(cfg.Home, filetree.Options{
+		Items: cfg.Items, CacheFile: digestFile, Workers: cfg.Intervals.Master.ProcessPoolSize,
+		UID: o.UID, GID: o.GID, Log: n.log,
+	})
+	if err != nil {
+		return fmt.Errorf("open file tree: %w", err)
+	}
+	if _, err = n.tree.CleanTemporary(ctx); err != nil {
+		return fmt.Errorf("clean file tree: %w", err)
+	}
+	if err := groups.CleanRemoved(n.home); err != nil { // not fatal: leftover files only waste space
+		n.log.Warn("Can't delete the files of removed groups; remove etc/.testudo-removed-* by hand.", slog.Any("error", err))
+	}
+	n.states, err = filestate.Open(ctx, filepath.Join(cfg.Home, stateFile), n.log, filestate.WithHealth(n.board))
+	if err != nil {
+		return fmt.Errorf("open file states: %w", err)
+	}
+	return nil
 }
 
 // Run runs the node until ctx ends or one of its tasks fails.
