@@ -14,6 +14,7 @@ const (
 )
 
 // runSCA executes a command on the tables of the security configuration assessment.
+// ParseCheckCommand must know every command that changes the results in sca_check.
 func runSCA(s *session, command string) string {
 	action, args, found := strings.Cut(command, " ")
 	if !found {
@@ -87,10 +88,11 @@ var checkMembers = [...]string{
 	"directory", "process", "registry", "command", "reason",
 }
 
-// insertCheck stores a check from the agent's JSON message, unless its id exists.
-func insertCheck(s *session, message string) string {
+// readCheck returns insertCheck's parameters for the agent's JSON message, and whether
+// the message is valid.
+func readCheck(message string) (args []value, ok bool) {
 	var m [3]member
-	_, ok := readMembers(message, []string{"id", "policy_id", "check"}, m[:])
+	_, ok = readMembers(message, []string{"id", "policy_id", "check"}, m[:])
 	var check [len(checkMembers)]member
 	m[2].read(checkMembers[:], check[:])
 	scan, policy, id, title, result := clamp32(m[0]), m[1], clamp32(check[0]), check[1], &check[2]
@@ -98,17 +100,23 @@ func insertCheck(s *session, message string) string {
 		*result = member{jsonString, notApplicable}
 	}
 	ok = ok && scan != 0 && id != 0 && policy.isString() && title.isString()
-	args := append(make([]value, 0, len(checkMembers)+2), integer(id))
+	args = append(make([]value, 0, len(checkMembers)+2), integer(id))
 	for _, c := range check[1:] {
 		ok = ok && (c.isString() || c.kind == absent)
 		args = append(args, c.textOrNull())
 	}
+	return append(args, integer(scan), text(policy.text)), ok
+}
+
+// insertCheck stores a check from the agent's JSON message, unless its id exists.
+func insertCheck(s *session, message string) string {
+	args, ok := readCheck(message)
 	if !ok {
 		return syntaxError(scaLongName, message)
 	}
 	s.exec(`INSERT OR IGNORE INTO sca_check (id, title, result, description, rationale, remediation, "references",
 		file, condition, directory, process, registry, command, reason, scan_id, policy_id)
-		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`, append(args, integer(scan), text(policy.text))...)
+		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`, args...)
 	return "ok"
 }
 

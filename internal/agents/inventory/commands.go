@@ -2,8 +2,10 @@ package inventory
 
 import (
 	"context"
+	"strings"
 	"time"
 
+	"testudo/internal/agents/agenttable"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/wakeup"
 )
@@ -24,7 +26,7 @@ func (c command) bytes() int { return len(c.text) + commandOverhead }
 // is logged and counted. Post waits while the queue is full. It returns ErrNoAgent,
 // ErrClosed or the context's error.
 func (s *Store) Post(ctx context.Context, id agent.ID, text string) error {
-	c := command{text: text, arrived: time.Now()}
+	c, check := command{text: text, arrived: time.Now()}, agenttable.ParseCheckCommand(text)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for {
@@ -35,6 +37,7 @@ func (s *Store) Post(ctx context.Context, id agent.ID, text string) error {
 		if !s.fullLocked(f) {
 			f.queue = append(f.queue, c)
 			s.addLocked(f, c)
+			s.applyLocked(f, check)
 			return nil
 		}
 		f.awaited = f.locked
@@ -73,6 +76,10 @@ func (s *Store) addLocked(f *file, c command) {
 // ErrClosed, the context's error or a failure of the database; the command then has no
 // effect.
 func (s *Store) Query(ctx context.Context, id agent.ID, text string) (reply string, err error) {
+	check := agenttable.ParseCheckCommand(text)
+	if reply, ok := s.cachedReply(id, check); ok {
+		return reply, nil
+	}
 	f, err := s.lock(ctx, id, forEvent)
 	if err != nil {
 		return "", err
@@ -82,9 +89,18 @@ func (s *Store) Query(ctx context.Context, id agent.ID, text string) (reply stri
 	if c.arrived.Before(f.failure.retryAt) {
 		return "", f.failure.err
 	}
+	if check.Writes() {
+		s.forgetResults(f)
+	}
+	// Only a query that opens the file fills the cache. This keeps an agent from making
+	// every query read its whole table.
+	fillsCache := check.IsQuery() && f.db == nil
 	err = s.attempt(ctx, f, func() (err error) {
 		if err = s.catchUp(ctx, f); err == nil {
 			reply, err = s.run(f, c)
+		}
+		if err == nil && fillsCache && strings.HasPrefix(reply, "ok") {
+			err = s.cacheResults(f)
 		}
 		return err
 	})
@@ -113,6 +129,9 @@ func (s *Store) Exec(ctx context.Context, id agent.ID, text string) (reply strin
 		return "", err
 	}
 	defer s.unlock(f)
+	if agenttable.ParseCheckCommand(text).Writes() {
+		s.forgetResults(f)
+	}
 	err = s.attempt(ctx, f, func() (err error) {
 		if err = s.catchUp(ctx, f); err != nil {
 			return err

@@ -7,7 +7,8 @@
 // commands share one transaction. [Store.Post] only queues a command, and
 // [Store.Query] leaves its transaction open. A background writer commits a little
 // later. A command stays in memory until it is committed, so it can run again after a
-// rollback. All other methods commit before they return.
+// rollback. All other methods commit before they return. During a policy scan, Query
+// takes the previous results from a cache and needs no file.
 //
 // The first request for a missing database creates it. The number of open files is
 // limited: one is closed to make room for the next.

@@ -51,6 +51,7 @@ func (s *Store) noteFailure(f *file, err error) {
 		f.failure.since = now
 		s.failing++
 	}
+	s.forgetResultsLocked(f)
 	f.failure.err = err
 	f.failure.retryAt = now.Add(min(max(now.Sub(f.failure.since), minRetry), maxRetry))
 	s.counts.Failures++
@@ -105,4 +106,5 @@ func (s *Store) noteRefusal(f *file, text, reply string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counts.Refused++
+	s.forgetResultsLocked(f)
 }

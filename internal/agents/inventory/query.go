@@ -35,17 +35,18 @@ func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte,
 	}
 	timed, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	err := s.withDB(timed, id, func(ctx context.Context, db *sqlitedb.DB) error {
+	err := s.withDB(timed, id, func(ctx context.Context, f *file) error {
 		// Try a read-only connection first. It detects every write, however the
 		// statement is phrased.
-		err := db.Read(ctx, run)
+		err := f.db.Read(ctx, run)
 		if !errors.Is(err, sqlitedb.ErrReadOnly) {
 			return err
 		}
 		if !s.o.Writable && !routineWrite.MatchString(statement) {
 			return ErrWriteRefused
 		}
-		return db.Write(ctx, run)
+		s.forgetResults(f)
+		return f.db.Write(ctx, run)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("agent %s: %w", id, queryError(ctx, err))
@@ -56,8 +57,8 @@ func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte,
 // Vacuum compacts the agent's database and returns the remaining fragmentation in
 // percent.
 func (s *Store) Vacuum(ctx context.Context, id agent.ID) (fragmentation int, err error) {
-	err = s.withDB(ctx, id, func(ctx context.Context, db *sqlitedb.DB) (err error) {
-		fragmentation, err = db.Vacuum(ctx)
+	err = s.withDB(ctx, id, func(ctx context.Context, f *file) (err error) {
+		fragmentation, err = f.db.Vacuum(ctx)
 		return err
 	})
 	return fragmentation, err
@@ -66,8 +67,8 @@ func (s *Store) Vacuum(ctx context.Context, id agent.ID) (fragmentation int, err
 // Fragmentation returns the two percentages of [sqlitedb.Fragmentation] for the agent's
 // database.
 func (s *Store) Fragmentation(ctx context.Context, id agent.ID) (fragmentation, free int, err error) {
-	err = s.withDB(ctx, id, func(ctx context.Context, db *sqlitedb.DB) error {
-		return db.Read(ctx, func(c *sqlitedb.Conn) (err error) {
+	err = s.withDB(ctx, id, func(ctx context.Context, f *file) error {
+		return f.db.Read(ctx, func(c *sqlitedb.Conn) (err error) {
 			fragmentation, free, err = sqlitedb.Fragmentation(c)
 			return err
 		})
@@ -78,7 +79,7 @@ func (s *Store) Fragmentation(ctx context.Context, id agent.ID) (fragmentation, 
 // withDB is like withFile, but for work that may be slow. The context passed to fn ends
 // when the store closes, or when fn has run for Options.SlowTime and events or a
 // removal are waiting for the file.
-func (s *Store) withDB(ctx context.Context, id agent.ID, fn func(context.Context, *sqlitedb.DB) error) error {
+func (s *Store) withDB(ctx context.Context, id agent.ID, fn func(context.Context, *file) error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -88,7 +89,7 @@ func (s *Store) withDB(ctx context.Context, id agent.ID, fn func(context.Context
 		defer watching.Wait()
 		defer cancel(nil)
 		watching.Go(func() { cancel(s.waitForInterruption(ctx, f)) })
-		return fn(ctx, f.db)
+		return fn(ctx, f)
 	})
 }
 

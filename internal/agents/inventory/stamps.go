@@ -50,7 +50,7 @@ func (s *Store) saveStamp(f *file) {
 }
 
 // checkStamp warns if another program has deleted or changed a locked file since its
-// last use.
+// last use. It then discards the cached results.
 func (s *Store) checkStamp(f *file) {
 	if f.stamp == nil {
 		return
@@ -60,8 +60,10 @@ func (s *Store) checkStamp(f *file) {
 	switch now, exists := readStamp(s.path(f.id)); {
 	case isOpen && now.inode != was.inode: // no warning needed: sqlitedb rebuilds the file and logs it
 	case !isOpen && !exists:
+		s.forgetResults(f)
 		s.o.Log.Warn("The database of an agent was deleted; its inventory is missing until the agent sends it again.", "file", s.path(f.id))
 	case was != stamp{} && now != was:
+		s.forgetResults(f)
 		s.o.Log.Warn("The database of an agent was changed by another program; its earlier inventory may be lost.", "file", s.path(f.id))
 	}
 }

@@ -19,8 +19,9 @@ type Counts struct {
 
 // Status is the state of a Store, as /status shows it.
 type Status struct {
-	OpenFiles   int `json:"open_files"`
-	QueuedBytes int `json:"queued_bytes"` // memory of the commands that aren't committed yet
+	OpenFiles     int `json:"open_files"`
+	QueuedBytes   int `json:"queued_bytes"`   // memory of the commands that aren't committed yet
+	CachedResults int `json:"cached_results"` // results of policy checks
 	Counts
 }
 
@@ -28,13 +29,14 @@ type Status struct {
 func (s *Store) Status() *Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return &Status{OpenFiles: len(s.open), QueuedBytes: s.queueBytes, Counts: s.counts}
+	return &Status{OpenFiles: len(s.open), QueuedBytes: s.queueBytes, CachedResults: s.cachedResults, Counts: s.counts}
 }
 
 // Measure implements status.Measurer.
 func (s *Status) Measure(m status.Samples) {
 	m.Gauge("agent_data_open_files", "Open databases of single agents.", float64(s.OpenFiles))
 	m.Gauge("agent_data_queued_bytes", "Memory of the commands that wait to be committed to the databases of single agents.", float64(s.QueuedBytes))
+	m.Gauge("agent_data_cached_results", "Results of policy checks that are cached in memory.", float64(s.CachedResults))
 	m.Counter("agent_data_commands_total", "Commands of the analysis that the databases of single agents have finished.", float64(s.Committed))
 	m.Counter("agent_data_refused_total", "Queued commands that the database of an agent refused.", float64(s.Refused))
 	m.Counter("agent_data_lost_total", "Commands dropped because the database of an agent couldn't be written.", float64(s.Lost))

@@ -44,6 +44,8 @@ type Options struct {
 	MaxOpen int
 	// QueueBytes limits the memory of uncommitted commands; 0 means 96 MiB.
 	QueueBytes int
+	// MaxResults limits the cached results of policy checks; 0 means about four million.
+	MaxResults int
 
 	// Registered reports whether an agent exists; nil means that all do. It must be fast
 	// and must not call the Store. It must return false before Remove is called for a
@@ -77,6 +79,8 @@ type Store struct {
 	failing     int                // number of files whose last write failed
 	lastFailure time.Time          // zero unless the health condition is raised
 	counts      Counts
+
+	cachedResults int // number of checks in all file.results
 }
 
 // file is the state of one agent's database.
@@ -93,6 +97,7 @@ type file struct {
 	oldest     time.Time // arrival of the oldest uncommitted command
 	cacheBytes int       // memory of the open transaction
 	failure    failure
+	results    *cachedResults // nil unless the results of policy checks are cached
 
 	// Guarded by the file's lock (see Store.lock), or by Store.mu while it is unlocked.
 	db       *sqlitedb.DB // nil while closed
@@ -131,6 +136,9 @@ func (o Options) withDefaults() Options {
 	o.MaxOpen = openLimit(o)
 	if o.QueueBytes < 1 {
 		o.QueueBytes = defaultQueueBytes
+	}
+	if o.MaxResults < 1 {
+		o.MaxResults = defaultMaxResults
 	}
 	if o.Timeout <= 0 {
 		o.Timeout = defaultTimeout
@@ -174,6 +182,7 @@ func (s *Store) finish(f *file) (err error) {
 		_ = s.waitLocked(context.Background(), &f.unlocked) // can't fail without a deadline
 	}
 	f.locked = true
+	s.forgetResultsLocked(f)
 	hasCommands := f.bytes > 0
 	s.mu.Unlock()
 	defer s.unlock(f)

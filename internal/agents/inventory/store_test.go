@@ -281,8 +281,8 @@ func TestClose_EndsRequests(t *testing.T) {
 func TestSchema(t *testing.T) {
 	s := openStore(t, Options{})
 	var got []string
-	err := s.withDB(t.Context(), 1, func(ctx context.Context, db *sqlitedb.DB) error {
-		return db.Read(ctx, func(c *sqlitedb.Conn) error {
+	err := s.withDB(t.Context(), 1, func(ctx context.Context, f *file) error {
+		return f.db.Read(ctx, func(c *sqlitedb.Conn) error {
 			return sqlitedb.Select(c, schemaQuery, func(row *sqlitedb.Stmt) error {
 				got = append(got, row.ColumnText(0))
 				return nil

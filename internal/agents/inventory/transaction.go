@@ -183,6 +183,7 @@ func (s *Store) drop(f *file) int {
 	s.take(f)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.forgetResultsLocked(f)
 	n := len(f.taken)
 	s.forgetLocked(f, n)
 	return n

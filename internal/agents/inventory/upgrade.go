@@ -165,6 +165,7 @@ func (s *Store) closeIfUnusable(ctx context.Context, f *file, cause error) bool 
 		return false
 	}
 	s.closeFile(f)
+	s.forgetResults(f)
 	f.stamp = nil
 	if damaged {
 		aside := s.path(f.id) + damagedSuffix

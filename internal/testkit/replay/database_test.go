@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -16,6 +17,9 @@ import (
 func newDatabase(t testing.TB, home string) *wdb.Server {
 	t.Helper()
 	dir := filepath.Join(home, "queue/db")
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		t.Fatal(err)
+	}
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
 	global, err := agentdb.Open(ctx, agentdb.Options{Path: filepath.Join(dir, "global.db"), Master: true})
 	if err != nil {
