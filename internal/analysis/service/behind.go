@@ -60,7 +60,7 @@ func (s *Service) examine(score int, waited, limited time.Duration) int {
 		if waited < muchWaiting {
 			break
 		}
-		text, remedy := "Events arrive faster than this node can analyse them", "Spread the agents over more nodes, or give this node more processors. Check logs/cluster.log for errors in writing log files."
+		text, remedy := "Events arrive faster than this node can analyse them", "Spread the agents over more nodes, or give this node more processors. Check logs/cluster.log for errors in writing log files and for a slow database."
 		if limited >= waited/2 {
 			text = fmt.Sprintf("Events arrive faster than the limit of %d a second allows", s.c.Settings.EPS.Maximum)
 			remedy = "Raise <maximum> in <limits><eps> of etc/ossec.conf, or have agents send less."

@@ -94,6 +94,7 @@ type Service struct {
 	host      string // host name of this machine, including any domain
 	shortHost string
 	started   time.Time
+	storeTime time.Duration // stopTime, except in tests
 
 	workers   []*worker
 	cluster   clusterCounter
@@ -120,7 +121,7 @@ func (s *Service) Ready() <-chan struct{} { return s.ready }
 
 // New returns a Service. Run loads the ruleset.
 func New(c Config) (*Service, error) {
-	s := &Service{c: c, log: c.Log, started: time.Now(), ready: make(chan struct{})}
+	s := &Service{c: c, log: c.Log, started: time.Now(), storeTime: stopTime, ready: make(chan struct{})}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
@@ -191,6 +192,8 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	defer s.running.Store(false)
 	storing, stopStoring := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopStoring()
+	// The timeout can't start after serveQueue, which may itself wait for a blocked worker.
+	context.AfterFunc(running, func() { time.AfterFunc(s.storeTime, stopStoring) })
 	for _, w := range s.workers {
 		w.storing = storing
 		w.inbox.open(max(1, s.c.Settings.Options.Queues.Event/len(s.workers)))
@@ -214,7 +217,6 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	for _, w := range s.workers {
 		w.inbox.close()
 	}
-	defer time.AfterFunc(stopTime, stopStoring).Stop()
 	workers.Wait()
 	others.Wait()
 	close(failed)

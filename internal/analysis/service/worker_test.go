@@ -183,3 +183,32 @@ func TestService_AgentStatistics(t *testing.T) {
 		t.Errorf("after agent 2 had gone: %v", agents)
 	}
 }
+
+// hungModules is a module.Decoder whose database never answers.
+type hungModules struct{}
+
+func (hungModules) Decode(ctx context.Context, _ *event.Event) (bool, error) {
+	<-ctx.Done()
+	return false, ctx.Err()
+}
+
+// The service stops even if the socket's reader waits for a worker that waits for the
+// database. The messages that it couldn't store are counted.
+func TestService_StopsWhileDatabaseHangs(t *testing.T) {
+	c := newConfig(newHome(t))
+	c.Modules = func() module.Decoder { return hungModules{} }
+	c.Settings.Options.Queues.Event = 1
+	s, stop := start(t, c)
+	s.storeTime = 0
+	conn := dial(t, "unixgram", c.Home, "queue")
+	const messages = 5
+	for range messages {
+		if _, err := conn.Write([]byte("d:[001] (a) any->syscollector:{}")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	stop()
+	if got := s.Statistics().Undecoded["syscollector"]; got != messages {
+		t.Errorf("%d messages counted as not stored, want %d", got, messages)
+	}
+}
