@@ -11,7 +11,7 @@ import (
 
 // counts holds the event counters of a worker or of one agent.
 type counts struct {
-	decoded   [componentCount]uint64
+	decoded   [componentCount]uint64 // as in Wazuh, includes the messages that a decoder refused
 	received  uint64
 	bytes     uint64
 	processed uint64 // events that were matched against the rules
@@ -56,7 +56,8 @@ type counter struct {
 // outcome records how an event was handled, for the counters.
 type outcome struct {
 	from                             component
-	decoded, processed               bool
+	failed                           bool // a module's message is malformed or couldn't be stored
+	processed                        bool
 	alert, archived, writtenFirewall bool
 }
 
@@ -66,7 +67,7 @@ func (c *counter) count(e *event.Event, size int, o outcome) {
 	c.total.received++
 	c.total.bytes += uint64(size)
 	c.total.note(o)
-	if !o.decoded {
+	if o.failed {
 		c.undecoded[o.from]++
 	}
 	if e.AgentID == "000" {
@@ -97,9 +98,7 @@ func (c *counter) refuse(size int) {
 }
 
 func (c *counts) note(o outcome) {
-	if o.decoded {
-		c.decoded[o.from]++
-	}
+	c.decoded[o.from]++
 	if o.processed {
 		c.processed++
 	}

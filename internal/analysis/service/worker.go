@@ -121,10 +121,10 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 	switch {
 	case !kinds[e.Kind].isModule:
 		v = w.engine.Process(e)
-		o.decoded, o.processed = true, !v.Dropped
+		o.processed = !v.Dropped
 	case w.modules != nil:
 		toRules, err := w.modules.Decode(ctx, e)
-		if o.decoded = err == nil; !o.decoded {
+		if o.failed = err != nil; o.failed {
 			w.service.logUndecoded(e, o.from, err)
 		}
 		if !toRules {

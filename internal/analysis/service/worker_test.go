@@ -37,7 +37,7 @@ func TestComponentOf(t *testing.T) {
 	}
 }
 
-// Without Config.Modules, module messages are counted and archived but not decoded.
+// Without Config.Modules, module messages are only counted and archived.
 // Malformed messages are logged.
 func TestService_OtherMessages(t *testing.T) {
 	c := newConfig(newHome(t))
@@ -53,7 +53,7 @@ func TestService_OtherMessages(t *testing.T) {
 	}
 	stop()
 	total := s.totals()
-	if total.received != 4 || total.refused != 2 || total.processed != 1 || total.decoded[fromSyscheck] != 0 || total.decoded[fromOthers] != 1 {
+	if total.received != 4 || total.refused != 2 || total.processed != 1 || total.decoded[fromSyscheck] != 1 || total.decoded[fromOthers] != 1 {
 		t.Errorf("counted %+v", total)
 	}
 	if lines := readLines(t, c.Home, "logs/archives/archives.log"); len(lines) != 4 {
@@ -92,7 +92,7 @@ func TestService_Modules(t *testing.T) {
 	}
 	stop()
 	total := s.totals()
-	if total.processed != 1 || total.decoded[fromSyscheck] != 1 || total.decoded[fromDBSync] != 1 || total.alerts != 1 {
+	if total.processed != 1 || total.decoded[fromSyscheck] != 1 || total.decoded[fromDBSync] != 1 || total.decoded[fromSCA] != 1 || total.alerts != 1 {
 		t.Errorf("counted %+v", total)
 	}
 	if lines := readLines(t, c.Home, "logs/alerts/alerts.json"); len(lines) != 1 || !strings.Contains(lines[0], "App: file") {
