@@ -11,16 +11,16 @@ import (
 )
 
 // delta stores a changed row. It adds a field for every column of the table, even an
-// empty one.
-func (d *Decoder) delta(ctx context.Context, e *event.Event, table string, message cjson.Value) error {
+// empty one. The change goes on to the rules even if it can't be stored.
+func (d *Decoder) delta(ctx context.Context, e *event.Event, table string, message cjson.Value) (toRules bool, err error) {
 	columns, ok := deltaColumns[table]
 	if !ok {
-		return fmt.Errorf("(1287): Incorrect/unknown type value %s", table)
+		return false, fmt.Errorf("(1287): Incorrect/unknown type value %s", table)
 	}
 	// The database checks the operation, but a blank in it would start the row early.
 	operation, row := message.Get("operation").Text(), message.Get("data")
 	if operation == "" || strings.Contains(operation, " ") || !row.IsObject() {
-		return fmt.Errorf("(1284): Incorrect/unknown operation, type: %s", table)
+		return false, fmt.Errorf("(1284): Incorrect/unknown operation, type: %s", table)
 	}
 	var protocol cjson.Value
 	if table == "network_address" && row.Get("proto").IsNumber() {
@@ -44,9 +44,9 @@ func (d *Decoder) delta(ctx context.Context, e *event.Event, table string, messa
 	}
 	d.buffer = appendRow(d.buffer, row, protocol)
 	if err := d.database.Post(ctx, string(d.buffer)); err != nil {
-		return fmt.Errorf("dbsync %s: %w", table, err)
+		return true, fmt.Errorf("dbsync %s: %w", table, err)
 	}
-	return nil
+	return true, nil
 }
 
 // protocolName returns the name for an agent's number of a network protocol.

@@ -42,7 +42,8 @@ func TestDecode_Deltas(t *testing.T) {
 	}, {
 		Name: "unreachable database", Text: hotfix,
 		Answers: map[string]string{`dbsync hotfixes DELETED {"hotfix":"KB5"}`: moduletest.Unreachable},
-		Traffic: []string{`post dbsync hotfixes DELETED {"hotfix":"KB5"}`}, Ends: true, Err: moduletest.Unreachable,
+		Traffic: []string{`post dbsync hotfixes DELETED {"hotfix":"KB5"}`}, Err: moduletest.Unreachable,
+		Fields: []string{"type=dbsync_hotfixes", "hotfix=KB5", "operation_type=DELETED"},
 	}})
 }
 

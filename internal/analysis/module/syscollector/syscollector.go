@@ -34,7 +34,7 @@ func New(env module.Env) *Decoder {
 	return &Decoder{database: env.Database, failed: map[scanKey]int{}}
 }
 
-// Decode implements module.Decoder. The rules see an event only if there is no error.
+// Decode implements module.Decoder.
 func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
 	e.Decoder = identity
 	if err := module.CheckPlace(e, name); err != nil {
@@ -47,9 +47,8 @@ func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err
 	kind := message.Get("type").Text()
 	module.AddField(e, "type", kind)
 	if table, ok := strings.CutPrefix(kind, "dbsync_"); ok {
-		err = d.delta(ctx, e, table, message)
-	} else {
-		err = d.scan(ctx, e, kind, message)
+		return d.delta(ctx, e, table, message)
 	}
+	err = d.scan(ctx, e, kind, message)
 	return err == nil, err
 }
