@@ -99,12 +99,6 @@ func (v Value) IsNumber() bool { return v.node().kind == '0' }
 // IsNull reports whether v is null.
 func (v Value) IsNull() bool { return v.node().kind == 'n' }
 
-// IsTrue reports whether v is true.
-func (v Value) IsTrue() bool { return v.node().kind == 't' }
-
-// IsBool reports whether v is true or false.
-func (v Value) IsBool() bool { return v.IsTrue() || v.node().kind == 'f' }
-
 // Name returns the name of a member, and "" for other values.
 func (v Value) Name() string { return v.node().name }
 
@@ -137,7 +131,7 @@ func (v Value) Float() float64 {
 // Int returns a number without its fraction, clamped to 32 bits. As in cJSON, it
 // returns 1 for true and 0 for all other values.
 func (v Value) Int() int {
-	if v.IsTrue() {
+	if v.node().kind == 't' {
 		return 1
 	}
 	return int(max(math.MinInt32, min(v.Float(), math.MaxInt32)))
@@ -171,18 +165,6 @@ func (v Value) Get(name string) Value {
 			if other := nodes[i].name; len(other) == len(name) && (name == "" || other[0]|0x20 == name[0]|0x20) &&
 				(other == name || fold.EqualFold(other, name)) {
 				return Value{v.doc, int32(i)}
-			}
-		}
-	}
-	return Value{}
-}
-
-// GetExact returns the first member with exactly this name.
-func (v Value) GetExact(name string) Value {
-	if v.IsObject() {
-		for m := range v.All() {
-			if m.Name() == name {
-				return m
 			}
 		}
 	}

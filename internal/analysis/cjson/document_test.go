@@ -32,7 +32,6 @@ func TestValue_Lookups(t *testing.T) {
 	in := root.Get("IN")
 	for name, test := range map[string]struct{ got, want any }{
 		"first of any case":  {root.Get("name").Text(), "first"},
-		"exact name":         {root.GetExact("name").Text(), "second"},
 		"chain over missing": {root.Get("no").Get("such").Exists(), false},
 		"elements":           {in.Get("list").Len(), 3},
 		"no names in arrays": {in.Get("list").Get("").Exists(), false},
