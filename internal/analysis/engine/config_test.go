@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/ruleset"
 	"testudo/internal/testkit/recording"
 )
 
@@ -34,6 +35,24 @@ func TestConfig(t *testing.T) {
 			checkConfig(t, got, request.Answer.Data[section].([]any))
 		})
 	}
+}
+
+// liveFiles returns the ruleset that Wazuh ran with for the live recording: the stock
+// ruleset plus local rules.
+func liveFiles(t testing.TB) (map[string]string, ruleset.Settings) {
+	t.Helper()
+	files := shippedFiles(t)
+	var config map[string]string
+	if err := json.Unmarshal(recording.Read(t, "golden/analysis/live-config.json"), &config); err != nil {
+		t.Fatal(err)
+	}
+	const local = "etc/rules/local_rules.xml"
+	files[local] = config[local]
+	files["etc/decoders/local_decoder.xml"] = `<decoder name="local_decoder_example"><program_name>local_decoder_example</program_name></decoder>`
+	settings := shippedSettings
+	settings.DecoderDirs = []ruleset.Dir{{Path: "ruleset/decoders"}, {Path: "etc/decoders"}}
+	settings.RuleDirs = []ruleset.Dir{{Path: "ruleset/rules"}, {Path: "etc/rules"}}
+	return files, settings
 }
 
 // checkConfig compares each recorded object, and its children, with our object at the

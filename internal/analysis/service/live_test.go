@@ -98,7 +98,7 @@ func TestService_LiveRecording(t *testing.T) {
 	want := map[string]string{}
 	for _, l := range lines {
 		if l.Message == "" || kinds[l.Message[0]].isModule {
-			continue // skip module messages: this test sets no Config.Modules
+			continue // package replay compares the messages of modules
 		}
 		// Restore the invalid UTF-8 bytes that were sent; the recording stores them as
 		// "ÿþ".
