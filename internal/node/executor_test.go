@@ -15,7 +15,7 @@ import (
 // is configured, and is refused otherwise.
 func TestExecutor(t *testing.T) {
 	const answer = `{"__wazuh_result__": {"__class__": "WazuhResult", "__object__": {"str_priority": null, "result": {"by": "the program"}}}}`
-	const request = `{"f": {"__callable__": {"__name__": "clear", "__module__": "wazuh.syscheck", "__qualname__": "clear", "__type__": "function"}}, "request_type": "local_any"}`
+	const request = `{"f": {"__callable__": {"__name__": "last_scan", "__module__": "wazuh.vulnerability", "__qualname__": "last_scan", "__type__": "function"}}, "request_type": "local_any"}`
 	for _, with := range []bool{true, false} {
 		ln, port := listenOnFreePort(t)
 		ln.Close()
@@ -34,7 +34,7 @@ func TestExecutor(t *testing.T) {
 		if with && (err != nil || got != answer) {
 			t.Errorf("%s, %v", got, err)
 		}
-		if !with && (!fault.Has(err, fault.Unspecified) || !strings.Contains(err.Error(), "wazuh.syscheck.clear is not there")) {
+		if !with && (!fault.Has(err, fault.Unspecified) || !strings.Contains(err.Error(), "wazuh.vulnerability.last_scan is not there")) {
 			t.Errorf("without a program: %s, %v", got, err)
 		}
 	}
