@@ -150,6 +150,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	}
 	n.addMonitor()
 	n.addDaily(o)
+	n.addAgentless(o)
 	if err = n.addListener(o); err != nil {
 		return n, err
 	}

@@ -51,7 +51,7 @@ func (n *Node) addNotifications(o Options) error {
 	for i, service := range notifyServices {
 		if count := len(byService[i]); count > 0 {
 			n.provide(service, rest[:count].Run)
-			n.addConfigSocket(service, o)
+			n.addConfigSocket(service, o, forward.ConfigSections(&n.cfg.Notifications, service))
 			rest = rest[count:]
 		}
 	}
@@ -95,7 +95,7 @@ func (n *Node) destinations(o Options) (byService [len(notifyServices)][]forward
 }
 
 // addConfigSocket serves the socket at which the API asks a service for its settings.
-func (n *Node) addConfigSocket(service config.Service, o Options) {
+func (n *Node) addConfigSocket(service config.Service, o Options, sections forward.Sections) {
 	path := forward.ConfigSocket(service)
 	listener, err := unixsock.Listen(filepath.Join(n.cfg.Home, path), 0o660, o.UID, o.GID)
 	if err != nil {
@@ -108,7 +108,7 @@ func (n *Node) addConfigSocket(service config.Service, o Options) {
 	n.group.Add("socket "+path, func(ctx context.Context) error {
 		return server.Serve(ctx, listener, func(_ context.Context, conn *unixsock.Conn, request []byte) []byte {
 			conn.Hangup() // one request per connection
-			return forward.AnswerConfig(&n.cfg.Notifications, service, string(request))
+			return sections.Answer(string(request))
 		})
 	})
 }

@@ -1,9 +1,9 @@
 // Package daily does the daily work on old logs, as wazuh-monitord does. It writes
 // checksums of the finished files of alerts, archives and the firewall log, compresses
-// them, and rotates logs/ossec.log (docs/alerts.md#old-files).
+// them, rotates logs/ossec.log, and mails reports (docs/alerts.md#old-files).
 //
-// The package keeps no state of its own. Each round lists the files and does whatever is
-// missing, so it catches up after downtime and completes work that a crash interrupted.
+// Each round lists the files and does whatever is missing, so it catches up after downtime
+// and completes work that a crash interrupted.
 package daily
 
 import (
@@ -33,6 +33,9 @@ type Options struct {
 	// "archives.json". The file behind any other link counts as open.
 	Unused []string
 
+	Reports []config.Report
+	Mail    func(ctx context.Context, to, subject, body string) error // sends a report
+
 	UID, GID int // owner of new files and directories; -1 leaves it unchanged
 	Log      *slog.Logger
 	Health   *status.Board    // may be nil
@@ -45,25 +48,47 @@ const (
 	retryInterval = 10 * time.Minute // pause after a failure; an attempt can fill the disk for a moment
 )
 
-// worker runs one of the two jobs.
+// worker holds the state of one job.
 type worker struct {
 	Options
 	pacer pacer
 }
 
-// Run does the work until ctx ends.
-func Run(ctx context.Context, o Options) error {
-	// Catching up on alerts can take hours, and must not delay the rotation by size.
-	var jobs sync.WaitGroup
-	jobs.Go(func() {
-		w := &worker{Options: o}
-		w.repeat(ctx, "old-alerts-unfinished", "Can't sign, compress or delete old alerts or archives", w.finishDays, nil)
-	})
-	if o.Settings.Rotate {
-		w := &worker{Options: o}
-		w.repeat(ctx, "ossec-log-not-rotated", "Can't rotate logs/ossec.log or logs/ossec.json", w.rotateLogs, w.isLogFull)
+// job is work that is due once a day.
+type job struct {
+	round    func(w *worker, ctx context.Context, today time.Time) error
+	isUrgent func(w *worker) bool // reports that another round is due on the same day; may be nil
+
+	condition, failure, remedy, recovery string
+}
+
+const checkDisk = "Free disk space, or make the files and directories writable for the node's account."
+
+var (
+	finishJob = job{
+		round: (*worker).finishDays, condition: "old-alerts-unfinished", remedy: checkDisk,
+		failure: "Can't sign, compress or delete old alerts or archives", recovery: "The work on old alerts and archives succeeds again.",
 	}
-	jobs.Wait()
+	rotateJob = job{
+		round: (*worker).rotateLogs, isUrgent: (*worker).isLogFull, condition: "ossec-log-not-rotated", remedy: checkDisk,
+		failure: "Can't rotate logs/ossec.log or logs/ossec.json", recovery: "The rotation of logs/ossec.log works again.",
+	}
+	reportJob = job{
+		round: (*worker).sendReports, condition: "reports-not-sent", remedy: "Check the mail server and the report's addresses.",
+		failure: "Unable to send report email", recovery: "Reports can be sent again.",
+	}
+)
+
+// Run does the work until ctx ends. The jobs run side by side, because catching up on
+// old alerts can take hours.
+func Run(ctx context.Context, o Options) error {
+	var running sync.WaitGroup
+	for j, isOn := range map[*job]bool{&finishJob: true, &rotateJob: o.Settings.Rotate, &reportJob: len(o.Reports) > 0} {
+		if isOn {
+			running.Go(func() { (&worker{Options: o}).repeat(ctx, j) })
+		}
+	}
+	running.Wait()
 	return nil
 }
 
@@ -71,10 +96,9 @@ func Run(ctx context.Context, o Options) error {
 // write to it.
 var errStillOpen = errors.New("a past day's file is still open")
 
-// repeat calls round until it has succeeded for the current day, and again whenever the
-// day changes or isUrgent, which may be nil, reports true. Failures raise condition.
-func (w *worker) repeat(ctx context.Context, condition, failure string, round func(context.Context, time.Time) error, isUrgent func() bool) {
-	const remedy = "Free disk space, or make the files and directories writable for the node's account."
+// repeat runs rounds of j until one has succeeded for the current day, and again whenever
+// the day changes.
+func (w *worker) repeat(ctx context.Context, j *job) {
 	var (
 		done    time.Time
 		failing logging.Recurring
@@ -83,10 +107,10 @@ func (w *worker) repeat(ctx context.Context, condition, failure string, round fu
 		pause = checkInterval
 		today := dateOf(time.Now())
 		isWaiting := !today.Equal(dateOf(time.Now().Add(-w.Settings.DayWait)))
-		if isWaiting || today.Equal(done) && (isUrgent == nil || !isUrgent()) {
+		if isWaiting || today.Equal(done) && (j.isUrgent == nil || !j.isUrgent(w)) {
 			continue
 		}
-		switch err := round(ctx, today); {
+		switch err := j.round(w, ctx, today); {
 		case ctx.Err() != nil:
 			return
 		case err == nil:
@@ -95,12 +119,12 @@ func (w *worker) repeat(ctx context.Context, condition, failure string, round fu
 			pause = openInterval
 		default:
 			pause = retryInterval
-			failing.Fail(w.Log, slog.LevelError, failure+"; retrying every ten minutes. "+remedy, slog.Any("err", err))
-			w.Health.Raise(condition, status.Warning, failure+": "+err.Error(), remedy)
+			failing.Fail(w.Log, slog.LevelError, j.failure+"; retrying every ten minutes. "+j.remedy, slog.Any("err", err))
+			w.Health.Raise(j.condition, status.Warning, j.failure+": "+err.Error(), j.remedy)
 			continue
 		}
-		failing.Recovered(w.Log, "The daily work on old logs works again.")
-		w.Health.Clear(condition)
+		failing.Recovered(w.Log, j.recovery)
+		w.Health.Clear(j.condition)
 	}
 }
 

@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
-	"strings"
-	"syscall"
 	"time"
+
+	"testudo/internal/platform/child"
 )
 
 const (
@@ -33,11 +32,9 @@ func (s *Service) execute(ctx context.Context, program, input string, reply func
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, s.c.TimeLimit, fmt.Errorf("killed after %v (execd.time_limit)", s.c.TimeLimit))
 	defer cancel()
-	cmd := exec.CommandContext(ctx, filepath.Join(s.c.Home, programDir, program)) //nolint:gosec // checkProgram has confined the path
+	cmd := child.Command(ctx, pipeTime, filepath.Join(s.c.Home, programDir, program))
 	cmd.Args[0] = path.Join(programDir, program)
-	cmd.Dir, cmd.Env, cmd.WaitDelay = s.c.Home, environment(), pipeTime
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd.Dir, cmd.Env = s.c.Home, child.Environment()
 	output, complaint := newFirstLine(), newFirstLine()
 	cmd.Stdout, cmd.Stderr = output, complaint
 	stdin, err := cmd.StdinPipe()
@@ -71,18 +68,6 @@ func (s *Service) execute(ctx context.Context, program, input string, reply func
 	default:
 		return err
 	}
-}
-
-// environment returns the variables that programs inherit. The others may hold secrets.
-func environment() []string {
-	kept := []string{}
-	for _, variable := range os.Environ() {
-		switch name, _, _ := strings.Cut(variable, "="); name {
-		case "PATH", "HOME", "LANG", "LC_ALL", "TZ", "TMPDIR":
-			kept = append(kept, variable)
-		}
-	}
-	return kept
 }
 
 // firstLine is a writer that keeps its first line and discards the rest.

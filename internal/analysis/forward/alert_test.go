@@ -111,7 +111,7 @@ func TestAnswerConfig(t *testing.T) {
 		{config.SyslogOutputService, "getconfig csyslog", `ok {"syslog_output":[{"server":"logs","port":514,"level":0,"use_fqdn":"no","format":"cef"}]}`},
 		{config.MailService, "getconfig integration", "err Could not get requested section"},
 	} {
-		if got := string(AnswerConfig(n, test.service, test.request)); got != test.want {
+		if got := string(ConfigSections(n, test.service).Answer(test.request)); got != test.want {
 			t.Errorf("%s:\n got %s\nwant %s", test.request, got, test.want)
 		}
 	}

@@ -12,16 +12,38 @@ import (
 func ConfigSocket(s config.Service) string {
 	return "queue/sockets/" + map[config.Service]string{
 		config.MailService: "mail", config.IntegrationService: "integrator", config.SyslogOutputService: "csyslog",
+		config.MonitorService: "monitor", config.AgentlessService: "agentless",
 	}[s]
 }
 
-// AnswerConfig returns the reply to a request at ConfigSocket(s).
-func AnswerConfig(n *config.Notifications, s config.Service, request string) []byte {
+// Sections returns a section of a service's active configuration, or nil if there is no
+// such section.
+type Sections func(name string) *jsontext.Object
+
+// Answer returns the reply to a request at a ConfigSocket.
+func (lookUp Sections) Answer(request string) []byte {
 	section, ok := strings.CutPrefix(request, "getconfig ")
 	if !ok {
 		return []byte("err Unrecognized command") //nolint:misspell // Wazuh's text
 	}
-	var answer jsontext.Object
+	answer := lookUp(section)
+	if answer == nil {
+		return []byte("err Could not get requested section")
+	}
+	text, err := jsontext.Marshal(answer)
+	if err != nil {
+		return []byte("err " + err.Error())
+	}
+	return append([]byte("ok "), text...)
+}
+
+// ConfigSections returns the sections of a service that sends alerts.
+func ConfigSections(n *config.Notifications, s config.Service) Sections {
+	return func(name string) *jsontext.Object { return configSection(n, s, name) }
+}
+
+func configSection(n *config.Notifications, s config.Service, section string) *jsontext.Object {
+	answer := new(jsontext.Object)
 	switch {
 	case s == config.MailService && section == "global":
 		answer.Add("global", mailSection(&n.Mail))
@@ -37,13 +59,9 @@ func AnswerConfig(n *config.Notifications, s config.Service, request string) []b
 	case s == config.SyslogOutputService && section == "csyslog":
 		answer.Add("syslog_output", syslogSections(n.Syslog))
 	default:
-		return []byte("err Could not get requested section")
+		return nil
 	}
-	text, err := jsontext.Marshal(&answer)
-	if err != nil {
-		return []byte("err " + err.Error())
-	}
-	return append([]byte("ok "), text...)
+	return answer
 }
 
 func number(yes bool) int {

@@ -6,11 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
-	"syscall"
 	"time"
 
+	"testudo/internal/platform/child"
 	"testudo/internal/platform/logging"
 )
 
@@ -27,6 +26,8 @@ type Program struct {
 const (
 	outputBytes = 32 << 10 // how much of the end of a program's output is kept
 	quotedBytes = 250      // how much of it an error quotes
+
+	pipeTime = 100 * time.Millisecond // a child in the background may keep the output open
 )
 
 // Run runs the program in a process group of its own, and kills that group when the
@@ -37,13 +38,10 @@ func (p Program) Run(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
 	defer cancel()
 	var output tail
-	cmd := exec.CommandContext(ctx, p.Args[0], p.Args[1:]...) //nolint:gosec // the operator configures the program
+	cmd := child.Command(ctx, pipeTime, p.Args[0], p.Args[1:]...)
 	cmd.Dir = p.Dir
 	cmd.Env = append(os.Environ(), p.Env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(p.Input), &output, &output
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = 100 * time.Millisecond // a child in the background may keep the output open
 	if err := cmd.Start(); err != nil {
 		return Unavailable(err, 0)
 	}

@@ -70,11 +70,7 @@ func newDestination(c *config.Mail, r recipient, dir string) forward.Destination
 		WantsRule: func(_, _ int, mail bool) bool { return mail },
 		Group:     c.Grouping && r.format <= config.MailNoDelay,
 		Send: func(ctx context.Context, alerts []*forward.Alert) error {
-			message := compose(c, r, alerts, time.Now())
-			if strings.HasPrefix(c.Server, "/") {
-				return sendmail(ctx, c.Server, dir, message)
-			}
-			return sendSMTP(ctx, c, r.address, message)
+			return deliver(ctx, c, dir, r.address, compose(c, r, alerts, time.Now()))
 		},
 	}
 	if c.FromText {
@@ -89,6 +85,18 @@ func newDestination(c *config.Mail, r recipient, dir string) forward.Destination
 		d.PerHour = 0
 	}
 	return d
+}
+
+// Send sends one mail with any text. dir is the working directory of a sendmail program.
+func Send(ctx context.Context, c *config.Mail, dir, to, subject, body string) error {
+	return deliver(ctx, c, dir, to, encode(c, recipient{address: to}, cut(subject, maxSubject), body, []byte(to+body), time.Now()))
+}
+
+func deliver(ctx context.Context, c *config.Mail, dir, to, message string) error {
+	if strings.HasPrefix(c.Server, "/") {
+		return sendmail(ctx, c.Server, dir, message)
+	}
+	return sendSMTP(ctx, c, to, message)
 }
 
 // sendmail writes a message to the standard input of a command.

@@ -26,6 +26,11 @@ var lineEnds = strings.NewReplacer("\r\n", "\r\n", "\r", "\r\n", "\n", "\r\n")
 // compose returns the headers and the body of the mail for some alerts.
 func compose(c *config.Mail, r recipient, alerts []*forward.Alert, now time.Time) string {
 	subject, body := content(c, r.format, alerts)
+	return encode(c, r, subject, body, fmt.Append(nil, r, len(alerts), alerts[0].Record), now)
+}
+
+// encode returns a mail's headers and body. The Message-ID is derived from identity.
+func encode(c *config.Mail, r recipient, subject, body string, identity []byte, now time.Time) string {
 	body = lineEnds.Replace(body)
 	var b strings.Builder
 	header := func(name, value string) { b.WriteString(name + ": " + value + "\r\n") }
@@ -40,7 +45,7 @@ func compose(c *config.Mail, r recipient, alerts []*forward.Alert, now time.Time
 	}
 	header("Subject", headerText(subject))
 	// A repeated delivery has the same id, so a mailbox can drop it.
-	id := sha256.Sum256(fmt.Append(nil, r, len(alerts), alerts[0].Record))
+	id := sha256.Sum256(identity)
 	header("Message-ID", fmt.Sprintf("<%x@%s>", id[:16], c.From[strings.LastIndexByte(c.From, '@')+1:]))
 	if isPlain(body) {
 		return b.String() + "\r\n" + body

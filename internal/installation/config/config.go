@@ -48,6 +48,10 @@ type Config struct {
 	Notifications Notifications
 	// Daily holds the options of the daily work on old logs.
 	Daily DailyOptions
+	// Reports holds the daily reports by mail.
+	Reports Reports
+	// Agentless holds the checks of devices without an agent.
+	Agentless Agentless
 	// Execd holds the settings for running active responses on this machine.
 	Execd Execd
 	// Testudo holds the settings from etc/testudo.yaml.

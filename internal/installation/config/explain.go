@@ -50,6 +50,7 @@ func (c *Config) Explain() []Setting {
 		c.explainAnalysis(add)
 	}
 	c.explainNotifications(add)
+	c.explainChecksAndReports(add)
 	if c.Runs(MonitorService) {
 		tables = append([][]field{dailyOptionFields()}, tables...)
 	}

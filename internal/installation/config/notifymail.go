@@ -62,7 +62,7 @@ const notAnAddress = "must be one address such as ops@example.com, not %.64q"
 // recipients returns the valid addresses in all <email_to> options. An invalid address
 // doesn't keep the others from getting mail.
 func (r *destinationReader) recipients() (addresses []string) {
-	one := destinationReader{daemonReader: r.daemonReader, section: r.section, consequence: "it gets no mail"}
+	one := destinationReader{daemonReader: r.daemonReader, section: r.section, consequence: "it gets no mail", unusable: r.unusable}
 	for _, option := range r.section.Children {
 		switch text := strings.TrimSpace(option.Text); {
 		case option.Name != "email_to":

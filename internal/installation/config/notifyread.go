@@ -33,7 +33,8 @@ const (
 	needsText = "needs alerts.log in its usual format; set <alerts_log> to yes and remove <custom_alert_output>"
 )
 
-// notifications reads the destinations of the services that the node runs.
+// notifications reads the destinations, reports and agentless checks of the services that
+// the node runs.
 func (d *daemonReader) notifications(roots []*ossecxml.Element) {
 	sections := map[string][]*ossecxml.Element{}
 	for _, root := range roots {
@@ -64,6 +65,14 @@ func (d *daemonReader) notifications(roots []*ossecxml.Element) {
 			d.syslogOutput(section, files)
 		}
 	}
+	if d.config.Runs(MonitorService) {
+		d.reports(global, sections["reports"], files)
+	}
+	if d.config.Runs(AgentlessService) {
+		for _, section := range sections["agentless"] {
+			d.agentless(section)
+		}
+	}
 }
 
 // childText returns the trimmed text of the last child with that name, or "".
@@ -82,16 +91,22 @@ type destinationReader struct {
 	section     *ossecxml.Element
 	consequence string // what a mistake leads to, for messages
 	failed      bool
+	unusable    *[]Problem // collects the mistakes; nil means Notifications.Unusable
 }
 
 // destination returns a reader for a section whose valid options are known.
 func (d *daemonReader) destination(section *ossecxml.Element, known []string) *destinationReader {
-	r := &destinationReader{daemonReader: d, section: section, consequence: "the section is ignored"}
+	return d.strictSection(section, known, nil)
+}
+
+// strictSection is like destination, but adds the mistakes to unusable.
+func (d *daemonReader) strictSection(section *ossecxml.Element, known []string, unusable *[]Problem) *destinationReader {
+	r := &destinationReader{daemonReader: d, section: section, consequence: "the section is ignored", unusable: unusable}
 	for _, option := range section.Children {
 		switch last := section.Child(option.Name); {
 		case !slices.Contains(known, option.Name):
 			r.reject(option.Name, "there is no such option%s", strings.TrimSuffix(didYouMean(option.Name, known), "?"))
-		case last.Text != option.Text && option.Name != "email_to" && option.Name != "rule_id":
+		case last.Text != option.Text && !slices.Contains([]string{"email_to", "host", "rule", "rule_id"}, option.Name):
 			d.warnf(last.Line, section.Name+"."+option.Name, "overrides the value on line %d; remove one of the two", option.Line)
 		}
 	}
@@ -107,7 +122,8 @@ func (r *destinationReader) rejectAt(line int, name, format string, args ...any)
 	r.failed = true
 	path := strings.TrimSuffix(r.section.Name+"."+printable(name), ".")
 	r.warnf(line, path, "%s; %s", fmt.Sprintf(format, args...), r.consequence)
-	r.config.Notifications.Unusable = append(r.config.Notifications.Unusable, *last(r.problems))
+	list := cmp.Or(r.unusable, &r.config.Notifications.Unusable)
+	*list = append(*list, *last(r.problems))
 }
 
 // accept reports whether the section is usable. If so, it records the section's line
@@ -166,8 +182,14 @@ func (r *destinationReader) filter(location string) AlertFilter {
 	if max(len(f.Group), len(f.Location)) > maxPatternBytes {
 		r.reject("", "has a pattern of more than %d bytes", maxPatternBytes)
 	}
+	f.RuleIDs = r.ruleIDs("rule_id")
+	return f
+}
+
+// ruleIDs returns the numbers in all options with that name.
+func (r *destinationReader) ruleIDs(name string) (ids []int) {
 	for _, option := range r.section.Children {
-		if option.Name != "rule_id" {
+		if option.Name != name {
 			continue
 		}
 		for word := range strings.FieldsFuncSeq(option.Text, func(c rune) bool { return c == ',' || unicode.IsSpace(c) }) {
@@ -176,10 +198,10 @@ func (r *destinationReader) filter(location string) AlertFilter {
 				r.rejectAt(option.Line, option.Name, "must be numbers separated by commas, not %.32q", word)
 				break
 			}
-			f.RuleIDs = append(f.RuleIDs, int(id))
+			ids = append(ids, int(id))
 		}
 	}
-	return f
+	return ids
 }
 
 var programName = regexp.MustCompile(`^\w[\w.+@-]{0,127}$`)

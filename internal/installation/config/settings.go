@@ -28,6 +28,7 @@ type Settings struct {
 
 	Notifications NotificationSettings
 	Retention     RetentionSettings
+	Agentless     AgentlessSettings
 }
 
 // Values of the services.* settings. An embedded service runs in this node. An external
@@ -202,6 +203,7 @@ func defaultSettings() Settings {
 		Integrity: IntegritySettings{
 			HoldBroken: true, HoldShrink: true, ShrinkRatio: 0.5, Watch: true, CacheBytes: 1 << 30,
 		},
+		Agentless:     AgentlessSettings{TimeLimit: 15 * time.Minute},
 		Notifications: NotificationSettings{MaxAge: 24 * time.Hour},
 		Correlation:   CorrelationSettings{MemoryBytes: 128 << 20},
 		Limits: Limits{

@@ -68,7 +68,7 @@ func settingFields() []field {
 		{path: "log.format", check: checkLogFormat, at: func(c *Config) any { return &c.Testudo.Log.Format },
 			doc: "Format of logs/cluster.log: \"text\" (as in Wazuh) or \"json\"."},
 	}
-	return slices.Concat(general, serviceFields(), choiceFields(), componentFields(), notificationFields(), retentionFields(), execdFields(), limitFields())
+	return slices.Concat(general, serviceFields(), choiceFields(), componentFields(), notificationFields(), retentionFields(), agentlessFields(), execdFields(), limitFields())
 }
 
 // serviceFields returns the settings in the "services" section of testudo.yaml.

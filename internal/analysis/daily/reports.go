@@ -1,0 +1,179 @@
+package daily
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"testudo/internal/analysis/forward"
+	"testudo/internal/analysis/report"
+	"testudo/internal/installation/config"
+)
+
+const (
+	// sentFile holds a JSON object with the last day that each recipient of each report has
+	// got. Unlike the other work, a sent mail leaves no trace in the logs directory.
+	sentFile = "queue/db/testudo-reports.json"
+	// maxCatchUp is the number of past days for which a report is still sent.
+	maxCatchUp = 7
+	maxAlert   = 1 << 20 // bytes of one alert that a report reads
+)
+
+var textAlerts = journalSeries[1]
+
+// sentKey identifies a recipient of w.Reports[i] in sentFile.
+func (w *worker) sentKey(i int, address string) string {
+	title, earlier := w.Reports[i].Title, 0
+	for j := range i {
+		if w.Reports[j].Title == title {
+			earlier++
+		}
+	}
+	return fmt.Sprintf("%s #%d to %s", title, earlier+1, address)
+}
+
+// sendReports mails the reports of the finished days that their recipients haven't got
+// yet. A new recipient starts with the current day.
+func (w *worker) sendReports(ctx context.Context, today time.Time) error {
+	sent, err := w.loadSent(today)
+	if err != nil {
+		return err
+	}
+	days, _, err := textAlerts.list(w.Home)
+	if err != nil {
+		return err
+	}
+	var failed failures
+	open, isOpen := w.openDay(textAlerts, days)
+	for _, d := range days {
+		switch {
+		case !d.date.Before(today) || d.date.Before(today.AddDate(0, 0, -maxCatchUp)):
+		case isOpen && !d.date.Before(open):
+			failed.add(errStillOpen)
+		default:
+			for i := range w.Reports {
+				failed.add(w.sendReport(ctx, i, d, sent))
+			}
+		}
+	}
+	return failed.first
+}
+
+// sentDays says how far the recipients of reports have got.
+type sentDays struct {
+	last    map[string]string // the content of sentFile, with days as YYYY-MM-DD
+	failing map[string]bool   // recipients who get nothing more in this round
+}
+
+// loadSent reads sentFile, and adds and removes recipients to match the configuration.
+func (w *worker) loadSent(today time.Time) (*sentDays, error) {
+	var saved map[string]string
+	text, err := os.ReadFile(w.path(sentFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if err == nil && json.Unmarshal(text, &saved) != nil {
+		w.Log.Warn("The list of sent reports is damaged; reports begin again with the current day.", "path", sentFile)
+	}
+	sent := &sentDays{last: map[string]string{}, failing: map[string]bool{}}
+	yesterday := today.AddDate(0, 0, -1).Format(time.DateOnly)
+	for i := range w.Reports {
+		for _, address := range w.Reports[i].To {
+			key := w.sentKey(i, address)
+			if sent.last[key] = saved[key]; saved[key] == "" || saved[key] > yesterday { // or the clock was set back
+				sent.last[key] = yesterday
+			}
+		}
+	}
+	return sent, w.saveSent(sent)
+}
+
+func (w *worker) saveSent(sent *sentDays) error {
+	text, err := json.Marshal(sent.last)
+	if err != nil {
+		return err
+	}
+	return w.write(sentFile, bytes.NewReader(text))
+}
+
+// sendReport sends w.Reports[i] for one day to the recipients that lack it.
+func (w *worker) sendReport(ctx context.Context, i int, d *day, sent *sentDays) error {
+	c, date := &w.Reports[i], d.date.Format(time.DateOnly)
+	to := slices.DeleteFunc(slices.Clone(c.To), func(address string) bool {
+		key := w.sentKey(i, address)
+		return sent.last[key] >= date || sent.failing[key]
+	})
+	if len(to) == 0 {
+		return nil
+	}
+	text, err := w.reportText(ctx, c, d)
+	if err != nil {
+		return fmt.Errorf("report %q of %s: %w", c.Title, date, err)
+	}
+	if text == "" {
+		w.Log.Info(fmt.Sprintf("Report '%s' empty.", c.Title), "day", date)
+	}
+	var failed failures
+	for _, address := range to {
+		key := w.sentKey(i, address)
+		if text != "" {
+			if err := w.Mail(ctx, address, c.Title, text); err != nil {
+				sent.failing[key] = true
+				failed.add(fmt.Errorf("report %q of %s to %s: %w", c.Title, date, address, err))
+				continue
+			}
+			w.Log.Info(fmt.Sprintf("Report '%s' completed.", c.Title), "day", date, "to", address)
+		}
+		sent.last[key] = date
+		failed.add(w.saveSent(sent))
+	}
+	return failed.first
+}
+
+func (w *worker) reportText(ctx context.Context, c *config.Report, d *day) (string, error) {
+	r, err := report.New(c)
+	if err != nil {
+		return "", err
+	}
+	for _, name := range d.names() {
+		alerts := alertWriter{add: r.Add}
+		if err := copyContent(ctx, &w.pacer, &alerts, w.path(name)); err != nil {
+			return "", err
+		}
+		alerts.parse(bytes.TrimRight(alerts.rest, "\n"))
+	}
+	return r.Text(), nil
+}
+
+// alertWriter splits the text of alerts.log into alerts.
+type alertWriter struct {
+	add  func(*forward.Alert)
+	rest []byte // the last record, which may be incomplete
+}
+
+func (w *alertWriter) Write(p []byte) (int, error) {
+	const boundary = "\n\n** Alert "
+	text := append(w.rest, p...) //nolint:gocritic // the remainder is copied back below
+	for end := bytes.Index(text, []byte(boundary)); end >= 0; end = bytes.Index(text, []byte(boundary)) {
+		w.parse(text[:end])
+		text = text[end+2:]
+	}
+	if len(text) > maxAlert {
+		w.parse(text)
+		text = text[len(text)-len(boundary):]
+	}
+	w.rest = append(w.rest[:0], text...)
+	return len(p), nil
+}
+
+func (w *alertWriter) parse(record []byte) {
+	if a, ok := forward.Text.Parse(string(record)); ok {
+		w.add(a)
+	}
+}

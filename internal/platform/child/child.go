@@ -1,0 +1,36 @@
+// Package child prepares child processes that end together with their own children.
+package child
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// Command is like exec.CommandContext, but runs the program in a process group of its own
+// and kills the whole group when ctx ends. pipeTime is how long the program's children can
+// keep its output open after it exits; Wait then returns exec.ErrWaitDelay.
+func Command(ctx context.Context, pipeTime time.Duration, program string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd.WaitDelay = pipeTime
+	return cmd
+}
+
+// Environment returns the harmless variables of this process, and those named in also. The
+// others may hold secrets.
+func Environment(also ...string) []string {
+	names := append([]string{"PATH", "HOME", "LANG", "LC_ALL", "TZ", "TMPDIR"}, also...)
+	kept := []string{} // not nil, which would mean all variables
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); slices.Contains(names, name) {
+			kept = append(kept, variable)
+		}
+	}
+	return kept
+}
