@@ -37,15 +37,15 @@ func (s site) awaitDatabases(n *Node, want string) {
 }
 
 // editKeys replaces the line of an agent in client.keys.
-func (s site) editKeys(c *config.Config, id agent.ID, replace func(fields []string) string) {
+func (s site) editKeys(c *config.Config, id agent.ID, replacement string) {
 	s.Helper()
 	path := filepath.Join(c.Home, home.KeysPath)
 	text, err := os.ReadFile(path)
 	s.must(err)
 	var edited strings.Builder
 	for line := range strings.Lines(string(text)) {
-		if fields := strings.Fields(line); fields[0] == id.String() {
-			line = replace(fields)
+		if strings.HasPrefix(line, id.String()+" ") {
+			line = replacement
 		}
 		edited.WriteString(line)
 	}
@@ -75,16 +75,15 @@ func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
 	s.awaitDatabases(m, "002.db 003.db 004.db 005.db")
 	s.awaitDatabases(w, "002.db 003.db 004.db 005.db")
 
-	// While the master is down, agent 2 loses its key, id 3 goes to another agent, and
-	// agent 4 is renamed. The file 009.db belongs to no agent.
+	// While the master is down, agent 2 loses its key and agent 4 is renamed. The file
+	// 009.db belongs to no agent.
 	stopMaster()
-	s.editKeys(m.cfg, 2, func([]string) string { return "" })
-	s.editKeys(m.cfg, 3, func([]string) string { return "003 other any " + strings.Repeat("f", 64) + "\n" })
-	s.editKeys(m.cfg, 4, func(fields []string) string { return "004 renamed any " + fields[3] + "\n" })
+	s.editKeys(m.cfg, 2, "")
+	s.editKeys(m.cfg, 4, "004 renamed any "+strings.Repeat("f", 64)+"\n")
 	s.must(os.WriteFile(filepath.Join(m.cfg.Home, databaseDir, "009.db"), nil, 0o640))
 	m, _ = s.start(m.cfg)
-	s.awaitDatabases(m, "004.db 005.db")
-	s.awaitDatabases(w, "004.db 005.db")
+	s.awaitDatabases(m, "003.db 004.db 005.db")
+	s.awaitDatabases(w, "003.db 004.db 005.db")
 }
 
 func TestAgentData_IsNotInheritedByANewAgent(t *testing.T) {

@@ -49,6 +49,8 @@ type agents struct {
 	listener   *unixsock.Listener
 	reconciler *reconcile.Reconciler // nil if the database is external
 
+	filesArrived func() bool // reports whether a worker has the master's files; nil on a master
+
 	reports   *agentinfo.Master          // master only
 	groupsOut *agentgroups.Master        // master only
 	members   func(hash string) []string // maps a multigroup hash to its groups; nil unless we write merged.mg
@@ -193,9 +195,9 @@ func (n *Node) reconciler() *reconcile.Reconciler {
 	return reconcile.New(reconcile.Config{
 		Home: n.home, Master: n.cfg.Cluster.Role != config.Worker, NodeName: n.cfg.Cluster.NodeName, Version: n.cfg.Testudo.Version,
 		Agents: r, Groups: r, Self: r, Watch: n.agents.watcher.Watch, Replaced: n.agents.store.Replaced(),
-		Removed: n.removeInventory, Renaming: n.removeInventoryOfPredecessor, Matched: n.agents.inventory.RemoveOrphans,
-		Expected: n.enrol.expected,
-		Log:      n.log, Metrics: n.metrics, Health: n.board,
+		Removed: n.removeInventory, Databases: n.agents.inventory, Expected: n.enrol.expected,
+		KeysArrived: func() bool { return n.agents.filesArrived == nil || n.agents.filesArrived() },
+		Log:         n.log, Metrics: n.metrics, Health: n.board,
 	})
 }
 

@@ -68,16 +68,6 @@ func (n *Node) removeInventory(ctx context.Context, id agent.ID) error {
 	return nil
 }
 
-// removeInventoryOfPredecessor is called before an agent gets a new name. If its key has
-// changed too, the id belongs to another agent now, which must not inherit the database.
-func (n *Node) removeInventoryOfPredecessor(ctx context.Context, key agent.Key) error {
-	row, there, err := registrarAgents{table: n.agents.store}.readRow(ctx, key.ID)
-	if err != nil || !there || row.Key == "" || row.Key == key.Secret.Reveal() {
-		return err
-	}
-	return n.removeInventory(ctx, key.ID)
-}
-
 // agentRow holds the columns of an agent that enrolment reads.
 type agentRow struct {
 	Name           string       `json:"name"`

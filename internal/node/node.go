@@ -302,7 +302,7 @@ func (n *Node) addWorker(key *wire.Key, db database) error {
 		Log: n.log, Metrics: n.metrics,
 	}, slices.Concat(exchanges, apiExchanges, n.workerSightings())...)
 	n.ready = func() bool { return files.Ready() && n.partsReady() } // files first: partsReady depends on the groups in etc/shared
-	n.worker = worker
+	n.worker, n.agents.filesArrived = worker, files.Ready
 	n.group.Add("integrity", files.Run)
 	n.group.Add("cluster", worker.Run)
 	n.addForwarding()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 
@@ -49,30 +50,15 @@ func (s *Store) RemoveOrphan(ctx context.Context, id agent.ID) (removed bool, er
 	return !s.registered(id) && s.Exists(id) && s.remove(f) == Removed, nil
 }
 
-// RemoveOrphans calls RemoveOrphan for every database that existed when the Store was
-// opened or has been used since. Such files remain if a node is killed while it removes
-// an agent, or if an agent is removed while the node is down.
-func (s *Store) RemoveOrphans(ctx context.Context) error {
+// Orphans returns the agents that have a database but aren't registered, in ascending
+// order. It doesn't notice files that another program has added since Open.
+func (s *Store) Orphans() []agent.ID {
 	s.mu.Lock()
-	ids := make([]agent.ID, 0, len(s.files))
-	for id := range s.files {
-		ids = append(ids, id)
-	}
+	ids := slices.Collect(maps.Keys(s.files))
 	s.mu.Unlock()
-	count := 0
-	for _, id := range slices.DeleteFunc(ids, s.registered) {
-		removed, err := s.RemoveOrphan(ctx, id)
-		if err != nil {
-			return err
-		}
-		if removed {
-			count++
-		}
-	}
-	if count > 0 {
-		s.o.Log.Info("Deleted the databases of agents that don't exist.", "count", count)
-	}
-	return nil
+	ids = slices.DeleteFunc(ids, func(id agent.ID) bool { return s.registered(id) || !s.Exists(id) })
+	slices.Sort(ids)
+	return ids
 }
 
 // remove deletes a locked file.

@@ -3,6 +3,7 @@ package inventory
 import (
 	"errors"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -65,7 +66,7 @@ func TestRemove_LateCommandsDontRecreateTheFile(t *testing.T) {
 	wantFiles(t, s, "")
 }
 
-func TestRemoveOrphans(t *testing.T) {
+func TestRemoveOrphan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := openStore(t, Options{})
 		for id := range agent.ID(4) {
@@ -80,7 +81,14 @@ func TestRemoveOrphans(t *testing.T) {
 		postHotfixes(t, s, 5, 0, 1)
 		later.Store(true)
 		advance(2 * minDelay)
-		must(t, s.RemoveOrphans(t.Context()))
+		if got := s.Orphans(); !slices.Equal(got, []agent.ID{1, 2}) {
+			t.Errorf("orphans: %v", got)
+		}
+		for id := range agent.ID(6) {
+			if removed, err := s.RemoveOrphan(t.Context(), id); removed != (id == 1 || id == 2) || err != nil {
+				t.Errorf("agent %v: %v, %v", id, removed, err)
+			}
+		}
 		wantFiles(t, s, "000.db 003.db ")
 	})
 }

@@ -81,7 +81,8 @@ func (r *Reconciler) reconcileAgents(ctx context.Context, result *Result) error 
 	} else {
 		r.badLines.Recovered(r.log, "All lines of client.keys are valid again.")
 	}
-	r.file.info, r.lastMatch.valid = info, false
+	r.file = keysFile{info: info, flawless: diff.damage == intact && len(diff.badLines) == 0}
+	r.lastMatch.valid = false
 	err = r.apply(ctx, diff, known, result)
 	if err == nil && len(r.missing)+len(r.extra) == 0 {
 		r.lastMatch = diff.all
@@ -159,7 +160,7 @@ func (r *Reconciler) apply(ctx context.Context, diff *keyDiff, known agentRows, 
 	gone = r.release(diff.damage, gone, len(known), now)
 	added, addErr := r.insert(ctx, diff, missing)
 	named, nameErr := each(ctx, slices.Sorted(maps.Keys(diff.renamed)), func(id agent.ID) error {
-		return r.rename(ctx, diff.renamed[id])
+		return r.cfg.Agents.RenameAgent(ctx, id, diff.renamed[id])
 	})
 	removed, removeErr := r.removeAll(ctx, diff, known, gone)
 	result.AgentsAdded, result.AgentsRenamed, result.AgentsRemoved = len(added), len(named), len(removed)
@@ -190,15 +191,6 @@ func (r *Reconciler) insert(ctx context.Context, diff *keyDiff, ids []agent.ID) 
 		key := diff.missing[id]
 		return r.cfg.Agents.AddAgent(ctx, key, times[identity{id, key.Name}])
 	})
-}
-
-func (r *Reconciler) rename(ctx context.Context, key agent.Key) error {
-	if r.cfg.Renaming != nil {
-		if err := r.cfg.Renaming(ctx, key); err != nil {
-			return err
-		}
-	}
-	return r.cfg.Agents.RenameAgent(ctx, key.ID, key.Name)
 }
 
 // maxErrors is the maximum number of errors that a call of each() returns individually.

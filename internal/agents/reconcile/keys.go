@@ -23,7 +23,8 @@ const (
 
 // keysFile is the state of client.keys at the last comparison.
 type keysFile struct {
-	info fs.FileInfo // nil if the file didn't exist
+	info     fs.FileInfo // nil if the file didn't exist
+	flawless bool        // it listed agents, and had no malformed or truncated line
 }
 
 // damage is the way in which client.keys looks damaged.
@@ -59,7 +60,7 @@ func (l agentRows) find(id agent.ID) *agentRow {
 // keyDiff holds the differences between client.keys and the database.
 type keyDiff struct {
 	missing  map[agent.ID]agent.Key // keys without a row
-	renamed  map[agent.ID]agent.Key // keys of agents whose name differs in the database
+	renamed  map[agent.ID]string    // new names of agents whose name differs in the database
 	all      fingerprint            // checksum of the agents in the file, except removed ones and agent 0
 	damage   damage
 	badLines []agent.LineError
@@ -68,7 +69,7 @@ type keyDiff struct {
 // readKeys compares client.keys with known, the agents in the database, and sets hasKey
 // for those that are in the file. A missing file counts as having no keys.
 func (r *Reconciler) readKeys(known agentRows) (diff *keyDiff, info fs.FileInfo, err error) {
-	diff = &keyDiff{missing: map[agent.ID]agent.Key{}, renamed: map[agent.ID]agent.Key{}, damage: absent}
+	diff = &keyDiff{missing: map[agent.ID]agent.Key{}, renamed: map[agent.ID]string{}, damage: absent}
 	f, info, err := home.OpenKeys(r.cfg.Home)
 	if errors.Is(err, fs.ErrNotExist) {
 		return diff, nil, nil
@@ -112,7 +113,7 @@ func (r *keyDiff) add(known agentRows, k agent.Key) bool {
 	default:
 		at.hasKey = true
 		if at.name != k.Name {
-			r.renamed[k.ID] = k
+			r.renamed[k.ID] = k.Name
 		}
 	}
 	return true
@@ -123,12 +124,12 @@ func (r *keyDiff) add(known agentRows, k agent.Key) bool {
 func (r *keyDiff) inUse(known agentRows, names map[string]bool) map[string]bool {
 	used := map[string]bool{}
 	for i := range known {
-		if at := &known[i]; at.hasKey && names[at.name] && r.renamed[at.id].Name == "" {
+		if at := &known[i]; at.hasKey && names[at.name] && r.renamed[at.id] == "" {
 			used[at.name] = true
 		}
 	}
-	for _, k := range r.renamed {
-		used[k.Name] = names[k.Name]
+	for _, name := range r.renamed {
+		used[name] = names[name]
 	}
 	for _, k := range r.missing {
 		used[k.Name] = names[k.Name]

@@ -79,11 +79,12 @@ type Config struct {
 	// Removed is called for each agent whose row was deleted, to delete the agent's own
 	// database. It may be nil.
 	Removed func(ctx context.Context, id agent.ID) error
-	// Renaming is called before an agent's row gets the name in key. It may be nil.
-	Renaming func(ctx context.Context, key agent.Key) error
-	// Matched is called after each full comparison that finds the same agents in
-	// client.keys and the database, to delete the files of all others. It may be nil.
-	Matched func(ctx context.Context) error
+	// Databases gives access to the agents' own databases, to delete leftover ones. It
+	// may be nil.
+	Databases Databases
+	// KeysArrived reports whether a worker has received the master's files since its
+	// start. nil means that it has, or that the node is a master.
+	KeysArrived func() bool
 	// Expected returns the agents whose keys are about to arrive in client.keys. Their
 	// rows are kept. It may be nil.
 	Expected func() map[agent.ID]bool
@@ -111,7 +112,7 @@ type Reconciler struct {
 
 	ready atomic.Bool // once set, Ready always returns true
 
-	failing, badLines, holding, holdingGroups logging.Recurring
+	failing, badLines, holding, holdingGroups, holdingOrphans logging.Recurring
 }
 
 // New returns a Reconciler.
@@ -250,11 +251,15 @@ func (r *Reconciler) round(ctx context.Context, hinted bool) (Result, error) {
 		r.groupsDone = groupsErr == nil
 		err = errors.Join(err, groupsErr)
 	}
+	var orphans []agent.ID
+	if !hinted {
+		orphans = r.findOrphans()
+	}
 	if !hinted || r.keysChanged() {
 		err = errors.Join(err, r.reconcileAgents(ctx, &result))
 	}
-	if !hinted && err == nil && r.lastMatch.valid && r.file.info != nil && r.cfg.Matched != nil {
-		err = r.cfg.Matched(ctx)
+	if err == nil {
+		err = r.removeOrphans(ctx, orphans)
 	}
 	return result, err
 }
