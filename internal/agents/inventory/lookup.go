@@ -14,7 +14,7 @@ import (
 // ErrWriteRefused or the context's error.
 func Lookup(ctx context.Context, path, statement string) (rows []byte, err error) {
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
-		Path: path, ReadOnly: true, Readers: 1, Setup: func(*sqlitedb.Conn) error { return nil },
+		Path: path, ReadOnly: true, Readers: 1, Setup: sqlitedb.AnySchema,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrOpen, err)

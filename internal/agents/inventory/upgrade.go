@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"testudo/internal/agents/agenttable"
 	"testudo/internal/platform/sqlitedb"
@@ -17,6 +18,9 @@ import (
 
 // noTables is the schema version that readVersion returns for an empty file.
 const noTables = -1
+
+// checkTimeout limits how long closeIfUnusable waits for another program's lock.
+const checkTimeout = 5 * time.Second
 
 // readVersion returns the schema version. It is 0 for files from Wazuh releases before
 // 3.8.
@@ -65,10 +69,23 @@ func (s *Store) makeCurrent(ctx context.Context, db *sqlitedb.DB, version int) (
 	return true, nil
 }
 
+// convert calls fn in a transaction. Unlike db.Write, it gives up after busyTimeout if
+// another program is reading the file, which blocks the commit.
+func convert(ctx context.Context, db *sqlitedb.DB, fn func(*sqlitedb.Conn) error) error {
+	tx, err := db.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	if err := tx.Do(fn); err != nil {
+		return errors.Join(err, tx.Rollback())
+	}
+	return tx.Commit()
+}
+
 // reindex gives a database that Wazuh created our indexes. The database also works
 // without them, so a failure is only logged.
 func (s *Store) reindex(ctx context.Context, db *sqlitedb.DB) {
-	if err := db.Write(ctx, agenttable.Reindex); err != nil {
+	if err := convert(ctx, db, agenttable.Reindex); err != nil {
 		s.reindexFailures.Fail(s.o.Log, slog.LevelWarn, "Can't replace the indexes of an agent's database; writing to it is slower.",
 			slog.String("file", db.Path()), slog.Any("error", err))
 	}
@@ -84,7 +101,7 @@ func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version int) error
 		}
 	}
 	dropped := 0
-	err := db.WriteSync(ctx, sqlitedb.SyncFull, func(c *sqlitedb.Conn) (err error) {
+	err := convert(ctx, db, func(c *sqlitedb.Conn) (err error) {
 		if dropped, err = sqlitedb.Reshape(c, agenttable.Schema(), convertColumn); err != nil {
 			return err
 		}
@@ -154,7 +171,9 @@ func attributeNames() string {
 // true, which tells the caller to retry the request. A damaged file is also renamed.
 func (s *Store) closeIfUnusable(ctx context.Context, f *file, cause error) bool {
 	var check error
-	if f.db != nil && !f.readOnly {
+	if f.db != nil && !f.readOnly && !errors.Is(cause, sqlitedb.ErrBusy) {
+		ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+		defer cancel()
 		check = f.db.Read(ctx, checkVersion)
 	}
 	damaged := sqlitedb.IsBroken(cause) || sqlitedb.IsBroken(check)

@@ -276,6 +276,7 @@ func (db *DB) openReader() (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.SetBusyTimeout(db.o.BusyTimeout) // the settings read the schema, and nothing could interrupt them
 	err = harden(c, readerCacheKiB)
 	if err == nil {
 		err = pragma(c, "query_only", "ON")
@@ -283,5 +284,6 @@ func (db *DB) openReader() (*Conn, error) {
 	if err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
+	c.SetBlockOnBusy()
 	return c, nil
 }
