@@ -118,7 +118,7 @@ func TestReference_SameAnswers(t *testing.T) {
 	for _, c := range readExamples(t) {
 		want, got := theirs.ask(c.text), ours.ask(c.text)
 		if c.ours != "" {
-			if c.ours != "(any)" && got != c.ours {
+			if c.ours != "(any)" && withoutNow(got, begun) != c.ours {
 				t.Errorf("line %d: %.120q\n ours %.300q\n want %.300q", c.line, c.text, got, c.ours)
 			}
 			if c.reason == "" {
