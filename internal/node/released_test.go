@@ -20,7 +20,8 @@ import (
 
 // releasedHomes is an archive of the home directories of a master and a worker, written
 // by commit d6aec43. They contain six agents (one in a group, one with a stored version
-// and address), a local rule and database backups.
+// and address), a local rule and database backups. The worker's 001.db has rows in every
+// inventory table.
 const releasedHomes = "testdata/homes-d6aec43.tar.gz"
 
 // unpackReleased unpacks releasedHomes and sets the cluster port in both
@@ -83,6 +84,9 @@ func TestReleasedHomes(t *testing.T) {
 		n := run(t, c)
 		awaitReady(t, n)
 		checkReleased(t, n)
+		if name == "worker" {
+			checkReleasedInventory(t, n)
+		}
 	}
 }
 
@@ -120,6 +124,31 @@ func checkReleased(t *testing.T, n *Node) {
 	for _, backup := range backups {
 		if err := store.Restore(t.Context(), backup, false); err != nil {
 			t.Errorf("%s: restore %s: %v", name, backup, err)
+		}
+	}
+}
+
+// checkReleasedInventory checks that 001.db has kept its rows and takes new commands.
+func checkReleasedInventory(t *testing.T, n *Node) {
+	t.Helper()
+	for _, step := range [][2]string{
+		{`sql SELECT concat_ws(' ', hostname, board_serial, hotfix, p.name, local_port, mtu, dhcp, address) r
+			FROM sys_osinfo, sys_hwinfo, sys_hotfixes, sys_processes p, sys_ports, sys_netiface, sys_netproto, sys_netaddr`,
+			`ok [{"r":"web-01 S1 KB1 init 22 1500 enabled 192.0.2.17"}]`},
+		// The checksum is the SHA-1 of "c3c4", the checksums of the two packages.
+		{`syscollector_packages integrity_check_global {"id":1,"begin":"a1","end":"a2","checksum":"ef0715854fac224aa3450563632f44e13083b444"}`, "ok "},
+		{`dbsync packages MODIFIED {"name":"curl","version":"7.88","architecture":"amd64","format":"deb","size":9,"checksum":"c"}`, "ok "},
+		{`sql SELECT name, size FROM sys_programs ORDER BY name`, `ok [{"name":"bash","size":0},{"name":"curl","size":9}]`},
+		{`syscheck save2 {"path":"/etc/hosts","timestamp":1,"attributes":{"type":"file","checksum":"c"}}`, "ok"},
+		{`sca insert {"id":1,"policy_id":"cis","check":{"id":7,"title":"t","result":"passed"}}`, "ok"},
+		{`rootcheck save 1 finding`, "ok 2"},
+		{`sql SELECT file, result, log FROM (SELECT file FROM fim_entry), (SELECT result FROM sca_check), pm_event`,
+			`ok [{"file":"/etc/hosts","result":"passed","log":"finding"}]`},
+		{`sql SELECT name FROM sqlite_schema WHERE name LIKE 'fim_file%'`, `ok [{"name":"fim_file_sync"}]`},
+		{`sql PRAGMA integrity_check`, `ok [{"integrity_check":"ok"}]`},
+	} {
+		if got, err := n.agents.queries.Query(t.Context(), "agent 001 "+step[0]); got != step[1] || err != nil {
+			t.Errorf("%s\n got %s, %v\nwant %s", step[0], got, err, step[1])
 		}
 	}
 }
