@@ -17,7 +17,7 @@ const commandOverhead = 96
 type command struct {
 	text    string
 	arrived time.Time
-	settled bool // somebody has seen or logged its reply, so running it again reports nothing
+	settled bool // its reply was returned or logged, so running it again reports nothing
 }
 
 func (c command) bytes() int { return len(c.text) + commandOverhead }
@@ -63,6 +63,9 @@ func (s *Store) addLocked(f *file, c command) {
 	if f.bytes == 0 {
 		f.oldest = c.arrived
 		s.pending[f] = struct{}{}
+		if f.failure.err != nil && c.arrived.Sub(f.failure.retryAt) > quietTime {
+			f.failure.since = c.arrived // the failure is too old to justify discarding commands
+		}
 	}
 	f.bytes += c.bytes()
 	s.queueBytes += c.bytes()

@@ -30,7 +30,7 @@ const (
 )
 
 // failure describes why a file can't be written. It is zero after a successful commit.
-// Changing it needs both Store.mu and the file's lock.
+// Store.mu guards it; the holder of the file's lock may also read err and retryAt.
 type failure struct {
 	err     error
 	since   time.Time

@@ -66,6 +66,24 @@ func TestPost_DiscardsForAnUnwritableFileWhenMemoryIsShort(t *testing.T) {
 	})
 }
 
+// A failure long ago doesn't shorten the time for which commands are kept.
+func TestPost_KeepsCommandsAfterAnOldFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const rows = 100 // enough to be written without delay
+		s := openStore(t, Options{QueueBytes: 256 << 10})
+		breakFile(t, s)
+		if err := s.Commit(t.Context(), 1); !errors.Is(err, ErrOpen) {
+			t.Fatalf("%v, want ErrOpen", err)
+		}
+		advance(time.Hour)
+		postHotfixes(t, s, 1, 0, rows)
+		advance(graceTime / 2)
+		must(t, os.Remove(s.path(1)))
+		advance(graceTime / 2)
+		wantCommitted(t, s, 1, rows)
+	})
+}
+
 func TestCommit_FullDiskLosesNothing(t *testing.T) {
 	filelimit.Run(t, func(limit filelimit.Limit) {
 		board := status.NewBoard()
