@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"testudo/internal/agents/nodekeys"
@@ -86,6 +87,25 @@ type dataReport struct {
 	Items []result.Object `json:"items"`
 }
 
+// print writes the report. It doesn't use writeJSON, whose aliases would call an
+// interface's "type" a "role".
+func (r dataReport) print(e *env) error {
+	var text strings.Builder
+	enc := json.NewEncoder(&text)
+	enc.SetIndent("", "  ")
+	enc.SetEscapeHTML(false)
+	if err := enc.Encode(r); err != nil {
+		return err
+	}
+	return e.print(highControls.ReplaceAllStringFunc(text.String(), func(control string) string {
+		return fmt.Sprintf(`\u%04x`, []rune(control)[0])
+	}))
+}
+
+// highControls matches the control characters that JSON leaves unescaped. A terminal may
+// read them as the start of an escape sequence.
+var highControls = regexp.MustCompile(`[\x{7f}-\x{9f}]`)
+
 // Run prints a page of the agent's data.
 func (c *agentDataCmd) Run(e *env) error {
 	client, dir, err := c.client()
@@ -111,10 +131,7 @@ func (c *agentDataCmd) Run(e *env) error {
 	case err != nil:
 		return withRemedy(err, dir)
 	case c.JSON:
-		enc := json.NewEncoder(e.out) // not writeJSON: its aliases would call an interface's "type" a "role"
-		enc.SetIndent("", "  ")
-		enc.SetEscapeHTML(false)
-		return enc.Encode(dataReport{key.Text, key.Name, total, append([]result.Object{}, items...)})
+		return dataReport{key.Text, key.Name, total, append([]result.Object{}, items...)}.print(e)
 	case total == 0 && c.Search+c.Query+c.Policy == "":
 		return e.print(printable(fmt.Sprintf("Agent %s, %s, has reported no data of the kind %s.", key.Text, key.Name, c.Kind)) + "\n")
 	case total == 0:
