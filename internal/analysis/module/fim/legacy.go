@@ -48,8 +48,8 @@ func (d *Decoder) decodeLegacy(ctx context.Context, e *event.Event) (toRules boo
 		return d.finishLegacy(e, &r, &old.sum, deleted), err
 	case !old.exists:
 		err = d.save(ctx, e, &r, 0)
-		isNews, failed := d.reportsNewFiles(ctx, e)
-		return isNews && d.finishLegacy(e, &r, &old.sum, added), errors.Join(err, failed)
+		makesEvent, queryErr := d.reportsNewFiles(ctx, e)
+		return makesEvent && d.finishLegacy(e, &r, &old.sum, added), errors.Join(err, queryErr)
 	case old.sum == r.sum:
 		return false, d.post(ctx, d.request(e, "updatedate ", r.path))
 	}
@@ -150,8 +150,8 @@ func (d *Decoder) save(ctx context.Context, e *event.Event, r *report, changes i
 		":", escape(d.fields.Get(event.FIMSymbolicPath)), " ", r.path))
 }
 
-// finishLegacy prepares the event for the rules. It returns false if there is nothing to
-// tell them.
+// finishLegacy prepares the event for the rules. It returns false if the report is silent
+// or nothing has changed.
 func (d *Decoder) finishLegacy(e *event.Event, r *report, old *sum, eventType string) bool {
 	if r.isSilent {
 		return false
