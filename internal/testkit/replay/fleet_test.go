@@ -17,8 +17,8 @@ import (
 )
 
 // BenchmarkFleet measures decoder and real database while 64 or 2,000 agents take turns.
-// The figure that matters is cpu-ns/op, which includes the background writers. The
-// agents' files exist beforehand. Use -benchtime=200000x for 100 checks of 2,000 agents.
+// The figure that matters is cpu-ns/op, which includes the background writers and the
+// creation of the files. Use -benchtime=200000x for 100 checks of 2,000 agents.
 func BenchmarkFleet(b *testing.B) {
 	const check = `{"type":"check","id":5,"policy":"Policy","policy_id":"p1","check":{"id":SERIAL,"title":"T","result":"failed"}}`
 	for _, c := range []struct {
@@ -50,8 +50,6 @@ func benchmarkFleet(b *testing.B, agents int, kind byte, text string) {
 		}
 	}
 	askAll(`global insert-agent {"id":%d,"name":"a%[1]d","register_ip":"any","date_add":1}`)
-	askAll("agent %d commit")
-	askAll("agent %d close")
 	settings, _ := config.Load(config.LoadOptions{Home: home}) // the defaults; it reports that ossec.conf is missing
 	env := module.Env{Database: database, Sender: fixedAnswer(""), Log: slog.New(slog.DiscardHandler)}
 	modules := builtin.New(builtin.Options{Env: env, Settings: &settings.Analysis}).Worker()
