@@ -177,13 +177,18 @@ func TestRun_RepeatsAndRecovers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDevice(t, "echo 'LOG: a'")
 		must(t, d.Home.WriteFile("broken", nil, 0o600))
+		submitted := make(chan struct{}, 8)
+		d.Submit = func(context.Context, []byte) error {
+			submitted <- struct{}{}
+			return nil
+		}
 		go func() { _ = Run(t.Context(), *d.Options) }()
 		after := func(wait time.Duration, events, conditions int) {
 			t.Helper()
 			<-time.After(wait)
 			synctest.Wait()
-			if len(d.events) != events || len(d.Health.All()) != conditions {
-				t.Errorf("after %v: events %q, conditions %v", wait, d.events, d.Health.All())
+			if len(submitted) != events || len(d.Health.All()) != conditions {
+				t.Errorf("after %v: %d events, conditions %v", wait, len(submitted), d.Health.All())
 			}
 		}
 		after(time.Minute, 0, 1)
