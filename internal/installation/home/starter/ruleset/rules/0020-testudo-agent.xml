@@ -57,6 +57,13 @@
     <group>syscheck,</group>
   </rule>
 
+  <rule id="555" level="7">
+    <if_sid>500</if_sid>
+    <match>^ossec: agentless: Change detected</match>
+    <description>A device without an agent has changed.</description>
+    <group>syscheck,agentless,pci_dss_11.5,nist_800_53_SI.7,</group>
+  </rule>
+
   <rule id="560" level="7">
     <if_sid>500</if_sid>
     <match>^ossec: Real-time inotify kernel queue is full</match>
