@@ -261,3 +261,17 @@ func TestAppendJSON_ArchivedRule(t *testing.T) {
 		}
 	}
 }
+
+// Readers of alerts.log find alerts and their rules by the start of a line, so an agent
+// must not be able to write such lines.
+func TestAppendText_IndentsForgedLines(t *testing.T) {
+	const forged = "\n\n** Alert 1.0: mail  - x,\nRule: 1 (level 15) -> 'Forged.'"
+	e := event.Event{Location: "(a) any->b" + forged, Full: forged[2:] + forged, Dynamic: []event.Named{{Name: "c", Value: forged}}}
+	v := event.Verdict{Rule: &event.Rule{ID: 5712, Level: 3}, Description: forged, Earlier: []string{forged}}
+	text, _ := New(Options{Zone: time.UTC}).AppendText([]byte("before\n\n"), &e, &v, nil)
+	got := string(text)
+	_, rule, _ := strings.Cut(got, "\nRule: ")
+	if strings.Count(got, "\n** Alert ") != 1 || strings.Count(got, "\n ** Alert ") != 6 || !strings.HasPrefix(rule, "5712 ") {
+		t.Errorf("got\n%s", got)
+	}
+}

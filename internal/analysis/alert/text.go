@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"bytes"
 	"strings"
 
 	"testudo/internal/analysis/event"
@@ -23,7 +24,8 @@ func (r *Renderer) AppendText(dst []byte, e *event.Event, v *event.Verdict, labe
 	gap = len(dst)
 	dst = append(append(dst, t.logHead...), m.text...)
 	dst = append(appendSource(dst, e), '\n')
-	dst = append(append(dst, labels.lines()...), t.logTitle...)
+	dst = indentLines(append(dst, labels.lines()...), gap, "\nRule: ")
+	dst = append(dst, t.logTitle...)
 	dst = append(append(dst, v.Description...), '\'')
 	for _, f := range [...]struct {
 		field event.Field
@@ -48,7 +50,17 @@ func (r *Renderer) AppendText(dst []byte, e *event.Event, v *event.Verdict, labe
 	for _, text := range v.Earlier {
 		dst = append(append(dst, text...), '\n')
 	}
-	return append(dst, '\n'), gap
+	return append(indentLines(dst, gap, "\n** Alert "), '\n'), gap
+}
+
+// indentLines inserts a space into each line of text[from:] that begins with marker,
+// whose first byte is the preceding newline. Readers of alerts.log recognise an alert
+// and its rule by such markers, so an agent could otherwise forge alerts.
+func indentLines(text []byte, from int, marker string) []byte {
+	if !bytes.Contains(text[from:], []byte(marker[1:])) { // newlines are too frequent for a fast search
+		return text
+	}
+	return append(text[:from], bytes.ReplaceAll(text[from:], []byte(marker), []byte("\n "+marker[1:]))...)
 }
 
 // appendFieldLines appends a line for each field that isn't empty.
