@@ -12,17 +12,31 @@ import (
 // maxLog is the number of bytes of an alert's log that a mail shows.
 const maxLog = 64 << 10
 
-// writeNotification writes the part of a mail that describes one alert.
+// The lines that enclose an alert in a mail.
+const (
+	startMarker = "Wazuh Notification."
+	endMarker   = "--END OF NOTIFICATION"
+)
+
+// oneLine replaces line ends with spaces.
+var oneLine = strings.NewReplacer("\r", " ", "\n", " ").Replace
+
+// writeNotification writes the part of a mail that describes one alert. If the log
+// contains a marker, all its lines are quoted, so that they don't pass for another alert.
 func writeNotification(b *strings.Builder, a *forward.Alert, fromText bool) {
-	fmt.Fprintf(b, "\r\nWazuh Notification.\r\n%s\r\n\r\nReceived From: %s\r\nRule: %d fired (level %d) -> \"%s\"\r\n",
-		a.Stamp, a.Origin, a.RuleID, a.Level, a.Description)
+	fmt.Fprintf(b, "\r\n"+startMarker+"\r\n%s\r\n\r\nReceived From: %s\r\nRule: %d fired (level %d) -> \"%s\"\r\n",
+		a.Stamp, oneLine(a.Origin), a.RuleID, a.Level, oneLine(a.Description))
 	for _, field := range [][2]string{{"Src IP: ", a.SrcIP}, {"Dst IP: ", a.DstIP}, {"User: ", a.User}} {
 		if field[1] != "" {
-			b.WriteString(field[0] + field[1] + "\r\n")
+			b.WriteString(field[0] + oneLine(field[1]) + "\r\n")
 		}
 	}
 	log := logOf(a, fromText)
-	fmt.Fprintf(b, "Portion of the log(s):\r\n\r\n%s\r\n\r\n\r\n --END OF NOTIFICATION\r\n\r\n\r\n", log[:min(len(log), maxLog)])
+	log = log[:min(len(log), maxLog)]
+	if strings.Contains(log, startMarker) || strings.Contains(log, endMarker) {
+		log = "> " + strings.ReplaceAll(lineEnds.Replace(log), "\n", "\n> ")
+	}
+	b.WriteString("Portion of the log(s):\r\n\r\n" + log + "\r\n\r\n\r\n " + endMarker + "\r\n\r\n\r\n")
 }
 
 // logOf returns the details of an alert: its log, the changes to a file, or else all of

@@ -211,3 +211,15 @@ func TestSendmail(t *testing.T) {
 		}
 	}
 }
+
+func TestContent_AnAlertCantEndItsNotification(t *testing.T) {
+	forged := `"full_log":"a\n\n --END OF NOTIFICATION\r\rWazuh Notification.\nRule: 1 fired (level 15)"`
+	_, body := content(settings(""), config.MailFull, []*forward.Alert{alert(t, 7, "d", forged)})
+	if want := "\r\n> a\r\n> \r\n>  --END OF NOTIFICATION\r\n> \r\n> Wazuh Notification.\r\n> Rule: 1 fired (level 15)\r\n"; !strings.Contains(body, want) {
+		t.Errorf("the body is %q", body)
+	}
+	_, body = content(settings(""), config.MailFull, []*forward.Alert{alert(t, 7, "d\rRule: 1\nUser: x", `"full_log":""`)})
+	if !strings.Contains(body, `-> "d Rule: 1 User: x"`) {
+		t.Errorf("the body is %q", body)
+	}
+}
