@@ -191,6 +191,14 @@ var broken = []struct {
 	{"wrong type of node", nil, func(b *testHome) { b.edit("etc/ossec.conf", "<node_type>master", "<node_type>boss") }, "configuration", Error, "Error 3004", "Correct"},
 	{"cluster disabled", nil, func(b *testHome) { b.edit("etc/ossec.conf", "<disabled>no", "<disabled>yes") }, "configuration", Error, "disabled", "<disabled>"},
 	{"problem that only node -t finds", nil, func(b *testHome) { b.write("queue/sockets/logtest", "") }, "sockets", Error, "logtest", "node -t"},
+	{"problem that only node -t finds, beside another one", nil, func(b *testHome) {
+		b.write("queue/db/wdb", "")
+		b.write("queue/sockets/logtest", "")
+	}, "sockets", Error, "logtest", "node -t"},
+	{"warning that only node -t finds, beside another one", nil, func(b *testHome) {
+		b.edit("etc/ossec.conf", "</ossec_config>", "<syslog_output/></ossec_config>")
+		b.write("etc/testudo.yaml", "executor:\n  program: /missing/program\n")
+	}, "configuration", Warning, "can't run /missing/program", "node -t"},
 	{"strange setting", nil, func(b *testHome) { b.write("etc/testudo.yaml", "nonsense: 1\n") }, "configuration", Error, "nonsense", "Correct"},
 	{"short key", nil, func(b *testHome) { b.edit("etc/ossec.conf", key, "short") }, "key", Error, "5 characters, not 32", "openssl rand -hex 16"},
 	{"key of other characters", nil, func(b *testHome) { b.edit("etc/ossec.conf", key, strings.Repeat("-", 32)) }, "key", Error, "other than letters and digits", "openssl"},
@@ -292,6 +300,9 @@ func TestExamine_BrokenHomes(t *testing.T) {
 			c.harm(b)
 			r := Examine(t.Context(), b.dir)
 			wantFinding(t, r, c.check, c.worst, c.text, c.remedy)
+			if c.remedy != "node -t" && strings.Contains(formatFindings(r), "Correct it; 'testudo node -t'") {
+				t.Errorf("a problem is reported twice:\n%s", formatFindings(r))
+			}
 			if r.Worst.rank() < c.worst.rank() {
 				t.Errorf("worst is %s", r.Worst)
 			}

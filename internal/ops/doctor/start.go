@@ -3,6 +3,8 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -19,8 +21,8 @@ var checkOfSetting = map[string]string{
 }
 
 // start adds the problems that `testudo node -t` finds, so that the two commands never
-// disagree. It skips a problem if the matching check already has a finding that is at
-// least as severe. No other check looks at the programs of integrations.
+// disagree. It skips a problem if the matching check already has a finding about the
+// same file or address that is at least as severe.
 func (x *exam) start(ctx context.Context) {
 	if ctx.Err() != nil || config.HasErrors(x.problems) || x.cfg.Cluster.Disabled {
 		return
@@ -35,11 +37,28 @@ func (x *exam) start(ctx context.Context) {
 		if p.Severity == config.SeverityError {
 			severity = Error
 		}
-		isKnown := slices.ContainsFunc(own, func(f Finding) bool { return f.Check == check && f.Severity.rank() >= severity.rank() })
-		if isKnown && word != "integration" || word == "services" { // other checks report on the "services" settings
+		subject := x.subjectOf(p)
+		isKnown := slices.ContainsFunc(own, func(f Finding) bool {
+			return f.Check == check && f.Severity.rank() >= severity.rank() && strings.Contains(f.Text, subject)
+		})
+		if isKnown || word == "services" { // other checks report on the "services" settings
 			continue
 		}
 		x.Findings = slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Check == check && f.Severity == Fine })
 		x.add(check, severity, strings.TrimSuffix(p.String(), ".")+".", "Correct it; 'testudo node -t' checks it again.")
 	}
+}
+
+// pathOrAddress matches words such as etc/client.keys and 0.0.0.0:1516.
+var pathOrAddress = regexp.MustCompile(`[\w./-]*/[\w./-]*\w|\S*:\d+\b`)
+
+// subjectOf returns the text by which another finding would mention the same problem:
+// the file that the problem is in, or the first file or address in its text, or else its
+// whole text. Paths are relative to the home.
+func (x *exam) subjectOf(p config.Problem) string {
+	subject := p.File
+	if p.Line > 0 || strings.HasSuffix(p.File, config.ConfPath) { // p.File only holds the setting
+		subject = cmp.Or(pathOrAddress.FindString(p.Text), p.Text)
+	}
+	return strings.TrimPrefix(filepath.Clean(subject), filepath.Clean(x.cfg.Home)+"/")
 }
