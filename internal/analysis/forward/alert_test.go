@@ -98,7 +98,9 @@ func TestAnswerConfig(t *testing.T) {
 			Rules: []config.MailRule{{To: []string{"s@example.com"}, Format: config.MailSMS, AlertFilter: filter}},
 		},
 		Integrations: []config.Integration{{Name: "custom-a", APIKey: "K", MaxLog: 165, Format: "json", AlertFilter: config.AlertFilter{Group: "a,b"}}},
-		Syslog:       []config.SyslogOutput{{Server: "logs", Port: 514, Format: "cef"}},
+		Syslog: []config.SyslogOutput{
+			{Server: "127.0.0.1", Port: 15514, Format: "default", UseFQDN: true, AlertFilter: config.AlertFilter{Level: 12, RuleIDs: []int{1}}},
+		},
 	}
 	for _, test := range []struct {
 		service       config.Service
@@ -108,7 +110,7 @@ func TestAnswerConfig(t *testing.T) {
 		{config.MailService, "getconfig alerts", `ok {"email_alerts":[{"email_to":"s@example.com","level":12,"location":["nowhere","ab"],"rule_id":[1,2],"format":"sms"}]}`},
 		{config.MailService, "getconfig internal", `ok {"internal":{"mail":{"strict_checking":1,"grouping":0}}}`},
 		{config.IntegrationService, "getconfig integration", `ok {"integration":[{"name":"custom-a","api_key":"K","level":0,"max_log":165,"group":"a,b","alert_format":"json"}]}`},
-		{config.SyslogOutputService, "getconfig csyslog", `ok {"syslog_output":[{"server":"logs","port":514,"level":0,"use_fqdn":"no","format":"cef"}]}`},
+		{config.SyslogOutputService, "getconfig csyslog", `ok {"syslog_output":[{"server":"127.0.0.1","port":15514,"level":12,"rule_id":[1],"use_fqdn":"yes","format":"default"}]}`},
 		{config.MailService, "getconfig integration", "err Could not get requested section"},
 	} {
 		if got := string(ConfigSections(n, test.service).Answer(test.request)); got != test.want {

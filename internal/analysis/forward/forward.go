@@ -3,8 +3,8 @@
 //
 // The files in logs/alerts are the queue. Each destination reads them at its own pace
 // and saves its position, so a slow destination holds up neither the analysis nor
-// another destination, and a restart loses nothing. A crash can repeat the deliveries of
-// the last second.
+// another destination, and a restart loses nothing. A crash can repeat up to a second's
+// worth of deliveries.
 package forward
 
 import (
@@ -21,10 +21,14 @@ import (
 
 // Destination describes a receiver of alerts. One goroutine calls its functions.
 type Destination struct {
-	// Name appears in logs and metrics, and identifies the saved position. If several
-	// destinations have the same name, New numbers them.
+	// Name appears in logs and metrics. If several destinations have the same name, New
+	// numbers them.
 	Name   string
 	Source Source
+
+	// Settings distinguishes the saved positions of destinations with the same name. It
+	// may contain secrets, because only a hash of it is used.
+	Settings string
 
 	// WantsRule rules out most alerts before they are parsed. Wants decides about the
 	// others.
@@ -79,18 +83,25 @@ type Forwarders []*Forwarder
 // only concerns that deletion; the Forwarders are usable.
 func New(o Options, destinations []Destination) (Forwarders, error) {
 	all := make(Forwarders, 0, len(destinations))
-	count, keep := map[string]int{}, map[string]bool{}
+	byName, bySettings := map[string]int{}, map[[2]string]int{}
 	for _, d := range destinations {
-		if count[d.Name]++; count[d.Name] > 1 {
-			d.Name = fmt.Sprintf("%s #%d", d.Name, count[d.Name])
+		key := [2]string{d.Name, d.Settings}
+		byName[d.Name]++
+		bySettings[key]++
+		file := stateFile(d, bySettings[key])
+		if byName[d.Name] > 1 {
+			d.Name = fmt.Sprintf("%s #%d", d.Name, byName[d.Name])
 		}
-		f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name), stateFile: stateFile(d.Name, d.Source)}
+		f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name), stateFile: file}
 		f.in = reader{dir: filepath.Join(o.Home.Name(), "logs", "alerts"), source: d.Source, lost: f.reportGap}
 		f.losses = status.Losses{Board: o.Health, Name: "alerts-lost:" + d.Name}
-		f.restore()
-		all, keep[f.stateFile] = append(all, f), true
+		all = append(all, f)
 	}
-	return all, removeOthers(o, keep)
+	err := all.tidyStateDir(o)
+	for _, f := range all {
+		f.restore()
+	}
+	return all, err
 }
 
 // Run delivers alerts until ctx ends.

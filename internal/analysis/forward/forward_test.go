@@ -20,9 +20,9 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// site is a home in which a test writes alerts as the analysis does. The tests run in
+// testHome is a home in which a test writes alerts as the analysis does. The tests run in
 // virtual time, which begins at midnight.
-type site struct {
+type testHome struct {
 	t      *testing.T
 	source Source
 	home   confine.Dir
@@ -42,10 +42,10 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func newSite(t *testing.T, source Source) *site {
+func newTestHome(t *testing.T, source Source) *testHome {
 	home, err := confine.Open(t.TempDir())
 	must(t, err)
-	s := &site{t: t, source: source, home: home, board: status.NewBoard(), stop: func() {}}
+	s := &testHome{t: t, source: source, home: home, board: status.NewBoard(), stop: func() {}}
 	t.Cleanup(func() {
 		s.stop()
 		home.Close()
@@ -55,27 +55,27 @@ func newSite(t *testing.T, source Source) *site {
 }
 
 // forBothSources runs a test in virtual time with each source.
-func forBothSources(t *testing.T, test func(s *site)) {
+func forBothSources(t *testing.T, test func(s *testHome)) {
 	for _, source := range []Source{JSON, Text} {
 		t.Run(string(source), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { test(newSite(t, source)) })
+			synctest.Test(t, func(t *testing.T) { test(newTestHome(t, source)) })
 		})
 	}
 }
 
-func (s *site) path(name string) string {
+func (s *testHome) path(name string) string {
 	return filepath.Join(s.home.Name(), "logs/alerts", name+"."+string(s.source))
 }
 
 // rotate makes an empty file the current one.
-func (s *site) rotate(name string) {
+func (s *testHome) rotate(name string) {
 	must(s.t, os.MkdirAll(filepath.Dir(s.path(name)), 0o750))
 	must(s.t, os.WriteFile(s.path(name), nil, 0o640))
 	must(s.t, os.Link(s.path(name), s.path("new")))
 	must(s.t, os.Rename(s.path("new"), s.path("alerts")))
 }
 
-func (s *site) compress(name string) {
+func (s *testHome) compress(name string) {
 	text, err := os.ReadFile(s.path(name))
 	must(s.t, err)
 	var packed bytes.Buffer
@@ -95,7 +95,7 @@ func record(source Source, level int, description string) string {
 		now.Unix(), now.Format("2006 Jan 02 15:04:05"), level, description)
 }
 
-func (s *site) write(text string) {
+func (s *testHome) write(text string) {
 	file, err := os.OpenFile(s.path("alerts"), os.O_WRONLY|os.O_APPEND, 0)
 	must(s.t, err)
 	_, err = file.WriteString(text)
@@ -103,7 +103,7 @@ func (s *site) write(text string) {
 }
 
 // alert writes an alert that the destination wants for each description.
-func (s *site) alert(descriptions ...string) {
+func (s *testHome) alert(descriptions ...string) {
 	var text strings.Builder
 	for _, description := range descriptions {
 		text.WriteString(record(s.source, 10, description))
@@ -112,13 +112,13 @@ func (s *site) alert(descriptions ...string) {
 }
 
 // fail sets the function that decides the result of each delivery.
-func (s *site) fail(failure func(description string) error) {
+func (s *testHome) fail(failure func(description string) error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.failure = failure
 }
 
-func (s *site) send(_ context.Context, alerts []*Alert) error {
+func (s *testHome) send(_ context.Context, alerts []*Alert) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.failure != nil {
@@ -135,7 +135,7 @@ func (s *site) send(_ context.Context, alerts []*Alert) error {
 }
 
 // start stops any earlier forwarders and starts new ones. It completes each destination.
-func (s *site) start(destinations ...Destination) {
+func (s *testHome) start(destinations ...Destination) {
 	s.stop()
 	for i := range destinations {
 		d := &destinations[i]
@@ -159,7 +159,7 @@ func (s *site) start(destinations ...Destination) {
 }
 
 // expect lets time pass, and checks the deliveries since its last call.
-func (s *site) expect(after time.Duration, want ...string) {
+func (s *testHome) expect(after time.Duration, want ...string) {
 	s.t.Helper()
 	time.Sleep(after)
 	synctest.Wait()
@@ -171,7 +171,7 @@ func (s *site) expect(after time.Duration, want ...string) {
 	s.received = nil
 }
 
-func (s *site) expectStatus(want Status, conditions ...string) {
+func (s *testHome) expectStatus(want Status, conditions ...string) {
 	s.t.Helper()
 	want.Name = "test"
 	if got := s.all.Status()[0]; got != want {
@@ -187,11 +187,11 @@ func (s *site) expectStatus(want Status, conditions ...string) {
 }
 
 func TestForwarder_SendsOnlyNewAndWantedAlerts(t *testing.T) {
-	forBothSources(t, func(s *site) {
+	forBothSources(t, func(s *testHome) {
 		s.alert("old")
 		s.start(Destination{})
 		s.alert("a", "unwanted")
-		s.write(strings.Repeat(record(s.source, 3, "low"), readTurn+1))
+		s.write(strings.Repeat(record(s.source, 3, "low"), maxUnwanted+1))
 		s.alert("b")
 		s.expect(time.Second, "a", "b")
 		s.expectStatus(Status{Delivered: 2})
@@ -199,7 +199,7 @@ func TestForwarder_SendsOnlyNewAndWantedAlerts(t *testing.T) {
 }
 
 func TestForwarder_StartsBeforeTheFirstFileExists(t *testing.T) {
-	forBothSources(t, func(s *site) {
+	forBothSources(t, func(s *testHome) {
 		must(s.t, s.home.RemoveAll("logs"))
 		s.start(Destination{})
 		s.expect(time.Second)
@@ -211,7 +211,7 @@ func TestForwarder_StartsBeforeTheFirstFileExists(t *testing.T) {
 }
 
 func TestForwarder_FollowsRotationsAndRestarts(t *testing.T) {
-	forBothSources(t, func(s *site) {
+	forBothSources(t, func(s *testHome) {
 		s.start(Destination{})
 		s.alert("a")
 		s.rotate("2000/Jan/ossec-alerts-01-001")
@@ -233,23 +233,23 @@ func TestForwarder_FollowsRotationsAndRestarts(t *testing.T) {
 }
 
 func TestForwarder_SavesItsPositionWhileRunning(t *testing.T) {
-	forBothSources(t, func(s *site) {
+	forBothSources(t, func(s *testHome) {
 		s.start(Destination{})
 		s.alert("a", "b")
 		s.expect(2*time.Second, "a", "b")
-		atCrash, err := s.home.ReadFile(stateFile("test", s.source))
+		atCrash, err := s.home.ReadFile(s.all[0].stateFile)
 		must(s.t, err)
 		s.alert("c")
 		s.expect(time.Second, "c")
 		s.stop()
-		must(s.t, s.home.WriteFile(stateFile("test", s.source), atCrash, 0o640))
+		must(s.t, s.home.WriteFile(s.all[0].stateFile, atCrash, 0o640))
 		s.start(Destination{})
 		s.expect(time.Second, "c")
 	})
 }
 
 func TestForwarder_ForgetsRemovedDestinations(t *testing.T) {
-	forBothSources(t, func(s *site) {
+	forBothSources(t, func(s *testHome) {
 		s.start(Destination{})
 		s.start()
 		s.alert("while it wasn't configured")
@@ -261,57 +261,57 @@ func TestForwarder_ForgetsRemovedDestinations(t *testing.T) {
 func TestForwarder_SurvivesAccidents(t *testing.T) {
 	const first, second = "2000/Jan/ossec-alerts-01", "2000/Jan/ossec-alerts-02"
 	for name, test := range map[string]struct {
-		accident   func(s *site)
+		accident   func(s *testHome)
 		unreadable uint64
 	}{
-		"an unfinished record is truncated": {accident: func(s *site) {
+		"an unfinished record is truncated": {accident: func(s *testHome) {
 			info, err := os.Stat(s.path(first))
 			must(s.t, err)
 			s.write(record(s.source, 10, "half")[:50])
 			s.expect(time.Second)
 			must(s.t, os.Truncate(s.path(first), info.Size()))
 		}},
-		"the file is emptied": {accident: func(s *site) { must(s.t, os.Truncate(s.path(first), 0)) }},
-		"the file is replaced": {accident: func(s *site) {
+		"the file is emptied": {accident: func(s *testHome) { must(s.t, os.Truncate(s.path(first), 0)) }},
+		"the file is replaced": {accident: func(s *testHome) {
 			must(s.t, os.Remove(s.path(first)))
 			s.rotate(first)
 			s.alert("unwanted", "unwanted", "unwanted")
 		}},
-		"a power cut shortens the file": {accident: func(s *site) {
+		"a power cut shortens the file": {accident: func(s *testHome) {
 			info, err := os.Stat(s.path(first))
 			must(s.t, err)
 			s.stop()
 			must(s.t, os.Truncate(s.path(first), info.Size()/2))
 			s.start(Destination{})
 		}},
-		"the file is deleted while the node is down": {unreadable: 1, accident: func(s *site) {
+		"the file is deleted while the node is down": {unreadable: 1, accident: func(s *testHome) {
 			s.stop()
 			s.rotate(second)
 			must(s.t, os.Remove(s.path(first)))
 			s.start(Destination{})
 		}},
-		"the compressed file is damaged": {unreadable: 1, accident: func(s *site) {
+		"the compressed file is damaged": {unreadable: 1, accident: func(s *testHome) {
 			s.stop()
 			s.rotate(second)
 			s.compress(first)
 			must(s.t, os.Truncate(s.path(first)+".gz", 30))
 			s.start(Destination{})
 		}},
-		"the position is damaged": {unreadable: 1, accident: func(s *site) {
+		"the position is damaged": {unreadable: 1, accident: func(s *testHome) {
 			s.stop()
-			must(s.t, s.home.WriteFile(stateFile("test", s.source), []byte("{"), 0o640))
+			must(s.t, s.home.WriteFile(s.all[0].stateFile, []byte("{"), 0o640))
 			s.start(Destination{})
 		}},
-		"the clock is set back": {unreadable: 1, accident: func(s *site) {
+		"the clock is set back": {unreadable: 1, accident: func(s *testHome) {
 			s.rotate("1999/Dec/ossec-alerts-31")
 			s.expect(time.Second)
 		}},
-		"a record is garbage": {unreadable: 1, accident: func(s *site) {
+		"a record is garbage": {unreadable: 1, accident: func(s *testHome) {
 			s.write(map[Source]string{JSON: "{\n", Text: "what?\n\n"}[s.source])
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			forBothSources(t, func(s *site) {
+			forBothSources(t, func(s *testHome) {
 				s.start(Destination{})
 				s.alert("a", "b")
 				s.expect(time.Second, "a", "b")
@@ -324,6 +324,34 @@ func TestForwarder_SurvivesAccidents(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Finding a position in a large compressed file takes minutes. It must delay neither the
+// start of the node nor its stop.
+func TestReader_DecompressesOnlyWhileRunning(t *testing.T) {
+	forBothSources(t, func(s *testHome) {
+		s.start(Destination{})
+		s.alert("a", "b")
+		s.expect(time.Second, "a", "b")
+		s.stop()
+		s.alert("c")
+		s.rotate("2000/Jan/ossec-alerts-02")
+		s.compress("2000/Jan/ossec-alerts-01")
+
+		all, err := New(s.all[0].o, []Destination{s.all[0].d})
+		must(s.t, err)
+		in := &all[0].in
+		if in.stream != nil {
+			s.t.Error("New has opened the compressed file")
+		}
+		stopped, cancel := context.WithCancel(s.t.Context())
+		cancel()
+		if record, err := in.next(stopped); record != nil || !errors.Is(err, context.Canceled) || in.at != all[0].saved.position {
+			s.t.Errorf("after the stop the reader is at %+v and returns %q, %v", in.at, record, err)
+		}
+		s.start(Destination{})
+		s.expect(time.Second, "c")
+	})
 }
 
 func TestSource_BoundsTheLengthOfRecords(t *testing.T) {

@@ -23,9 +23,9 @@ const (
 	maxGroupAlerts = 1000
 	maxGroupBytes  = 2 << 20
 
-	// readTurn is the number of unwanted records after which a Forwarder saves its position
+	// maxUnwanted is the number of unwanted records after which a Forwarder saves its position
 	// and checks whether it should stop.
-	readTurn = 4096
+	maxUnwanted = 4096
 )
 
 // Forwarder delivers alerts to one destination.
@@ -40,7 +40,7 @@ type Forwarder struct {
 	held     bool // alerts have waited for the hourly limit, so they are sent in groups
 
 	stateFile string
-	state     state // covers all alerts that are dealt with
+	state     state // its position is behind all alerts that were sent or given up
 	saved     state // what stateFile holds
 	savedAt   time.Time
 	hasSent   bool // there was a delivery since the last save
@@ -61,7 +61,7 @@ func (f *Forwarder) run(ctx context.Context) {
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, cancel) })()
 	defer f.stop()
 	for ctx.Err() == nil {
-		first := f.next()
+		first := f.next(ctx)
 		if first != nil && !f.deliver(ctx, sending, f.gather(ctx, first)) {
 			return
 		}
@@ -84,12 +84,14 @@ func (f *Forwarder) stop() {
 }
 
 // next returns the next alert for the destination. It returns nil at the end of the
-// file, which sets f.atEnd, and after readTurn other records.
-func (f *Forwarder) next() *Alert {
-	for range readTurn {
-		record, err := f.in.next()
+// file, which sets f.atEnd, and after maxUnwanted other records.
+func (f *Forwarder) next(ctx context.Context) *Alert {
+	for range maxUnwanted {
+		record, err := f.in.next(ctx)
 		if f.atEnd = record == nil; f.atEnd {
-			f.reportRead(err)
+			if ctx.Err() == nil {
+				f.reportRead(err)
+			}
 			return nil
 		}
 		h, ok := f.d.Source.readHead(record)
@@ -128,7 +130,7 @@ func (f *Forwarder) gather(ctx context.Context, first *Alert) []*Alert {
 	f.waitForQuota(ctx)
 	alerts, size := []*Alert{first}, len(first.Record)
 	for (f.d.Group || f.held) && len(alerts) < maxGroupAlerts && size < maxGroupBytes && ctx.Err() == nil {
-		if a := f.next(); a != nil {
+		if a := f.next(ctx); a != nil {
 			alerts, size = append(alerts, a), size+len(a.Record)
 		} else if f.atEnd {
 			f.held = false
@@ -159,7 +161,7 @@ func (f *Forwarder) waitForQuota(ctx context.Context) {
 				"If that is too late, raise <email_maxperhour> or <email_alert_level>.")
 		}
 		f.held = true
-		f.wait(ctx, min(time.Until(hour.Add(time.Hour)), maxPause)) // look again in case the clock is set
+		f.wait(ctx, min(time.Until(hour.Add(time.Hour)), maxPause)) // check again in case the clock is set
 	}
 }
 

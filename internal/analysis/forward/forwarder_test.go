@@ -13,8 +13,8 @@ import (
 var errTest = errors.New("no")
 
 // inVirtualTime runs a test with the source JSON.
-func inVirtualTime(t *testing.T, test func(s *site)) {
-	synctest.Test(t, func(t *testing.T) { test(newSite(t, JSON)) })
+func inVirtualTime(t *testing.T, test func(s *testHome)) {
+	synctest.Test(t, func(t *testing.T) { test(newTestHome(t, JSON)) })
 }
 
 func TestForwarder_Retries(t *testing.T) {
@@ -26,7 +26,7 @@ func TestForwarder_Retries(t *testing.T) {
 		"a rejection": {Rejected(errTest), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inVirtualTime(t, func(s *site) {
+			inVirtualTime(t, func(s *testHome) {
 				s.fail(func(description string) error { return map[string]error{"bad": test.err}[description] })
 				s.start(Destination{Retries: 2})
 				s.alert("bad", "good")
@@ -38,7 +38,7 @@ func TestForwarder_Retries(t *testing.T) {
 }
 
 func TestForwarder_KeepsAlertsForAnUnavailableDestination(t *testing.T) {
-	inVirtualTime(t, func(s *site) {
+	inVirtualTime(t, func(s *testHome) {
 		s.fail(func(string) error { return Unavailable(errTest, 25*time.Minute) })
 		s.start(Destination{})
 		s.alert("too old", "too old")
@@ -55,7 +55,7 @@ func TestForwarder_KeepsAlertsForAnUnavailableDestination(t *testing.T) {
 }
 
 func TestForwarders_AreIndependent(t *testing.T) {
-	inVirtualTime(t, func(s *site) {
+	inVirtualTime(t, func(s *testHome) {
 		hang := func(ctx context.Context, _ []*Alert) error {
 			<-ctx.Done()
 			return ctx.Err()
@@ -72,7 +72,7 @@ func TestForwarders_AreIndependent(t *testing.T) {
 }
 
 func TestForwarder_FinishesADeliveryWhenItStops(t *testing.T) {
-	inVirtualTime(t, func(s *site) {
+	inVirtualTime(t, func(s *testHome) {
 		s.start(Destination{Send: func(ctx context.Context, alerts []*Alert) error {
 			sleep(ctx, 2*time.Second)
 			return errors.Join(ctx.Err(), s.send(ctx, alerts))
@@ -85,7 +85,7 @@ func TestForwarder_FinishesADeliveryWhenItStops(t *testing.T) {
 }
 
 func TestForwarder_GroupsAlerts(t *testing.T) {
-	inVirtualTime(t, func(s *site) {
+	inVirtualTime(t, func(s *testHome) {
 		s.start(Destination{Group: true, Delay: 5 * time.Second})
 		s.alert("a")
 		s.expect(4 * time.Second)
@@ -101,7 +101,7 @@ func TestForwarder_GroupsAlerts(t *testing.T) {
 }
 
 func TestForwarder_HoldsAlertsBeyondTheHourlyLimit(t *testing.T) {
-	inVirtualTime(t, func(s *site) {
+	inVirtualTime(t, func(s *testHome) {
 		s.start(Destination{PerHour: 2})
 		s.alert("a", "b", "c", "d")
 		s.expect(time.Minute, "a", "b")
@@ -112,5 +112,26 @@ func TestForwarder_HoldsAlertsBeyondTheHourlyLimit(t *testing.T) {
 		s.expect(time.Minute, "c+d+e")
 		s.alert("f", "g")
 		s.expect(time.Second, "f")
+	})
+}
+
+// Sections of ossec.conf have no identity, and several can have the same name.
+func TestForwarders_KeepTheirPositionsWhenSettingsChange(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		down := func(context.Context, []*Alert) error { return Unavailable(errTest, 0) }
+		s.start(Destination{Settings: "retired", Send: down}, Destination{Settings: "good"}, Destination{Settings: "good"})
+		s.alert("a")
+		s.expect(time.Second, "a", "a")
+		s.start(Destination{Settings: "good"}, Destination{Settings: "good"})
+		s.expect(time.Second)
+
+		s.start(Destination{Settings: "good"}, Destination{Settings: "mistyped", Send: down})
+		s.alert("b")
+		s.expect(time.Second, "b")
+		s.start(Destination{Settings: "corrected"}, Destination{Settings: "good"})
+		s.expect(time.Second, "b")
+		if first, second := s.all.Status()[0], s.all.Status()[1]; first.Delivered != 1 || second.Delivered != 0 {
+			s.t.Errorf("the backlog went to the wrong destination: %+v, %+v", first, second)
+		}
 	})
 }

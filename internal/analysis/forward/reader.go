@@ -3,6 +3,7 @@ package forward
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -49,24 +50,24 @@ type reader struct {
 }
 
 // seekEnd moves behind all alerts that exist.
-func (r *reader) seekEnd() error {
+func (r *reader) seekEnd(ctx context.Context) error {
 	r.close()
 	r.at = position{File: findCurrent(r.dir, r.source, listFiles(r.dir, r.source)), Offset: endOffset}
 	if r.at.File == "" {
 		r.at.Offset = 0
 		return nil
 	}
-	return r.open()
+	return r.open(ctx)
 }
 
 // open opens the file at r.at. If another file has taken its name, it starts at the
 // beginning of that file.
-func (r *reader) open() error {
+func (r *reader) open(ctx context.Context) error {
 	want := r.at
 	if err := r.openStream(); err != nil {
 		return err
 	}
-	err := r.skip(want.Offset)
+	err := r.skip(ctx, want.Offset)
 	switch {
 	case err != nil:
 		r.close()
@@ -77,6 +78,12 @@ func (r *reader) open() error {
 		return r.openStream()
 	}
 	return err
+}
+
+// hasPlainFile reports whether the file at r.at exists uncompressed.
+func (r *reader) hasPlainFile() bool {
+	info, err := os.Stat(filepath.Join(r.dir, r.at.File))
+	return err == nil && info.Mode().IsRegular()
 }
 
 // openStream opens r.at.File, or else its compressed form, at offset 0.
@@ -102,25 +109,28 @@ func (r *reader) openStream() error {
 var errDamaged = errors.New("the compressed file is damaged")
 
 // skip moves from the start of the stream to offset, or to the end if that comes first.
-func (r *reader) skip(offset int64) error {
+func (r *reader) skip(ctx context.Context, offset int64) error {
 	start, err := io.ReadAll(io.LimitReader(r.stream, min(offset, headBytes)))
 	r.advance(start)
 	switch {
 	case err != nil || len(start) < headBytes:
 	case r.isCompressed():
-		var n int64
-		n, err = io.Copy(io.Discard, io.LimitReader(r.stream, offset-r.at.Offset))
-		r.at.Offset += n
+		for n := int64(readSize); n == readSize && err == nil; r.at.Offset += n {
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			n, err = io.Copy(io.Discard, io.LimitReader(r.stream, min(offset-r.at.Offset, readSize)))
+		}
 	default:
 		r.at.Offset, err = r.file.Seek(max(min(offset, r.info.Size()), headBytes), io.SeekStart)
 	}
-	return r.describe(err)
+	return r.markDamaged(err)
 }
 
 func (r *reader) isCompressed() bool { return r.stream != io.Reader(r.file) }
 
-// describe marks an error from reading a compressed file as permanent.
-func (r *reader) describe(err error) error {
+// markDamaged wraps an error from reading a compressed file in errDamaged.
+func (r *reader) markDamaged(err error) error {
 	if err != nil && r.isCompressed() {
 		return fmt.Errorf("%w: %w", errDamaged, err)
 	}
@@ -145,9 +155,9 @@ func (r *reader) close() {
 
 // next returns the next record without its final newline, or nil if there is none yet.
 // The record is valid until the next call. After an error, next may be called again.
-func (r *reader) next() ([]byte, error) {
+func (r *reader) next(ctx context.Context) ([]byte, error) {
 	for {
-		record, err := r.nextInFile()
+		record, err := r.nextInFile(ctx)
 		if record != nil || err != nil && !isMissing(err) && !errors.Is(err, errDamaged) {
 			return record, err
 		}
@@ -158,11 +168,11 @@ func (r *reader) next() ([]byte, error) {
 		current := findCurrent(r.dir, r.source, names)
 		if err == nil && r.file != nil {
 			// The analysis may have written more before it turned to another file.
-			if record, err = r.nextInFile(); record != nil {
+			if record, err = r.nextInFile(ctx); record != nil {
 				return record, nil
 			}
 		}
-		if moved, err := r.moveOn(names, current, err); !moved {
+		if moved, err := r.moveOn(ctx, names, current, err); !moved {
 			return nil, err
 		}
 	}
@@ -176,13 +186,13 @@ func (r *reader) isBeingWritten() bool {
 
 // moveOn leaves a file that has been read to its end, or whose reading failed with
 // cause. It reports false if there is nothing more to read yet.
-func (r *reader) moveOn(names []string, current string, cause error) (moved bool, err error) {
+func (r *reader) moveOn(ctx context.Context, names []string, current string, cause error) (moved bool, err error) {
 	switch order := compareFiles(r.at.File, current); {
 	case current == "":
 		return false, nil
 	case order > 0: // the clock was set back, or the newest files were deleted
 		r.lost(r.at.File, errors.New("the analysis has returned to the older file "+current))
-		return false, r.seekEnd()
+		return false, r.seekEnd(ctx)
 	case order == 0:
 		info, err := os.Stat(filepath.Join(r.dir, current))
 		if err == nil && r.file != nil && (!os.SameFile(info, r.info) || info.Size() < r.at.Offset) {
@@ -201,12 +211,12 @@ func (r *reader) moveOn(names []string, current string, cause error) (moved bool
 }
 
 // nextInFile returns the next record of the file at r.at, or nil at its end.
-func (r *reader) nextInFile() ([]byte, error) {
+func (r *reader) nextInFile(ctx context.Context) ([]byte, error) {
 	if r.at.File == "" {
 		return nil, nil
 	}
 	if r.file == nil {
-		if err := r.open(); err != nil {
+		if err := r.open(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -218,20 +228,20 @@ func (r *reader) nextInFile() ([]byte, error) {
 			return rest[:length-1], nil
 		}
 		if atEnd {
-			return nil, r.unreadRest()
+			return nil, r.discardPartial()
 		}
 		r.buffer, r.used = slices.Grow(r.buffer[:copy(r.buffer, rest)], readSize), 0
 		n, err := r.stream.Read(r.buffer[len(r.buffer):cap(r.buffer)])
 		r.buffer = r.buffer[:len(r.buffer)+n]
 		if atEnd = n == 0; atEnd && !errors.Is(err, io.EOF) {
-			return nil, r.describe(err)
+			return nil, r.markDamaged(err)
 		}
 	}
 }
 
-// unreadRest forgets an incomplete record at the end of the file, because the analysis
+// discardPartial forgets an incomplete record at the end of the file, because the analysis
 // may truncate it after a crash.
-func (r *reader) unreadRest() (err error) {
+func (r *reader) discardPartial() (err error) {
 	if r.used < len(r.buffer) && !r.isCompressed() {
 		r.buffer, r.used = r.buffer[:0], 0
 		_, err = r.file.Seek(r.at.Offset, io.SeekStart)

@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,8 @@ import (
 	"io/fs"
 	"log/slog"
 	"path"
+	"slices"
+	"strings"
 	"time"
 
 	"testudo/internal/platform/atomicfile"
@@ -19,7 +22,7 @@ import (
 const StateDir = "queue/db/testudo-notifications"
 
 const (
-	saveAfterSend = time.Second      // a crash repeats at most the deliveries of this time
+	saveAfterSend = time.Second      // bounds the deliveries that a crash repeats
 	saveAfterRead = 30 * time.Second // a crash only makes the destination read these records again
 )
 
@@ -33,9 +36,12 @@ type state struct {
 
 const stateSuffix = ".position"
 
-func stateFile(name string, source Source) string {
-	sum := sha256.Sum256([]byte(name))
-	return path.Join(StateDir, fmt.Sprintf("%x.%s%s", sum[:8], source, stateSuffix))
+// stateFile returns the path of a destination's saved position. Its name has the form
+// NAME.SOURCE-SETTINGS.position, with hashes for the name and the settings. number
+// distinguishes identical destinations.
+func stateFile(d Destination, number int) string {
+	name, settings := sha256.Sum256([]byte(d.Name)), sha256.Sum256(fmt.Appendf(nil, "%d %s", number, d.Settings))
+	return path.Join(StateDir, fmt.Sprintf("%x.%s-%x%s", name[:8], d.Source, settings[:4], stateSuffix))
 }
 
 // restore reads the saved position. If there is none, it saves the end of the source.
@@ -48,8 +54,9 @@ func (f *Forwarder) restore() {
 	if err == nil && f.state.Offset >= 0 && (f.state.File == "" || dayFile.MatchString(f.state.File)) {
 		f.saved, f.in.at = f.state, f.state.position
 		// After a power cut the file may be shorter than the saved offset. Find that out
-		// before the analysis appends to it. run reports any error.
-		if f.state.File != "" && f.in.open() == nil {
+		// before the analysis appends to it. run reports any error. A compressed file
+		// doesn't grow, and reading it here would delay the node's start.
+		if f.in.hasPlainFile() && f.in.open(context.Background()) == nil {
 			f.state.position = f.in.at
 		}
 		return
@@ -57,7 +64,7 @@ func (f *Forwarder) restore() {
 	if !isMissing(err) {
 		f.reportGap(f.stateFile, errors.Join(errors.New("the saved position can't be used"), err))
 	}
-	f.reportRead(f.in.seekEnd())
+	f.reportRead(f.in.seekEnd(context.Background()))
 	f.state = state{Destination: f.d.Name, position: f.in.at}
 	f.save()
 }
@@ -101,15 +108,21 @@ func MakeStateDir(home confine.Dir, uid, gid int) error {
 	return home.Chown(StateDir, uid, gid)
 }
 
-// removeOthers deletes the files in StateDir that aren't in keep.
-func removeOthers(o Options, keep map[string]bool) error {
+// tidyStateDir deals with the files in StateDir that belong to no destination. If a
+// destination of the same name has no position, its settings have changed, and it
+// inherits the file. All other files are deleted.
+func (all Forwarders) tidyStateDir(o Options) error {
 	entries, err := fs.ReadDir(o.Home.FS(), StateDir)
 	if isMissing(err) {
 		return nil
 	}
 	for _, entry := range entries {
 		name := path.Join(StateDir, entry.Name())
-		if keep[name] {
+		if slices.ContainsFunc(all, func(f *Forwarder) bool { return f.stateFile == name }) {
+			continue
+		}
+		if heir := slices.IndexFunc(all, func(f *Forwarder) bool { return f.canInherit(name) }); heir >= 0 {
+			err = errors.Join(err, o.Home.Rename(name, all[heir].stateFile))
 			continue
 		}
 		var old state
@@ -119,4 +132,12 @@ func removeOthers(o Options, keep map[string]bool) error {
 		err = errors.Join(err, o.Home.Remove(name))
 	}
 	return err
+}
+
+// canInherit reports whether f has no saved position, and file holds that of a
+// destination with the same name and source.
+func (f *Forwarder) canInherit(file string) bool {
+	_, err := f.o.Home.Stat(f.stateFile)
+	prefix := f.stateFile[:strings.LastIndexByte(f.stateFile, '-')+1]
+	return isMissing(err) && strings.HasPrefix(file, prefix) && path.Ext(file) == stateSuffix
 }

@@ -5,6 +5,7 @@ package integration
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -52,7 +53,8 @@ func Destination(c *config.Integration, o Options) (forward.Destination, error) 
 	}
 	return forward.Destination{
 		Name: "integration " + c.Name, Source: forward.JSON, Retries: c.Retries,
-		Send: i.send, Close: i.client.CloseIdleConnections, WantsRule: filter.MatchRule,
+		Settings: fmt.Sprintf("%q %q %q %v", c.HookURL.Reveal(), c.APIKey.Reveal(), c.Options.Reveal(), c.AlertFilter),
+		Send:     i.send, Close: i.client.CloseIdleConnections, WantsRule: filter.MatchRule,
 		Wants: func(a *forward.Alert) bool {
 			return filter.Match(a, a.Location) && (len(groups) == 0 || slices.ContainsFunc(a.Groups, isListed))
 		},
@@ -104,8 +106,11 @@ func (i *integration) findProgram() ([]string, error) {
 	return hidingCommand(path, i.home)
 }
 
-// secretsOf returns the texts that errors must not show. HTTP libraries often print only
-// a part of a URL, so the parts are listed too.
+// minSecret is the length from which a string in <options> counts as a secret.
+const minSecret = 8
+
+// secretsOf returns the texts that errors must not show. Programs often print only a
+// part of a URL or a single option, so the parts are listed too.
 func secretsOf(c *config.Integration) []string {
 	secrets := []string{c.HookURL.Reveal(), c.APIKey.Reveal(), c.Options.Reveal()}
 	if u, err := url.Parse(c.HookURL.Reveal()); err == nil {
@@ -113,6 +118,12 @@ func secretsOf(c *config.Integration) []string {
 		secrets = append(secrets, password, u.RawQuery)
 		if len(u.Path) > len("/") {
 			secrets = append(secrets, u.EscapedPath(), u.Path)
+		}
+	}
+	options := json.NewDecoder(strings.NewReader(c.Options.Reveal()))
+	for token, err := options.Token(); err == nil; token, err = options.Token() {
+		if text, _ := token.(string); len(text) >= minSecret {
+			secrets = append(secrets, text)
 		}
 	}
 	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // one may contain another

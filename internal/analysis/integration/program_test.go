@@ -138,6 +138,7 @@ func TestProgram_Failures(t *testing.T) {
 		isUnavailable bool
 	}{
 		"quotes secrets":     {script: "#!/bin/sh\necho first; echo \"$2 $3 url: /the/token\" >&2; exit 3", want: "exit status 3: *** *** url: ***"},
+		"quotes an option":   {script: "#!/bin/sh\necho \"bad token 'the-option'\"; exit 1", want: "exit status 1: bad token '***'"},
 		"writes much":        {script: "#!/bin/sh\nhead -c 1000000 /dev/zero | tr '\\0' x; exit 1", want: "exit status 1: " + strings.Repeat("x", 250)},
 		"hangs":              {script: "#!/bin/sh\nsleep 600 | sleep 600", timeout: 100 * time.Millisecond, want: "the program was killed after 100ms"},
 		"isn't a script":     {script: "\x7fELF", want: `write secrets="environment"`, isUnavailable: true},
@@ -145,7 +146,7 @@ func TestProgram_Failures(t *testing.T) {
 		"has no interpreter": {script: "#!/missing/sh\n", want: "no such file or directory", isUnavailable: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := config.Integration{Name: "custom-x", APIKey: key, HookURL: hook, Format: "json", Timeout: test.timeout}
+			c := config.Integration{Name: "custom-x", APIKey: key, HookURL: hook, Format: "json", Options: `{"token": "the-option", "a": "bad"}`, Timeout: test.timeout}
 			_, err := send(t, c, map[string]string{"custom-x": test.script, "custom-x.py": ""})
 			if err == nil || !strings.HasSuffix(err.Error(), test.want) || (reflect.TypeOf(err) == reflect.TypeOf(unavailable)) != test.isUnavailable {
 				t.Errorf("error is %T: %v", err, err)

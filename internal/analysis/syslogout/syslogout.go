@@ -43,6 +43,7 @@ func Destination(c *config.SyslogOutput, host, version string) (forward.Destinat
 	s := &sender{address: address, formatter: formatter{c.Format, host, version}, limit: rate.NewLimiter(perSecond, burst)}
 	d := forward.Destination{
 		Name: "syslog " + address + " " + c.Format, Source: forward.Text, Send: s.send, Close: s.close,
+		Settings:  fmt.Sprint(c.AlertFilter),
 		WantsRule: filter.MatchRule, Wants: func(a *forward.Alert) bool { return filter.Match(a, a.Location) },
 	}
 	if c.Format == "json" {
