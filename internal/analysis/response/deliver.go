@@ -88,10 +88,14 @@ func (r *Responder) toAgent(ctx context.Context, m *message, id int, anyNode boo
 		return fmt.Errorf("there is no agent %03d", id)
 	}
 	isHere := rows[0].Node == r.c.Node && (rows[0].Status == "active" || rows[0].Status == "pending")
-	if anyNode && !isHere && r.c.Relay != nil {
-		return enqueue(r.relays, Command{Agent: id, Name: m.name, Arguments: m.extraArgs(), Alert: []byte(m.alert)})
+	if !anyNode || isHere || r.c.Relay == nil {
+		return r.toListener(m, rows[0])
 	}
-	return r.toListener(m, rows[0])
+	c, err := m.forRelay(rows[0])
+	if err != nil {
+		return fmt.Errorf("agent %03d isn't connected to this node: %w", id, err)
+	}
+	return enqueue(r.relays, c)
 }
 
 // toListener passes a command for an agent to this node's listener.
@@ -167,18 +171,4 @@ func (r *Responder) activeAgents(ctx context.Context, last int) ([]agentRow, err
 		last, strings.ReplaceAll(r.c.Node, "'", "''"), pageSize)
 	rows, _, err := database.Rows[agentRow](ctx, r.c.Database, request)
 	return rows, err
-}
-
-func (r *Responder) relay(ctx context.Context, c Command) {
-	if ctx.Err() != nil {
-		r.fail(c.Name, errStopped)
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, requestTime)
-	defer cancel()
-	if err := r.c.Relay(ctx, c); err != nil {
-		r.fail(c.Name, fmt.Errorf("agent %03d isn't connected to this node, and no other node took the command: %w", c.Agent, err))
-		return
-	}
-	r.sent.Add(1)
 }

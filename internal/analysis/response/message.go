@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/dotted"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -21,6 +22,12 @@ const (
 	maxText = 4096
 	// maxLine is the length at which Wazuh cuts a command for agents before 4.2.
 	maxLine = 1023
+)
+
+// Versions of the agent.
+var (
+	jsonSince      = dotted.Number{4, 2, 0} // understands commands in JSON
+	shellSafeSince = dotted.Number{4, 2, 5} // its programs no longer pass the alert to a shell
 )
 
 var errTooLong = errors.New("the command is longer than 64 KiB")
@@ -55,16 +62,15 @@ var shellCharacters = strings.NewReplacer("!", `\\x21`, "$", `\\x24`, "'", `\\x2
 // forAgent returns the datagram that makes the listener send the command to an agent.
 // version is the agent's, such as "Wazuh v4.7.5".
 func (m *message) forAgent(id int, version string) (string, error) {
-	var v [3]int
-	_, number, _ := strings.Cut(version, "v")
-	if _, err := fmt.Sscanf(number, "%d.%d.%d", &v[0], &v[1], &v[2]); err != nil {
+	v, ok := dotted.Version(version)
+	if !ok {
 		return "", fmt.Errorf("the agent hasn't reported a valid version: %.40q", version)
 	}
 	text := m.json
 	switch {
-	case slices.Compare(v[:], []int{4, 2, 0}) < 0:
+	case v.Compare(jsonSince) < 0:
 		text = m.line
-	case slices.Compare(v[:], []int{4, 2, 5}) < 0:
+	case v.Compare(shellSafeSince) < 0:
 		text = shellCharacters.Replace(text)
 	}
 	if len(text) > maxMessage {

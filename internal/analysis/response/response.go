@@ -8,7 +8,6 @@ package response
 
 import (
 	"context"
-	"encoding/json"
 	"log/slog"
 	"strings"
 	"sync/atomic"
@@ -41,14 +40,6 @@ type Config struct {
 	// Relay sends a command to an agent that is connected to another node. If Relay is
 	// nil, all commands go to this node's listener.
 	Relay func(ctx context.Context, c Command) error
-}
-
-// Command is a response for an agent of another node.
-type Command struct {
-	Agent     int
-	Name      string // as in ar.conf
-	Arguments []string
-	Alert     json.RawMessage
 }
 
 // Alert is an event for which a rule has fired.

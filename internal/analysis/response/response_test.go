@@ -300,3 +300,22 @@ func TestRespond_AgentOfAnotherNode(t *testing.T) {
 		})
 	}
 }
+
+func TestForRelay(t *testing.T) {
+	for _, test := range []struct{ name, version, alert, want string }{
+		{"plain", "Wazuh v4.2.5", `{"a":["it's\n",1,{},[]],"b":null}`, `{"a":["it's\n",1,{},[]],"b":null}`},
+		{"markers", "Wazuh v4.7.5", `{"data":{"__wazuh_datetime__":"x","a":[{"_b":"__c","\u005f_d__":{}}]}}`, `{"data":{"a":[{"_b":"__c"}]}}`},
+		{"invalid UTF-8", "Wazuh v4.7.5", "{\"a\":\"\xff\"}", "{\"a\":\"\uFFFD\"}"},
+		{"4.2.4", "Wazuh v4.2.4", `{"a":"it's"}`, `{"a":"it\\x27s"}`},
+		{"unknown version", "", `{"a":"it's"}`, `{"a":"it\\x27s"}`},
+		{"4.1", "Wazuh v4.1.5", `{}`, ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			m := &message{definition: &definition{}, alert: test.alert}
+			c, err := m.forRelay(agentRow{ID: 2, Version: test.version})
+			if string(c.Alert) != test.want || (err != nil) != (test.want == "") {
+				t.Errorf("got %s, %v; want %s", c.Alert, err, test.want)
+			}
+		})
+	}
+}
