@@ -182,8 +182,20 @@ func TestRespond_UsersAndSources(t *testing.T) {
 		want         Stats
 	}{
 		{"a.b@c?_-9", "192.0.2.1", sent},
-		{"", "127.0.0.10", sent},
+		{"", "198.51.100.10", sent},
+		{"", "198.51.100.1", listed},
 		{"", "127.0.0.1", listed},
+		{"", "127.0.0.53", listed},
+		{"", "0:0::1", listed},
+		{"", "::FFFF:7f00:1", listed},
+		{"", "0177.0.0.01", listed},
+		{"", "127.1", listed},
+		{"", "2130706433", listed},
+		{"", "LocalHost.", listed},
+		{"", "localhost.example", sent},
+		{"", "127.0.0.1.example", sent},
+		{"", "10.0x9.8.7", listed},
+		{"", "10.0x109.8.7", sent},
 		{"", "10.9.8.7", listed},
 		{"", "::ffff:10.9.8.7", listed},
 		{"", "2001:db8::7", listed},
@@ -198,7 +210,7 @@ func TestRespond_UsersAndSources(t *testing.T) {
 		a.Event.Static.Set(event.DstUser, test.user)
 		a.Event.Static.Set(event.SrcIP, test.source)
 		n := nodeWith()
-		r := n.responder(at(server), "127.0.0.1", "10.9.0.0/16", "2001:db8::/32", "^gateway.example$", "999.1.1.1", "any")
+		r := n.responder(at(server), "198.51.100.1", "10.9.0.0/16", "2001:db8::/32", "^gateway.example$", "999.1.1.1", "any")
 		if r.Respond(t.Context(), a); r.Stats() != test.want || uint64(len(n.sent)) != test.want.Sent {
 			t.Errorf("user %q from %q: %+v, want %+v", test.user, test.source, r.Stats(), test.want)
 		}

@@ -1,8 +1,10 @@
 package response
 
 import (
+	"encoding/binary"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -93,10 +95,42 @@ func (t *table) allow(entry string) error {
 	return nil
 }
 
-// isWhiteListed reports whether the white list has an address or host name.
+// isWhiteListed reports whether the white list has an address or host name. The loopback
+// addresses and their names are always on it.
 func (t *table) isWhiteListed(source string) bool {
-	return slices.ContainsFunc(t.networks, func(n *match.Networks) bool { return n.Contains(source) }) ||
-		slices.ContainsFunc(t.hosts, func(p *match.Pattern) bool { return p.Match(source) })
+	if ip, ok := parseAddress(source); ok {
+		if ip.IsLoopback() || slices.ContainsFunc(t.networks, func(n *match.Networks) bool { return n.Contains(ip.String()) }) {
+			return true
+		}
+	}
+	switch strings.ToLower(strings.TrimSuffix(source, ".")) {
+	case "localhost", "localhost.localdomain":
+		return true
+	}
+	return slices.ContainsFunc(t.hosts, func(p *match.Pattern) bool { return p.Match(source) })
+}
+
+// parseAddress parses an address as a response's program would. So a forged log line
+// can't get past the white list with another spelling: an IPv4-mapped address, or one of
+// the forms of inet_aton(3), such as 127.1 or 0177.0.0.1.
+func parseAddress(text string) (ip netip.Addr, ok bool) {
+	if ip, err := netip.ParseAddr(text); err == nil {
+		return ip.Unmap(), true
+	}
+	parts := strings.SplitN(text, ".", 4)
+	var address uint64
+	for i, part := range parts {
+		bits := 8
+		if i == len(parts)-1 {
+			bits = 32 - 8*i // the last part fills the rest
+		}
+		n, err := strconv.ParseUint(part, 0, bits)
+		if err != nil {
+			return ip, false
+		}
+		address = address<<bits | n
+	}
+	return netip.AddrFromSlice(binary.BigEndian.AppendUint64(nil, address)[4:])
 }
 
 // of returns the responses that a rule triggers.
