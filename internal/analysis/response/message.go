@@ -20,6 +20,9 @@ const (
 	maxAlert = 60000
 	// maxText is the length of a shortened text. The longest Linux path still fits.
 	maxText = 4096
+	// minText replaces maxText if the alert is still too long. JSON's escapes can make a
+	// text six times as long.
+	minText = 256
 	// maxLine is the length at which Wazuh cuts a command for agents before 4.2.
 	maxLine = 1023
 )
@@ -134,8 +137,21 @@ func shellEscape(text string) string {
 // shortens its texts, so that an attacker can't avoid a response with a long log line.
 func (a *Alert) render() string {
 	text := a.Render(a.Event, a.Verdict, a.Position)
-	if len(text) <= maxAlert {
-		return string(text)
+	for _, limit := range []int{maxText, minText} {
+		if len(text) > maxAlert {
+			text = a.renderShortened(limit)
+		}
+	}
+	return string(text)
+}
+
+// renderShortened returns the alert's JSON object with each text cut to limit bytes.
+func (a *Alert) renderShortened(limit int) []byte {
+	shorten := func(text string) string {
+		if len(text) <= limit {
+			return text
+		}
+		return strings.ToValidUTF8(text[:limit], "")
 	}
 	e, v := *a.Event, *a.Verdict
 	e.Full, v.Description, v.Previous, v.Earlier = shorten(e.Full), shorten(v.Description), shorten(v.Previous), nil
@@ -148,12 +164,5 @@ func (a *Alert) render() string {
 	for i := range e.Dynamic {
 		e.Dynamic[i].Value = shorten(e.Dynamic[i].Value)
 	}
-	return string(a.Render(&e, &v, a.Position))
-}
-
-func shorten(text string) string {
-	if len(text) <= maxText {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxText], "")
+	return a.Render(&e, &v, a.Position)
 }

@@ -228,6 +228,18 @@ func TestRespond_ShortensALongAlert(t *testing.T) {
 	}
 }
 
+func TestRespond_ShortensAnAlertOfEscapes(t *testing.T) {
+	n, a := nodeWith(), alertOf("000", strings.Repeat("\x01", maxText))
+	a.Render = func(e *event.Event, _ *event.Verdict, _ int64) []byte {
+		text, _ := json.Marshal(map[string]string{"full_log": e.Full, "url": e.Full, "previous_output": e.Full})
+		return text
+	}
+	r := n.responder(at(server))
+	if r.Respond(t.Context(), a); r.Stats() != (Stats{Sent: 1}) {
+		t.Errorf("counters: %+v", r.Stats())
+	}
+}
+
 // start runs r until the returned function is called.
 func start(t *testing.T, r *Responder) (stop func()) {
 	t.Helper()
