@@ -136,7 +136,10 @@ func (s *Service) accept(datagram []byte) (c command, ok bool) {
 		s.c.Restart()
 		return c, false
 	case refused == nil:
-		refused = &refusal{"Can't restart the node.", errors.New("another process runs it; restart it by hand")}
+		refused = &refusal{
+			"The API has asked for a restart, but nothing was restarted. Restart the node by hand.",
+			errors.New("this process only runs active responses; the API may have reported success all the same"),
+		}
 	}
 	s.failed.Add(1)
 	s.refusals.Fail(s.c.Log, slog.LevelError, refused.text, slog.String("command", logging.Cut(c.name)), slog.Any("err", refused.cause))

@@ -240,7 +240,7 @@ func TestRun_Refusals(t *testing.T) {
 		{"parent directory", request("!..", "a"), "is not a file in active-response/bin"},
 		{"missing", request("!missing", "a"), "no such file"},
 		{"failing", request("!failing", "a"), "no permission"},
-		{"restart", request(restartCommand, "a"), "Can't restart the node."},
+		{"restart", request(restartCommand, "a"), "The API has asked for a restart, but nothing was restarted."},
 		{"disabled", request("plain60", "a"), "(1350): Active response disabled."},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -325,6 +325,20 @@ func TestRunner_RepeatedOffenders(t *testing.T) {
 	}
 	if len(r.offences) != maxOffenders {
 		t.Errorf("%d offenders are remembered", len(r.offences))
+	}
+}
+
+func TestRunner_NeverShortensAResponse(t *testing.T) {
+	f := newFixture(t)
+	s, _ := New(f.Config)
+	r := s.newRunner("block")
+	start := time.Now()
+	for _, timeout := range []time.Duration{time.Minute, 24 * time.Hour, time.Second} {
+		_, err := r.schedule(command{timeout: timeout}, []string{"a"})
+		f.must(err)
+	}
+	if _, p := r.earliest(); p.due.Sub(start) < 24*time.Hour {
+		t.Errorf("undone after %v", p.due.Sub(start))
 	}
 }
 

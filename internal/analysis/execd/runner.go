@@ -153,7 +153,10 @@ func (r *runner) schedule(c command, keys []string) (repeated bool, err error) {
 		}
 		r.remember(key, p)
 	}
-	p.due = time.Now().Add(r.timeoutFor(key, c.timeout))
+	// Never shorten a response: the offender could end it by triggering a lesser rule.
+	if due := time.Now().Add(r.timeoutFor(key, c.timeout)); due.After(p.due) {
+		p.due = due
+	}
 	return repeated, nil
 }
 
