@@ -1,9 +1,12 @@
 package groups
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
+	"strings"
 
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
@@ -19,17 +22,49 @@ restart-wazuh0 - restart-wazuh - 0
 restart-wazuh0 - restart-wazuh.exe - 0
 `
 
-// WriteCommands replaces etc/shared/ar.conf by the restart commands and the given lines,
-// unless it has this content already. Every agent gets this file, and refuses any command
-// that isn't listed in it.
+// generatedFile holds the lines that WriteCommands was last given. It distinguishes the
+// lines of removed responses from lines that an operator has added to ar.conf.
+const generatedFile = "queue/alerts/testudo-ar.conf"
+
+// WriteCommands puts the restart commands and the given lines at the top of
+// etc/shared/ar.conf. It removes the lines of the previous call and keeps all others.
+// Every agent gets this file, and refuses any command that isn't listed in it.
 func WriteCommands(home confine.Dir, owner Owner, lines string) error {
-	name, text := path.Join(sharedDir, arConf), restartCommands+lines
-	if old, err := fs.ReadFile(home.FS(), name); err == nil && string(old) == text {
-		return nil
+	name := path.Join(sharedDir, arConf)
+	old, err := readIfExists(home, name)
+	if err != nil {
+		return fmt.Errorf("read the agents' commands: %w", err)
+	}
+	previous, err := readIfExists(home, generatedFile)
+	if err != nil {
+		return fmt.Errorf("read the list of generated commands: %w", err)
+	}
+	text := []byte(restartCommands + lines)
+	generated := strings.Split(string(text)+previous, "\n")
+	for line := range strings.SplitSeq(old, "\n") {
+		if !slices.Contains(generated, line) {
+			text = append(text, line+"\n"...)
+		}
 	}
 	o := atomicfile.Options{Mode: 0o640, UID: owner.UID, GID: owner.GID}
-	if err := atomicfile.Write(home, name, []byte(text), o); err != nil {
-		return fmt.Errorf("write the agents' commands: %w", err)
+	if string(text) != old {
+		if err := atomicfile.Write(home, name, text, o); err != nil {
+			return fmt.Errorf("write the agents' commands: %w", err)
+		}
+	}
+	if lines != previous {
+		if err := atomicfile.Write(home, generatedFile, []byte(lines), o); err != nil {
+			return fmt.Errorf("write the list of generated commands: %w", err)
+		}
 	}
 	return nil
+}
+
+// readIfExists returns the content of a file, or "" if there is no such file.
+func readIfExists(home confine.Dir, name string) (string, error) {
+	text, err := fs.ReadFile(home.FS(), name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	return string(text), err
 }

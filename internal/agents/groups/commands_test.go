@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"errors"
 	"os"
 	"testing"
 
@@ -8,11 +9,20 @@ import (
 )
 
 func TestWriteCommands(t *testing.T) {
-	const drop = "firewall-drop60 - firewall-drop - 60\n"
-	for _, test := range []struct{ name, before string }{
-		{"no file", ""},
-		{"up to date", restartCommands + drop},
-		{"a removed response", restartCommands + "host-deny0 - host-deny - 0\n"},
+	const (
+		drop = "firewall-drop60 - firewall-drop - 60\n"
+		deny = "host-deny0 - host-deny - 0\n"
+		own  = "own0 - own.sh - 0"
+	)
+	for _, test := range []struct {
+		name, before string
+		calls        []string
+		want         string // after the restart commands
+	}{
+		{"no file", "", []string{drop}, drop},
+		{"up to date", restartCommands + drop, []string{drop}, drop},
+		{"removed responses", "", []string{drop + deny, drop}, drop},
+		{"an operator's line", "restart-wazuh0 - restart-wazuh - 0\n" + own, []string{deny, "", drop}, drop + own + "\n"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			home, err := os.OpenRoot(t.TempDir())
@@ -20,7 +30,7 @@ func TestWriteCommands(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer home.Close()
-			if err := home.MkdirAll(sharedDir, 0o750); err != nil {
+			if err := errors.Join(home.MkdirAll(sharedDir, 0o750), home.MkdirAll("queue/alerts", 0o750)); err != nil {
 				t.Fatal(err)
 			}
 			const name = sharedDir + "/" + arConf
@@ -29,10 +39,12 @@ func TestWriteCommands(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if err := WriteCommands(home, Owner{UID: atomicfile.Keep, GID: atomicfile.Keep}, drop); err != nil {
-				t.Fatal(err)
+			for _, lines := range test.calls {
+				if err := WriteCommands(home, Owner{UID: atomicfile.Keep, GID: atomicfile.Keep}, lines); err != nil {
+					t.Fatal(err)
+				}
 			}
-			if got, err := home.ReadFile(name); string(got) != restartCommands+drop {
+			if got, err := home.ReadFile(name); string(got) != restartCommands+test.want {
 				t.Errorf("got %q, %v", got, err)
 			}
 		})
