@@ -67,7 +67,7 @@ func (n *Node) relayResponse(ctx context.Context, c response.Command) error {
 	})
 }
 
-// failuresInterval is the time between two looks at a counter of failures.
+// failuresInterval is the time between two checks of a counter of failures.
 const failuresInterval = time.Second
 
 // warnOfFailures adds a task that raises a health condition while a counter grows. text

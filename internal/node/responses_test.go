@@ -74,7 +74,10 @@ func (s site) responder(name string, at, master *Node) (*agentline.Agent, <-chan
 		RetryInterval: 50 * time.Millisecond,
 		Command: func(text string) {
 			if command, ok := strings.CutPrefix(text, "execd "); ok {
-				commands <- command
+				select {
+				case commands <- command:
+				default: // no test reads that many
+				}
 			}
 		},
 	})
@@ -148,6 +151,28 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 		return v[`responses_total{result="sent"}`] == "4" && v[`responses_total{result="white_listed"}`] == "4" &&
 			v[`responses_total{result="failed"}`] == "0" && v[`execd_commands_total{result="undone"}`] == "1"
 	})
+}
+
+// A JSON log can have members that the distributed API would decode as objects.
+func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
+	ln, port := listenOnFreePort(t)
+	ln.Close()
+	s := site{t, port, peertest.NewLines()}
+	m, _ := s.start(s.home("m", config.Master))
+	w, _ := s.start(s.home("w", config.Worker))
+	_, ofFirewall := s.responder("firewall", m, m)
+	victim, _ := s.responder("web", w, m)
+	s.must(os.WriteFile(filepath.Join(m.cfg.Home, "etc/rules/json.xml"), []byte(
+		`<group name="test,"><rule id="100101" level="9"><decoded_as>json</decoded_as><field name="attack">yes</field><description>Attack</description></rule></group>`), 0o640))
+	s.appendConf(w.cfg, noteCommand+`<active-response><command>note</command><location>defined-agent</location><agent_id>001</agent_id>
+<rules_id>100101</rules_id></active-response>`)
+	eventually(t, "the worker has the rule and knows the agent, and has sent a response", func() bool {
+		victim.Offer([]byte(`1:/var/log/app:{"attack":"yes","__marker__":"x"}`))
+		return len(ofFirewall) > 0
+	})
+	if got := s.nextCommand(ofFirewall); !strings.Contains(got, `"note0"`) || !strings.Contains(got, `"data":{"attack":"yes"}`) {
+		t.Errorf("the master's agent got %s", got)
+	}
 }
 
 func TestRestart_OnlyWithAValidConfiguration(t *testing.T) {
