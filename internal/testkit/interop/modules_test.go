@@ -180,7 +180,7 @@ func stablePart(alert string) string {
 var variable = regexp.MustCompile(`"timestamp":"[^"]*"|"id":"\d+\.\d+"|"firedtimes":\d+|"scan_id":"\d+"|\d{4}/\d\d/\d\d [\d:]{8}`)
 
 // moduleAlerts returns the node's alerts about the agent, sorted and without their
-// variable parts.
+// variable parts. Equal summaries of a policy count once.
 func (n *node) moduleAlerts() []string {
 	var alerts []string
 	for line := range strings.Lines(n.read(alertsFile)) {
@@ -196,5 +196,9 @@ func (n *node) moduleAlerts() []string {
 		alerts = append(alerts, stablePart(line))
 	}
 	slices.Sort(alerts)
-	return alerts
+	// A manager asks twice for the results of a first scan, and each answer ends with a
+	// summary. The second summary may still be on its way.
+	return slices.CompactFunc(alerts, func(a, b string) bool {
+		return a == b && strings.Contains(a, `"type":"summary"`)
+	})
 }
