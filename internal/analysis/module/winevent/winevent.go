@@ -64,7 +64,22 @@ func (d *Decoder) Decode(_ context.Context, e *event.Event) (toRules bool, err e
 var unescape = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\b`, "\b", `\f`, "\f", `\n`, "\n", `\r`, "\r", `\t`, "\t")
 
 // messageText returns the value of win.system.message, which includes the quotes.
-func messageText(message cjson.Value) string { return unescape.Replace(string(message.Append(nil))) }
+func messageText(message cjson.Value) string {
+	if text := message.Text(); message.IsString() && !needsUnicodeEscape(text) {
+		return `"` + text + `"` // the same result, several times faster
+	}
+	return unescape.Replace(string(message.Append(nil)))
+}
+
+// needsUnicodeEscape reports whether text has a control character that JSON writes as \u.
+func needsUnicodeEscape(text string) bool {
+	for i := range len(text) {
+		if c := text[i]; c < ' ' && (c < '\b' || c == '\v' || c > '\r') {
+			return true
+		}
+	}
+	return false
+}
 
 // object holds the members of a JSON object, separated by commas.
 type object []byte

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
 )
 
@@ -65,5 +66,18 @@ func TestDecode_RepeatedTextIsLimited(t *testing.T) {
 	e, err := decode(t, "<EventData><Data"+attributes.String()+">"+strings.Repeat("x", 20000)+"</Data></EventData>")
 	if len(e.Full) > 2*maxEventData || err != nil {
 		t.Errorf("got %d bytes, %v", len(e.Full), err)
+	}
+}
+
+func TestMessageText(t *testing.T) {
+	for message, want := range map[string]string{
+		`"C:\\new \"x\"\r\n\t\b\f"`: "\"C:\\new \"x\"\r\n\t\b\f\"",
+		`"a\u000bb\n"`:              "\"a\\u000bb\n\"",
+		`["a\n"]`:                   "[\"a\n\"]",
+	} {
+		var doc cjson.Document
+		if value, _ := doc.Parse(message); messageText(value) != want {
+			t.Errorf("%s: got %q, want %q", message, messageText(value), want)
+		}
 	}
 }
