@@ -2,6 +2,7 @@ package bench
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -37,9 +38,13 @@ type InventoryReport struct {
 	agentmodel.Comparison
 }
 
-// sample updates the report from the node's metrics.
+// sample updates the report from the node's metrics. It asks again after a timeout,
+// which an overloaded machine can cause.
 func (r *InventoryReport) sample(ctx context.Context, node *fleet.Node) error {
 	page, err := node.Get(ctx, "/metrics")
+	for began := time.Now(); errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil && time.Since(began) < eventSettle; {
+		page, err = node.Get(ctx, "/metrics")
+	}
 	if err != nil {
 		return err
 	}
