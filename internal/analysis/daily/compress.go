@@ -22,7 +22,7 @@ func (w *worker) compressDay(ctx context.Context, d *day) error {
 			continue
 		}
 		name := d.name(d.date, p.number)
-		if err := w.compress(ctx, name); err != nil {
+		if err := w.compress(ctx, d.series, name); err != nil {
 			return fmt.Errorf("compress %s: %w", name, err)
 		}
 		d.parts[i] = part{number: p.number, compressed: true}
@@ -33,9 +33,9 @@ func (w *worker) compressDay(ctx context.Context, d *day) error {
 
 var errChanged = errors.New("another program is writing to the file")
 
-// compress replaces a file by NAME.gz. It deletes the file only after the compressed one
-// is on disk.
-func (w *worker) compress(ctx context.Context, name string) error {
+// compress replaces a file of s by NAME.gz. It deletes the file only after the compressed
+// one is on disk.
+func (w *worker) compress(ctx context.Context, s series, name string) error {
 	file, before, err := openfile.Regular(os.OpenFile, w.path(name))
 	if err != nil {
 		return err
@@ -50,6 +50,9 @@ func (w *worker) compress(ctx context.Context, name string) error {
 	}
 	if !os.SameFile(before, after) || before.Size() != after.Size() {
 		return errChanged // the next round replaces the compressed file
+	}
+	if os.SameFile(after, w.linked(s)) { // the clock was set back during this round
+		return errStillOpen
 	}
 	return w.remove(name)
 }

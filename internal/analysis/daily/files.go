@@ -67,11 +67,10 @@ func (w *worker) list(s series) ([]*day, error) {
 	return days, err
 }
 
-// expire deletes the days of which more than keep whole days have passed, and returns the
-// others.
-func (w *worker) expire(ctx context.Context, days []*day, today time.Time, keep int) ([]*day, error) {
+// expire deletes the days before firstKept, and returns the others.
+func (w *worker) expire(ctx context.Context, days []*day, firstKept time.Time) ([]*day, error) {
 	var failed failures
-	for ; len(days) > 0 && days[0].date.Before(today.AddDate(0, 0, -keep)) && ctx.Err() == nil; days = days[1:] {
+	for ; len(days) > 0 && days[0].date.Before(firstKept) && ctx.Err() == nil; days = days[1:] {
 		failed.add(w.removeDay(days[0]))
 	}
 	return days, failed.first

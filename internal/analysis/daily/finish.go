@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"slices"
@@ -27,13 +28,13 @@ func (w *worker) finishDays(ctx context.Context, today time.Time) error {
 			end, waiting = open, errStillOpen
 		}
 		days = slices.DeleteFunc(days, func(d *day) bool { return !d.date.Before(end) })
-		if keep := w.keepDays(s); keep > 0 {
-			days, err = w.expire(ctx, days, today, keep)
-			failed.add(err)
-		}
 		// Like Wazuh, record that yesterday had no file.
 		if yesterday := today.AddDate(0, 0, -1); end.Equal(today) && len(days) > 0 && days[len(days)-1].date.Before(yesterday) {
 			days = append(days, &day{series: s, date: yesterday})
+		}
+		if keep := w.keepDays(s); keep > 0 && len(days) > 0 {
+			days, err = w.expire(ctx, days, w.firstKept(days, today, keep))
+			failed.add(err)
 		}
 		finished = append(finished, days)
 	}
@@ -50,14 +51,35 @@ func (w *worker) keepDays(s series) int {
 	}[s.dir]
 }
 
+// firstKept returns the oldest date that a retention of keep days spares. With checksums,
+// every day on which the node runs has a file, so it counts the given days instead of
+// trusting the date. A clock that jumps far ahead then costs one day, not all of them.
+func (w *worker) firstKept(days []*day, today time.Time, keep int) time.Time {
+	if w.Settings.Sign {
+		return days[max(len(days)-keep, 0)].date
+	}
+	return today.AddDate(0, 0, -keep)
+}
+
+// linked returns the file that the analysis is writing, or nil if that isn't known.
+func (w *worker) linked(s series) fs.FileInfo {
+	info, err := os.Stat(w.path(s.current))
+	if err != nil || w.isUnused(s) {
+		return nil
+	}
+	return info
+}
+
+func (w *worker) isUnused(s series) bool { return slices.Contains(w.Unused, path.Base(s.current)) }
+
 // openDay returns the day to which the analysis may still append. The analysis completes
 // a file before it points the link at the next one. If the link leads to none of the
 // files, the newest one counts as open.
 func (w *worker) openDay(s series, days []*day) (date time.Time, ok bool) {
-	if len(days) == 0 || slices.Contains(w.Unused, path.Base(s.current)) {
+	if len(days) == 0 || w.isUnused(s) {
 		return date, false
 	}
-	if link, err := os.Stat(w.path(s.current)); err == nil {
+	if link := w.linked(s); link != nil {
 		for _, d := range slices.Backward(days) {
 			for _, name := range d.names() {
 				if info, err := os.Stat(w.path(name)); err == nil && os.SameFile(link, info) {
@@ -70,9 +92,9 @@ func (w *worker) openDay(s series, days []*day) (date time.Time, ok bool) {
 	return newest.date, newest.hasPlain()
 }
 
-// finishSeries signs and compresses days, oldest first. It skips a day that fails. A full
-// disk ends the compression, and a checksum that doesn't fit ends the round, which keeps
-// the chain in order.
+// finishSeries signs and compresses days, oldest first. It skips a day that fails. On a
+// full disk it stops compressing. If there isn't even space for a checksum file, it
+// returns, so that the days are still chained in order.
 func (w *worker) finishSeries(ctx context.Context, days []*day) error {
 	var (
 		failed   failures

@@ -114,6 +114,9 @@ func (w *worker) sendReport(ctx context.Context, i int, d *day, sent *sentDays) 
 	}
 	text, err := w.reportText(ctx, c, d)
 	if err != nil {
+		for _, address := range to {
+			sent.failing[w.sentKey(i, address)] = true // otherwise a later day would mark this one as sent
+		}
 		return fmt.Errorf("report %q of %s: %w", c.Title, date, err)
 	}
 	if text == "" {

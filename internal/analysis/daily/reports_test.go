@@ -12,11 +12,10 @@ import (
 	"testudo/internal/installation/config"
 )
 
+const textAlert = "** Alert 1.0: - sshd,\n2026 Dec 17 10:00:00 vm->/x\nRule: 1 (level 5) -> 'x'\nfirst\n\nsecond\n\n"
+
 func TestSendReports(t *testing.T) {
-	const (
-		d     = december
-		alert = "** Alert 1.0: - sshd,\n2026 Dec 17 10:00:00 vm->/x\nRule: 1 (level 5) -> 'x'\nfirst\n\nsecond\n\n"
-	)
+	const d, alert = december, textAlert
 	w := newWorker(t, files{
 		d + "14.log.gz": alert, d + "15.log.gz": alert, d + "15-001.log": strings.Repeat(alert, 999), d + "16.log.gz": "",
 		d + "17.log": alert + alert, d + "18.log": alert,
@@ -49,5 +48,24 @@ func TestSendReports(t *testing.T) {
 		if err := runRound(t, w.sendReports, today.AddDate(0, 0, step.day-18)); !errors.Is(err, step.err) || !slices.Equal(mails, step.mails) {
 			t.Errorf("%s: got %q and %v", step.name, mails, err)
 		}
+	}
+}
+
+func TestSendReports_StoppedBeforeAQuietDay(t *testing.T) {
+	w := newWorker(t, files{december + "16.log.gz": textAlert, december + "17.log.sum": ""})
+	w.Reports = []config.Report{{Title: "Daily", To: []string{"a"}}}
+	mails := 0
+	w.Mail = func(context.Context, string, string, string) error {
+		mails++
+		return nil
+	}
+	must(t, runRound(t, w.sendReports, today.AddDate(0, 0, -2)))
+	stopped, stop := context.WithCancel(t.Context())
+	stop()
+	if err := w.sendReports(stopped, today); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v", err)
+	}
+	if must(t, runRound(t, w.sendReports, today)); mails != 1 {
+		t.Errorf("sent %d mails, want 1", mails)
 	}
 }

@@ -42,7 +42,7 @@ func (w *worker) rotateLogs(ctx context.Context, today time.Time) error {
 		failed.add(w.rotate(ctx, s, today))
 		days, err := w.list(s)
 		failed.add(err)
-		days, err = w.expire(ctx, days, today, w.Settings.KeepLogDays)
+		days, err = w.expire(ctx, days, today.AddDate(0, 0, -w.Settings.KeepLogDays))
 		failed.add(err)
 		for _, d := range days {
 			if w.Settings.Compress && ctx.Err() == nil {
