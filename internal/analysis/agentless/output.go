@@ -92,7 +92,7 @@ func wholeLines(text []byte) []byte { return text[:bytes.LastIndexByte(text, '\n
 // passwords returns the passwords that the scripts know, the longest first. The file is in
 // base64, and has lines of the form "HOST|PASSWORD|SECOND PASSWORD".
 func (j *job) passwords() (list []string) {
-	encoded, _ := j.Home.ReadFile(passwordFile) // a script can't read what the node can't
+	encoded, _ := j.Home.ReadFile(passwordFile) // if this fails, the scripts can't read the file either
 	text, _ := base64.StdEncoding.DecodeString(string(encoded))
 	for line := range strings.Lines(string(text)) {
 		_, both, _ := strings.Cut(strings.TrimRight(line, "\r\n"), "|")

@@ -22,7 +22,8 @@ const (
 	pipeTime = 5 * time.Second
 )
 
-// checkScript refuses a script that could have been changed through the node or the API.
+// checkScript refuses a script that the node's account can write. As root, it refuses a
+// script that any other account can write.
 func (j *job) checkScript() error {
 	const writeAccess = 2
 	file := filepath.Join(j.Home.Name(), scriptDir, j.check.Script)

@@ -76,10 +76,10 @@ func gzipped(r io.Reader) io.Reader {
 	})
 }
 
-// separate deals with files that exist in both forms, so that compressing them loses
+// resolveConflicts handles files that exist in both forms, so that compressing them loses
 // nothing. After a crash the compressed form holds the start or all of the plain one, and
 // may be replaced. If it holds anything else, the plain file gets the day's next number.
-func (w *worker) separate(ctx context.Context, d *day) error {
+func (w *worker) resolveConflicts(ctx context.Context, d *day) error {
 	for i, p := range d.parts {
 		if !p.plain || !p.compressed {
 			continue

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -59,7 +60,8 @@ type job struct {
 	round    func(w *worker, ctx context.Context, today time.Time) error
 	isUrgent func(w *worker) bool // reports that another round is due on the same day; may be nil
 
-	condition, failure, remedy, recovery string
+	condition                 string // name of the health condition that a failure raises
+	failure, remedy, recovery string // texts for the log and the condition
 }
 
 const checkDisk = "Free disk space, or make the files and directories writable for the node's account."
@@ -103,7 +105,7 @@ func (w *worker) repeat(ctx context.Context, j *job) {
 		done    time.Time
 		failing logging.Recurring
 	)
-	for pause := checkInterval; sleep(ctx, pause); {
+	for pause := checkInterval; lifecycle.Sleep(ctx, pause); {
 		pause = checkInterval
 		today := dateOf(time.Now())
 		isWaiting := !today.Equal(dateOf(time.Now().Add(-w.Settings.DayWait)))
@@ -126,17 +128,6 @@ func (w *worker) repeat(ctx context.Context, j *job) {
 		failing.Recovered(w.Log, j.recovery)
 		w.Health.Clear(j.condition)
 	}
-}
-
-// sleep waits for the given time, and reports false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }
 
 // dateOf returns the date of t in its time zone, as midnight UTC. This package represents

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/lifecycle"
 )
 
 const (
@@ -135,7 +136,7 @@ func (p *pacer) reader(ctx context.Context, r io.Reader) io.Reader {
 
 func (p *pacer) rest(ctx context.Context) {
 	if time.Since(p.rested) >= workSlice {
-		sleep(ctx, restSlice)
+		lifecycle.Sleep(ctx, restSlice)
 		p.rested = time.Now()
 	}
 }

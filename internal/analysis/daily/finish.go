@@ -102,7 +102,7 @@ func (w *worker) finishSeries(ctx context.Context, days []*day) error {
 	)
 	compress := w.Settings.Compress
 	for _, d := range days {
-		err := w.separate(ctx, d)
+		err := w.resolveConflicts(ctx, d)
 		// A day that was compressed without a checksum stays that way: signing it afterwards
 		// would cover up a change.
 		if err == nil && w.Settings.Sign && !d.signed && (d.hasPlain() || len(d.parts) == 0) {

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// sentFile holds a JSON object with the last day that each recipient of each report has
-	// got. Unlike the other work, a sent mail leaves no trace in the logs directory.
+	// sentFile holds a JSON object with the last day that was sent to each recipient of each
+	// report. Unlike the other work, a sent mail leaves no trace in the logs directory.
 	sentFile = "queue/db/testudo-reports.json"
 	// maxCatchUp is the number of past days for which a report is still sent.
 	maxCatchUp = 7
@@ -38,7 +38,7 @@ func (w *worker) sentKey(i int, address string) string {
 	return fmt.Sprintf("%s #%d to %s", title, earlier+1, address)
 }
 
-// sendReports mails the reports of the finished days that their recipients haven't got
+// sendReports mails the reports of the finished days that haven't been sent
 // yet. A new recipient starts with the current day.
 func (w *worker) sendReports(ctx context.Context, today time.Time) error {
 	sent, err := w.loadSent(today)
@@ -65,10 +65,10 @@ func (w *worker) sendReports(ctx context.Context, today time.Time) error {
 	return failed.first
 }
 
-// sentDays says how far the recipients of reports have got.
+// sentDays records the last day that was sent to each recipient of each report.
 type sentDays struct {
 	last    map[string]string // the content of sentFile, with days as YYYY-MM-DD
-	failing map[string]bool   // recipients who get nothing more in this round
+	failing map[string]bool   // recipients that are skipped for the rest of the round after a failure
 }
 
 // loadSent reads sentFile, and adds and removes recipients to match the configuration.
@@ -86,7 +86,7 @@ func (w *worker) loadSent(today time.Time) (*sentDays, error) {
 	for i := range w.Reports {
 		for _, address := range w.Reports[i].To {
 			key := w.sentKey(i, address)
-			if sent.last[key] = saved[key]; saved[key] == "" || saved[key] > yesterday { // or the clock was set back
+			if sent.last[key] = saved[key]; saved[key] == "" || saved[key] > yesterday { // a new recipient, or the clock was set back
 				sent.last[key] = yesterday
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
 )
 
@@ -46,7 +47,7 @@ func (w *worker) rotateLogs(ctx context.Context, today time.Time) error {
 		failed.add(err)
 		for _, d := range days {
 			if w.Settings.Compress && ctx.Err() == nil {
-				if err = w.separate(ctx, d); err == nil {
+				if err = w.resolveConflicts(ctx, d); err == nil {
 					err = w.compressDay(ctx, d)
 				}
 				failed.add(err)
@@ -86,7 +87,7 @@ func (w *worker) rotate(ctx context.Context, s series, today time.Time) error {
 	}
 	w.Metrics.Add(filesTotal, 1, "rotated")
 	err = w.createLog(s.current)
-	sleep(ctx, writerGrace)
+	lifecycle.Sleep(ctx, writerGrace)
 	return err
 }
 
