@@ -9,18 +9,19 @@ import (
 )
 
 // addMonitor adds the task that generates an event whenever an agent times out or is
-// removed, and submits it for analysis.
+// removed, and submits it for analysis. With an external analysis, it does so only if the
+// node replaces wazuh-monitord, which would send the same events.
 func (n *Node) addMonitor() {
-	if n.agents.store == nil || n.analysis.service == nil {
+	if n.agents.store == nil || n.analysis.service == nil && !n.cfg.Runs(config.MonitorService) {
 		return
 	}
-	c := monitor.Config{Store: n.agents.store, Events: n.events(), AlertAfter: n.cfg.Agents.DisconnectionAlertTime, Log: n.log}
-	if n.cfg.Monitor.Report && n.cfg.Cluster.Role != config.Worker { // not on a worker, where a silent agent may just have moved to another node
-		c.Report = true
-		c.RemoveAfter = time.Duration(n.cfg.Monitor.DeleteOld) * time.Minute
-		c.Remove = monitor.RemoveThrough(n.cfg.Home)
-	}
-	n.monitor = monitor.New(c)
+	n.monitor = monitor.New(monitor.Config{
+		Store: n.agents.store, Events: n.events(), Log: n.log,
+		Report:      n.cfg.Monitor.Report && n.cfg.Cluster.Role != config.Worker, // on a worker, a silent agent may just have moved to another node
+		AlertAfter:  n.cfg.Agents.DisconnectionAlertTime,
+		RemoveAfter: time.Duration(n.cfg.Monitor.DeleteOld) * time.Minute,
+		Remove:      monitor.RemoveThrough(n.cfg.Home),
+	})
 	n.group.Add("events about agents", n.monitor.Run)
 }
 

@@ -36,7 +36,7 @@ type Config struct {
 	Store  Store
 	Events Events
 
-	// Report enables the events about disconnected and removed agents
+	// Report enables the events about disconnected agents, and their removal
 	// (monitord.monitor_agents). It must be false on a worker.
 	Report bool
 	// AlertAfter is how long an agent must stay disconnected before an event is sent

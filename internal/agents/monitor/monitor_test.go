@@ -160,9 +160,10 @@ func TestMonitor_DatabaseFails(t *testing.T) {
 	})
 }
 
+// TestMonitor_Off checks that monitor_agents=0 also turns delete_old_agents off.
 func TestMonitor_Off(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := start(t, Config{})
+		w := start(t, Config{RemoveAfter: time.Minute})
 		w.status(1, agent.Disconnected)
 		w.m.Disconnected([]agent.ID{1})
 		time.Sleep(time.Hour)
@@ -192,7 +193,7 @@ func TestMonitor_ClockSetForwardRemovesNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{})
 		w.status(1, agent.Disconnected)
-		m := New(Config{Store: w.store, Remove: w.m.c.Remove, RemoveAfter: time.Hour})
+		m := New(Config{Store: w.store, Events: w, Report: true, Remove: w.m.c.Remove, RemoveAfter: time.Hour})
 		const step = 1000 * time.Hour
 		now := time.Now().Add(step)
 		m.noteStep(now, step)

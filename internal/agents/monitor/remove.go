@@ -27,7 +27,7 @@ func (m *Monitor) noteStep(now time.Time, step time.Duration) {
 
 // removeOld removes agents that have been disconnected for longer than RemoveAfter.
 func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
-	if m.c.RemoveAfter <= 0 || m.c.Remove == nil {
+	if !m.c.Report || m.c.RemoveAfter <= 0 || m.c.Remove == nil {
 		return nil
 	}
 	old := map[agent.ID]listener.Peer{}
@@ -45,9 +45,6 @@ func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 			return fmt.Errorf("remove agent %v: %w", id, err)
 		}
 		m.log.Info("Agent removed: it has been disconnected for too long", slog.String("agent", id.String()), slog.Duration("limit", m.c.RemoveAfter))
-		if !m.c.Report {
-			continue
-		}
 		if err := m.reportRemoval(ctx, p); err != nil {
 			return err
 		}

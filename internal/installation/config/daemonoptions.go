@@ -125,7 +125,8 @@ func (f *field) setOption(c *Config, text string) error {
 // Wazuh release with other options.
 func (o *optionFile) strayLines(values, shipped map[string]optionValue) {
 	known := append(slices.Clone(otherOptions), debugOption)
-	for _, f := range slices.Concat(optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields(), mailOptionFields(), dailyOptionFields()) {
+	for _, f := range slices.Concat(optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields(), mailOptionFields(),
+		dailyOptionFields(), monitorOptionFields()) {
 		known = append(known, f.path)
 	}
 	for i, line := range strings.Split(o.text, "\n") {

@@ -32,3 +32,19 @@ func TestDaily_RetentionBesideMonitord(t *testing.T) {
 		t.Errorf("problems:\n%s", got)
 	}
 }
+
+func TestMonitorOptions_WithExternalListener(t *testing.T) {
+	for services, want := range map[string]MonitorOptions{
+		"monitor: external":                       {DeleteOld: 60},
+		"analysis: external":                      {DeleteOld: 60},
+		"analysis: external\n  monitor: external": defaultMonitor(),
+	} {
+		c, problems := Load(LoadOptions{Home: writeHome(t, map[string]string{
+			ConfPath: daemonConf(), SettingsPath: "services:\n  listener: external\n  " + services + "\n",
+			OptionsPath: "monitord.monitor_agents=0\nmonitord.delete_old_agents=60\n",
+		})})
+		if err := Error(problems); err != nil || c.Monitor != want {
+			t.Errorf("%s: got %+v and %v, want %+v", services, c.Monitor, err, want)
+		}
+	}
+}

@@ -23,7 +23,7 @@ func TestDocs_NameEverySetting(t *testing.T) {
 	}
 	fields := slices.Concat(
 		intervalFields(), settingFields(), agentFields(), databaseFields(), authFields(), keyRequestFields(), analysisFields(), responseFields(),
-		optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields(), dailyOptionFields())
+		optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields(), dailyOptionFields(), monitorOptionFields())
 	for i := range fields {
 		path := fields[i].path
 		if name := path[strings.LastIndexByte(path, '.')+1:]; !named[name] {

@@ -54,6 +54,9 @@ func (c *Config) Explain() []Setting {
 	if c.Runs(MonitorService) {
 		tables = append([][]field{dailyOptionFields()}, tables...)
 	}
+	if c.usesMonitorOptions() {
+		tables = append([][]field{monitorOptionFields()}, tables...)
+	}
 	add(debugOption, strconv.Itoa(c.Debug))
 	c.explainItems(add)
 	for _, fields := range tables {

@@ -78,6 +78,9 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	if c.Runs(MonitorService) {
 		c.readLenientOptions(dailyOptionFields(), shipped, local)
 	}
+	if c.usesMonitorOptions() {
+		c.readLenientOptions(monitorOptionFields(), shipped, local)
+	}
 	c.readDaemonOptions(shipped, local)
 
 	return c, slices.Concat(installed.problems, own.problems, c.clusterRelations(), conf.problems,

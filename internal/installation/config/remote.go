@@ -116,8 +116,7 @@ func (c *Config) ListenerEmbedded() bool {
 // that of Wazuh's wazuh-remoted.
 func (c *Config) ownsListener() bool { return c.Testudo.Services.Listener != External }
 
-// remoteOptionFields returns the internal options of the listener and the agent
-// monitor. Times are in seconds.
+// remoteOptionFields returns the internal options of the listener. Times are in seconds.
 func remoteOptionFields() []field {
 	option := func(name string, low, high float64, at func(o *RemoteOptions) any) field {
 		return field{path: "remoted." + name, min: low, max: high, at: func(c *Config) any { return at(&c.Remote.Options) }}
@@ -151,8 +150,15 @@ func remoteOptionFields() []field {
 		option("send_timeout_to_retry", 1, 60, func(o *RemoteOptions) any { return &o.SendTimeoutRetry }),
 		option("buffer_relax", 0, 2, func(o *RemoteOptions) any { return &o.BufferRelax }),
 		option("debug", 0, 2, func(o *RemoteOptions) any { return &o.Debug }),
+	}
+}
 
+func monitorOptionFields() []field {
+	return []field{
 		{path: "monitord.monitor_agents", max: 1, at: func(c *Config) any { return &c.Monitor.Report }},
 		{path: "monitord.delete_old_agents", max: 9600, at: func(c *Config) any { return &c.Monitor.DeleteOld }},
 	}
 }
+
+// usesMonitorOptions reports whether the node may act on c.Monitor, or report it to the API.
+func (c *Config) usesMonitorOptions() bool { return c.AnalysisEmbedded() || c.Runs(MonitorService) }
