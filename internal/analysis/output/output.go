@@ -118,11 +118,14 @@ func (o *Output) Run(ctx context.Context) error {
 const quietDelay = time.Minute
 
 // rotationTime returns the arrival time of the latest event, or the current time if that
-// event is of an earlier day.
+// event is of an earlier day or in the future.
 func (o *Output) rotationTime() time.Time {
 	clock := o.lastArrival()
 	if clock.IsZero() {
 		clock = o.opened
+	}
+	if time.Until(clock) > quietDelay { // the clock was set back, and an idle worker hasn't had an event since
+		return time.Now()
 	}
 	now := time.Now().Add(-quietDelay)
 	if zone := cmp.Or(o.o.Journal.Zone, time.Local); now.After(clock) && now.In(zone).YearDay() != clock.In(zone).YearDay() {

@@ -145,6 +145,28 @@ func TestDayChange_Quiet(t *testing.T) {
 	}
 }
 
+// TestDayChange_ClockSetBack checks that an idle worker's last event doesn't keep the files
+// at a future date.
+func TestDayChange_ClockSetBack(t *testing.T) {
+	home := t.TempDir()
+	synctest.Test(t, func(t *testing.T) { // starts at midnight UTC on 1 January 2000
+		out, err := Open(options(home), hits{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		out.Worker().last.Store(time.Now().AddDate(0, 0, 5).UnixNano())
+		ctx, stop := context.WithTimeout(t.Context(), 3*time.Second)
+		defer stop()
+		if err := errors.Join(out.Run(ctx), out.Close(t.Context())); err != nil {
+			t.Error(err)
+		}
+	})
+	names, _ := filepath.Glob(filepath.Join(home, "logs/alerts/*/*/*.json"))
+	if len(names) != 1 || filepath.Base(names[0]) != "ossec-alerts-01.json" {
+		t.Errorf("files: %v", names)
+	}
+}
+
 // compareFiles compares the files below directory home with recorded ones.
 func compareFiles(t *testing.T, home string, want map[string]string) {
 	t.Helper()
