@@ -88,7 +88,7 @@ func (l *Listener) newWindow() *submitWindow {
 // keep up. A connection that exceeds its limit stops reading from the agent.
 const (
 	maxBacklog      = 64 << 10 // limit per connection, unless its share of maxBacklogTotal is smaller
-	maxBacklogTotal = 256 << 20
+	maxBacklogTotal = 16 << 20 // the buffers take up to about twice as much
 )
 
 // isFull reports whether the connection's backlog has reached its limit.
