@@ -15,7 +15,7 @@ const MaxResults = 8192
 // -1 for any other text.
 var resultNames = []string{"passed", "failed", notApplicable}
 
-func resultIndex(result string) int8 { return int8(slices.Index(resultNames, result)) } //nolint:gosec // -1 to 2
+func resultIndex(result string) int8 { return int8(slices.Index(resultNames, result)) }
 
 // Results is a compact copy of the results of an agent's policy checks. It answers "sca
 // query" as [Run] would, provided that it sees every command that Run executes. It is
@@ -45,7 +45,7 @@ func (r *Results) add(id int64, result int8) {
 }
 
 func checkKey(id int64) (key int32, ok bool) {
-	return int32(id), math.MinInt32 <= id && id <= math.MaxInt32 //nolint:gosec // ok tells whether it fits
+	return int32(id), math.MinInt32 <= id && id <= math.MaxInt32
 }
 
 // Len returns the number of checks in the copy.

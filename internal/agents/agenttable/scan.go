@@ -137,6 +137,8 @@ func runOSInfo(s *session, command string) string {
 
 // inheritTriage copies the vulnerability detector's notes from the packages of earlier
 // scans to the same packages of the scan ?1. CROSS JOIN makes SQLite look those up by key.
+//
+//nolint:misspell // an SQL keyword
 const inheritTriage = `WITH notes AS MATERIALIZED (
 	SELECT p.rowid AS id, old.cpe, old.msu_name, old.triaged FROM sys_programs AS old CROSS JOIN sys_programs AS p
 	WHERE old.scan_id <> ?1 AND p.scan_id = ?1 AND p.name IS old.name AND p.version IS old.version

@@ -13,7 +13,7 @@ import (
 // Wazuh has seven indexes on fim_entry, which make a write three times as expensive as
 // it needs to be, and none on the item_id by which the inventory is synchronised.
 func Reindex(c *sqlitedb.Conn) error {
-	var statements []string
+	statements := make([]string, 0, 10)
 	for _, name := range []string{
 		"fim_full_path_index", "fim_file_index", "fim_date_index", "fim_type_full_path_index", "fim_type_file_index",
 		"fim_type_full_path_checksum_index", "fim_type_file_checksum_index",

@@ -90,7 +90,7 @@ func (t *table) store(s *session, statement string, row []value) bool {
 // storeSystem replaces the operating system. The row gets a reference, by which the
 // vulnerability detector identifies the system, and stays triaged if that is unchanged.
 func (t *table) storeSystem(s *session, row []value) bool {
-	var identity []byte
+	identity := make([]byte, 0, 256)
 	for _, name := range []string{
 		"architecture", "os_name", "os_version", "os_codename", "os_major", "os_minor", "os_patch", "os_build",
 		"os_platform", "sysname", "release", "version", "os_release",

@@ -122,7 +122,8 @@ func newTable(name, componentName, syncKey string, groups ...[]column) *table {
 	case "sys_programs":
 		extraName, extraValue = ", triaged", ", 0"
 	}
-	var names, params, defaulted, assignments []string
+	names := make([]string, 0, len(t.columns))
+	var params, defaulted, assignments []string
 	where := " WHERE " + scope
 	for i, c := range t.columns {
 		param := fmt.Sprintf("?%d", i+1)

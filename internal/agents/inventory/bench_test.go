@@ -1,7 +1,7 @@
 package inventory
 
 import (
-	"crypto/sha1" //nolint:gosec // the checksum that agents use
+	"crypto/sha1"
 	"fmt"
 	"strconv"
 	"syscall"
@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-func checksum(n int) string { return fmt.Sprintf("%x", sha1.Sum([]byte(strconv.Itoa(n)))) } //nolint:gosec // see above
+func checksum(n int) string { return fmt.Sprintf("%x", sha1.Sum([]byte(strconv.Itoa(n)))) }
 
 func packageCommand(n int) string {
 	sum := checksum(n)

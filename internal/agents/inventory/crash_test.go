@@ -85,7 +85,7 @@ func killAfter(t *testing.T, dir string, lines int) (acknowledged [crashAgents]i
 	t.Helper()
 	program, err := os.Executable()
 	must(t, err)
-	child := exec.CommandContext(t.Context(), program, "-test.run=^TestCrash$") //nolint:gosec // the test binary itself
+	child := exec.CommandContext(t.Context(), program, "-test.run=^TestCrash$")
 	child.Env = append(os.Environ(), crashDirEnv+"="+dir)
 	out, err := child.StdoutPipe()
 	must(t, err)

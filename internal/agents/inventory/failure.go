@@ -95,7 +95,7 @@ func (s *Store) discard(f *file, cause error) {
 		slog.String("file", s.path(f.id)), slog.Int("commands", n), slog.Any("error", cause))
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.counts.Lost += uint64(n) //nolint:gosec // a length
+	s.counts.Lost += uint64(n)
 	s.raiseConditionLocked(f, cause)
 }
 

@@ -32,7 +32,7 @@ func openLimit(o Options) int {
 	}
 	var descriptors unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &descriptors) == nil {
-		limit = int(min(uint64(limit), descriptors.Cur/descriptorShare)) //nolint:gosec // at most limit, which is positive
+		limit = int(min(uint64(limit), descriptors.Cur/descriptorShare))
 	}
 	return max(limit, 1)
 }

@@ -71,7 +71,7 @@ func randomCommand(r *rand.Rand) string {
 // The reference is a database without a cache. Removing an agent stands for reusing its id.
 func TestQuery_CacheChangesNoReply(t *testing.T) {
 	for _, maxResults := range []int{0, 4} {
-		r, ctx := rand.New(rand.NewPCG(1, uint64(maxResults))), t.Context() //nolint:gosec // a repeatable test
+		r, ctx := rand.New(rand.NewPCG(1, uint64(maxResults))), t.Context()
 		s := openStore(t, Options{MaxOpen: 1, MaxResults: maxResults, Writable: true})
 		var references [3]agenttable.Memory
 		cached := 0

@@ -163,7 +163,7 @@ func (s *Store) commit(f *file) error {
 	defer s.mu.Unlock()
 	s.forgetLocked(f, n)
 	s.counts.Commits++
-	s.counts.Committed += uint64(n) //nolint:gosec // a length
+	s.counts.Committed += uint64(n)
 	s.clearFailureLocked(f)
 	return nil
 }

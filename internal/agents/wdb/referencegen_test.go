@@ -46,7 +46,7 @@ func (g generator) object(fixed string, optional ...string) string {
 			continue
 		case g.oneIn(60):
 			template = g.pick("null", "true", "[1]", `{"a":1}`, `"x"`, `"5"`, `""`, "3", "2.5")
-		case g.oneIn(60):
+		case g.oneIn(60): //nolint:gocritic // a second random draw
 			name = strings.ToUpper(name)
 		}
 		members = append(members, `"`+name+`":`+g.fill(template))

@@ -109,7 +109,7 @@ func (j *job) run(ctx context.Context) error {
 	}
 	if !j.isTested {
 		if _, err := j.runScript(ctx, "test", "test"); err != nil {
-			return fmt.Errorf("Test failed for '%s' (%w); is expect installed?", j.check.Script, err) //nolint:revive,staticcheck // Wazuh's words
+			return fmt.Errorf("Test failed for '%s' (%w); is expect installed?", j.check.Script, err) //nolint:staticcheck // Wazuh's words
 		}
 		j.isTested = true
 		j.Log.Info(fmt.Sprintf("Test passed for '%s'.", j.check.Script))

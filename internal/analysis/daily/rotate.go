@@ -139,7 +139,7 @@ func (w *worker) makeRoom(s series, date time.Time) (name string, err error) {
 
 // createLog creates an empty log, because the API reports a missing one as an error.
 func (w *worker) createLog(name string) error {
-	file, err := os.OpenFile(w.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, logMode) //nolint:gosec // Wazuh's daemons write to it through the group
+	file, err := os.OpenFile(w.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, logMode)
 	if errors.Is(err, fs.ErrExist) {
 		return nil // a daemon was quicker
 	} else if err != nil {

@@ -113,14 +113,3 @@ func (all Forwarders) Run(ctx context.Context) error {
 	running.Wait()
 	return nil
 }
-
-// sleep waits for the given time, and reports false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
-}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/cjson"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -70,7 +71,7 @@ func (f *Forwarder) run(ctx context.Context) {
 		f.warnOfLosses()
 		if first == nil && f.atEnd {
 			f.held = false
-			sleep(ctx, pollInterval)
+			lifecycle.Sleep(ctx, pollInterval)
 		}
 	}
 }
@@ -170,7 +171,7 @@ func (f *Forwarder) wait(ctx context.Context, d time.Duration) {
 	if d > 0 {
 		f.save()
 		f.warnOfLosses()
-		sleep(ctx, d)
+		lifecycle.Sleep(ctx, d)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"testudo/internal/platform/lifecycle"
 )
 
 var errTest = errors.New("no")
@@ -74,7 +76,7 @@ func TestForwarders_AreIndependent(t *testing.T) {
 func TestForwarder_FinishesADeliveryWhenItStops(t *testing.T) {
 	inVirtualTime(t, func(s *testHome) {
 		s.start(Destination{Send: func(ctx context.Context, alerts []*Alert) error {
-			sleep(ctx, 2*time.Second)
+			lifecycle.Sleep(ctx, 2*time.Second)
 			return errors.Join(ctx.Err(), s.send(ctx, alerts))
 		}})
 		s.alert("a", "b")

@@ -61,7 +61,7 @@ func (f *Forwarder) reportSend(alerts int, err error) {
 	f.mu.Lock()
 	wasFailing := f.status.Error != ""
 	if err == nil {
-		f.status.Delivered += uint64(alerts) //nolint:gosec // a length
+		f.status.Delivered += uint64(alerts)
 		f.status.Error = ""
 	} else {
 		f.status.Errors++
@@ -100,7 +100,7 @@ func (f *Forwarder) reportGap(file string, err error) {
 // lose adds n to a counter of f.status, and logs the message with its cause.
 func (f *Forwarder) lose(counter *uint64, n int, message, cause string) {
 	f.mu.Lock()
-	*counter += uint64(n) //nolint:gosec // a length
+	*counter += uint64(n)
 	f.mu.Unlock()
 	f.lastLoss = cause
 	f.lossLog.Fail(f.log, slog.LevelWarn, message, slog.String("cause", cause))

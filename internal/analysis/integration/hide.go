@@ -17,7 +17,7 @@ import (
 // every user can read the arguments of a process. So the interpreter gets the secrets in
 // these environment variables, and a prelude moves them into the script's arguments.
 const (
-	keyVariable  = "TESTUDO_API_KEY" //nolint:gosec // a name, not a key
+	keyVariable  = "TESTUDO_API_KEY"
 	hookVariable = "TESTUDO_HOOK_URL"
 
 	pythonArguments = `import sys, os

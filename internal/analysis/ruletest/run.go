@@ -105,7 +105,7 @@ func (c *Case) run(ctx context.Context, rules *ruleset.Ruleset, o Options) (Resu
 	last, err := c.feed(ctx, fresh.Worker(), newModules(o.Settings, db))
 	if err != nil {
 		r.Status, r.Failures = Failed, []Failure{{c.Line, "valid messages", err.Error()}}
-		return r, nil //nolint:nilerr // a malformed message fails only its own case
+		return r, nil // a malformed message fails only its own case
 	}
 	if r.Status, r.Failures = Passed, c.failures(rules.Rules, last.event, &last.verdict); r.Failures != nil {
 		r.Status = Failed

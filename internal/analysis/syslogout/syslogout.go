@@ -58,9 +58,9 @@ type sender struct {
 	formatter formatter
 	limit     *rate.Limiter
 
-	conn            net.Conn // nil until the first alert and after an error
-	dialed, checked time.Time
-	buffer          []byte
+	conn             net.Conn // nil until the first alert and after an error
+	dialled, checked time.Time
+	buffer           []byte
 }
 
 func (s *sender) send(ctx context.Context, alerts []*forward.Alert) error {
@@ -79,12 +79,12 @@ func (s *sender) send(ctx context.Context, alerts []*forward.Alert) error {
 // which the next operation on the socket returns. write waits for that error once in a
 // while, so that alerts stay in the file while the server is down.
 func (s *sender) write(ctx context.Context) (err error) {
-	if s.conn == nil || time.Since(s.dialed) > redialTime {
+	if s.conn == nil || time.Since(s.dialled) > redialTime {
 		s.close()
 		if s.conn, err = new(net.Dialer).DialContext(ctx, "udp", s.address); err != nil {
 			return err
 		}
-		s.dialed, s.checked = time.Now(), time.Time{}
+		s.dialled, s.checked = time.Now(), time.Time{}
 	}
 	if _, err := s.conn.Write(s.buffer); err != nil || time.Since(s.checked) < checkEvery {
 		return err

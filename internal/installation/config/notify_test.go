@@ -59,7 +59,7 @@ func TestNotifications_Mistakes(t *testing.T) {
 		{`<global><email_maxperhour>0</email_maxperhour></global>`, `global.email_maxperhour: must be a whole number from 1 to 1000000, not "0"` + noMail},
 		{`<global><email_to>a@example.com, b@example.com</email_to></global>`, `global.email_to: must be one address such as ops@example.com, not "a@example.com, b@example.com"; it gets no mail`},
 		{`<email_alerts><level>3</level></email_alerts>`, "email_alerts.email_to: there is no recipient" + ignored},
-		{`<email_alerts><email_to>a@b</email_to><levle>3</levle></email_alerts>`, "email_alerts.levle: there is no such option; did you mean level" + ignored},
+		{`<email_alerts><email_to>a@b</email_to><levle>3</levle></email_alerts>`, "email_alerts.levle: there is no such option; did you mean level" + ignored}, //nolint:misspell // the typo under test
 		{`<integration><name>../bin/x</name></integration>`, `integration.name: must be a file name such as slack or custom-chat, not "../bin/x"` + ignored},
 		{`<integration><name>slack</name></integration>`, "integration.hook_url: is missing" + ignored},
 		{`<integration secrets="yes"><name>x</name></integration>`, "integration: the attribute secrets must be arguments or environment" + ignored},

@@ -144,7 +144,7 @@ func responseLocations(text string) (locations []string) {
 // command is unusable. It runs last, because a command may be defined after its response.
 func (d *daemonReader) responsesDone() {
 	a := &d.config.Analysis
-	var usable []ActiveResponse
+	var usable []ActiveResponse //nolint:prealloc // nil if there are none
 	for _, r := range a.Responses {
 		command, ok := a.Command(r.Command)
 		both := command.Name + " " + command.Executable + " "

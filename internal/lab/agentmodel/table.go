@@ -41,10 +41,10 @@ func Inventory(seed uint32, count int) []*Table {
 	single := []*kind{system, hardware, networkInterface, networkProtocol, networkAddress}
 	rest := count - len(single)
 	processCount, portCount := rest*15/100, rest*5/100
-	tables := []*Table{
+	tables := append(make([]*Table, 0, 4+len(single)),
 		newTable(processes, seed, processCount), newTable(ports, seed, portCount),
 		newTable(packages, seed, rest-processCount-portCount), newTable(hotfixes, seed, 0),
-	}
+	)
 	for _, k := range single {
 		tables = append(tables, newTable(k, seed, 1))
 	}

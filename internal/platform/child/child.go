@@ -15,7 +15,7 @@ import (
 // and kills the whole group when ctx ends. pipeTime is how long the program's children can
 // keep its output open after it exits; Wait then returns exec.ErrWaitDelay.
 func Command(ctx context.Context, pipeTime time.Duration, program string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, program, args...)
+	cmd := exec.CommandContext(ctx, program, args...) //nolint:gosec // callers choose the program
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = pipeTime

@@ -52,7 +52,7 @@ func TestActiveResponse(t *testing.T) {
 		c.startManager()
 		a := testudo.startModules(string(m.impl), h, m.agentPort)
 		a.write("active-response/bin/note", noteScript, 0o750)
-		a.waitFor(0, "Analyzing file")
+		a.waitFor(0, "Analyzing file") //nolint:misspell // the agent's words
 		wait(t, agentTimeout, func() string {
 			if definitions := a.read("etc/shared/ar.conf"); !strings.Contains(definitions, "note3 - note - 3\n") {
 				return fmt.Sprintf("the ar.conf from %s lacks the response: %q", m, definitions)

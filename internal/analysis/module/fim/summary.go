@@ -55,7 +55,8 @@ func (l changeLine) append(dst []byte, before, after string) []byte {
 func appendSummary(dst []byte, f *event.FIM, hardLinks cjson.Value) []byte {
 	dst = appendAll(appendSubject(dst, f), "' ", f.Get(event.FIMEventType), "\n")
 	if hardLinks.Exists() {
-		start, found := len(dst), false
+		start := len(dst)
+		var found bool
 		if dst, found = appendJoined(append(dst, "Hard links: "...), hardLinks, ','); !found {
 			dst = append(dst, absent...)
 		}

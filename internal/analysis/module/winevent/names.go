@@ -42,7 +42,7 @@ var categories = []struct {
 		"Process Creation", "Process Termination", "DPAPI Activity", "RPC Events", "Plug and Play Events", "Token Right Adjusted Events",
 	}},
 	{"Policy Change", []string{
-		"Audit Policy Change", "Authentication Policy Change", "Authorization Policy Change", //nolint:misspell // Windows' name
+		"Audit Policy Change", "Authentication Policy Change", "Authorization Policy Change",
 		"MPSSVC Rule-Level Policy Change", "Filtering Platform Policy Change", "Other Policy Change Events",
 	}},
 	{"Account Management", []string{
