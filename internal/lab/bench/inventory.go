@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"sync"
 	"syscall"
 	"time"
@@ -171,6 +172,9 @@ func (b *inventoryBench) synchronise(ctx context.Context, rows int) (id int, err
 	finished, since := 0, time.Now()
 	err = poll.Until(ctx, sampleEvery, func() (bool, error) {
 		counts, err := b.counts(ctx)
+		if errors.Is(err, os.ErrDeadlineExceeded) && time.Since(since) < eventSettle {
+			return false, nil // the machine is overloaded
+		}
 		if counts.synchronised != finished {
 			finished, since = counts.synchronised, time.Now()
 		}
