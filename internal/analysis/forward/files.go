@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -33,19 +34,66 @@ func parseFileName(name string) (day time.Time, number int) {
 	return day, number
 }
 
-// listFiles returns the names of a source's day files in dir, the oldest first.
-// Compressed files are listed without their ".gz".
-func listFiles(dir string, source Source) []string {
-	// The pattern is valid, and Glob returns no other errors.
-	paths, _ := fs.Glob(os.DirFS(dir), "[0-9]*/???/ossec-alerts-*."+string(source)+"*")
-	var names []string
-	for _, path := range paths {
-		if name := strings.TrimSuffix(path, ".gz"); dayFile.MatchString(name) && strings.HasSuffix(name, "."+string(source)) {
-			names = append(names, name)
+// unreadableDir is a directory that may hold day files, but can't be listed.
+type unreadableDir struct {
+	from, until time.Time // the year or month that it covers
+	err         error
+}
+
+// listFiles returns the names of a source's day files in dir, the oldest first, and the
+// directories that it can't list. Compressed files are listed without their ".gz".
+func listFiles(dir string, source Source) (names []string, unreadable []unreadableDir) {
+	list := func(name string, from, until time.Time) []fs.DirEntry {
+		entries, err := os.ReadDir(filepath.Join(dir, name))
+		if err != nil && !isMissing(err) && !errors.Is(err, syscall.ENOTDIR) {
+			unreadable = append(unreadable, unreadableDir{from, until, err})
+		}
+		return entries
+	}
+	for _, year := range list(".", time.Time{}, endOfTime) {
+		from, err := time.Parse("2006", year.Name())
+		if err != nil {
+			continue
+		}
+		for _, month := range list(year.Name(), from, from.AddDate(1, 0, 0)) {
+			parent := year.Name() + "/" + month.Name()
+			if from, err = time.Parse("2006/Jan", parent); err != nil {
+				continue
+			}
+			for _, file := range list(parent, from, from.AddDate(0, 1, 0)) {
+				name := parent + "/" + strings.TrimSuffix(file.Name(), ".gz")
+				if dayFile.MatchString(name) && strings.HasSuffix(name, "."+string(source)) {
+					names = append(names, name)
+				}
+			}
 		}
 	}
 	slices.SortFunc(names, compareFiles)
-	return slices.Compact(names)
+	return slices.Compact(names), unreadable
+}
+
+// endOfTime is later than the day of any file.
+var endOfTime = time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// following returns the first of the sorted names that comes after file, or "".
+func following(names []string, file string) string {
+	if i := slices.IndexFunc(names, func(name string) bool { return compareFiles(name, file) > 0 }); i >= 0 {
+		return names[i]
+	}
+	return ""
+}
+
+// checkGap returns the error of an unreadable directory that may hold files between file
+// and next. next is "" if no later file is known.
+func checkGap(unreadable []unreadableDir, file, next string) error {
+	first, _ := parseFileName(file)
+	last, _ := parseFileName(next)
+	for _, d := range unreadable {
+		if d.until.After(first) && (next == "" || !d.from.After(last)) {
+			return d.err
+		}
+	}
+	return nil
 }
 
 // findCurrent returns the day file that the analysis is writing, to which alerts.json or

@@ -326,6 +326,32 @@ func TestForwarder_SurvivesAccidents(t *testing.T) {
 	}
 }
 
+func TestForwarder_WaitsForAnUnreadableDirectory(t *testing.T) {
+	forBothSources(t, func(s *testHome) {
+		// A link to itself can't be listed, even by root.
+		breakDir := func(dir string) { must(s.t, os.Symlink(dir, dir)) }
+		february := filepath.Dir(s.path("2000/Feb/x"))
+		breakDir(filepath.Dir(s.path("1999/x"))) // before the position
+		breakDir(filepath.Dir(s.path("2001/x"))) // after the newest file
+		s.start(Destination{})
+		s.stop()
+		s.alert("a")
+		s.rotate("2000/Feb/ossec-alerts-01")
+		s.alert("b")
+		s.rotate("2000/Mar/ossec-alerts-01")
+		s.alert("c")
+		must(s.t, os.Rename(february, february+".away"))
+		breakDir(february)
+
+		s.start(Destination{})
+		s.expect(time.Second, "a")
+		s.expectStatus(Status{Delivered: 1}, "alerts-unread:test")
+		must(s.t, errors.Join(os.Remove(february), os.Rename(february+".away", february)))
+		s.expect(time.Second, "b", "c")
+		s.expectStatus(Status{Delivered: 3})
+	})
+}
+
 // Finding a position in a large compressed file takes minutes. It must delay neither the
 // start of the node nor its stop.
 func TestReader_DecompressesOnlyWhileRunning(t *testing.T) {

@@ -52,7 +52,8 @@ type reader struct {
 // seekEnd moves behind all alerts that exist.
 func (r *reader) seekEnd(ctx context.Context) error {
 	r.close()
-	r.at = position{File: findCurrent(r.dir, r.source, listFiles(r.dir, r.source)), Offset: endOffset}
+	names, _ := listFiles(r.dir, r.source) // next reports unreadable directories
+	r.at = position{File: findCurrent(r.dir, r.source, names), Offset: endOffset}
 	if r.at.File == "" {
 		r.at.Offset = 0
 		return nil
@@ -164,13 +165,16 @@ func (r *reader) next(ctx context.Context) ([]byte, error) {
 		if err == nil && r.isBeingWritten() {
 			return nil, nil
 		}
-		names := listFiles(r.dir, r.source)
+		names, unreadable := listFiles(r.dir, r.source)
 		current := findCurrent(r.dir, r.source, names)
 		if err == nil && r.file != nil {
 			// The analysis may have written more before it turned to another file.
 			if record, err = r.nextInFile(ctx); record != nil {
 				return record, nil
 			}
+		}
+		if err := checkGap(unreadable, r.at.File, following(names, r.at.File)); err != nil {
+			return nil, err
 		}
 		if moved, err := r.moveOn(ctx, names, current, err); !moved {
 			return nil, err
@@ -205,8 +209,7 @@ func (r *reader) moveOn(ctx context.Context, names []string, current string, cau
 		r.lost(r.at.File, cause)
 	}
 	r.close()
-	following := slices.IndexFunc(names, func(name string) bool { return compareFiles(name, r.at.File) > 0 })
-	r.at = position{File: names[following]}
+	r.at = position{File: following(names, r.at.File)}
 	return true, nil
 }
 
