@@ -131,7 +131,7 @@ func (e *engine) answer(ctx context.Context, id, asker string, request []byte) (
 		answer = e.merge(j, p, e.fanOut(ctx, j, p))
 	}
 
-	answer = e.encode(j, answer)
+	answer = e.encode(j, e.refuseCode(j, answer))
 	e.recordAnswered(ctx, j, answer)
 	return answer, nil
 }
@@ -266,6 +266,19 @@ func emptyResult(failed []result.Failure) *result.Affected {
 		SomeMsg: "Some nodes information was not returned",
 		NoneMsg: "No information was returned",
 	}
+}
+
+// refuseCode replaces a reply with an error if a Wazuh node would run a part of it as
+// code. Results hold JSON from agents and files, and may come from a Wazuh worker, which
+// doesn't check them.
+func (e *engine) refuseCode(j *job, r reply) reply {
+	if !r.outcome.HasCode() && (r.raw == nil || !result.AnswerHasCode(r.raw.Join(), e.limits())) {
+		return r
+	}
+	r.done()
+	err := fault.New(fault.Unspecified, "the result has a field name that the cluster protocol reserves")
+	e.logBadAnswer(j, "answer withheld", err)
+	return reply{outcome: e.failed(j.Request, err)}
 }
 
 // encode fills in r.raw, unless the reply came from another node and is already

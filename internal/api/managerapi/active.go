@@ -174,11 +174,11 @@ func (a *API) withPassword(data []byte) (result.Object, error) {
 	return conf, conf.Set("authd.pass", password)
 }
 
-// decodeObject decodes a JSON object in a daemon's reply. It returns errBadReply if
-// data is not an object.
+// decodeObject decodes a JSON object in the reply of a daemon or an agent. It returns
+// errBadReply if data is not an object, or has a type marker.
 func decodeObject(data []byte) (result.Object, error) {
 	conf, err := result.ReadObject(data, result.Limits{Bytes: maxReplyBytes})
-	if err != nil {
+	if err != nil || result.HasTypeMarker(data) {
 		return nil, errBadReply
 	}
 	return conf, nil

@@ -22,6 +22,7 @@ func TestAgentConfig(t *testing.T) {
 		{"silent", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `err Cannot send request`, "", fault.ComponentSilent},
 		{"unknown", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `err x`, "", fault.ConfigUnknown},
 		{"one word", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `x`, "", fault.ComponentFailed},
+		{"type marker", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `ok {"a":{"__callable__":{}}}`, "", fault.ComponentFailed},
 		{"not active", `{"id":1,"connection_status":"disconnected","version":"Wazuh v4.7.5"}`, ``, "", fault.ActiveOnly},
 		{"old", `{"id":1,"connection_status":"active","version":"Wazuh v3.6.1"}`, ``, "", fault.AgentTooOld},
 		{"not there", ``, ``, "", fault.UnknownAgent},
@@ -128,8 +129,9 @@ func TestComponentStats(t *testing.T) {
 		`{"id":2,"connection_status":"active","version":"Wazuh v3.6.1"},{"id":4,"connection_status":"never_connected"}]`
 	for answer, want := range map[string]string{
 		`{"error":0,"data":{"last_keepalive":"2020-01-01 00:00:00","last_ack":""}}`: `[{"last_keepalive":"2020-01-01T00:00:00Z","last_ack":""}] 1310[000] 1735[002] 1015[004] 1701[009]`,
-		`err Cannot send request`: `[] 1310[000] 1117[001] 1735[002] 1015[004] 1701[009]`,
-		`x`:                       `[] 1310[000] 1118[001] 1735[002] 1015[004] 1701[009]`,
+		`{"error":0,"data":{"a":{"__wazuh_datetime__":1}}}`:                         `[] 1310[000] 1118[001] 1735[002] 1015[004] 1701[009]`,
+		`err Cannot send request`:                                                   `[] 1310[000] 1117[001] 1735[002] 1015[004] 1701[009]`,
+		`x`:                                                                         `[] 1310[000] 1118[001] 1735[002] 1015[004] 1701[009]`,
 	} {
 		h := newFixture(t)
 		h.serve(databaseSocket, always(rows))
