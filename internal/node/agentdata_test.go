@@ -99,3 +99,41 @@ func TestAgentData_IsNotInheritedByANewAgent(t *testing.T) {
 		t.Errorf("%q, %v", answer, err)
 	}
 }
+
+func TestAgentData_ArrivesBeforeTheRow(t *testing.T) {
+	ln, port := listenOnFreePort(t)
+	ln.Close()
+	s := site{t, port, peertest.NewLines()}
+	m, _ := s.start(s.home("m", config.Master))
+	key, err := enrol(t, m, enrolment.Request{Name: "host"})
+	s.must(err)
+	eventually(t, "the node knows the agent", func() bool { return m.agents.store.Has(key.ID) })
+	post := func(id, hotfix string) {
+		s.must(m.agents.queries.Post(t.Context(), "agent "+id+` dbsync hotfixes INSERTED {"checksum":"c","hotfix":"`+hotfix+`"}`))
+	}
+	want := func(request, want string) {
+		t.Helper()
+		if answer, err := m.agents.queries.Query(t.Context(), request); answer != want {
+			t.Errorf("%s: %q, %v; want %q", request, answer, err, want)
+		}
+	}
+
+	// Agent 2 sends data as soon as it has a key.
+	s.editKeys(m.cfg, 1, key.Line()+"\n002 new any "+strings.Repeat("f", 64)+"\n")
+	post("002", "KB1")
+	// A restore takes the row away, but not the key.
+	s.must(m.agents.store.DeleteAgent(t.Context(), 2))
+	want("agent 002 sca query 1", "ok not found")
+	_, err = m.agents.reconciler.Round(t.Context())
+	s.must(err)
+	want("agent 002 sql select hotfix from sys_hotfixes", `ok [{"hotfix":"KB1"}]`)
+
+	// A removed agent's last messages are counted, and create neither a row nor a file.
+	callAuthSocket(t, m.cfg, `{"function":"remove","arguments":{"id":"002"}}`)
+	s.awaitDatabases(m, "")
+	post("002", "KB2")
+	want("agent 002 sca query 1", "err Agent not found")
+	if dropped := metricValues(m)["agent_data_unknown_total"]; dropped != "2" || m.agents.store.Has(2) || m.agents.inventory.Exists(2) {
+		t.Errorf("%q commands were dropped, want 2 and no trace of the agent", dropped)
+	}
+}

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/cluster/member"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/unixsock"
 )
@@ -106,7 +107,7 @@ func (n *Node) addAgents(ctx context.Context, o Options) (database, error) {
 	if !n.cfg.AgentDBEmbedded() {
 		n.agents.client = wdb.Dial(filepath.Join(n.cfg.Home, databaseSocket), wdb.ClientOptions{})
 		n.agents.external = wdb.NewExternal(n.agents.client, n.log)
-		n.agents.queries = wdb.NewRemote(n.agents.client, n.log)
+		n.agents.queries = wdb.NewRemote(n.agents.client, n.log, n.metrics)
 		return n.agents.external, nil
 	}
 	if err := n.openDatabase(ctx); err != nil {
@@ -149,7 +150,8 @@ func (n *Node) openDatabase(ctx context.Context) (err error) {
 	n.agents.inventory, err = inventory.Open(inventory.Options{
 		Dir: filepath.Join(cfg.Home, databaseDir), Writable: cfg.Testudo.AgentDB.SQLWrites, MaxIdle: cfg.Database.OpenFiles,
 		Timeout: cfg.Testudo.AgentDB.QueryTime, Log: n.log, Health: n.board, Backups: filepath.Join(cfg.Home, databaseBackups),
-		Registered: n.agents.store.Has,
+		FileBytes: int64(cfg.Testudo.AgentDB.FileBytes), Registered: n.agents.store.Has,
+		Register: func(ctx context.Context, id agent.ID) { n.agents.reconciler.AddIfKeyed(ctx, id, n.agents.store.Has) },
 	})
 	if err != nil {
 		return fmt.Errorf("open agents' own databases: %w", err)

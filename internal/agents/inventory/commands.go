@@ -2,6 +2,7 @@ package inventory
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -26,6 +27,17 @@ func (c command) bytes() int { return len(c.text) + commandOverhead }
 // is logged and counted. Post waits while the queue is full. It returns ErrNoAgent,
 // ErrClosed or the context's error.
 func (s *Store) Post(ctx context.Context, id agent.ID, text string) error {
+	err := s.post(ctx, id, text)
+	if errors.Is(err, ErrNoAgent) && s.admit(ctx, id) {
+		err = s.post(ctx, id, text)
+	}
+	if errors.Is(err, ErrNoAgent) {
+		s.countUnknown(1)
+	}
+	return err
+}
+
+func (s *Store) post(ctx context.Context, id agent.ID, text string) error {
 	c, check := command{text: text, arrived: time.Now()}, agenttable.ParseCheckCommand(text)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,6 +96,12 @@ func (s *Store) Query(ctx context.Context, id agent.ID, text string) (reply stri
 		return reply, nil
 	}
 	f, err := s.lock(ctx, id, forEvent)
+	if errors.Is(err, ErrNoAgent) && s.admit(ctx, id) {
+		f, err = s.lock(ctx, id, forEvent)
+	}
+	if errors.Is(err, ErrNoAgent) {
+		s.countUnknown(1)
+	}
 	if err != nil {
 		return "", err
 	}

@@ -56,6 +56,25 @@ func (s *Store) fileLocked(id agent.ID, p purpose) (*file, error) {
 
 func (s *Store) registered(id agent.ID) bool { return id == agent.Manager || s.o.Registered(id) }
 
+// admit reports whether an agent is registered, after giving Options.Register a chance
+// to register it. The caller must not hold s.mu.
+func (s *Store) admit(ctx context.Context, id agent.ID) bool {
+	if s.registered(id) {
+		return true
+	}
+	if s.o.Register != nil {
+		s.o.Register(ctx, id)
+	}
+	return s.registered(id)
+}
+
+// countUnknown counts n commands that were dropped because their agent isn't registered.
+func (s *Store) countUnknown(n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.counts.Unknown += uint64(n) //nolint:gosec // a length
+}
+
 // unlock lets the next caller use the file.
 func (s *Store) unlock(f *file) {
 	cacheBytes := 0

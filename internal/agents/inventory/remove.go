@@ -47,7 +47,8 @@ func (s *Store) RemoveOrphan(ctx context.Context, id agent.ID) (removed bool, er
 		return false, err
 	}
 	defer s.unlock(f)
-	return !s.registered(id) && s.Exists(id) && s.remove(f) == Removed, nil
+	// In this order, an agent that has just been registered keeps its first commands.
+	return s.Exists(id) && !s.registered(id) && s.remove(f) == Removed, nil
 }
 
 // Orphans returns the agents that have a database but aren't registered, in ascending

@@ -46,11 +46,17 @@ type Options struct {
 	QueueBytes int
 	// MaxResults limits the cached results of policy checks; 0 means about four million.
 	MaxResults int
+	// FileBytes is the size from which commands can't make a file grow; 0 means no limit.
+	// The transaction that reaches the limit may exceed it.
+	FileBytes int64
 
 	// Registered reports whether an agent exists; nil means that all do. It must be fast
 	// and must not call the Store. It must return false before Remove is called for a
 	// removed agent, so that no late command creates the file again.
 	Registered func(agent.ID) bool
+	// Register is called before a command is dropped because its agent isn't registered.
+	// It may register a new agent, and must not call the Store. It may be nil.
+	Register func(context.Context, agent.ID)
 }
 
 // Store gives access to the databases of all agents. It is safe for concurrent use.
@@ -64,7 +70,7 @@ type Store struct {
 	wake    chan struct{}  // wakes the scheduler
 
 	refusals, failures, losses logging.Recurring
-	reindexFailures            logging.Recurring
+	reindexFailures, fullFiles logging.Recurring
 
 	mu          sync.Mutex
 	files       map[agent.ID]*file // the agents that have a database or queued commands
@@ -78,6 +84,7 @@ type Store struct {
 	tookLargest bool               // the last background write was chosen by size, not by age
 	failing     int                // number of files whose last write failed
 	lastFailure time.Time          // zero unless the health condition is raised
+	fullExpiry  *time.Timer        // clears the condition of full files; nil until it is first raised
 	counts      Counts
 
 	cachedResults int // number of checks in all file.results
@@ -103,6 +110,7 @@ type file struct {
 	db       *sqlitedb.DB // nil while closed
 	readOnly bool         // db is too new, or its upgrade failed
 	tx       *sqlitedb.Tx // nil between transactions
+	full     bool         // the file was at Options.FileBytes when tx began
 	taken    []command    // uncommitted commands from queue, in order
 	ran      int          // how many of them have run in tx
 	stamp    *stamp       // nil if the file isn't known to exist, or is in use

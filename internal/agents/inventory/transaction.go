@@ -45,8 +45,8 @@ func (s *Store) attempt(ctx context.Context, f *file, work func() error) error {
 // write commits the queued commands in the background. It drops them if the agent no
 // longer exists.
 func (s *Store) write(f *file) error {
-	if !s.registered(f.id) {
-		s.drop(f)
+	if !s.admit(s.closing, f.id) { // the row is also missing just after a restore
+		s.countUnknown(s.drop(f))
 		return nil
 	}
 	ctx := context.Background()
@@ -93,7 +93,7 @@ func (s *Store) catchUp(ctx context.Context, f *file) error {
 		if err != nil {
 			return err
 		}
-		if !c.settled && strings.HasPrefix(reply, "err") {
+		if !c.settled && strings.HasPrefix(reply, "err") && reply != replyFull {
 			s.noteRefusal(f, c.text, reply)
 			c.settled = true
 		}
@@ -122,6 +122,7 @@ func (s *Store) begin(ctx context.Context, f *file) (err error) {
 	if f.readOnly {
 		return errReadOnly
 	}
+	f.full = s.atLimit(f)
 	if f.tx, err = f.db.Begin(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}
@@ -140,9 +141,16 @@ func (s *Store) run(f *file, c command) (reply string, err error) {
 		}
 	}()
 	err = f.tx.Do(func(conn *sqlitedb.Conn) (err error) {
-		reply, err = agenttable.Run(conn, c.text, c.arrived)
+		if f.full {
+			reply, err = runWithoutGrowth(conn, c)
+		} else {
+			reply, err = agenttable.Run(conn, c.text, c.arrived)
+		}
 		return err
 	})
+	if reply == replyFull {
+		s.noteFull(f)
+	}
 	if err != nil && sqlitedb.IsStatementError(err) && f.tx.Active() {
 		return "err Cannot execute SQL query; " + sqlitedb.Text(err), nil
 	}

@@ -71,7 +71,7 @@ func (r *Reconciler) reconcileAgents(ctx context.Context, result *Result) error 
 	if err != nil {
 		return err
 	}
-	diff, info, err := r.readKeys(known)
+	diff, info, err := r.readKeys(known, r.badBefore)
 	if err != nil {
 		return err
 	}

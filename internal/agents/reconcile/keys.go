@@ -68,7 +68,8 @@ type keyDiff struct {
 
 // readKeys compares client.keys with known, the agents in the database, and sets hasKey
 // for those that are in the file. A missing file counts as having no keys.
-func (r *Reconciler) readKeys(known agentRows) (diff *keyDiff, info fs.FileInfo, err error) {
+// The file counts as broken if it has more than badBefore malformed lines.
+func (r *Reconciler) readKeys(known agentRows, badBefore int) (diff *keyDiff, info fs.FileInfo, err error) {
 	diff = &keyDiff{missing: map[agent.ID]agent.Key{}, renamed: map[agent.ID]string{}, damage: absent}
 	f, info, err := home.OpenKeys(r.cfg.Home)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -91,7 +92,7 @@ func (r *Reconciler) readKeys(known agentRows) (diff *keyDiff, info fs.FileInfo,
 		return nil, nil, fmt.Errorf("read %s: %w", keysPath, err)
 	case diff.all.count == 0:
 		diff.damage = empty
-	case len(diff.badLines) > min(r.badBefore, maxBadLines-1) || last.b != '\n' && last.b != '\r':
+	case len(diff.badLines) > min(badBefore, maxBadLines-1) || last.b != '\n' && last.b != '\r':
 		diff.damage = broken
 	default:
 		diff.damage = intact

@@ -110,6 +110,8 @@ type Reconciler struct {
 	groupDirs  stability   // how long the group directories have been unchanged
 	groupsDone bool        // the last comparison of groups succeeded
 
+	newcomers newcomers
+
 	ready atomic.Bool // once set, Ready always returns true
 
 	failing, badLines, holding, holdingGroups, holdingOrphans logging.Recurring

@@ -21,8 +21,8 @@ type tableCommand struct {
 	text string // the request from VERB on
 }
 
-// parseTableCommand returns false unless the request is a tableCommand for a
-// registered agent.
+// parseTableCommand returns false unless the request is a tableCommand. The agent
+// needn't be registered.
 func (s *Server) parseTableCommand(request string) (c tableCommand, ok bool) {
 	rest, isAgent := strings.CutPrefix(request, "agent ")
 	word, text, _ := cut(rest)
@@ -31,7 +31,7 @@ func (s *Server) parseTableCommand(request string) (c tableCommand, ok bool) {
 		return c, false
 	}
 	id, valid := strictID(word)
-	return tableCommand{agentID(id), verb, text}, valid && s.hasAgent(id)
+	return tableCommand{agentID(id), verb, text}, valid && int64(agentID(id)) == id
 }
 
 // hasAgent reports whether id is the manager or a registered agent.
@@ -57,7 +57,7 @@ func (s *Server) Query(ctx context.Context, request string) (answer string, err 
 }
 
 // Post queues a command on an agent's tables, and executes any other request at once.
-// It waits while the queue is full. A refusal is logged, except "Agent not found".
+// It waits while the queue is full. A refusal is logged; "Agent not found" is only counted.
 func (s *Server) Post(ctx context.Context, request string) error {
 	c, ok := s.parseTableCommand(request)
 	if !ok {

@@ -100,7 +100,7 @@ func TestServer_EveryAgentVerbHasAHandler(t *testing.T) {
 func TestRemote_ReturnsRefusalsAsReplies(t *testing.T) {
 	w := newWorld(t, Options{})
 	var log strings.Builder
-	remote := NewRemote(w.client, slog.New(slog.NewTextHandler(&log, nil)))
+	remote := NewRemote(w.client, slog.New(slog.NewTextHandler(&log, nil)), nil)
 	if answer, err := remote.Query(t.Context(), "agent 008 sca query 1"); answer != agentNotFound || err != nil {
 		t.Errorf("%q, %v", answer, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // Remote passes the analysis service's requests to an external wazuh-db. Its methods
@@ -14,11 +15,14 @@ import (
 type Remote struct {
 	client   *Client
 	log      *slog.Logger
+	metrics  *status.Registry
 	refusals logging.Recurring
 }
 
 // NewRemote returns a Remote that sends its requests through client.
-func NewRemote(client *Client, log *slog.Logger) *Remote { return &Remote{client: client, log: log} }
+func NewRemote(client *Client, log *slog.Logger, metrics *status.Registry) *Remote {
+	return &Remote{client: client, log: log, metrics: metrics}
+}
 
 // Query returns the reply to a request, such as "ok [...]" or "err TEXT". The error
 // reports a failure to reach the database.
@@ -29,7 +33,10 @@ func (r *Remote) Query(ctx context.Context, request string) (answer string, err 
 	ctx, cancel := context.WithTimeout(ctx, r.client.timeout)
 	defer cancel()
 	text, err := r.client.exchange(ctx, request)
-	return strings.TrimSuffix(string(text), "\x00"), err
+	if answer = strings.TrimSuffix(string(text), "\x00"); answer == agentNotFound {
+		r.metrics.Inc(unknownAgentsTotal)
+	}
+	return answer, err
 }
 
 // Post is like Query, but logs a refusal and discards the reply.

@@ -66,14 +66,15 @@ const (
 	StepAside = "step_aside"
 )
 
-// AgentDBSettings is the "agentdb" section of testudo.yaml. It configures the socket of
-// the embedded agent database.
+// AgentDBSettings is the "agentdb" section of testudo.yaml. It configures the embedded
+// agent database and its socket.
 type AgentDBSettings struct {
 	SQLWrites    bool          // allow the "global sql" command to change data
 	Connections  int           // maximum number of open connections
 	MessageBytes ByteSize      // maximum size of a request
 	MessageTime  time.Duration // timeout for sending or receiving one message
 	QueryTime    time.Duration // timeout for executing one request
+	FileBytes    ByteSize      // size from which the database of one agent stops growing
 }
 
 // LocalSettings is the "local" section of testudo.yaml. It configures the socket that
@@ -187,7 +188,7 @@ func defaultSettings() Settings {
 			Choice: defaultChoices(), SocketTaken: Reclaim,
 		},
 		AgentDB: AgentDBSettings{
-			Connections: 256, MessageBytes: 64 << 10, MessageTime: 10 * time.Second, QueryTime: time.Minute,
+			Connections: 256, MessageBytes: 64 << 10, MessageTime: 10 * time.Second, QueryTime: time.Minute, FileBytes: 2 * gibi,
 		},
 		Local: LocalSettings{
 			Connections: 1024, Requests: 16, MessageBytes: 32 << 20, MessageTime: 10 * time.Second,

@@ -101,6 +101,8 @@ func componentFields() []field {
 			doc: "Timeout for sending or receiving one message. A connection may be idle between\nrequests for any length of time."},
 		{path: "agentdb.query_time", min: 0.1, max: hour, at: func(c *Config) any { return &c.Testudo.AgentDB.QueryTime },
 			doc: "Timeout of one request."},
+		{path: "agentdb.file_bytes", min: 16 * mebi, max: tebi, at: func(c *Config) any { return &c.Testudo.AgentDB.FileBytes },
+			doc: "Size limit of one agent's database, queue/db/NNN.db. Further data is refused."},
 		{path: "local.connections", min: 8, max: 1e5, at: func(c *Config) any { return &c.Testudo.Local.Connections },
 			doc: "Maximum number of connections to the local socket, queue/cluster/c-internal.sock."},
 		{path: "local.requests", min: 1, max: 1e4, at: func(c *Config) any { return &c.Testudo.Local.Requests },
