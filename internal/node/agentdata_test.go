@@ -124,6 +124,8 @@ func TestAgentData_ArrivesBeforeTheRow(t *testing.T) {
 	// A restore takes the row away, but not the key.
 	s.must(m.agents.store.DeleteAgent(t.Context(), 2))
 	want("agent 002 sca query 1", "ok not found")
+	s.must(m.agents.store.DeleteAgent(t.Context(), 2))
+	want("agent 002 commit", "ok")
 	_, err = m.agents.reconciler.Round(t.Context())
 	s.must(err)
 	want("agent 002 sql select hotfix from sys_hotfixes", `ok [{"hotfix":"KB1"}]`)

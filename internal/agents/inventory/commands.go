@@ -28,7 +28,7 @@ func (c command) bytes() int { return len(c.text) + commandOverhead }
 // ErrClosed or the context's error.
 func (s *Store) Post(ctx context.Context, id agent.ID, text string) error {
 	err := s.post(ctx, id, text)
-	if errors.Is(err, ErrNoAgent) && s.admit(ctx, id) {
+	if errors.Is(err, ErrNoAgent) && s.Admit(ctx, id) {
 		err = s.post(ctx, id, text)
 	}
 	if errors.Is(err, ErrNoAgent) {
@@ -96,7 +96,7 @@ func (s *Store) Query(ctx context.Context, id agent.ID, text string) (reply stri
 		return reply, nil
 	}
 	f, err := s.lock(ctx, id, forEvent)
-	if errors.Is(err, ErrNoAgent) && s.admit(ctx, id) {
+	if errors.Is(err, ErrNoAgent) && s.Admit(ctx, id) {
 		f, err = s.lock(ctx, id, forEvent)
 	}
 	if errors.Is(err, ErrNoAgent) {

@@ -56,9 +56,9 @@ func (s *Store) fileLocked(id agent.ID, p purpose) (*file, error) {
 
 func (s *Store) registered(id agent.ID) bool { return id == agent.Manager || s.o.Registered(id) }
 
-// admit reports whether an agent is registered, after giving Options.Register a chance
-// to register it. The caller must not hold s.mu.
-func (s *Store) admit(ctx context.Context, id agent.ID) bool {
+// Admit reports whether an agent is registered, after giving Options.Register a chance
+// to register it.
+func (s *Store) Admit(ctx context.Context, id agent.ID) bool {
 	if s.registered(id) {
 		return true
 	}

@@ -45,7 +45,7 @@ func (s *Store) attempt(ctx context.Context, f *file, work func() error) error {
 // write commits the queued commands in the background. It drops them if the agent no
 // longer exists.
 func (s *Store) write(f *file) error {
-	if !s.admit(s.closing, f.id) { // the row is also missing just after a restore
+	if !s.Admit(s.closing, f.id) { // the row is also missing just after a restore
 		s.countUnknown(s.drop(f))
 		return nil
 	}

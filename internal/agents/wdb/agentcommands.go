@@ -34,9 +34,16 @@ func (s *Server) parseTableCommand(request string) (c tableCommand, ok bool) {
 	return tableCommand{agentID(id), verb, text}, valid && int64(agentID(id)) == id
 }
 
-// hasAgent reports whether id is the manager or a registered agent.
-func (s *Server) hasAgent(id int64) bool {
-	return id == 0 || int64(agentID(id)) == id && s.store.Has(agentID(id))
+// hasAgent reports whether id is the manager or a registered agent. The inventory may
+// register a new agent first.
+func (s *Server) hasAgent(ctx context.Context, id int64) bool {
+	switch {
+	case int64(agentID(id)) != id:
+		return false
+	case s.inv != nil:
+		return s.inv.Admit(ctx, agentID(id))
+	}
+	return id == 0 || s.store.Has(agentID(id))
 }
 
 // Query answers a request from within this process, as the socket would. Unlike the

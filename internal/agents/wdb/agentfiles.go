@@ -23,7 +23,7 @@ func (s *Server) handleAgent(ctx context.Context, rest string) reply {
 	if !valid {
 		return fail("Invalid agent ID '" + word[:min(len(word), 32)] + "'")
 	}
-	if !s.hasAgent(id) {
+	if !s.hasAgent(ctx, id) {
 		return reply(agentNotFound)
 	}
 	if s.inv == nil {
