@@ -40,7 +40,6 @@ func inventoryTables() []string {
   multiarch TEXT, source TEXT, description TEXT, location TEXT, triaged INTEGER(1), cpe TEXT, msu_name TEXT,
   checksum TEXT NOT NULL CHECK (checksum <> ''), item_id TEXT,
   PRIMARY KEY (scan_id, name, version, architecture, format, location))`,
-		`CREATE INDEX programs_id ON sys_programs (scan_id)`,
 
 		`CREATE TABLE sys_processes (
   scan_id INTEGER, scan_time TEXT, pid TEXT, name TEXT, state TEXT, ppid INTEGER, utime INTEGER,
@@ -49,7 +48,6 @@ func inventoryTables() []string {
   share INTEGER, start_time INTEGER, pgrp INTEGER, session INTEGER, nlwp INTEGER, tgid INTEGER, tty INTEGER,
   processor INTEGER, checksum TEXT NOT NULL CHECK (checksum <> ''),
   PRIMARY KEY (scan_id, pid))`,
-		`CREATE INDEX processes_id ON sys_processes (scan_id)`,
 
 		`CREATE TABLE sys_ports (
   scan_id INTEGER, scan_time TEXT, protocol TEXT, local_ip TEXT, local_port INTEGER CHECK (local_port >= 0),
@@ -65,25 +63,21 @@ func inventoryTables() []string {
   rx_bytes INTEGER, tx_errors INTEGER, rx_errors INTEGER, tx_dropped INTEGER, rx_dropped INTEGER,
   checksum TEXT NOT NULL CHECK (checksum <> ''), item_id TEXT,
   PRIMARY KEY (scan_id, name))`,
-		`CREATE INDEX netiface_id ON sys_netiface (scan_id)`,
 
 		`CREATE TABLE sys_netproto (
   scan_id INTEGER, iface TEXT, type TEXT, gateway TEXT,
   dhcp TEXT NOT NULL CHECK (dhcp IN ('enabled', 'disabled', 'unknown', 'BOOTP')) DEFAULT 'unknown',
   metric INTEGER, checksum TEXT NOT NULL CHECK (checksum <> ''), item_id TEXT,
   PRIMARY KEY (scan_id, iface, type))`,
-		`CREATE INDEX netproto_id ON sys_netproto (scan_id)`,
 
 		`CREATE TABLE sys_netaddr (
   scan_id INTEGER, iface TEXT, proto TEXT, address TEXT, netmask TEXT, broadcast TEXT,
   checksum TEXT NOT NULL CHECK (checksum <> ''), item_id TEXT,
   PRIMARY KEY (scan_id, iface, proto, address))`,
-		`CREATE INDEX netaddr_id ON sys_netaddr (scan_id)`,
 
 		`CREATE TABLE sys_hotfixes (
   scan_id INTEGER, scan_time TEXT, hotfix TEXT, checksum TEXT NOT NULL CHECK (checksum <> ''),
   PRIMARY KEY (scan_id, hotfix))`,
-		`CREATE INDEX hotfix_id ON sys_hotfixes (scan_id)`,
 	}
 }
 

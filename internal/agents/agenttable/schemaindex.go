@@ -12,15 +12,19 @@ import (
 //
 // Wazuh has seven indexes on fim_entry, which make a write three times as expensive as
 // it needs to be, and none on the item_id by which the inventory is synchronised.
+// Eight more only repeat the first column of their table's primary key.
 func Reindex(c *sqlitedb.Conn) error {
-	statements := make([]string, 0, 10)
-	for _, name := range []string{
+	indexes := []string{
 		"fim_full_path_index", "fim_file_index", "fim_date_index", "fim_type_full_path_index", "fim_type_file_index",
 		"fim_type_full_path_checksum_index", "fim_type_file_checksum_index",
-	} {
+		"programs_id", "processes_id", "netiface_id", "netproto_id", "netaddr_id", "hotfix_id", "rules_id_check_index", "comp_id_check_index",
+	}
+	outdated := []string{"obsolete_vulnerabilities", "hotfix_insert", "hotfix_delete"}
+	statements := make([]string, 0, len(indexes)+len(outdated))
+	for _, name := range indexes {
 		statements = append(statements, "DROP INDEX IF EXISTS "+name)
 	}
-	for _, name := range []string{"obsolete_vulnerabilities", "hotfix_insert", "hotfix_delete"} {
+	for _, name := range outdated {
 		statements = append(statements, "DROP TRIGGER IF EXISTS "+name)
 	}
 	return sqlitedb.ExecAll(c, slices.Concat(statements, syncIndexes(), triggers())...)

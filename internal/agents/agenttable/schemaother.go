@@ -59,11 +59,9 @@ func policyTables() []string {
 
 		`CREATE TABLE sca_check_rules (
   id_check INTEGER, type TEXT, rule TEXT, PRIMARY KEY (id_check, type, rule))`,
-		`CREATE INDEX rules_id_check_index ON sca_check_rules (id_check)`,
 
 		`CREATE TABLE sca_check_compliance (
   id_check INTEGER, key TEXT, value TEXT, PRIMARY KEY (id_check, key, value))`,
-		`CREATE INDEX comp_id_check_index ON sca_check_compliance (id_check)`,
 	}
 }
 

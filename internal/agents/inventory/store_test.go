@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -302,7 +303,8 @@ func TestSchema(t *testing.T) {
 		want = append(want, lines.Text())
 	}
 	// Some indexes differ on purpose; see agenttable.Reindex.
-	want = slices.DeleteFunc(want, func(line string) bool { return strings.HasPrefix(line, "index fim_entry fim_") })
+	dropped := regexp.MustCompile(`^index \w+ (fim_\w+|(programs|processes|net\w+|hotfix)_id|\w+_id_check_index) `)
+	want = slices.DeleteFunc(want, dropped.MatchString)
 	got = slices.DeleteFunc(got, func(line string) bool { return strings.Contains(line, "_sync 0 ") })
 	slices.Sort(want)
 	slices.Sort(got)
