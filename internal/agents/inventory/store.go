@@ -24,7 +24,7 @@ const (
 	defaultMaxIdle    = 64
 	defaultTimeout    = 30 * time.Second
 	defaultSlowTime   = 2 * time.Second
-	defaultQueueBytes = 96 << 20
+	defaultQueueBytes = 64 << 20
 )
 
 // Options configures a Store.
@@ -42,7 +42,7 @@ type Options struct {
 	// MaxOpen limits all open files. By default it is MaxIdle if that is below 64, and
 	// otherwise at least 512. It is lowered to fit the process's limit on open files.
 	MaxOpen int
-	// QueueBytes limits the memory of uncommitted commands; 0 means 96 MiB.
+	// QueueBytes limits the memory of uncommitted commands; 0 means 64 MiB.
 	QueueBytes int
 	// MaxResults limits the cached results of policy checks; 0 means about four million.
 	MaxResults int
