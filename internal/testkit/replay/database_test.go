@@ -25,7 +25,7 @@ func newDatabase(t testing.TB, home string) *wdb.Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := inventory.Open(inventory.Options{Dir: dir})
+	files, err := inventory.Open(inventory.Options{Dir: dir, Registered: global.Has})
 	if err != nil {
 		t.Fatal(err)
 	}
