@@ -68,7 +68,7 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 		Home: n.cfg.Home, Settings: &n.cfg.Analysis, NodeName: n.cfg.Cluster.NodeName,
 		UID: o.UID, GID: o.GID, Health: n.board, Metrics: n.metrics, Log: n.log,
 		Database: n.agents.queries, Labels: n.labels(), Techniques: n.techniques(ctx),
-		Modules: modules.Worker, Sender: n.analysis.outbox, Responses: n.addResponses(o, log),
+		Modules: modules.Worker, Responses: n.addResponses(o, log),
 		Watch: n.analysis.rules.Watch, Replacing: n.tree.IsApplying, ConfFile: n.cfg.ConfFile,
 		Reload: n.reloadAnalysis, MemoryBytes: int64(n.cfg.Testudo.Correlation.MemoryBytes),
 	}

@@ -43,7 +43,6 @@ type Config struct {
 	Database   Database         // for looking up connected agents; may be nil
 	Labels     output.Labels    // source of agent labels; if nil, no agent has any
 	Techniques alert.Techniques // MITRE technique names; if nil, alerts show only the ids
-	Sender     module.Sender    // sends messages to agents and to other services
 	Health     *status.Board    // may be nil
 	Metrics    *status.Registry // may be nil
 	Log        *slog.Logger     // nil disables logging
