@@ -122,8 +122,7 @@ func newTable(name, componentName, syncKey string, groups ...[]column) *table {
 	case "sys_programs":
 		extraName, extraValue = ", triaged", ", 0"
 	}
-	names := make([]string, 0, len(t.columns))
-	var params, defaulted, assignments []string
+	var names, params, defaulted, assignments []string //nolint:prealloc // runs once for each table
 	where := " WHERE " + scope
 	for i, c := range t.columns {
 		param := fmt.Sprintf("?%d", i+1)

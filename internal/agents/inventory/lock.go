@@ -72,7 +72,7 @@ func (s *Store) Admit(ctx context.Context, id agent.ID) bool {
 func (s *Store) countUnknown(n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.counts.Unknown += uint64(n) //nolint:gosec // a length
+	s.counts.Unknown += uint64(n)
 }
 
 // unlock lets the next caller use the file.
