@@ -202,10 +202,12 @@ func TestPush_Bounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, line, _ := start(t, map[string]string{defaultFile: strings.Repeat("x", 5000)}, func(c *Config) { c.Parallel = 2 })
 		const agents = 20
+		line.mu.Lock() // no push can end before its duplicate arrives
 		for id := range agents {
 			p.Push(peer(id), "default")
 			p.Push(peer(id), "default")
 		}
+		line.mu.Unlock()
 		time.Sleep(time.Minute)
 		for id := range agents {
 			if got := len(line.take(peer(id).ID)); got != 8 {
