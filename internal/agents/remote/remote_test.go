@@ -291,6 +291,7 @@ func TestDatagrams(t *testing.T) {
 			t.Errorf("%q sends %q, want %q", test.datagram, got, test.want)
 		}
 	}
+	w.stop() // a message is counted after it has been sent
 	if got := w.c.Counts.Total(traffic.ActiveResponse); got != 2 {
 		t.Errorf("%d active responses counted, want 2", got)
 	}
