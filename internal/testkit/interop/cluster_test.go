@@ -187,12 +187,12 @@ func (c *cluster) makeExternal(n *node) error {
 	if err := c.makeTheirs(n); err != nil {
 		return err
 	}
-	settings := "metrics:\n  address: \"\"\n"
+	settings := "metrics:\n  address: \"\"\nservices:\n  execd: external\n" // the home has a fake pid file of wazuh-execd
 	if n.isExternal() && n.role == master {
-		settings += "services:\n  agentdb: external\n"
+		settings += "  agentdb: external\n"
 	}
 	if c.enrols {
-		settings += "services:\n  enrolment: external\n"
+		settings += "  enrolment: external\n"
 	}
 	if err := os.WriteFile(filepath.Join(n.home, "etc/testudo.yaml"), []byte(settings), 0o640); err != nil {
 		return err

@@ -167,7 +167,10 @@ func TestRequests_ModuleData(t *testing.T) {
 	overWazuhDB.dbMode = external
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
-		c.explain(explanation{"", `ERROR: \[[^\]]+\] \[D API\] `, "the test sends invalid requests"})
+		c.explain(
+			explanation{"", `ERROR: \[[^\]]+\] \[D API\] `, "the test sends invalid requests"},
+			explanation{"our worker", `wazuh-db: WARNING: The groups were empty right after the set for agent`, "the test's agents have no groups"},
+		)
 		k := newAgentSet(c, 5)
 		c.start()
 		k.enrol()
