@@ -47,6 +47,7 @@ type api struct {
 // requests is the part of the distributed API that [dapi.Master] and [dapi.Worker] have
 // in common.
 type requests interface {
+	dapi.Caller
 	Status() dapi.Status
 	Close()
 }

@@ -17,7 +17,7 @@ import (
 
 // This file follows one API call from request to answer, in reading order. A request
 // from a local program enters at Handle or Forward. A request from another node enters
-// at link.serve.
+// at link.serve, and one from the HTTP API at Call (own.go).
 
 // Handle answers a request from a local program (the `dapi` command,
 // docs/protocol/dapi.md#routing). It passes the answer to the send callback, in one or
@@ -96,6 +96,14 @@ type reply struct {
 	release func() // stops counting the reply against Config.AnswerBytes; may be nil
 }
 
+// size returns the size of the reply in bytes.
+func (r reply) size() int {
+	if r.raw != nil {
+		return r.raw.Len()
+	}
+	return r.outcome.Size()
+}
+
 // done stops counting the reply against Config.AnswerBytes. It must be called for every
 // reply.
 func (r reply) done() {
@@ -107,7 +115,6 @@ func (r reply) done() {
 // answer decodes a request, routes it, runs it and merges the results. It returns an
 // error only for a malformed request; every later failure is part of the reply.
 func (e *engine) answer(ctx context.Context, id, asker string, request []byte) (reply, error) {
-	// Step 1: decode the request.
 	r, err := DecodeRequest(request, e.cfg.RequestBytes)
 	if err != nil {
 		e.refusals.Log(e.cfg.Log, slog.LevelError, "Error in DAPI request: "+logging.Quote(err.Error()))
@@ -117,23 +124,22 @@ func (e *engine) answer(ctx context.Context, id, asker string, request []byte) (
 	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, fault.New(fault.APITimeout, nil))
 	defer cancel()
 
-	// Step 2: decide which nodes run it.
-	p, err := e.route(ctx, r)
-
-	// Step 3: run it here, or send it to those nodes and merge their answers.
-	var answer reply
-	switch {
-	case err != nil:
-		answer.outcome = e.failed(r, err)
-	case p.here:
-		answer.outcome = e.run(ctx, j)
-	default:
-		answer = e.merge(j, p, e.fanOut(ctx, j, p))
-	}
-
-	answer = e.encode(j, e.refuseCode(j, answer))
+	answer := e.encode(j, e.refuseCode(j, e.resolve(ctx, j)))
 	e.recordAnswered(ctx, j, answer)
 	return answer, nil
+}
+
+// resolve decides which nodes run a request. It then runs it here, or sends it to those
+// nodes and merges their answers.
+func (e *engine) resolve(ctx context.Context, j *job) reply {
+	switch p, err := e.route(ctx, j.Request); {
+	case err != nil:
+		return reply{outcome: e.failed(j.Request, err)}
+	case p.here:
+		return reply{outcome: e.run(ctx, j)}
+	default:
+		return e.merge(j, p, e.fanOut(ctx, j, p))
+	}
 }
 
 // route decides which nodes run a request (docs/protocol/dapi.md#routing).

@@ -8,6 +8,7 @@
 //   - plan.go to choose the nodes for a request;
 //   - run.go to run a function on this node, with registry.go (the table of functions)
 //     and ready.go (the daemons that a function needs);
+//   - own.go for requests of the HTTP API;
 //   - link.go to ask another node, and serve.go to answer one;
 //   - queue.go to limit requests and answers;
 //   - status.go for the log, the metrics and /status.

@@ -212,6 +212,9 @@ func (r *Request) JSON() []byte {
 	put("broadcasting", r.Broadcasting)
 	put("nodes", append([]string{}, r.Nodes...))
 	put("api_timeout", r.Timeout.Seconds())
+	if r.RemoveDenied && !r.FromCluster { // only the master's routing reads it
+		put("remove_denied_nodes", true)
+	}
 	text, _ := o.MarshalJSON() // all members are valid JSON
 	return text
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -138,20 +139,28 @@ func (e *engine) Status() Status {
 	return s
 }
 
+// ownModules starts the module of every function that only Testudo has. Nodes call these
+// several times a second, so they are logged at the debug level.
+const ownModules = "testudo."
+
 // recordReceived logs a request and starts its record.
 func (e *engine) recordReceived(id, asker string, r *Request) *Record {
 	from := logging.Quote(id)
 	if asker != local {
 		from = logging.Quote(asker) + " (" + from + ")"
 	}
-	e.cfg.Log.Info("Receiving request: " + logging.Quote(r.Function.Name) + " from " + from)
+	level := slog.LevelInfo
+	if strings.HasPrefix(r.Function.Module, ownModules) {
+		level = slog.LevelDebug
+	}
+	e.cfg.Log.Log(context.Background(), level, "Receiving request: "+logging.Quote(r.Function.Name)+" from "+from)
 	return &Record{ID: id, From: cmp.Or(asker, e.cfg.Node), Function: r.Function.Key(), Began: time.Now()}
 }
 
 // recordAnswered completes the record of a request that this node answered.
 func (e *engine) recordAnswered(ctx context.Context, j *job, answer reply) {
 	r := j.record
-	r.Took, r.Bytes = time.Since(r.Began), answer.raw.Len()
+	r.Took, r.Bytes = time.Since(r.Began), answer.size()
 	r.Gone = ctx.Err() != nil && !fault.Has(context.Cause(ctx), fault.APITimeout)
 	label := "other" // a peer's arbitrary function names must not become metric labels
 	if e.registry.find(j.Function) != nil {

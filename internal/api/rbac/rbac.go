@@ -5,6 +5,7 @@ package rbac
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"strings"
@@ -124,12 +125,12 @@ func readAction(m result.Member, limit int) (action, error) {
 }
 
 // Mode returns the mode of the permissions.
-func (p Permissions) Mode() Mode { return p.mode }
+func (p Permissions) Mode() Mode { return cmp.Or(p.mode, White) }
 
 // JSON encodes the permissions for a request.
 func (p Permissions) JSON() json.RawMessage {
 	object := make(result.Object, 0, 1+len(p.actions))
-	object = append(object, member("rbac_mode", p.mode))
+	object = append(object, member("rbac_mode", p.Mode()))
 	for _, a := range p.actions {
 		entries := make(result.Object, len(a.entries))
 		for i, e := range a.entries {

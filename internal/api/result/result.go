@@ -89,3 +89,16 @@ type Outcome struct {
 	Result Result
 	Err    *fault.Error
 }
+
+// Size returns the number of bytes in the items or the body of the outcome's result.
+func (o Outcome) Size() (n int) {
+	switch r := o.Result.(type) {
+	case *Plain:
+		return len(r.Body)
+	case *Affected:
+		for _, item := range r.Items {
+			n += len(item)
+		}
+	}
+	return n
+}
