@@ -46,8 +46,18 @@ type Options struct {
 	// YYYY/Mon/NAME-DD.gz. If it is empty, the log isn't rotated.
 	Archive string
 
+	// MaxSize, if positive, rotates the file when it has this many bytes, and not at
+	// midnight. The archives of a day are then numbered: NAME-DD_N.gz.
+	MaxSize int64
+
+	// Mode is the mode of the log file; 0 means 0660.
+	Mode os.FileMode
+
 	// UID and GID set the owner of new files and directories; -1 leaves it unchanged.
 	UID, GID int
+
+	// Report, if set, receives the errors of rotation in place of this log.
+	Report *slog.Logger
 
 	// Count, if set, is called with the level of each record written. It must be fast
 	// and must not log.
@@ -65,14 +75,18 @@ type Log struct {
 
 	mu       sync.Mutex
 	file     *os.File  // nil when there is no path, or when closed
-	boundary time.Time // the midnight at which the open file is due for rotation
+	boundary time.Time // the open file isn't rotated before this time, normally a midnight
+	size     int64     // bytes in the open file
 	torn     bool      // the last write failed in the middle of a line
 }
 
-// Open opens the log file, creating it with mode 0660 if necessary.
+// Open opens the log file, creating it if necessary.
 func Open(o Options) (*Log, error) {
 	if o.Level == nil {
 		o.Level = new(slog.LevelVar)
+	}
+	if o.Mode == 0 {
+		o.Mode = 0o660
 	}
 	l := &Log{o: o, wake: make(chan struct{}, 1)}
 	if o.Path != "" {
@@ -80,7 +94,7 @@ func Open(o Options) (*Log, error) {
 		if err != nil {
 			return nil, err
 		}
-		l.file, l.boundary = file, boundary
+		l.useLocked(file, boundary)
 	}
 	l.logger = slog.New(&handler{out: l, level: o.Level, json: o.JSON, count: o.Count})
 	return l, nil
@@ -119,6 +133,10 @@ func (l *Log) Close() error {
 	return err
 }
 
+// WriteLines appends whole lines in the caller's own format, with a single write. If
+// that fails, they go to standard error.
+func (l *Log) WriteLines(lines []byte) error { return l.writeLine(lines) }
+
 // writeLine writes one whole line, which ends with a newline.
 func (l *Log) writeLine(line []byte) error {
 	if l.o.Rewrite != nil {
@@ -136,7 +154,7 @@ func (l *Log) writeLine(line []byte) error {
 	if !openfile.HasName(l.file, l.o.Path) {
 		_ = l.reopenLocked() // on failure the old file stays in use, and the next line tries again
 	}
-	if now := time.Now(); l.o.Archive != "" && !now.Before(l.boundary) {
+	if now := time.Now(); l.o.Archive != "" && l.dueLocked(now) {
 		l.rotateLocked(now)
 	}
 	err := l.appendLocked(line)
@@ -156,8 +174,20 @@ func (l *Log) appendLocked(line []byte) error {
 		l.torn = false
 	}
 	n, err := l.file.Write(line)
+	l.size += int64(n)
 	l.torn = err != nil && n > 0
 	return err
+}
+
+// useLocked makes file the open file.
+func (l *Log) useLocked(file *os.File, boundary time.Time) {
+	l.file, l.boundary, l.size, l.torn = file, boundary, 0, false
+	if l.o.MaxSize > 0 {
+		l.boundary = time.Time{}
+	}
+	if info, err := file.Stat(); err == nil {
+		l.size = info.Size()
+	}
 }
 
 func (l *Log) reopenLocked() error {
@@ -166,7 +196,7 @@ func (l *Log) reopenLocked() error {
 		return err
 	}
 	old := l.file
-	l.file, l.boundary, l.torn = file, boundary, false
+	l.useLocked(file, boundary)
 	if err := old.Close(); err != nil {
 		return fmt.Errorf("close log %s: %w", l.o.Path, err)
 	}
@@ -177,7 +207,7 @@ func (l *Log) reopenLocked() error {
 // was last written.
 func openFile(o Options) (file *os.File, boundary time.Time, err error) {
 	before, statErr := os.Lstat(o.Path)
-	file, err = os.OpenFile(o.Path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o660)
+	file, err = os.OpenFile(o.Path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, o.Mode)
 	if err != nil {
 		return nil, time.Time{}, fmt.Errorf("open log: %w", err)
 	}
@@ -188,7 +218,7 @@ func openFile(o Options) (file *os.File, boundary time.Time, err error) {
 	// If the path is a symbolic link or a device, the operator set that up on purpose,
 	// so leave its mode and owner alone.
 	if statErr != nil || before.Mode().IsRegular() {
-		setOwnership(file, 0o660, o)
+		setOwnership(file, o.Mode, o)
 	}
 	return file, midnightAfter(last), nil
 }

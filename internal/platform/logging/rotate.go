@@ -1,6 +1,7 @@
 package logging
 
 import (
+	"cmp"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -28,9 +29,9 @@ const (
 	dayFormat   = "2006-01-02"
 )
 
-// Run rotates the log at each local midnight and compresses the rotated files,
-// including any left by an earlier process, until ctx ends. If Options has no Path or
-// no Archive, Run only waits for ctx.
+// Run rotates the log when it is due and compresses the rotated files, including any
+// left by an earlier process, until ctx ends. If Options has no Path or no Archive, Run
+// only waits for ctx.
 func (l *Log) Run(ctx context.Context) error {
 	if l.o.Path == "" || l.o.Archive == "" {
 		<-ctx.Done()
@@ -53,18 +54,19 @@ func (l *Log) Run(ctx context.Context) error {
 }
 
 func (l *Log) report(trouble *Recurring, err error) {
+	log := cmp.Or(l.o.Report, l.logger)
 	switch {
 	case err == nil:
-		trouble.Recovered(l.logger, "Log rotation works again.")
+		trouble.Recovered(log, "Log rotation works again.")
 	case !errors.Is(err, context.Canceled):
-		trouble.Fail(l.logger, slog.LevelError, "Error rotating the log.", slog.Any("err", err))
+		trouble.Fail(log, slog.LevelError, "Error rotating the log.", slog.Any("err", err))
 	}
 }
 
 func (l *Log) untilRotation() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.file == nil {
+	if l.file == nil || l.o.MaxSize > 0 {
 		return longestWait
 	}
 	return min(max(time.Until(l.boundary), time.Millisecond), longestWait)
@@ -73,9 +75,13 @@ func (l *Log) untilRotation() time.Duration {
 func (l *Log) rotateWhenDue() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if now := time.Now(); l.file != nil && !now.Before(l.boundary) {
+	if now := time.Now(); l.file != nil && l.dueLocked(now) {
 		l.rotateLocked(now)
 	}
+}
+
+func (l *Log) dueLocked(now time.Time) bool {
+	return !now.Before(l.boundary) && l.size >= l.o.MaxSize
 }
 
 // rotateLocked renames the file to include its date and opens a new one. It runs
@@ -97,7 +103,11 @@ func (l *Log) moveAsideLocked() error {
 	if !openfile.HasName(l.file, l.o.Path) || open.Size() == 0 {
 		return l.reopenLocked() // another program has moved the file, or it is empty
 	}
-	name, err := l.rotatedName(l.boundary.AddDate(0, 0, -1))
+	day := l.boundary.AddDate(0, 0, -1)
+	if l.o.MaxSize > 0 {
+		day = time.Now()
+	}
+	name, err := l.rotatedName(day)
 	if err != nil {
 		return err
 	}
@@ -179,7 +189,7 @@ func (l *Log) compress(ctx context.Context, name string, day time.Time) error {
 	if err := l.makeDirectories(month); err != nil {
 		return err
 	}
-	target := filepath.Join(month, fmt.Sprintf("%s-%02d.gz", filepath.Base(l.o.Path), day.Day()))
+	target := l.archiveName(month, day)
 	temporary := target + ".tmp"
 	if err := l.writeCompressed(ctx, temporary, target, name); err != nil {
 		return errors.Join(err, os.Remove(temporary))
@@ -188,6 +198,21 @@ func (l *Log) compress(ctx context.Context, name string, day time.Time) error {
 		return errors.Join(err, os.Remove(temporary))
 	}
 	return os.Remove(name)
+}
+
+// archiveName returns the day's archive in the directory month, or with MaxSize the
+// day's first unused numbered archive.
+func (l *Log) archiveName(month string, day time.Time) string {
+	stem := filepath.Join(month, fmt.Sprintf("%s-%02d", filepath.Base(l.o.Path), day.Day()))
+	if l.o.MaxSize <= 0 {
+		return stem + ".gz"
+	}
+	for number := 1; ; number++ {
+		name := fmt.Sprintf("%s_%d.gz", stem, number)
+		if _, err := os.Lstat(name); err != nil {
+			return name
+		}
+	}
 }
 
 func (l *Log) writeCompressed(ctx context.Context, temporary, earlier, name string) (err error) {

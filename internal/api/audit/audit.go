@@ -1,0 +1,147 @@
+// Package audit writes the audit log of the HTTP API: one line of JSON for each change
+// and each refusal (docs/api.md#the-audit-log).
+package audit
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/platform/logging"
+)
+
+// Path is the audit log, relative to the node's home directory.
+const Path = "logs/api-audit.log"
+
+// ArchiveDir receives the rotated logs of the API, relative to the node's home directory.
+const ArchiveDir = "logs/api"
+
+// Lengths at which the texts of an entry are cut.
+const (
+	maxName          = 256
+	maxObject        = 16 << 10
+	maxRefusedObject = 256
+)
+
+// Entry is one change or refusal. It must not contain passwords, tokens or keys.
+type Entry struct {
+	User    string     `json:"user,omitempty"` // empty if the caller is unknown
+	Address netip.Addr `json:"address,omitzero"`
+	Action  string     `json:"action,omitempty"` // what was tried, such as "DELETE /agents"
+	Object  string     `json:"object,omitempty"` // what it was tried on
+	Status  int        `json:"status,omitempty"` // the HTTP status of the answer
+	Code    int        `json:"code,omitempty"`   // the error number, or 0
+}
+
+// line is the form of an Entry in the file.
+type line struct {
+	Time string `json:"time"`
+	Entry
+	Omitted int `json:"omitted,omitempty"` // the number of refusals that this line stands for
+}
+
+// Config holds the arguments of Open.
+type Config struct {
+	Home     string
+	UID, GID int          // owner of new files; -1 leaves it unchanged
+	Log      *slog.Logger // receives write errors
+}
+
+// Log is an open audit log. It is safe for concurrent use. A nil *Log records nothing.
+type Log struct {
+	file    *logging.Log
+	log     *slog.Logger
+	failing logging.Recurring
+	flood   flood
+}
+
+// Open opens the audit log of a home. The caller must call Run and Close.
+func Open(cfg Config) (*Log, error) {
+	file, err := logging.Open(logging.Options{
+		Path: filepath.Join(cfg.Home, Path), Archive: filepath.Join(cfg.Home, ArchiveDir),
+		Mode: 0o640, UID: cfg.UID, GID: cfg.GID, Report: cfg.Log,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("audit log: %w", err)
+	}
+	return &Log{file: file, log: cfg.Log}, nil
+}
+
+// Record writes e to the file before it returns. Refusals that anybody can cause are only
+// counted when there are too many; Run writes their number once a minute.
+func (l *Log) Record(e Entry) {
+	if l == nil {
+		return
+	}
+	objectLimit := maxObject
+	if e.canFlood() {
+		if !l.flood.admit(e) {
+			return
+		}
+		objectLimit = maxRefusedObject
+	}
+	e.User, e.Action, e.Object = cut(e.User, maxName), cut(e.Action, maxName), cut(e.Object, objectLimit)
+	l.write(line{Entry: e})
+}
+
+// Run rotates the file at midnight and reports omitted refusals, until ctx ends.
+func (l *Log) Run(ctx context.Context) error {
+	var rotation sync.WaitGroup
+	defer rotation.Wait()
+	rotation.Go(func() { _ = l.file.Run(ctx) }) // it logs its errors and returns nil
+	tick := time.NewTicker(floodWindow)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+			l.writeOmitted()
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// Close reports the omitted refusals and closes the file.
+func (l *Log) Close() error {
+	if l == nil {
+		return nil
+	}
+	l.writeOmitted()
+	return l.file.Close()
+}
+
+func (l *Log) writeOmitted() {
+	for _, summary := range l.flood.reset() {
+		l.write(summary)
+	}
+}
+
+func (l *Log) write(entry line) {
+	entry.Time = time.Now().UTC().Format("2006-01-02T15:04:05.000Z")
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	err := encoder.Encode(entry)
+	if err == nil {
+		err = l.file.WriteLines(text.Bytes())
+	}
+	if err != nil {
+		l.failing.Fail(l.log, slog.LevelError, "Can't write "+Path+"; its lines go to standard error. Check the disk.", slog.Any("error", err))
+		return
+	}
+	l.failing.Recovered(l.log, "Writing "+Path+" works again.")
+}
+
+func cut(text string, limit int) string {
+	if len(text) <= limit {
+		return text
+	}
+	return strings.ToValidUTF8(text[:limit], "") + "…"
+}
