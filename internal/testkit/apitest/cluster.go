@@ -1,0 +1,134 @@
+// Package apitest runs a cluster of real nodes in the test's process, each with its
+// HTTPS API on a loopback port, and provides a small client for it.
+//
+// Start gives a cluster as "testudo init" leaves it. StartFixture gives one with agents,
+// groups, users, logs and statistics.
+package apitest
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/lab/poll"
+	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/shortdir"
+)
+
+// Names of the cluster and its nodes.
+const (
+	ClusterName = "wazuh"
+	MasterName  = "master-node"
+)
+
+// clusterKey is the key of every test cluster.
+const clusterKey = "0123456789abcdef0123456789abcdef"
+
+// patience bounds every wait. It is long because the machine may be busy.
+const patience = time.Minute
+
+// Options configures Start. The zero value gives a master with two workers.
+type Options struct {
+	// Alone leaves out the workers.
+	Alone bool
+	// Prepare, if not nil, may change a node's files before its first start.
+	Prepare func(n *Node)
+	// Configure, if not nil, may change a node's settings before each start.
+	Configure func(n *Node, c *config.Config)
+}
+
+// Cluster is a running cluster. It stops when the test ends.
+type Cluster struct {
+	Nodes []*Node // the master, then worker1 and worker2
+
+	t       testing.TB
+	options Options
+	port    int
+}
+
+// Start starts a cluster, and waits until all nodes are ready and serve their API. If
+// the test fails, the nodes' warnings and errors appear in its log.
+func Start(t testing.TB, o Options) *Cluster {
+	t.Helper()
+	c := &Cluster{t: t, options: o, port: freeport.New(t)}
+	names := []string{MasterName, "worker1", "worker2"}
+	if o.Alone {
+		names = names[:1]
+	}
+	dir := shortdir.New(t)
+	for _, name := range names {
+		n := c.newNode(name, filepath.Join(dir, name))
+		if o.Prepare != nil {
+			o.Prepare(n)
+		}
+		c.Nodes = append(c.Nodes, n)
+	}
+	for _, n := range c.Nodes {
+		t.Cleanup(n.finish)
+		n.Start()
+	}
+	c.WaitReady()
+	return c
+}
+
+// newNode creates a node's home.
+func (c *Cluster) newNode(name, dir string) *Node {
+	c.t.Helper()
+	apiPort, agentPort := freeport.New(c.t), freeport.New(c.t)
+	n := &Node{
+		Name: name, Home: dir, URL: fmt.Sprintf("https://%s:%d", loopback, apiPort),
+		AgentAddress: fmt.Sprintf("%s:%d", loopback, agentPort), cluster: c,
+	}
+	spec := home.Spec{
+		Role: string(config.Worker), Name: name, Cluster: ClusterName, Key: clusterKey, Master: loopback, Port: c.port, Bind: loopback,
+		Metrics: "off", EnrolPort: freeport.New(c.t), EnrolBind: loopback, AgentPort: agentPort, AgentBind: loopback,
+	}
+	if name == MasterName {
+		spec.Role = string(config.Master)
+	}
+	if _, err := home.Init(dir, spec, false); err != nil {
+		c.t.Fatal(err)
+	}
+	n.Write(APISettings, fmt.Sprintf(apiSettings, loopback, apiPort))
+	return n
+}
+
+const loopback = "127.0.0.1"
+
+// APISettings is the path of api.yaml in a home. To change a setting, call Node.Replace
+// or Node.Append in Options.Prepare.
+const APISettings = "api/configuration/api.yaml"
+
+const apiSettings = `host: %s
+port: %d
+experimental_features: yes
+access:
+  max_login_attempts: 10000
+  max_request_per_minute: 10000
+`
+
+// Master returns the master.
+func (c *Cluster) Master() *Node { return c.Nodes[0] }
+
+// WaitReady waits until every node that should run is ready and serves its API.
+func (c *Cluster) WaitReady() {
+	c.t.Helper()
+	for _, n := range c.Nodes {
+		c.Wait(n.Name+" is ready", func() bool { return !n.started() || n.ready() })
+	}
+}
+
+// Wait polls until done returns true. After a minute it ends the test with a message that
+// names the condition.
+func (c *Cluster) Wait(condition string, done func() bool) {
+	c.t.Helper()
+	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	defer cancel()
+	if err := poll.UntilTrue(ctx, 10*time.Millisecond, done); err != nil {
+		c.t.Fatalf("waiting until %s: %v", condition, err)
+	}
+}

@@ -1,0 +1,220 @@
+package apitest
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/node"
+	"testudo/internal/platform/status"
+)
+
+// Node is one node of a Cluster.
+type Node struct {
+	Name         string
+	Home         string
+	URL          string // of the API, such as "https://127.0.0.1:5001"
+	AgentAddress string // HOST:PORT to which agents connect
+
+	cluster *Cluster
+	log     logBuffer
+	running sync.WaitGroup
+
+	mu      sync.Mutex
+	stop    context.CancelFunc // nil while the node is stopped
+	metrics *status.Registry   // of the current run; nil between runs
+	starts  int
+}
+
+// Start starts a stopped node. It doesn't wait until the node is ready.
+func (n *Node) Start() {
+	t := n.cluster.t
+	t.Helper()
+	cfg, problems := config.Load(config.LoadOptions{Home: n.Home})
+	if err := config.Error(problems); err != nil {
+		t.Fatalf("%s: %v", n.Name, err)
+	}
+	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context())) // the node outlives later clean-ups
+	n.mu.Lock()
+	n.stop = stop
+	n.mu.Unlock()
+	built := make(chan error, 1)
+	n.running.Go(func() { n.serve(ctx, cfg, built) })
+	if err := <-built; err != nil {
+		t.Fatalf("%s: %v", n.Name, err)
+	}
+}
+
+// serve runs the node until ctx ends, and builds it again whenever the API asks for a
+// restart. It sends the result of the first node.New to built.
+func (n *Node) serve(ctx context.Context, cfg *config.Config, built chan<- error) {
+	log := slog.New(slog.NewTextHandler(&n.log, nil))
+	for first := true; cfg != nil && ctx.Err() == nil; first = false {
+		n.configure(cfg)
+		run, stop := context.WithCancel(ctx)
+		o := node.Options{Config: cfg, Log: log, Metrics: node.NewRegistry(n.Name, string(cfg.Cluster.Role)), UID: -1, GID: -1}
+		cfg = nil
+		o.Restart = func(next *config.Config, _ []config.Problem) {
+			cfg = next
+			stop()
+		}
+		running, err := node.New(run, o)
+		if first {
+			built <- err
+		}
+		if err == nil {
+			n.setMetrics(o.Metrics)
+			err = running.Run(run)
+			n.setMetrics(nil)
+			running.Close()
+		}
+		stop()
+		if err != nil && !errors.Is(err, context.Canceled) {
+			n.cluster.t.Errorf("%s ended: %v", n.Name, err)
+		}
+	}
+}
+
+// configure shortens the intervals of the cluster, so that tests needn't wait for them.
+func (n *Node) configure(c *config.Config) {
+	const soon = 50 * time.Millisecond
+	worker, master := &c.Intervals.Worker, &c.Intervals.Master
+	worker.ConnectionRetry, worker.SyncAgentInfo, worker.SyncIntegrity = soon, soon, time.Second
+	master.AgentGroupStartDelay, master.SyncAgentGroups = soon, time.Second
+	if change := n.cluster.options.Configure; change != nil {
+		change(n, c)
+	}
+}
+
+func (n *Node) setMetrics(r *status.Registry) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.metrics = r; r != nil {
+		n.starts++
+	}
+}
+
+// Starts returns how often the node has started, restarts through the API included.
+func (n *Node) Starts() int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.starts
+}
+
+// Stop stops the node and waits until it has ended. Its home stays.
+func (n *Node) Stop() {
+	n.mu.Lock()
+	stop := n.stop
+	n.stop = nil
+	n.mu.Unlock()
+	if stop != nil {
+		stop()
+	}
+	n.running.Wait()
+}
+
+// finish stops the node at the end of the test.
+func (n *Node) finish() {
+	n.Stop()
+	if t := n.cluster.t; t.Failed() {
+		for line := range strings.Lines(n.Log()) {
+			if !strings.Contains(line, " level=INFO ") {
+				t.Logf("%s: %s", n.Name, strings.TrimSpace(line))
+			}
+		}
+	}
+}
+
+func (n *Node) started() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.stop != nil
+}
+
+// ready reports whether the node's status says so and its API's port is open.
+func (n *Node) ready() bool {
+	n.mu.Lock()
+	metrics := n.metrics
+	n.mu.Unlock()
+	if metrics == nil {
+		return false
+	}
+	var s struct{ Ready bool }
+	if text, err := metrics.MarshalJSON(); err != nil || json.Unmarshal(text, &s) != nil || !s.Ready {
+		return false
+	}
+	var dialer net.Dialer
+	conn, err := dialer.DialContext(n.cluster.t.Context(), "tcp", strings.TrimPrefix(n.URL, "https://"))
+	return err == nil && conn.Close() == nil
+}
+
+// Log returns what the node has logged so far.
+func (n *Node) Log() string { return n.log.String() }
+
+// Path returns the absolute path of a file in the node's home.
+func (n *Node) Path(name string) string { return filepath.Join(n.Home, name) }
+
+// Read returns the content of a file in the node's home.
+func (n *Node) Read(name string) string {
+	n.cluster.t.Helper()
+	content, err := os.ReadFile(n.Path(name))
+	if err != nil {
+		n.cluster.t.Fatal(err)
+	}
+	return string(content)
+}
+
+// Write writes a file in the node's home, and creates its directory if necessary.
+func (n *Node) Write(name, content string) {
+	n.cluster.t.Helper()
+	if err := os.MkdirAll(filepath.Dir(n.Path(name)), 0o750); err != nil {
+		n.cluster.t.Fatal(err)
+	}
+	if err := os.WriteFile(n.Path(name), []byte(content), 0o640); err != nil {
+		n.cluster.t.Fatal(err)
+	}
+}
+
+// Append adds text to the end of a file in the node's home.
+func (n *Node) Append(name, text string) {
+	n.cluster.t.Helper()
+	n.Write(name, n.Read(name)+text)
+}
+
+// Replace replaces the first occurrence of old, which must exist, in a file of the node's
+// home.
+func (n *Node) Replace(name, old, text string) {
+	n.cluster.t.Helper()
+	content := n.Read(name)
+	if !strings.Contains(content, old) {
+		n.cluster.t.Fatalf("%s of %s doesn't contain %q", name, n.Name, old)
+	}
+	n.Write(name, strings.Replace(content, old, text, 1))
+}
+
+// logBuffer is a bytes.Buffer that is safe for concurrent use.
+type logBuffer struct {
+	mu   sync.Mutex
+	text bytes.Buffer
+}
+
+func (b *logBuffer) Write(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.Write(p)
+}
+
+func (b *logBuffer) String() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.String()
+}
