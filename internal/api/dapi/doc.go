@@ -14,7 +14,7 @@
 //   - status.go for the log, the metrics and /status.
 //
 // The asker of a request is the node that sent it. All local programs together count as
-// one asker. Limits apply per asker.
+// one asker, and so does each user of the HTTP API. Limits apply per asker.
 //
 // Arguments are never logged, because they may hold passwords.
 package dapi

@@ -24,7 +24,8 @@ func TestRequest_JSON(t *testing.T) {
 		full:                       full,
 		`{` + anyFunction + `}`:    least,
 		` {` + anyFunction + ` } `: least,
-		`{` + anyFunction + `, "f_kwargs": null, "rbac_permissions": null, "nodes": null, "api_timeout": null, "debug": true, "remove_denied_nodes": true}`: least,
+		`{` + anyFunction + `, "f_kwargs": null, "rbac_permissions": null, "nodes": null, "api_timeout": null, "debug": true, "remove_denied_nodes": false}`: least,
+		`{` + anyFunction + `, "remove_denied_nodes": true}`: strings.TrimSuffix(least, "}") + `, "remove_denied_nodes": true}`,
 	} {
 		r, err := DecodeRequest([]byte(given), 1<<20)
 		if err != nil {
