@@ -21,6 +21,10 @@ type Config struct {
 	// strictly.
 	ExternalAnalysis bool
 
+	// Loads returns an error if the ruleset wouldn't load with the given content in a
+	// decoder or rule file. If it is nil, only the XML of uploads is checked.
+	Loads func(name string, isDecoder bool, content []byte) error
+
 	// CacheBytes limits the total size of the cached files, separately for rules,
 	// decoders and lists. The default is 64 MiB.
 	CacheBytes int64

@@ -143,6 +143,11 @@ func (a *API) storeFile(c *dapi.Call, k *kind, args *uploadArgs) error {
 	case a.losesLegacyBytes(path.Join(k.userDir, t.relPath), args.Content):
 		return fault.New(fault.InvalidFileType, "the stored file is in a legacy code page, and the upload has U+FFFD in place of its characters; retype them, or edit the file on the disk")
 	}
+	if k != listKind && a.cfg.Loads != nil {
+		if err := a.cfg.Loads(path.Join(k.userDir, t.relPath), k == decoderKind, []byte(args.Content)); err != nil {
+			return fault.New(fault.InvalidMeaning, err.Error())
+		}
+	}
 	removeLeftovers(root, path.Dir(t.relPath))
 	o := atomicfile.Options{Mode: fileMode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
 	if a.cfg.Identity != nil && os.Geteuid() == 0 {

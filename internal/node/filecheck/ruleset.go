@@ -120,16 +120,22 @@ func (c *Checker) blameNext(source ruleset.Source, changes map[string]*integrity
 		if roots, _ := rulexml.Parse(change.Path, change.Content); hasUnsupportedPattern(roots) {
 			return false
 		}
-		var reasons []string // like Wazuh, the compiler reports some errors as two messages
-		for _, other := range problems {
-			if !other.Warning && other.File == p.File {
-				reasons = append(reasons, other.Text)
-			}
-		}
-		change.Err = lineError(p.Line, strings.Join(reasons, " "))
+		change.Err = errorOf(p, problems)
 		return true
 	}
 	return false
+}
+
+// errorOf returns the error p together with the other errors of its file. Like Wazuh,
+// the compiler reports some errors as two messages.
+func errorOf(p *ruleset.Problem, all []*ruleset.Problem) error {
+	var reasons []string
+	for _, other := range all {
+		if !other.Warning && other.File == p.File {
+			reasons = append(reasons, other.Text)
+		}
+	}
+	return lineError(p.Line, strings.Join(reasons, " "))
 }
 
 // asSent returns files with the content that the workers would have: the new content

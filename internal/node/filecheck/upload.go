@@ -1,0 +1,68 @@
+package filecheck
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rulexml"
+	"testudo/internal/installation/config"
+)
+
+// Upload returns an error if the ruleset wouldn't load with the given content in a
+// decoder or rule file. The file need not exist yet; its name is relative to the home.
+// Errors that other files have anyway don't count.
+func Upload(cfg *config.Config, name string, isDecoder bool, content []byte) error {
+	c := New(cfg, false)
+	if !c.Select()(name) {
+		return nil // the settings don't load the file
+	}
+	if roots, _ := rulexml.Parse(name, content); hasUnsupportedPattern(roots) && !cfg.AnalysisEmbedded() {
+		return nil // only wazuh-analysisd can tell
+	}
+	before, err := ruleset.Read(cfg.Home, c.settings)
+	if err != nil {
+		return nil //nolint:nilerr // the master's file scan reports unreadable directories
+	}
+	after := *before
+	if isDecoder {
+		after.Decoders = c.withFile(before.Decoders, name, content)
+	} else {
+		after.Rules = c.withFile(before.Rules, name, content)
+	}
+	file, err := c.firstError(&after)
+	if err == nil || file == name {
+		return err
+	}
+	if _, old := c.firstError(before); old != nil {
+		return nil //nolint:nilerr // the upload may be one step of the repair
+	}
+	return fmt.Errorf("with this content, %s doesn't load: %w", file, err)
+}
+
+// withFile returns a copy of files in which the named file has the given content. Like
+// files, the result is sorted by base name.
+func (c *Checker) withFile(files []ruleset.File, name string, content []byte) []ruleset.File {
+	files = slices.Clone(files)
+	at := slices.IndexFunc(files, func(f ruleset.File) bool { return ruleset.HomePath(c.cfg.Home, f.Name) == name })
+	if at >= 0 {
+		files[at].Text, files[at].Err = content, nil
+		return files
+	}
+	files = append(files, ruleset.File{Name: name, Text: content})
+	slices.SortStableFunc(files, func(a, b ruleset.File) int { return strings.Compare(path.Base(a.Name), path.Base(b.Name)) })
+	return files
+}
+
+// firstError compiles a ruleset, and returns the first file that keeps it from loading.
+func (c *Checker) firstError(source *ruleset.Source) (file string, err error) {
+	_, problems, _ := source.Compile()
+	for _, p := range problems {
+		if !p.Warning {
+			return ruleset.HomePath(c.cfg.Home, p.File), errorOf(p, problems)
+		}
+	}
+	return "", nil
+}
