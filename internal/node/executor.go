@@ -3,6 +3,7 @@ package node
 import (
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/executor"
+	"testudo/internal/api/moduleapi"
 )
 
 // executor returns the pool of external processes that run the API functions that this
@@ -19,4 +20,10 @@ func (n *Node) executor() dapi.Fallback {
 	})
 	n.group.Add("external executor", pool.Serve)
 	return pool
+}
+
+// scannerFunctions returns the functions that refuse requests about vulnerabilities.
+// There are none if an executor is configured, because it may be able to answer.
+func (n *Node) scannerFunctions(agents moduleapi.Agents) moduleapi.NoScanner {
+	return moduleapi.NoScanner{Agents: agents, Off: n.cfg.Testudo.Executor.Program != ""}
 }

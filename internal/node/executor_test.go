@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"testudo/internal/installation/config"
@@ -34,7 +33,7 @@ func TestExecutor(t *testing.T) {
 		if with && (err != nil || got != answer) {
 			t.Errorf("%s, %v", got, err)
 		}
-		if !with && (!fault.Has(err, fault.Unspecified) || !strings.Contains(err.Error(), "wazuh.vulnerability.last_scan is not there")) {
+		if !with && !fault.Has(err, fault.NoScanner) {
 			t.Errorf("without a program: %s, %v", got, err)
 		}
 	}

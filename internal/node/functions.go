@@ -20,15 +20,16 @@ import (
 // functionRegistry returns the table of API functions that this node can run.
 func (n *Node) functionRegistry(info functions.Nodes) (*dapi.Registry, error) {
 	agents, changes := n.agentFunctions()
-	ruleset := rulesetapi.New(rulesetapi.Config{Home: n.home, Identity: home.Identity, ExternalAnalysis: !n.cfg.AnalysisEmbedded()})
+	ruleset := rulesetapi.New(rulesetapi.Config{Home: n.home, Identity: home.Identity, ExternalAnalysis: !n.cfg.AnalysisEmbedded(), Loads: n.uploadCheck()})
 	section := &n.cfg.Cluster
 	registry, err := dapi.NewRegistry(functions.Table(functions.Deps{
 		Cluster: section.Name, Role: string(section.Role), Enabled: section.Present && !section.Disabled,
-		Config: n.clusterSection().JSON, Nodes: info,
+		Config: n.clusterSection().JSON, Nodes: info, Files: n.awaitedFiles(),
 		Parts: []functions.Part{
 			agents, changes, n.managerFunctions(), ruleset,
 			moduleapi.New(moduleapi.Config{Home: n.home, Database: n.agents.queries, Agents: changes}),
 			mitreapi.New(mitreapi.Config{Path: filepath.Join(n.cfg.Home, mitreFile), Techniques: ruleset.Techniques}),
+			n.scannerFunctions(changes),
 		},
 	})...)
 	if err != nil {

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 
+	"testudo/internal/api/functions"
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/files/bundle"
 	"testudo/internal/installation/config"
@@ -44,6 +45,17 @@ func (n *Node) agentConfCheck() func([]byte) error {
 	return filecheck.AgentConf
 }
 
+// uploadCheck returns the function that keeps broken rules and decoders from being
+// uploaded, or nil if broken files are allowed.
+func (n *Node) uploadCheck() func(name string, isDecoder bool, content []byte) error {
+	if !n.cfg.Testudo.Integrity.HoldBroken {
+		return nil
+	}
+	return func(name string, isDecoder bool, content []byte) error {
+		return filecheck.Upload(n.cfg, name, isDecoder, content)
+	}
+}
+
 func integrityWorker(n *Node) *integrity.Worker {
 	com, set := n.cfg.Intervals.Communication, n.cfg.Testudo
 	if err := integrity.ForgetReleased(n.home); err != nil {
@@ -68,4 +80,26 @@ func integrityWorker(n *Node) *integrity.Worker {
 		Home: n.home, BackupAgents: backupAgents,
 		States: n.states, Health: n.board, Metrics: n.metrics, Log: n.log,
 	}, n.tree)
+}
+
+// awaitedFiles returns what the API needs to wait for the workers' files, or nil on a
+// worker.
+func (n *Node) awaitedFiles() functions.Files {
+	if n.files == nil {
+		return nil
+	}
+	return workersFiles{n.files, n}
+}
+
+// workersFiles implements functions.Files.
+type workersFiles struct {
+	*integrity.Master
+	n *Node
+}
+
+func (w workersFiles) Absent() (names []string) {
+	for _, d := range w.n.master.Absent() {
+		names = append(names, d.Name)
+	}
+	return names
 }

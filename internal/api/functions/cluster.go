@@ -54,6 +54,7 @@ func (f *clusterFunctions) functions() []dapi.Function {
 		dapi.Typed(status, f.status),
 		dapi.Typed(asked(moduleControl, "get_node_ruleset_integrity", nil), f.ruleset),
 		dapi.Typed(synced, f.synced),
+		dapi.Typed(dapi.Function{Module: AwaitModule, Name: AwaitName, Type: dapi.LocalMaster}, f.await),
 	}
 }
 

@@ -62,7 +62,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 	agents := agentapi.New(agentapi.Config{})
 	registry, err := dapi.NewRegistry(Table(Deps{Parts: []Part{
 		agents, agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}), managerapi.New(managerapi.Config{}), rulesetapi.New(rulesetapi.Config{}),
-		moduleapi.New(moduleapi.Config{}), mitreapi.New(mitreapi.Config{}),
+		moduleapi.New(moduleapi.Config{}), moduleapi.NoScanner{}, mitreapi.New(mitreapi.Config{}),
 	}})...)
 	if err != nil {
 		t.Fatal(err)
@@ -155,11 +155,11 @@ func TestDocs(t *testing.T) {
 	}
 }
 
-// Every function in the table also exists in Wazuh, so that no client comes to depend
-// on a function that only Testudo has.
-func TestTable_OnlyWazuhFunctions(t *testing.T) {
+// A function that only Testudo has says so in its module's name, so that no client
+// comes to depend on it by mistake.
+func TestTable_OwnFunctionsAreMarked(t *testing.T) {
 	for _, f := range fullRegistry(t).Functions() {
-		if !slices.Contains(strings.Fields(wazuhFunctions[f.Module]), f.Name) {
+		if !strings.HasPrefix(f.Module, "testudo.") && !slices.Contains(strings.Fields(wazuhFunctions[f.Module]), f.Name) {
 			t.Errorf("%s is no function of the original", f.Key())
 		}
 	}

@@ -33,6 +33,7 @@ type Deps struct {
 	Enabled bool                   // the cluster is configured and not disabled
 	Config  func() ([]byte, error) // returns the <cluster> section as JSON
 	Nodes   Nodes
+	Files   Files // nil on a worker
 
 	Parts []Part // further functions, such as those of agentapi and managerapi
 }

@@ -56,6 +56,7 @@ type localTree struct {
 	failed     logging.Recurring
 	last       lastScan // the last scan, if reusable (no file held back or unreadable); only run uses it
 	throttle   scanThrottle
+	scanNow    chan chan<- scanned // requests for a scan that must not be skipped or delayed
 
 	mu      sync.Mutex
 	current *generation
@@ -76,9 +77,16 @@ func (l *localTree) loop(ctx context.Context, wake <-chan struct{}) error {
 	period := time.NewTicker(l.cfg.Recalculate)
 	defer period.Stop()
 	announced := slog.LevelInfo
+	var asker chan<- scanned
 	for {
-		l.recalculate(ctx, announced)
+		scan := l.recalculate(ctx, announced)
+		if asker != nil {
+			asker <- scanned{scan, l.latest()}
+			asker = nil
+		}
 		select {
+		case asker = <-l.scanNow:
+			announced, l.last = slog.LevelDebug, lastScan{}
 		case <-period.C:
 			announced = slog.LevelInfo
 		case <-wake:
@@ -90,8 +98,8 @@ func (l *localTree) loop(ctx context.Context, wake <-chan struct{}) error {
 }
 
 // recalculate scans the files and publishes a new generation if they have changed. If
-// the scan fails, the current generation stays.
-func (l *localTree) recalculate(ctx context.Context, level slog.Level) {
+// the scan fails, the current generation stays and the result is nil.
+func (l *localTree) recalculate(ctx context.Context, level slog.Level) *filetree.Scan {
 	l.log.Log(ctx, level, "Starting.")
 	began := time.Now()
 	finished := func(scan *filetree.Scan) {
@@ -99,15 +107,15 @@ func (l *localTree) recalculate(ctx context.Context, level slog.Level) {
 	}
 	if l.last.isCurrent(l.tree, 0) {
 		finished(l.last.scan)
-		return
+		return l.last.scan
 	}
 	scan, err := l.tree.Scan(ctx)
 	if ctx.Err() != nil {
-		return
+		return nil
 	}
 	if err != nil {
 		l.failed.Fail(l.log, slog.LevelError, "Error calculating local file integrity: "+err.Error())
-		return
+		return nil
 	}
 	l.failed.Recovered(l.log, "Calculating local file integrity works again.")
 	l.report(scan)
@@ -116,13 +124,14 @@ func (l *localTree) recalculate(ctx context.Context, level slog.Level) {
 	l.last = lastScan{}
 	next := l.gate.pass(ctx, scan)
 	if next == nil {
-		return
+		return scan
 	}
 	l.accept(next, began)
 	if len(next.withheld) == 0 {
 		l.last = lastScan{scan, began}
 	}
 	finished(scan)
+	return scan
 }
 
 // report logs the unreadable files of a scan and updates their health condition.

@@ -67,7 +67,10 @@ type Master struct {
 // spool.
 func NewMaster(cfg MasterConfig, tree Tree, spool *bundle.Spool) *Master {
 	log := cfg.Log.With(logging.Task(taskLocal))
-	l := &localTree{cfg: cfg, tree: tree, log: log, started: time.Now(), absent: absentWorkers{states: cfg.States}, waiting: make(map[chan<- struct{}]struct{})}
+	l := &localTree{
+		cfg: cfg, tree: tree, log: log, started: time.Now(), absent: absentWorkers{states: cfg.States},
+		scanNow: make(chan chan<- scanned), waiting: make(map[chan<- struct{}]struct{}),
+	}
 	l.gate = newGate(&l.cfg, tree, log)
 	return &Master{cfg: cfg, local: l, pack: packer{tree: releasedTree{tree, l}, spool: spool}, workers: make(map[string]*masterSession)}
 }
@@ -110,6 +113,7 @@ type masterSession struct {
 	behind     time.Time          // when the worker was found to be out of sync; zero while in sync
 	busy       time.Time          // start of the running check; zero if there is none
 	inStepWith *manifest.Manifest // the master's file list while the worker matches it; otherwise nil
+	reached    uint64             // number of the latest generation with which the worker has been in step
 	node       filestate.NodeState
 	recorded   snapshotID        // identifies the file states last passed to States.Set; zero if out of sync
 	failed     map[string]string // files that the worker refused or couldn't apply: the reason, by path

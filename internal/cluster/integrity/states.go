@@ -50,7 +50,7 @@ func (c *masterSession) inStep(g *generation) {
 	c.unsent.Recovered(c.s.Log(), "Packages reach the worker again.")
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.inStepWith = g.manifest
+	c.inStepWith, c.reached = g.manifest, max(c.reached, g.number)
 	c.failed, c.pending, c.behind = nil, nil, time.Time{}
 	c.faults.Clear()
 	n := &c.node

@@ -73,6 +73,7 @@ const (
 	ReceiveTimeout   Code = 3039
 	ReceiveFile      Code = 3040
 	Busy             Code = 3090 // too many concurrent requests; Wazuh doesn't have this code
+	NotSynchronised  Code = 3091 // a change hasn't reached a node; Wazuh doesn't have this code
 	PermissionDenied Code = 4000
 )
 

@@ -123,6 +123,8 @@ const (
 
 	LogtestRefused Code = 7000
 	LogtestToken   Code = 7001 // the session token is missing
+
+	NoScanner Code = 8090 // the node has no vulnerability scanner; Wazuh doesn't have this code
 )
 
 // lastUpgrade is the highest code reserved for the upgrade module.

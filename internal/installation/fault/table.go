@@ -79,7 +79,8 @@ var codes = map[Code]definition{
 	ReceiveTimeout: {ClassCluster, "Timeout while waiting to receive a file", "The transfer took too long: check the network between the nodes, or raise timeout_receiving_file in cluster.json."},
 	ReceiveFile:    {ClassCluster, "Error while waiting to receive a file", ""},
 
-	Busy: {ClassTooMany, "Too many requests at once", "Retry in a moment. If the error persists, check /status for slow requests."},
+	Busy:            {ClassTooMany, "Too many requests at once", "Retry in a moment. If the error persists, check /status for slow requests."},
+	NotSynchronised: {ClassCluster, "The master has stored the change, but the node hasn't confirmed it", "Run `testudo ctl why` on the master. The node gets the change by itself once the cause is gone."},
 
 	PermissionDenied: {ClassPermission, "Permission denied", ""},
 }

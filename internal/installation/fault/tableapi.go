@@ -118,6 +118,8 @@ var apiCodes = map[Code]definition{
 
 	LogtestRefused: {ClassBadRequest, "Error trying to get logtest response", ""},
 	LogtestToken:   {ClassBadRequest, "Error trying to read logtest session token", ""},
+
+	NoScanner: {ClassBadRequest, "This node has no vulnerability scanner", "Testudo does not scan for vulnerabilities. Give the inventory from /syscollector to a scanner of your choice."},
 }
 
 // define returns the definition of a code. ok is false for an unknown code.

@@ -1,0 +1,79 @@
+package functions
+
+import (
+	"context"
+	"time"
+
+	"testudo/internal/api/dapi"
+	"testudo/internal/api/result"
+	"testudo/internal/cluster/integrity"
+	"testudo/internal/installation/fault"
+)
+
+// The name of the function that waits until all nodes have a change of files. Only a
+// Testudo master has it.
+const (
+	AwaitModule = "testudo.files"
+	AwaitName   = "await"
+)
+
+// maxAwait is how long the function waits. A Wazuh 4.7.5 worker checks its files every
+// nine seconds, and confirms a change only with the check after it has got it.
+const maxAwait = 30 * time.Second
+
+// Files is the master's view of the workers' files.
+type Files interface {
+	Await(ctx context.Context, paths []string) []integrity.Arrival
+	// Absent returns the workers that belong to the cluster but aren't connected.
+	Absent() []string
+}
+
+// Values of Arrival.Status.
+const (
+	Synchronised = "synchronised"
+	Pending      = "pending"
+	Disconnected = "disconnected"
+)
+
+// Arrival tells whether a node has a change. The function returns one for each node,
+// the master first.
+type Arrival struct {
+	Name   string `json:"name"` // result.UnknownNode if the user may not read the node
+	Status string `json:"status"`
+	Reason string `json:"reason,omitempty"`
+}
+
+type awaitArgs struct {
+	Paths []string `json:"paths" required:"true"` // files or directories, relative to the home
+}
+
+func (f *clusterFunctions) await(ctx context.Context, c *dapi.Call, a awaitArgs) (result.Result, error) {
+	if f.d.Files == nil {
+		return nil, fault.New(fault.Unspecified, "only the master knows the files of all nodes")
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxAwait)
+	defer cancel()
+	nodes, listed := []Arrival{{Name: c.Node, Status: Synchronised}}, map[string]bool{}
+	for _, w := range f.d.Files.Await(ctx, a.Paths) {
+		node := Arrival{Name: w.Worker, Status: Synchronised, Reason: w.Pending}
+		if w.Pending != "" {
+			node.Status = Pending
+		}
+		nodes, listed[w.Worker] = append(nodes, node), true
+	}
+	for _, name := range f.d.Files.Absent() {
+		if !listed[name] {
+			nodes = append(nodes, Arrival{Name: name, Status: Disconnected, Reason: "the worker gets the change when it connects"})
+		}
+	}
+	r := &result.Affected{}
+	for _, node := range nodes {
+		if !c.Permissions.Allows(readsCluster, nodeID+":"+node.Name) {
+			node = Arrival{Name: result.UnknownNode, Status: node.Status}
+		}
+		if err := r.Add(node); err != nil {
+			return nil, err
+		}
+	}
+	return r, nil
+}
