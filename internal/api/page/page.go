@@ -1,0 +1,151 @@
+package page
+
+import (
+	"context"
+	"crypto/cipher"
+	"encoding/json"
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"strings"
+
+	"testudo/internal/api/audit"
+	"testudo/internal/api/auth"
+	"testudo/internal/api/dapi"
+	"testudo/internal/platform/logging"
+)
+
+// prefix starts the path of everything but the overview, which is at "/".
+const prefix = "/page/"
+
+// securityPolicy allows no inline style or script, and nothing from other hosts.
+const securityPolicy = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src data:; " +
+	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+
+// Auth checks passwords and tokens. [auth.Service] implements it.
+type Auth interface {
+	CheckPassword(ctx context.Context, user, password string, from netip.Addr) error
+	NewToken(ctx context.Context, user string, authContext json.RawMessage) (string, error)
+	CheckToken(ctx context.Context, token string, from netip.Addr) (auth.Identity, error)
+	LastKnown(token string, from netip.Addr) (auth.Identity, bool)
+}
+
+// Operations runs operations of the HTTP API with a user's permissions.
+// operation.Runner implements it.
+type Operations interface {
+	Do(ctx context.Context, who auth.Identity, method, target string, body []byte, v any) error
+}
+
+// Config configures a Handler.
+type Config struct {
+	Node    string // the name of this node
+	Cluster string // the name of the cluster
+	Version string // Testudo's version
+	// Secret is the same on all nodes. The key that encrypts cookies is derived from it.
+	// If it is empty, sessions are valid only in this process.
+	Secret string
+
+	Auth  Auth
+	API   Operations
+	Calls dapi.Caller // runs functions that the HTTP API doesn't have
+	Audit *audit.Log  // may be nil
+	Log   *slog.Logger
+}
+
+// Handler serves the page. It is safe for concurrent use.
+type Handler struct {
+	cfg      Config
+	mux      *http.ServeMux
+	cookies  cipher.AEAD
+	failures logging.Recurring
+}
+
+// New returns a Handler for the requests that [Wants] accepts.
+func New(cfg Config) *Handler {
+	h := &Handler{cfg: cfg, mux: http.NewServeMux(), cookies: newCookieCipher(cfg.Secret)}
+	h.mux.HandleFunc("GET "+prefix+"static/{file}", serveStatic)
+	h.mux.Handle("GET "+prefix+"{$}", http.RedirectHandler("/", http.StatusSeeOther))
+	h.mux.HandleFunc("GET "+signInPath, h.showSignIn)
+	h.mux.HandleFunc("POST "+signInPath, h.signIn)
+	h.mux.HandleFunc("POST "+prefix+"signout", h.signOut)
+	for _, v := range h.views() {
+		h.mux.HandleFunc(v.pattern, func(w http.ResponseWriter, r *http.Request) { h.serveView(w, r, v) })
+	}
+	return h
+}
+
+// Wants reports whether r is for the page rather than the API. The page has all paths
+// below /page/, and "/" if a browser asks for it.
+func Wants(r *http.Request) bool {
+	if r.URL.Path != "/" {
+		return strings.HasPrefix(r.URL.Path, prefix) || r.URL.Path+"/" == prefix
+	}
+	return (r.Method == http.MethodGet || r.Method == http.MethodHead) &&
+		r.Header.Get("Authorization") == "" && strings.Contains(r.Header.Get("Accept"), "text/html")
+}
+
+// ServeHTTP implements http.Handler.
+func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	header := w.Header()
+	header.Set("Content-Security-Policy", securityPolicy)
+	header.Set("X-Content-Type-Options", "nosniff")
+	header.Set("Referrer-Policy", "same-origin")
+	header.Set("Cache-Control", "no-store")
+	h.mux.ServeHTTP(w, r)
+}
+
+// view is one address of the page that needs a signed-in user.
+type view struct {
+	pattern string // for http.ServeMux; a POST gets its form parsed and its CSRF token checked
+	section string // the entry of the navigation that is marked, such as "Nodes"
+	// withoutMaster makes the view accept a user whose token can't be checked at present
+	// because the master is unreachable; see [auth.Service.LastKnown].
+	withoutMaster bool
+	// serve returns the content. An error is shown as a page of its own; see explain.
+	serve func(*request) (content, error)
+}
+
+// request is a request of a signed-in user.
+type request struct {
+	*http.Request
+	who     auth.Identity
+	session session
+}
+
+// content is the result of a view: a page, or a redirection after an action.
+type content struct {
+	template string // the name of a file in templates, without ".html"
+	title    string
+	data     any  // the template gets it as .Data
+	still    bool // the script doesn't update the page
+
+	redirect string // a path of the page; if it is set, the other fields are ignored
+}
+
+func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) {
+	r, ok := h.authenticate(w, plain, v)
+	if !ok {
+		return
+	}
+	c, err := v.serve(r)
+	switch {
+	case err != nil:
+		h.showProblem(w, r, v, err)
+	case c.redirect != "":
+		http.Redirect(w, plain, c.redirect, http.StatusSeeOther)
+	default:
+		h.render(w, r, v, http.StatusOK, c)
+	}
+}
+
+// get runs a GET operation of the API as the user, and decodes the answer into v.
+// target is a path with its query.
+func (h *Handler) get(r *request, target string, v any) error {
+	return h.cfg.API.Do(r.Context(), r.who, http.MethodGet, target, nil, v)
+}
+
+// clientAddress returns the address from which r came.
+func clientAddress(r *http.Request) netip.Addr {
+	from, _ := netip.ParseAddrPort(r.RemoteAddr) // the zero address if it isn't a TCP connection
+	return from.Addr().Unmap()
+}

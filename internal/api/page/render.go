@@ -1,0 +1,110 @@
+package page
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"embed"
+	"encoding/hex"
+	"html/template"
+	"io/fs"
+	"net/http"
+	"path"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+//go:embed templates static
+var files embed.FS
+
+// templates returns the template of each view by name. They are parsed at the first
+// request, so that a node whose page nobody opens doesn't pay for them.
+var templates = sync.OnceValue(func() map[string]*template.Template {
+	parts := must(template.New("").Funcs(templateFunctions).ParseFS(files, "templates/parts/*.html"))
+	all := make(map[string]*template.Template)
+	for _, file := range must(fs.Glob(files, "templates/*.html")) {
+		all[strings.TrimSuffix(path.Base(file), ".html")] = must(must(parts.Clone()).ParseFS(files, file))
+	}
+	return all
+})
+
+// frame is the value of dot in the layout and in each template "main".
+type frame struct {
+	Data any    // the view's own data
+	CSRF string // every form that posts needs it: {{template "csrf" $}}
+
+	Title, View, Section, Path   string
+	Still                        bool
+	Now                          string
+	User, Node, Cluster, Version string
+	Navigation                   []link
+	Badge                        *state // the cluster's state, if it needs attention
+}
+
+// state is a word with a colour and a shape: {{template "state" .}}.
+type state struct {
+	Tone tone
+	Text string
+}
+
+// tone is the CSS class that gives a state, task or verdict its colour and shape.
+type tone string
+
+const (
+	good tone = "good" // works
+	warn tone = "warn" // needs attention
+	bad  tone = "bad"  // broken
+	off  tone = "off"  // unknown, or doesn't apply
+)
+
+func (h *Handler) render(w http.ResponseWriter, r *request, v view, status int, c content) {
+	h.execute(w, status, c.template, "layout", frame{
+		Data: c.data, CSRF: r.session.CSRF,
+		Title: strings.TrimSuffix(c.title, "."), View: c.template, Section: v.section, Path: r.URL.Path, Still: c.still,
+		Now:  time.Now().UTC().Format(time.RFC3339),
+		User: r.who.User, Node: h.cfg.Node, Cluster: h.cfg.Cluster, Version: h.cfg.Version,
+		Navigation: navigation,
+	})
+}
+
+// execute answers with the template "name" of a view's file. It renders into a buffer,
+// so that a failure doesn't leave half a page.
+func (h *Handler) execute(w http.ResponseWriter, status int, file, name string, data any) {
+	var page bytes.Buffer
+	if err := templates()[file].ExecuteTemplate(&page, name, data); err != nil {
+		h.logFailure(err)
+		http.Error(w, "This page can't be shown. The node's log has the reason.", http.StatusInternalServerError)
+		return
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.Header().Set("Content-Length", strconv.Itoa(page.Len()))
+	w.WriteHeader(status)
+	_, _ = page.WriteTo(w) // fails only if the browser has gone away
+}
+
+// staticVersion returns a digest of the static files. It is part of their addresses, so
+// that browsers can keep them until an upgrade.
+var staticVersion = sync.OnceValue(func() string {
+	digest := sha256.New()
+	for _, file := range must(fs.Glob(files, "static/*")) {
+		digest.Write(must(files.ReadFile(file)))
+	}
+	return hex.EncodeToString(digest.Sum(nil)[:6])
+})
+
+func staticAddress(file string) string { return prefix + "static/" + file + "?v=" + staticVersion() }
+
+func serveStatic(w http.ResponseWriter, r *http.Request) {
+	file := r.PathValue("file")
+	data, err := files.ReadFile("static/" + file)
+	if err != nil {
+		http.NotFound(w, r)
+		return
+	}
+	// During an upgrade, a load balancer may ask this node for another node's version.
+	if r.URL.Query().Get("v") == staticVersion() {
+		w.Header().Set("Cache-Control", "max-age=31536000, immutable")
+	}
+	http.ServeContent(w, r, file, time.Time{}, bytes.NewReader(data))
+}

@@ -1,0 +1,172 @@
+package page
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/hkdf"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"time"
+
+	"testudo/internal/api/auth"
+)
+
+// Names of the cookies.
+const (
+	sessionCookie = "testudo-session"
+	signInCookie  = "testudo-signin" // the CSRF token of the sign-in form
+)
+
+const (
+	// maxSession is the age from which a session's token isn't renewed.
+	maxSession = 30 * 24 * time.Hour
+	// maxForm bounds the body of a POST, in bytes.
+	maxForm = 16 << 10
+)
+
+// session is the content of the session cookie. Nodes store nothing about a session, so
+// that a load balancer may send each request to another node.
+//
+// The cookie is encrypted. So its token can't be taken to the API, and a token from the
+// API can't be turned into a session, which would renew it.
+type session struct {
+	Token   string `json:"token"`
+	CSRF    string `json:"csrf"`
+	Started int64  `json:"started"` // the time of the sign-in, in Unix seconds
+	Issued  int64  `json:"issued"`  // the time at which Token was issued
+}
+
+// newCookieCipher returns the cipher for session cookies.
+func newCookieCipher(secret string) cipher.AEAD {
+	if secret == "" {
+		secret = rand.Text()
+	}
+	key := must(hkdf.Key(sha256.New, []byte(secret), nil, "testudo page session", 32))
+	return must(cipher.NewGCMWithRandomNonce(must(aes.NewCipher(key))))
+}
+
+// must returns v. It is for calls that fail only because of a programming error.
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// isHTTPS reports whether the browser uses HTTPS, possibly up to a proxy.
+func isHTTPS(r *http.Request) bool {
+	return r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https"
+}
+
+// cookieName adds the prefix with which browsers keep other hosts, and plain HTTP, from
+// setting the cookie.
+func cookieName(r *http.Request, name string) string {
+	if isHTTPS(r) {
+		return "__Host-" + name
+	}
+	return name
+}
+
+// setCookie sets a cookie until the browser closes. An empty value deletes it.
+func setCookie(w http.ResponseWriter, r *http.Request, name, value string) {
+	c := &http.Cookie{
+		Name: cookieName(r, name), Value: value, Path: "/",
+		Secure: isHTTPS(r), HttpOnly: true, SameSite: http.SameSiteLaxMode,
+	}
+	if value == "" {
+		c.MaxAge = -1
+	}
+	http.SetCookie(w, c)
+}
+
+// cookieValue returns the value of a cookie, or "".
+func cookieValue(r *http.Request, name string) string {
+	c, err := r.Cookie(cookieName(r, name))
+	if err != nil {
+		return ""
+	}
+	return c.Value
+}
+
+func (h *Handler) writeSession(w http.ResponseWriter, r *http.Request, s session) {
+	sealed := h.cookies.Seal(nil, nil, must(json.Marshal(s)), nil)
+	setCookie(w, r, sessionCookie, base64.RawURLEncoding.EncodeToString(sealed))
+}
+
+// readSession returns the session in r's cookie. It doesn't check the session's token.
+func (h *Handler) readSession(r *http.Request) (s session, ok bool) {
+	sealed, err := base64.RawURLEncoding.DecodeString(cookieValue(r, sessionCookie))
+	if err != nil {
+		return s, false
+	}
+	text, err := h.cookies.Open(nil, nil, sealed, nil)
+	return s, err == nil && json.Unmarshal(text, &s) == nil
+}
+
+// authenticate finds out who sent a request. If it returns false, it has answered the
+// request.
+func (h *Handler) authenticate(w http.ResponseWriter, plain *http.Request, v view) (*request, bool) {
+	s, ok := h.readSession(plain)
+	if !ok {
+		redirectToSignIn(w, plain, false)
+		return nil, false
+	}
+	r := &request{Request: plain, session: s}
+	if r.Method == http.MethodPost && !checkForm(w, plain, s.CSRF) {
+		h.showProblem(w, r, v, errStaleForm)
+		return nil, false
+	}
+	var err error
+	r.who, err = h.cfg.Auth.CheckToken(r.Context(), s.Token, clientAddress(plain))
+	if err == nil {
+		h.renew(w, r)
+		return r, true
+	}
+	if errors.Is(err, auth.ErrToken) {
+		redirectToSignIn(w, plain, true)
+		return nil, false
+	}
+	if r.who, ok = h.cfg.Auth.LastKnown(s.Token, clientAddress(plain)); ok && v.withoutMaster {
+		return r, true
+	}
+	h.showProblem(w, r, v, err)
+	return nil, false
+}
+
+// renew replaces a token that has used up a third of its lifetime, so that an open page
+// stays signed in. After a failure the next request tries again.
+func (h *Handler) renew(w http.ResponseWriter, r *request) {
+	s, now := r.session, time.Now()
+	issued := time.Unix(s.Issued, 0)
+	if now.Sub(issued) < r.who.Expires.Sub(issued)/3 || now.Sub(time.Unix(s.Started, 0)) > maxSession {
+		return
+	}
+	token, err := h.cfg.Auth.NewToken(r.Context(), r.who.User, nil)
+	if err != nil {
+		return
+	}
+	// A revocation just before NewToken wouldn't apply to the new token.
+	if _, err := h.cfg.Auth.CheckToken(r.Context(), s.Token, r.who.Address); err != nil {
+		return
+	}
+	s.Token, s.Issued = token, now.Unix()
+	h.writeSession(w, r.Request, s)
+}
+
+// checkForm parses the form of a POST, and reports whether it comes from this page: the
+// browser names no other site as its origin, and the field "csrf" has the wanted value.
+func checkForm(w http.ResponseWriter, r *http.Request, want string) bool {
+	if site := r.Header.Get("Sec-Fetch-Site"); site == "cross-site" || site == "same-site" {
+		return false
+	}
+	r.Body = http.MaxBytesReader(w, r.Body, maxForm)
+	if r.ParseForm() != nil || want == "" {
+		return false
+	}
+	return subtle.ConstantTimeCompare([]byte(r.PostForm.Get("csrf")), []byte(want)) == 1
+}

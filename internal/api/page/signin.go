@@ -1,0 +1,133 @@
+package page
+
+import (
+	"crypto/rand"
+	"errors"
+	"net/http"
+	"net/url"
+	"path"
+	"strings"
+	"time"
+
+	"testudo/internal/api/audit"
+	"testudo/internal/api/auth"
+	"testudo/internal/installation/fault"
+)
+
+const signInPath = prefix + "signin"
+
+// loginBlocked is the API's error for too many failed logins.
+const loginBlocked fault.Code = 6000
+
+// signInForm is the data of the template "signin".
+type signInForm struct {
+	Node, Cluster string
+	CSRF          string
+	Next          string // the address to go to afterwards
+	Name          string // the name that was entered
+	Ended         bool   // the user had a session, which has ended
+	SignedOut     bool
+	Failure       string // why the last attempt failed
+}
+
+// redirectToSignIn sends the browser to the sign-in form, which leads back to the view
+// that r asks for.
+func redirectToSignIn(w http.ResponseWriter, r *http.Request, ended bool) {
+	query := url.Values{}
+	next := r.URL.RequestURI()
+	if r.Method == http.MethodPost { // return to the view with the form; the action isn't repeated
+		next = "/"
+		if from, err := url.Parse(r.Referer()); err == nil {
+			next = returnAddress(from.RequestURI())
+		}
+	}
+	if next != "/" {
+		query.Set("next", next)
+	}
+	if ended {
+		query.Set("ended", "1")
+	}
+	target := url.URL{Path: signInPath, RawQuery: query.Encode()}
+	http.Redirect(w, r, target.String(), http.StatusSeeOther)
+}
+
+// returnAddress returns next if it is the address of a view on this host, and otherwise
+// the address of the overview.
+func returnAddress(next string) string {
+	u, err := url.ParseRequestURI(next)
+	if err != nil || !strings.HasPrefix(next, prefix) || u.Path != path.Clean(u.Path) ||
+		strings.Contains(u.Path, `\`) || u.Path == signInPath {
+		return "/"
+	}
+	return u.RequestURI()
+}
+
+func (h *Handler) showSignIn(w http.ResponseWriter, r *http.Request) {
+	query := r.URL.Query()
+	h.renderSignIn(w, r, http.StatusOK, signInForm{Next: query.Get("next"), Ended: query.Has("ended"), SignedOut: query.Has("out")})
+}
+
+func (h *Handler) renderSignIn(w http.ResponseWriter, r *http.Request, status int, form signInForm) {
+	form.Node, form.Cluster, form.Next = h.cfg.Node, h.cfg.Cluster, returnAddress(form.Next)
+	// An existing token is kept, because the form may be open in another tab too.
+	if form.CSRF = cookieValue(r, signInCookie); form.CSRF == "" {
+		form.CSRF = rand.Text()
+		setCookie(w, r, signInCookie, form.CSRF)
+	}
+	h.execute(w, status, "signin", "main", form)
+}
+
+func (h *Handler) signIn(w http.ResponseWriter, r *http.Request) {
+	genuine := checkForm(w, r, cookieValue(r, signInCookie))
+	form := signInForm{Next: r.PostForm.Get("next")}
+	if !genuine {
+		form.Failure = "The form was out of date, or your browser refuses cookies. Try again."
+		h.renderSignIn(w, r, http.StatusForbidden, form)
+		return
+	}
+	form.Name = r.PostForm.Get("name")
+	var token string
+	err := h.cfg.Auth.CheckPassword(r.Context(), form.Name, r.PostForm.Get("password"), clientAddress(r))
+	if err == nil {
+		token, err = h.cfg.Auth.NewToken(r.Context(), form.Name, nil)
+	}
+	entry := audit.Entry{User: form.Name, Address: clientAddress(r), Action: "POST " + signInPath, Status: http.StatusOK}
+	if err != nil {
+		entry.Status, form.Failure = h.explainSignIn(err)
+		h.cfg.Audit.Record(entry)
+		h.renderSignIn(w, r, entry.Status, form)
+		return
+	}
+	h.cfg.Audit.Record(entry)
+	now := time.Now().Unix()
+	h.writeSession(w, r, session{Token: token, CSRF: rand.Text(), Started: now, Issued: now})
+	http.Redirect(w, r, returnAddress(form.Next), http.StatusSeeOther)
+}
+
+// explainSignIn returns the HTTP status and the message for a failed sign-in.
+func (h *Handler) explainSignIn(err error) (status int, message string) {
+	switch {
+	case errors.Is(err, auth.ErrCredentials):
+		return http.StatusUnauthorized, "That name and password don’t match. Check both and try again."
+	case fault.Has(err, loginBlocked):
+		return http.StatusForbidden, "There were too many wrong passwords, so signing in is blocked for now. Wait a few minutes and try again."
+	case fault.Has(err, fault.NotConnected):
+		return http.StatusServiceUnavailable, h.cfg.Node + " can’t reach the master, which checks passwords. " +
+			"Nobody can sign in here until it is back. To see why, run “testudo ctl why” on " + h.cfg.Node + "."
+	}
+	h.logFailure(err)
+	return http.StatusServiceUnavailable, "Your password can’t be checked at present. Try again; the log of " + h.cfg.Node + " has the reason."
+}
+
+// signOut ends the session in this browser. It needs no master, and leaves the user's
+// other sessions and API tokens alone.
+func (h *Handler) signOut(w http.ResponseWriter, r *http.Request) {
+	if s, ok := h.readSession(r); ok {
+		if !checkForm(w, r, s.CSRF) {
+			h.showProblem(w, &request{Request: r, session: s}, view{}, errStaleForm)
+			return
+		}
+		setCookie(w, r, sessionCookie, "")
+	}
+	http.Redirect(w, r, signInPath+"?out=1", http.StatusSeeOther)
+}

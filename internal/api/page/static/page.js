@@ -1,0 +1,240 @@
+// The script of all pages. Every page works without it. It adds live updates,
+// relative times that keep up, copy buttons and a few keys.
+//
+// The server renders all HTML. The script never builds HTML from data: it loads
+// the same page again and replaces the parts marked data-live.
+'use strict';
+
+const root = document.documentElement;
+const all = (selector, from = document) => [...from.querySelectorAll(selector)];
+const narrow = matchMedia('(max-width: 760px)');
+
+const setting = {
+  get(name) { try { return localStorage.getItem(name); } catch { return null; } },
+  set(name, value) { try { localStorage.setItem(name, value); } catch { /* private window */ } },
+};
+
+// Times. The server's clock counts, because the browser's may be wrong.
+
+let clockOffset = Date.parse(root.dataset.now) - Date.now();
+
+function relative(date) {
+  const seconds = Math.round((Date.now() + clockOffset - date) / 1000);
+  const size = Math.abs(seconds);
+  const text = size < 60 ? `${size}\u00a0s`
+    : size < 3600 ? `${Math.floor(size / 60)}\u00a0min`
+    : size < 48 * 3600 ? `${Math.floor(size / 3600)}\u00a0h`
+    : `${Math.floor(size / 86400)}\u00a0days`;
+  return seconds < 0 ? `in ${text}` : `${text} ago`;
+}
+
+function showTimes(from = document) {
+  const showExact = setting.get('times') === 'exact';
+  for (const element of all('time', from)) {
+    const exact = element.dateTime.replace('T', ' ').replace('Z', ' UTC');
+    const short = relative(Date.parse(element.dateTime));
+    element.textContent = showExact ? exact : short;
+    element.title = showExact ? short : exact;
+  }
+}
+
+// Live updates.
+
+const interval = 5000;
+const hiddenInterval = 60000; // a tab in the background only keeps its title and session fresh
+const patience = 3000;
+const connection = document.querySelector('#connection');
+const control = document.querySelector('#live');
+let lastUpdate = Date.now();
+let paused = false;
+let waiting = null; // a newer page whose rows the reader has not asked for yet
+
+// load returns the current page from the server, or null if the session has ended.
+// If the server explains why it can't show the page, load throws that explanation.
+async function load() {
+  const response = await fetch(location.href, { headers: { Accept: 'text/html' }, signal: AbortSignal.timeout(20000) });
+  if (response.status === 401 || response.redirected) return null;
+  const page = new DOMParser().parseFromString(await response.text(), 'text/html');
+  if (!page.documentElement.dataset.now) throw new Error(`status ${response.status}`);
+  if (response.ok || page.querySelector('#problem') && document.querySelector('#problem')) return page;
+  throw new Problem(page.querySelector('h1').textContent);
+}
+
+class Problem extends Error {}
+
+function tell(text, link) {
+  if (connection.dataset.text === text) return;
+  connection.dataset.text = text;
+  connection.textContent = text;
+  if (link) connection.append(' ', link);
+}
+
+function shownState() {
+  return `You see the state of ${new Date(lastUpdate + clockOffset).toISOString().slice(11, 19)} UTC.`;
+}
+
+async function update() {
+  if (document.hidden && Date.now() - lastUpdate < hiddenInterval) return void setTimeout(update, 1000);
+  const slow = setTimeout(() => tell(`The network is slow. ${shownState()}`), patience);
+  try {
+    const page = await load();
+    if (!page) return sessionEnded();
+    lastUpdate = Date.now();
+    clockOffset = Date.parse(page.documentElement.dataset.now) - Date.now();
+    tell('');
+    if (page.documentElement.dataset.view !== root.dataset.view) return location.reload();
+    show(page);
+  } catch (error) {
+    tell(`${error instanceof Problem ? error.message : 'This node doesn’t answer; trying again.'} ${shownState()}`);
+  } finally {
+    clearTimeout(slow);
+  }
+  setTimeout(update, interval);
+}
+
+function sessionEnded() {
+  const link = document.createElement('a');
+  link.href = '/page/signin?ended=1&next=' + encodeURIComponent(location.pathname + location.search);
+  link.textContent = 'Sign in again to return here';
+  tell('Your session has ended, and this page no longer updates.', link);
+}
+
+// isBeingRead reports whether moving the rows of a list would disturb the reader.
+function isBeingRead(list) {
+  const selection = getSelection();
+  return paused || scrollY > 200 || list.matches(':hover') || list.contains(document.activeElement)
+    || (!selection.isCollapsed && list.contains(selection.anchorNode));
+}
+
+// content returns the HTML of a part without what this script changes in it.
+function content(part) {
+  const copy = part.cloneNode(true);
+  for (const time of all('time', copy)) { time.textContent = ''; time.title = ''; }
+  for (const button of all('button[data-copy]', copy)) button.remove();
+  return copy.outerHTML;
+}
+
+// replace swaps a part for its new version and keeps focus and sideways scrolling.
+function replace(part, next) {
+  const copy = document.importNode(next, true);
+  const focusable = 'a, button, summary, [tabindex]';
+  const focused = [part, ...all(focusable, part)].indexOf(document.activeElement);
+  const left = part.scrollLeft;
+  part.replaceWith(copy);
+  copy.scrollLeft = left;
+  [copy, ...all(focusable, copy)][focused]?.focus({ preventScroll: true });
+}
+
+function show(page, force = false) {
+  document.title = page.title;
+  for (const part of all('[data-live]')) {
+    const next = page.getElementById(part.id);
+    if (!next || content(next) === content(part)) continue;
+    if (part.dataset.live === 'list') {
+      const added = all('tr[id]', next).filter((row) => !document.getElementById(row.id));
+      for (const row of added) row.classList.add('new');
+      const wait = !force && isBeingRead(part);
+      offer(page, wait ? added.length : 0);
+      if (wait) continue;
+    }
+    if (part.querySelector('details[open]')) continue; // somebody is about to confirm an action
+    replace(part, next);
+  }
+  showTimes();
+  showCopyButtons();
+}
+
+// offer tells the reader about new rows without moving the ones on the screen.
+function offer(page, count) {
+  waiting = page;
+  const button = document.querySelector('#more');
+  if (!button) return;
+  button.hidden = count === 0;
+  button.textContent = count === 1 ? 'Show 1 new alert' : `Show ${count} new alerts`;
+}
+
+if (control) {
+  const state = document.querySelector('#live-state');
+  state.textContent = 'Live';
+  control.hidden = false;
+  control.addEventListener('click', () => {
+    paused = !paused;
+    control.textContent = paused ? 'Continue' : 'Pause';
+    state.textContent = paused ? 'Paused' : 'Live';
+  });
+  document.querySelector('#more').addEventListener('click', () => {
+    show(waiting, true);
+    document.querySelector('[data-live=list] a').focus();
+  });
+}
+
+// Keys. Arrows move between the rows of a list, Escape closes what is open, and
+// the slash goes to the search field. The slash can be switched off in the footer.
+
+const slash = document.querySelector('#slash');
+
+addEventListener('keydown', (event) => {
+  if (event.ctrlKey || event.metaKey || event.altKey) return;
+  const typing = event.target.closest('input, select, textarea');
+  const row = event.target.closest('tbody tr');
+
+  if (event.key === '/' && !typing && slash?.checked) {
+    const fields = [...all('main input[type=search]'), ...all('input[type=search]')];
+    const field = fields.find((input) => input.offsetParent);
+    if (field) { event.preventDefault(); field.focus(); field.select(); }
+  } else if ((event.key === 'ArrowDown' || event.key === 'ArrowUp') && row && !typing) {
+    const next = event.key === 'ArrowDown' ? row.nextElementSibling : row.previousElementSibling;
+    const link = next?.querySelector('.what a, th a, a');
+    if (link) { event.preventDefault(); link.focus(); }
+  } else if (event.key === 'Escape' && !typing) {
+    const open = event.target.closest('details[open]');
+    if (open) { open.open = false; open.querySelector('summary').focus(); }
+    else document.querySelector('[data-close]')?.click();
+  }
+});
+
+if (slash) {
+  slash.checked = setting.get('slash') !== 'off';
+  slash.addEventListener('change', () => setting.set('slash', slash.checked ? 'on' : 'off'));
+}
+
+// Small things.
+
+const times = document.querySelector('#times');
+if (times) {
+  const label = () => { times.textContent = setting.get('times') === 'exact' ? 'Show relative times' : 'Show exact times'; };
+  times.hidden = false;
+  times.addEventListener('click', () => {
+    setting.set('times', setting.get('times') === 'exact' ? 'relative' : 'exact');
+    label();
+    showTimes();
+  });
+  label();
+}
+
+function showCopyButtons() {
+  for (const button of all('button[data-copy]')) button.hidden = !navigator.clipboard;
+}
+
+addEventListener('click', async (event) => {
+  const button = event.target.closest('button[data-copy]');
+  if (!button) return;
+  const source = document.getElementById(button.dataset.copy) ?? button.previousElementSibling;
+  await navigator.clipboard.writeText(source.textContent);
+  button.textContent = 'Copied';
+  setTimeout(() => { button.textContent = 'Copy'; }, 2000);
+});
+
+// Narrow screens start with the extra filters closed; wide ones always show them.
+const filters = document.querySelector('.filters details');
+if (filters) {
+  const fit = () => { filters.open = !narrow.matches; };
+  narrow.addEventListener('change', fit);
+  fit();
+}
+
+showTimes();
+showCopyButtons();
+setInterval(showTimes, 10000, document);
+
+if (connection && !('still' in root.dataset)) setTimeout(update, interval);
