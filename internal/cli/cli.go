@@ -58,6 +58,7 @@ type root struct {
 
 	Ctl   ctlCmd   `cmd:"" group:"Cluster" help:"Show the cluster's nodes, health and problems."`
 	Files filesCmd `cmd:"" group:"Cluster" help:"Show the synchronisation state of files on each node."`
+	API   apiCmd   `cmd:"" group:"Cluster" name:"api" help:"Use and administer the HTTP API."`
 
 	Agents agentsCmd `cmd:"" group:"Agents" help:"Manage agents, their keys and their groups."`
 	Groups groupsCmd `cmd:"" group:"Agents" help:"List, create and remove groups of agents."`
