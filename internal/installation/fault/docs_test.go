@@ -15,6 +15,7 @@ var update = flag.Bool("update", false, "rewrite the table in docs/errors.md")
 // errorTable returns a Markdown table of all codes, with their texts and advice.
 func errorTable() string {
 	all := slices.AppendSeq(slices.Collect(maps.Keys(codes)), maps.Keys(apiCodes))
+	all = slices.AppendSeq(all, maps.Keys(securityCodes))
 	slices.Sort(all)
 	escape := strings.NewReplacer("<", `\<`, "|", `\|`)
 	var b strings.Builder

@@ -1,0 +1,154 @@
+package userdb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/sqlitedb"
+)
+
+// Credential is a default user's first password.
+type Credential struct {
+	User     string `json:"user"`
+	Password string `json:"password"`
+}
+
+// Create creates the database and returns the default users' passwords, which it stores
+// only as hashes. If the database exists, Create leaves it alone and returns nil.
+func Create(ctx context.Context, cfg Config) ([]Credential, error) {
+	return New(cfg).create(ctx, func([]Credential) error { return nil })
+}
+
+// createOnFirstUse creates the database. Nobody is there to read the passwords, so it
+// writes them to a file.
+func (s *Store) createOnFirstUse(ctx context.Context) error {
+	credentials, err := s.create(ctx, func(credentials []Credential) error {
+		text := []byte("# The first passwords of the API's users. Keep them elsewhere and delete this file.\n")
+		for _, c := range credentials {
+			text = fmt.Appendf(text, "%s %s\n", c.User, c.Password)
+		}
+		return s.writeFile(PasswordsFile, text, 0o600)
+	})
+	if credentials != nil {
+		s.cfg.Log.Warn("Created the API's users. Their passwords are in a file; keep them elsewhere and delete it.",
+			slog.String("file", s.path(PasswordsFile)))
+	}
+	return err
+}
+
+// create creates the database unless it exists. It calls keep before the file appears, so
+// that no crash leaves a database with unknown passwords.
+func (s *Store) create(ctx context.Context, keep func([]Credential) error) ([]Credential, error) {
+	if err := s.makeDir(); err != nil {
+		return nil, err
+	}
+	unlock, err := s.lockDir(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	if _, err := os.Lstat(s.path(File)); !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	var hashes [len(DefaultUsers)]string
+	credentials := make([]Credential, len(DefaultUsers))
+	for i, user := range DefaultUsers {
+		credentials[i].User = user
+		if credentials[i].Password, hashes[i], err = s.cfg.NewPassword(ctx, user); err != nil {
+			return nil, err
+		}
+	}
+	if err := keep(credentials); err != nil {
+		return nil, err
+	}
+	// SQLite would apply the journal of a deleted database to the new one.
+	for _, suffix := range []string{"-journal", "-wal", "-shm"} {
+		if err := os.Remove(s.path(File + suffix)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+	}
+	if err := s.writeDatabase(defaults(hashes)); err != nil {
+		return nil, err
+	}
+	return credentials, nil
+}
+
+// writeDatabase builds a database in memory and atomically makes it the Store's file.
+func (s *Store) writeDatabase(content *Snapshot) error {
+	c, err := sqlitedb.OpenMemory()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if err := content.save(&Tx{c: c, now: time.Now()}); err != nil {
+		return fmt.Errorf("build %s: %w", File, err)
+	}
+	image, err := c.Serialize("main") //nolint:misspell // the library's spelling
+	if err != nil {
+		return fmt.Errorf("build %s: %w", File, err)
+	}
+	return s.writeFile(File, image, fileMode)
+}
+
+// writeFile atomically and durably replaces a file in Dir.
+func (s *Store) writeFile(name string, data []byte, mode fs.FileMode) error {
+	dir, err := confine.Open(s.path(Dir))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	options := atomicfile.Options{Mode: mode, UID: s.cfg.UID, GID: s.cfg.GID, Sync: true}
+	if err := atomicfile.Write(dir, filepath.Base(name), data, options); err != nil {
+		return fmt.Errorf("write %s: %w", name, err)
+	}
+	return nil
+}
+
+// makeDir creates Dir and its parents below the home directory.
+func (s *Store) makeDir() error {
+	for _, dir := range []string{"api", "api/configuration", Dir} {
+		err := os.Mkdir(s.path(dir), 0o750)
+		if err == nil {
+			err = os.Lchown(s.path(dir), s.cfg.UID, s.cfg.GID)
+		}
+		if err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// lockDir keeps other Testudo processes from creating or upgrading the database at the
+// same time.
+func (s *Store) lockDir(ctx context.Context) (unlock func(), err error) {
+	dir, err := os.Open(s.path(Dir))
+	if err != nil {
+		return nil, err
+	}
+	unlock = func() { _ = dir.Close() }
+	for {
+		if err = unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB); err == nil {
+			return unlock, nil
+		}
+		if errors.Is(err, unix.EWOULDBLOCK) {
+			select {
+			case <-time.After(10 * time.Millisecond):
+				continue
+			case <-ctx.Done():
+				err = context.Cause(ctx)
+			}
+		}
+		unlock()
+		return nil, fmt.Errorf("lock %s: %w", Dir, err)
+	}
+}

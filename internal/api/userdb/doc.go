@@ -1,0 +1,11 @@
+// Package userdb stores the API's users, roles, policies and security rules in the
+// master's rbac.db, and its security settings in security.yaml (docs/users.md). It
+// treats password hashes as opaque text.
+//
+// Readers get an immutable [Snapshot] from [Store.Read]. Every write goes through
+// [Store.Update], which also revokes the tokens that the change affects.
+//
+// Both files have Wazuh's format, and other processes may write to them at any time.
+// The database therefore keeps SQLite's rollback journal, and has only one table that
+// Wazuh lacks and ignores: revocation times in microseconds.
+package userdb

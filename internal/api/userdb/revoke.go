@@ -1,0 +1,166 @@
+package userdb
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"testudo/internal/platform/sqlitedb"
+)
+
+// subject names the tokens that a revocation applies to.
+type subject struct {
+	scope string // one of the following constants
+	id    int    // of the user or role; 0 for run_as tokens
+}
+
+const (
+	scopeUser  = "user"
+	scopeRole  = "role"
+	scopeRunAs = "run_as"
+)
+
+// exactTimes is the only table that Wazuh doesn't have. Wazuh's tables hold whole
+// seconds, which would also reject a login in the second of a logout.
+const exactTimes = `CREATE TABLE IF NOT EXISTS testudo_revocations (
+	scope TEXT NOT NULL, id INTEGER NOT NULL, microseconds INTEGER NOT NULL, PRIMARY KEY (scope, id))`
+
+// RevokedUntil returns the latest revocation that applies to a token of u with the given
+// roles, or the zero time. The token is valid only if it was issued after that time,
+// which has a precision of one microsecond.
+//
+// To issue a token that is valid even if the clock was set back, use the later of the
+// current time and one microsecond after RevokedUntil.
+func (s *Snapshot) RevokedUntil(u *User, roles []int, runAs bool) time.Time {
+	until := s.revoked[subject{scopeUser, u.ID}]
+	for _, id := range slices.Concat(roles, u.Roles) {
+		until = later(until, s.revoked[subject{scopeRole, id}])
+	}
+	if runAs {
+		until = later(until, s.revoked[subject{scopeRunAs, 0}])
+	}
+	return until
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// loadRevocations reads Wazuh's tables, and refines each time for which we have recorded
+// the microseconds. Any other revocation covers its whole second.
+func (s *Snapshot) loadRevocations(c *sqlitedb.Conn) error {
+	exact := map[subject]time.Time{}
+	columns, err := sqlitedb.Columns(c, "testudo_revocations")
+	if err == nil && columns != nil {
+		err = sqlitedb.Select(c, "SELECT scope, id, microseconds FROM testudo_revocations", func(row *sqlitedb.Stmt) error {
+			exact[subject{row.ColumnText(0), row.ColumnInt(1)}] = time.UnixMicro(row.ColumnInt64(2))
+			return nil
+		})
+	}
+	if err != nil {
+		return err
+	}
+	const query = `SELECT 'user', user_id, nbf_invalid_until FROM users_token_blacklist
+		UNION ALL SELECT 'role', role_id, nbf_invalid_until FROM roles_token_blacklist
+		UNION ALL SELECT 'run_as', 0, nbf_invalid_until FROM runas_token_blacklist`
+	return sqlitedb.Select(c, query, func(row *sqlitedb.Stmt) error {
+		who, second := subject{row.ColumnText(0), row.ColumnInt(1)}, row.ColumnInt64(2)
+		at := exact[who]
+		if at.Unix() != second {
+			at = time.Unix(second+1, 0).Add(-time.Microsecond)
+		}
+		s.revoked[who] = later(s.revoked[who], at)
+		return nil
+	})
+}
+
+// RevokeUser ends the user's current tokens.
+func (tx *Tx) RevokeUser(id int) error { return tx.revoke(scopeUser, id) }
+
+// ForgetRevocations deletes all revocation times. Call it only after all tokens have
+// been invalidated in another way, such as a new signing key.
+func (tx *Tx) ForgetRevocations() error {
+	return sqlitedb.ExecAll(tx.c, "DELETE FROM users_token_blacklist", "DELETE FROM roles_token_blacklist",
+		"DELETE FROM runas_token_blacklist", "DROP TABLE IF EXISTS testudo_revocations")
+}
+
+// revoke ends the current tokens of the given users or roles.
+func (tx *Tx) revoke(scope string, ids ...int) error {
+	for _, id := range ids {
+		if err := tx.revokeUntil(subject{scope, id}, tx.now); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// revokeUntil records a revocation in Wazuh's table and in ours.
+func (tx *Tx) revokeUntil(who subject, at time.Time) error {
+	if err := tx.prepareRevocations(); err != nil {
+		return err
+	}
+	second, expires := at.Unix(), at.Unix()+int64(tx.Before.Settings.TokenSeconds)
+	var err error
+	if who.scope != scopeRunAs {
+		insert := fmt.Sprintf("REPLACE INTO %[1]ss_token_blacklist (%[1]s_id, nbf_invalid_until, is_valid_until) VALUES (?, ?, ?)", who.scope)
+		err = sqlitedb.Exec(tx.c, insert, who.id, second, expires)
+	} else if err = sqlitedb.Exec(tx.c, "DELETE FROM runas_token_blacklist"); err == nil {
+		err = sqlitedb.Exec(tx.c, "INSERT INTO runas_token_blacklist (nbf_invalid_until, is_valid_until) VALUES (?, ?)", second, expires)
+	}
+	if err != nil {
+		return err
+	}
+	return sqlitedb.Exec(tx.c, "REPLACE INTO testudo_revocations VALUES (?, ?, ?)", who.scope, who.id, at.UnixMicro())
+}
+
+// prepareRevocations creates our table and deletes the expired revocations of deleted
+// users and roles, once per transaction. The others stay, at most one for each object.
+func (tx *Tx) prepareRevocations() error {
+	if tx.prepared {
+		return nil
+	}
+	tx.prepared = true
+	if err := sqlitedb.Exec(tx.c, exactTimes); err != nil {
+		return err
+	}
+	for _, scope := range []string{scopeUser, scopeRole} {
+		expired := fmt.Sprintf("DELETE FROM %[1]ss_token_blacklist WHERE is_valid_until < ? AND %[1]s_id NOT IN (SELECT id FROM %[1]ss)", scope)
+		if err := sqlitedb.Exec(tx.c, expired, tx.now.Unix()); err != nil {
+			return err
+		}
+		unused := fmt.Sprintf("DELETE FROM testudo_revocations WHERE scope = ? AND id NOT IN (SELECT %[1]s_id FROM %[1]ss_token_blacklist)", scope)
+		if err := sqlitedb.Exec(tx.c, unused, scope); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// inheritRevocations gives a new user the latest revocation of any deleted user. A token
+// names its user but has no id, so the token of a deleted user would otherwise be valid
+// for a new user with the same name.
+func (tx *Tx) inheritRevocations(id int) error {
+	var latest time.Time
+	for who, at := range tx.Before.revoked {
+		if who.scope == scopeUser && tx.Before.Users[who.id] == nil {
+			latest = later(latest, at)
+		}
+	}
+	if latest.IsZero() {
+		return nil
+	}
+	return tx.revokeUntil(subject{scopeUser, id}, latest)
+}
+
+// revocationTime returns the time for the revocations of a new transaction. It is after
+// the issue time of every token so far, even if the clock was set back meanwhile.
+func (s *Snapshot) revocationTime() time.Time {
+	at := time.Now().Truncate(time.Microsecond)
+	for _, earlier := range s.revoked {
+		at = later(at, earlier.Add(time.Microsecond))
+	}
+	return at
+}

@@ -1,0 +1,311 @@
+package userdb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/status"
+)
+
+// Paths relative to the home directory.
+const (
+	Dir           = "api/configuration/security"
+	File          = Dir + "/rbac.db"
+	SettingsFile  = Dir + "/security.yaml"
+	PasswordsFile = Dir + "/initial-passwords" // written if a Store creates the database on first use
+	oldFile       = File + ".v0"               // the database as it was before its upgrade
+)
+
+const (
+	fileMode  fs.FileMode = 0o640
+	condition             = "users-unavailable"
+
+	// lockTimeout bounds one operation, which may wait for another process's lock.
+	lockTimeout = 30 * time.Second
+)
+
+// Config configures a Store.
+type Config struct {
+	Home     string
+	UID, GID int // the owner of new files; -1 keeps the process's user
+
+	// NewPassword returns a default user's first password and its hash. If it is nil, the
+	// Store neither creates nor upgrades the database.
+	NewPassword func(ctx context.Context, user string) (password, hash string, err error)
+
+	Log   *slog.Logger  // may be nil
+	Board *status.Board // gets a condition while the files are unusable; may be nil
+}
+
+// Store gives access to the database and the settings. It is safe for concurrent use.
+type Store struct {
+	cfg      Config
+	failures logging.Recurring
+
+	lock         chan struct{} // holds a value while the fields below are in use
+	closed       bool
+	db           *sqlitedb.DB // nil until first use, and after a failure
+	file         fs.FileInfo  // the database file when it was opened or last written
+	dataVersion  int64        // SQLite's count of other connections' commits, as of current
+	current      *Snapshot    // nil if it must be loaded
+	version      uint64
+	settings     Settings
+	settingsText []byte
+}
+
+// New returns a Store. It opens no file until its first use, which creates a missing
+// database and upgrades an old one.
+func New(cfg Config) *Store {
+	if cfg.Log == nil {
+		cfg.Log = slog.New(slog.DiscardHandler)
+	}
+	return &Store{cfg: cfg, lock: make(chan struct{}, 1), settings: DefaultSettings()}
+}
+
+// Close waits for the running operation and closes the database.
+func (s *Store) Close() {
+	s.lock <- struct{}{}
+	defer func() { <-s.lock }()
+	s.closed = true
+	s.closeDB()
+}
+
+// Read returns the current content. It is cheap unless a file has changed, and includes
+// every write that any process has completed. The error is fault.DatabaseRights if the
+// database is corrupt, fault.SecurityConfig if security.yaml is unusable, and otherwise
+// fault.SecurityStorage or the error of ctx.
+func (s *Store) Read(ctx context.Context) (snapshot *Snapshot, err error) {
+	err = s.locked(ctx, func(ctx context.Context) error {
+		if err := s.open(ctx); err != nil {
+			return err
+		}
+		return s.db.WriteWithoutTx(ctx, func(c *sqlitedb.Conn) error {
+			if changed, err := s.changed(c); err != nil {
+				return err
+			} else if changed {
+				if err := inReadTransaction(c, s.reload); err != nil {
+					return err
+				}
+			}
+			snapshot = s.snapshot()
+			return nil
+		})
+	})
+	return snapshot, err
+}
+
+// Update calls fn in a transaction, which is durable when Update returns. It returns the
+// content after the change. If fn fails, nothing changes, and a *fault.Error or one of
+// this package's errors is returned as it is. Other errors are those of Read. All
+// readers wait for fn, so it must not hash passwords or call the Store.
+func (s *Store) Update(ctx context.Context, fn func(*Tx) error) (after *Snapshot, err error) {
+	var refusal error
+	err = s.locked(ctx, func(ctx context.Context) error {
+		if err := s.open(ctx); err != nil {
+			return err
+		}
+		var loaded *Snapshot
+		err := s.db.Write(ctx, func(c *sqlitedb.Conn) (err error) {
+			if changed, err := s.changed(c); err != nil {
+				return err
+			} else if changed {
+				if err := s.reload(c); err != nil {
+					return err
+				}
+			}
+			before := s.snapshot()
+			if err = fn(&Tx{Before: before, c: c, now: before.revocationTime()}); err == nil {
+				loaded, err = load(c)
+			} else if isRefusal(err) {
+				refusal = err
+			}
+			return err
+		})
+		if refusal != nil {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		s.current = loaded
+		after = s.snapshot()
+		if info, err := os.Stat(s.path(File)); err == nil && os.SameFile(info, s.file) {
+			s.file = info
+		}
+		return nil
+	})
+	if refusal != nil {
+		return nil, refusal
+	}
+	return after, err
+}
+
+// isRefusal reports whether err rejects a request, rather than being a failure of the
+// database.
+func isRefusal(err error) bool {
+	_, numbered := errors.AsType[*fault.Error](err)
+	return numbered || errors.Is(err, ErrNotFound) || errors.Is(err, ErrExists) || errors.Is(err, ErrReserved) || errors.Is(err, ErrNoLink)
+}
+
+// locked runs one operation at a time, and reports its failure to the operator.
+func (s *Store) locked(ctx context.Context, operation func(context.Context) error) error {
+	select {
+	case s.lock <- struct{}{}:
+		defer func() { <-s.lock }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if s.closed {
+		return fault.Wrap(fault.SecurityStorage, nil, sqlitedb.ErrClosed)
+	}
+	limited, cancel := context.WithTimeoutCause(ctx, lockTimeout, sqlitedb.ErrBusy)
+	defer cancel()
+	err := operation(limited)
+	if err == nil {
+		s.cfg.Board.Clear(condition)
+		s.failures.Recovered(s.cfg.Log, "The API's users are available again.")
+		return nil
+	}
+	s.closeDB() // the next operation starts afresh
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return s.report(err)
+}
+
+// report logs a failure, raises the condition and returns the error for the API's user.
+func (s *Store) report(err error) *fault.Error {
+	failure, remedy := fault.Wrap(fault.SecurityStorage, nil, err), "Check the owner of "+Dir+" and the free disk space."
+	if e := fault.From(err); e.Code == fault.SecurityConfig {
+		failure, remedy = e, "Correct or delete "+SettingsFile+"."
+	} else if sqlitedb.IsBroken(err) || errors.Is(err, sqlitedb.ErrSchema) {
+		failure = fault.Wrap(fault.DatabaseRights, nil, err)
+		remedy = "Restore " + File + " from a backup, or move it away to start again with the default users."
+	}
+	s.failures.Fail(s.cfg.Log, slog.LevelError, "Can't use the API's users; requests to the API fail. "+remedy, slog.Any("error", failure.Err))
+	s.cfg.Board.Raise(condition, status.Warning, fmt.Sprintf("Requests to the API fail: %v.", failure.Err), remedy)
+	return failure
+}
+
+// open reads the settings, and opens the database unless the open one is still the file
+// at its path. It also reopens a file that another program has written, because SQLite
+// may not notice a backup that was copied over it.
+func (s *Store) open(ctx context.Context) error {
+	if err := s.refreshSettings(); err != nil {
+		return err
+	}
+	info, err := os.Stat(s.path(File))
+	if err == nil && s.db != nil && os.SameFile(info, s.file) && info.ModTime().Equal(s.file.ModTime()) {
+		return nil
+	}
+	s.closeDB()
+	if errors.Is(err, fs.ErrNotExist) && s.cfg.NewPassword != nil {
+		err = s.createOnFirstUse(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	version, err := s.openDB(ctx)
+	if err == nil && version == 0 && s.cfg.NewPassword != nil {
+		if err = s.upgrade(ctx); err == nil {
+			version, err = s.openDB(ctx)
+		}
+	}
+	if err == nil && version > schemaVersion {
+		return fmt.Errorf("%s: %w: a later Wazuh release wrote version %d", File, sqlitedb.ErrSchema, version)
+	}
+	return err
+}
+
+// openDB opens the existing file and returns its schema version.
+func (s *Store) openDB(ctx context.Context) (version int64, err error) {
+	s.closeDB()
+	if s.file, err = os.Stat(s.path(File)); err != nil {
+		return 0, err
+	}
+	s.db, err = openFile(ctx, s.path(File), func(c *sqlitedb.Conn) (err error) {
+		version, err = pragma(c, "user_version")
+		return err
+	})
+	return version, err
+}
+
+// openFile opens an existing file without changing its journal mode, and calls check.
+func openFile(ctx context.Context, path string, check func(*sqlitedb.Conn) error) (*sqlitedb.DB, error) {
+	return sqlitedb.Open(ctx, sqlitedb.Options{
+		Path: path, Existing: true, Readers: 1, NoForeignKeys: true, Synchronous: sqlitedb.SyncFull,
+		Setup: func(c *sqlitedb.Conn) error {
+			// A commit deletes the journal, and only EXTRA makes that deletion durable.
+			// secure_delete overwrites replaced hashes.
+			if err := sqlitedb.ExecAll(c, "PRAGMA synchronous = EXTRA", "PRAGMA secure_delete = ON"); err != nil {
+				return err
+			}
+			return check(c)
+		},
+	})
+}
+
+func (s *Store) closeDB() {
+	if s.db != nil {
+		_ = s.db.Close() // every commit is already on disk
+	}
+	s.db, s.current = nil, nil
+}
+
+// changed reports whether s.current is missing or another connection has committed since
+// it was loaded.
+func (s *Store) changed(c *sqlitedb.Conn) (bool, error) {
+	dataVersion, err := pragma(c, "data_version")
+	return s.current == nil || dataVersion != s.dataVersion, err
+}
+
+// reload replaces s.current. It must run in a transaction.
+func (s *Store) reload(c *sqlitedb.Conn) (err error) {
+	if s.current, err = load(c); err != nil {
+		return fmt.Errorf("%s: %w", File, err)
+	}
+	s.dataVersion, err = pragma(c, "data_version")
+	return err
+}
+
+// snapshot returns s.current, after giving it a new version if it or the settings have
+// changed.
+func (s *Store) snapshot() *Snapshot {
+	if s.current.Version == 0 || s.current.Settings != s.settings {
+		next := *s.current
+		s.version++
+		next.Version, next.Settings = s.version, s.settings
+		s.current = &next
+	}
+	return s.current
+}
+
+func (s *Store) path(name string) string { return filepath.Join(s.cfg.Home, name) }
+
+// inReadTransaction calls fn in a transaction that takes no write lock. After an error,
+// sqlitedb rolls the transaction back.
+func inReadTransaction(c *sqlitedb.Conn, fn func(*sqlitedb.Conn) error) error {
+	if err := sqlitedb.Exec(c, "BEGIN"); err != nil {
+		return err
+	}
+	if err := fn(c); err != nil {
+		return err
+	}
+	return sqlitedb.Exec(c, "COMMIT")
+}
+
+func pragma(c *sqlitedb.Conn, name string) (value int64, err error) {
+	err = sqlitedb.Select(c, "PRAGMA "+name, func(row *sqlitedb.Stmt) error {
+		value = row.ColumnInt64(0)
+		return nil
+	})
+	return value, err
+}
