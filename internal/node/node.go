@@ -76,6 +76,7 @@ type Node struct {
 	enrol   enroller
 	api     api
 
+	security security
 	execd    execdParts
 	analysis analysis
 	monitor  *monitor.Monitor // nil if the agent database or the analysis is external
@@ -123,6 +124,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	if err != nil {
 		return n, fmt.Errorf("cluster key: %w", err)
 	}
+	n.addSecurity(o)
 	db, err := n.addAgents(ctx, o)
 	if err != nil {
 		return n, err
@@ -218,6 +220,7 @@ func (n *Node) Close() {
 	if err := n.api.close(); err != nil {
 		n.log.Error("Closing the local socket failed", "error", err)
 	}
+	n.security.close()
 	if err := n.enrol.close(); err != nil {
 		n.log.Error("Closing enrolment failed", "error", err)
 	}

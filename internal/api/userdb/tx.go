@@ -225,7 +225,12 @@ func (tx *Tx) linked(r Relation, owner, member int) (members []int, err error) {
 	if r == RoleRules && member < FirstID || r != RoleRules && owner < FirstID {
 		return nil, ErrReserved
 	}
-	if !tx.Before.Has(r.Owner, owner) || !tx.Before.Has(r.Member, member) {
+	found := false
+	both := fmt.Sprintf("SELECT 1 FROM %s AS o, %s AS m WHERE o.id = ? AND m.id = ?", r.Owner, r.Member)
+	if err := sqlitedb.Select(tx.c, both, func(*sqlitedb.Stmt) error { found = true; return nil }, owner, member); err != nil {
+		return nil, err
+	}
+	if !found {
 		return nil, ErrNotFound
 	}
 	err = sqlitedb.Select(tx.c, r.sql("SELECT %[3]s FROM %[1]s WHERE %[2]s = ? ORDER BY "+r.order()), func(row *sqlitedb.Stmt) error {

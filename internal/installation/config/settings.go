@@ -29,6 +29,12 @@ type Settings struct {
 	Notifications NotificationSettings
 	Retention     RetentionSettings
 	Agentless     AgentlessSettings
+	Users         UserSettings
+}
+
+// UserSettings is the "users" section of testudo.yaml.
+type UserSettings struct {
+	DefaultPasswords bool // a new rbac.db gets Wazuh's well-known passwords instead of random ones
 }
 
 // Values of the services.* settings. An embedded service runs in this node. An external

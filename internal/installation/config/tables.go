@@ -115,6 +115,8 @@ func componentFields() []field {
 			doc: "Disconnect a program without pending requests after this much idle time."},
 		{path: "local.show_key", at: func(c *Config) any { return &c.Testudo.Local.ShowKey },
 			doc: "Include the cluster key when a program asks for the configuration, as Wazuh does.\nEvery user with access to the socket can then read the key."},
+		{path: "users.default_passwords", at: func(c *Config) any { return &c.Testudo.Users.DefaultPasswords },
+			doc: "On the master: give the API's users in a new rbac.db Wazuh's well-known passwords\ninstead of random ones. Existing users keep their passwords."},
 		{path: "sendsync.parallel", min: 1, max: 1000, at: func(c *Config) any { return &c.Testudo.SendSync.Parallel },
 			doc: "On the master: maximum number of concurrent requests from workers to one daemon."},
 		{path: "sendsync.waiting", min: 1, max: 1e5, at: func(c *Config) any { return &c.Testudo.SendSync.Waiting },

@@ -1,0 +1,60 @@
+package node
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+
+	"testudo/internal/api/password"
+	"testudo/internal/api/userdb"
+	"testudo/internal/installation/config"
+)
+
+// security holds the API's users. Both fields are nil on a worker.
+type security struct {
+	users  *userdb.Store
+	hasher *password.Hasher
+}
+
+// addSecurity prepares the master's users. The database is opened when a request first
+// needs it, so a cluster without an API never gets one.
+func (n *Node) addSecurity(o Options) {
+	if n.cfg.Cluster.Role == config.Worker {
+		return
+	}
+	n.security.hasher = NewHasher(n.cfg)
+	users := UsersConfig(n.cfg, n.security.hasher, o.UID, o.GID)
+	users.Log, users.Board = n.log, n.board
+	n.security.users = userdb.New(users)
+}
+
+func (s *security) close() {
+	if s.users != nil {
+		s.users.Close()
+	}
+}
+
+// NewHasher returns the password hasher for a master's home. It writes Wazuh's form of
+// hash while Wazuh's own API may read the database.
+func NewHasher(cfg *config.Config) *password.Hasher {
+	return password.New(password.Config{Shared: func() bool {
+		_, err := os.Stat(filepath.Join(cfg.Home, "bin/wazuh-apid"))
+		return err == nil
+	}})
+}
+
+// UsersConfig returns the configuration of the user database in a master's home. uid and
+// gid are the owner of new files; -1 keeps the process's user.
+func UsersConfig(cfg *config.Config, hasher *password.Hasher, uid, gid int) userdb.Config {
+	return userdb.Config{
+		Home: cfg.Home, UID: uid, GID: gid,
+		NewPassword: func(ctx context.Context, user string) (first, hash string, err error) {
+			first = password.Random()
+			if cfg.Testudo.Users.DefaultPasswords {
+				first = user
+			}
+			hash, err = hasher.Hash(ctx, first)
+			return first, hash, err
+		},
+	}
+}
