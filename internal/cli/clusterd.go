@@ -24,7 +24,7 @@ const clusterdName = home.Daemon
 // the others too.
 var daemonNames = []string{
 	clusterdName, home.DatabaseDaemon, home.EnrolmentDaemon, home.ListenerDaemon, home.AnalysisDaemon,
-	home.MonitorDaemon, home.MailDaemon, home.IntegrationDaemon, home.SyslogOutputDaemon, home.AgentlessDaemon,
+	home.MonitorDaemon, home.MailDaemon, home.IntegrationDaemon, home.SyslogOutputDaemon, home.AgentlessDaemon, home.APIDaemon,
 }
 
 // clusterdCmd defines the flags of wazuh-clusterd for the kong parser.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"testudo/internal/installation/config"
@@ -25,10 +26,11 @@ type initCmd struct {
 	KeyFile string `placeholder:"FILE" help:"Read the key from this file (- for standard input)."`
 	Master  string `placeholder:"ADDR" help:"Address or host name of the master. Required for workers."`
 	Port    int    `default:"1516" help:"Port of the cluster, 1025 to 65534."`
-	Bind    string `default:"0.0.0.0" placeholder:"ADDR" help:"Address on which a master listens. Default: 0.0.0.0."`
+	Bind    string `default:"0.0.0.0" placeholder:"ADDR" help:"Address on which a master and the API listen. Default: 0.0.0.0."`
 	Metrics string `placeholder:"HOST:PORT" help:"Listen address for metrics and health checks; off disables them. Default: 127.0.0.1:9616."`
 	Enrol   int    `name:"enrol-port" default:"1515" placeholder:"PORT" help:"Port for agent enrolment; 0 disables it. Default: 1515."`
 	Agents  *int   `name:"agent-port" placeholder:"PORT" help:"Port for agent connections; 0 disables it. Default: 1514, or a free one if the cluster is on loopback and --enrol-port isn't 1515."`
+	API     *int   `name:"api-port" placeholder:"PORT" help:"Port of the HTTP API and the page; 0 disables them. Default: 55000, or a free one as for --agent-port. With --force, adds the API to an existing home."`
 	Force   bool   `help:"Add missing files to a non-empty directory; existing files are kept. A home with etc/ossec.conf needs no other flags."`
 	JSON    bool   `name:"json" help:"Write JSON."`
 
@@ -43,6 +45,7 @@ type initReport struct {
 	Key     string   `json:"key,omitempty"` // the cluster key, only if newly generated
 
 	Fingerprint string `json:"fingerprint,omitempty"` // fingerprint of the enrolment certificate, if newly generated
+	API         string `json:"api,omitempty"`         // URL of the HTTP API, if the node serves it
 }
 
 // Validate rejects missing, conflicting and out-of-range flags.
@@ -62,6 +65,9 @@ func (c *initCmd) Validate() error {
 	if c.Agents != nil && (*c.Agents < 0 || *c.Agents > 65535) {
 		return fmt.Errorf("--agent-port: %d is not a valid port", *c.Agents)
 	}
+	if c.API != nil && (*c.API < 0 || *c.API > 65535) {
+		return fmt.Errorf("--api-port: %d is not a valid port", *c.API)
+	}
 	return nil
 }
 
@@ -74,22 +80,36 @@ func portOrNone(port int) int {
 	return port
 }
 
-// agentPort returns the agent port for home.Spec. A loopback node with a non-default
-// enrolment port probably shares its machine with other nodes, so it gets a free port
-// instead of 1514.
-func (c *initCmd) agentPort(ctx context.Context) (int, error) {
-	if c.Agents != nil {
-		return portOrNone(*c.Agents), nil
-	}
+// ports returns the ports of agents and of the API for home.Spec. A loopback node with a
+// non-default enrolment port probably shares its machine with other nodes, so its
+// defaults are free ports. An existing home gets an API only on request.
+func (c *initCmd) ports(ctx context.Context, dir string) (agents, api int, err error) {
+	api = config.DefaultAPIPort
 	loopback := c.Master == "localhost" || net.ParseIP(c.Master).IsLoopback() || net.ParseIP(c.Bind).IsLoopback()
-	if !loopback || c.Enrol == 1515 {
-		return 0, nil
+	if loopback && c.Enrol != 1515 && (c.Agents == nil || c.API == nil) {
+		free, err := fleet.FreePorts(ctx, 2)
+		if err != nil {
+			return 0, 0, fmt.Errorf("%w; give --agent-port and --api-port", err)
+		}
+		agents, api = free[0], free[1]
 	}
-	ports, err := fleet.FreePorts(ctx, 1)
-	if err != nil {
-		return 0, fmt.Errorf("%w; give --agent-port", err)
+	if c.Agents != nil {
+		agents = portOrNone(*c.Agents)
 	}
-	return ports[0], nil
+	if c.API != nil {
+		api = *c.API
+	} else if _, err := os.Lstat(filepath.Join(dir, config.ConfPath)); err == nil {
+		api = 0
+	}
+	return agents, api, nil
+}
+
+// apiURL returns the URL of the node's API, or "" if the node doesn't serve it.
+func apiURL(cfg *config.Config) string {
+	if !cfg.ServesAPI() {
+		return ""
+	}
+	return cfg.API.URL()
 }
 
 // Run creates the node's home directory and prints a summary.
@@ -104,12 +124,14 @@ func (c *initCmd) Run(e *env) error {
 		return fmt.Errorf("%w; nothing was changed; --force adds missing files and keeps existing ones", err)
 	case err != nil:
 		return err
-	case c.JSON:
-		return writeJSON(e.out, initReport{
-			Home: dir, Created: orEmpty(report.Created), Kept: orEmpty(report.Kept), Key: report.Key, Fingerprint: report.Fingerprint,
-		})
 	}
 	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // ignore problems here: "testudo node -t" reports them
+	if c.JSON {
+		return writeJSON(e.out, initReport{
+			Home: dir, Created: orEmpty(report.Created), Kept: orEmpty(report.Kept), Key: report.Key, Fingerprint: report.Fingerprint,
+			API: apiURL(cfg),
+		})
+	}
 	_, err = io.WriteString(e.out, initSummary(dir, report, cfg))
 	return err
 }
@@ -120,13 +142,13 @@ func (c *initCmd) create(ctx context.Context, dir string, force bool) (home.Repo
 	if err != nil {
 		return home.Report{}, err
 	}
-	agents, err := c.agentPort(ctx)
+	agents, api, err := c.ports(ctx, dir)
 	if err != nil {
 		return home.Report{}, err
 	}
 	report, err := home.Init(dir, home.Spec{
 		Role: c.Role, Name: c.Name, Cluster: c.Cluster, Key: key, Master: c.Master, Port: c.Port, Bind: c.Bind, Metrics: c.Metrics,
-		EnrolPort: portOrNone(c.Enrol), AgentPort: agents,
+		EnrolPort: portOrNone(c.Enrol), AgentPort: agents, APIPort: api,
 	}, force)
 	if errors.Is(err, home.ErrSpec) {
 		err = usageError{text: err.Error()}
@@ -196,6 +218,9 @@ func initSummary(dir string, r home.Report, cfg *config.Config) string {
 	}
 	if agents := cfg.Remote.Secure; agents != nil {
 		fmt.Fprintf(&b, "\nAgents connect to port %d.\n", agents.Port)
+	}
+	if url := apiURL(cfg); url != "" {
+		fmt.Fprintf(&b, "\nThe API and the page listen on %s: %s\n", cfg.API.Address(), url)
 	}
 	if r.Key != "" {
 		fmt.Fprintf(&b, "\nNew key of cluster %s, shown only once (it is stored in etc/ossec.conf):\n\n  %s\n", c.Name, r.Key)

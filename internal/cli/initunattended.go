@@ -32,6 +32,9 @@ func (c *initCmd) runUnattended(e *env, dir string) error {
 		return nil // no node will run here; the directory may belong to an agent
 	}
 	home.MakeWorkDirectories(dir)
+	if cfg.ServesAPI() {
+		home.MakeAPIDirectories(dir)
+	}
 	return handOverHome(cfg, identity{uid, gid})
 }
 

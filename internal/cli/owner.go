@@ -18,7 +18,7 @@ import (
 type identity struct{ uid, gid int }
 
 // becomeOwner drops root privileges and switches to the wazuh account, unless stayRoot
-// is set. It does nothing if the process isn't root or the account doesn't exist.
+// or api.yaml says otherwise. It does nothing if the process isn't root or the account doesn't exist.
 func (r *runner) becomeOwner() error {
 	r.owner = identity{-1, -1}
 	uid, gid, ok := home.Identity()
@@ -26,7 +26,7 @@ func (r *runner) becomeOwner() error {
 		return nil
 	}
 	r.owner = identity{uid, gid}
-	if r.stayRoot {
+	if r.stayRoot || r.cfg.StaysRoot() {
 		return nil
 	}
 	if err := handOverHome(r.cfg, r.owner); err != nil {
@@ -90,7 +90,7 @@ func makeTimestamps(cfg *config.Config) error {
 // created. Unless their owner is changed, the wazuh account can't read or write them.
 func ownFiles() []string {
 	return []string{
-		logFile, "queue/db/cluster.db*", "queue/db/testudo-*", home.LockPath,
+		logFile, "logs/api.log", "logs/api.json", "logs/api-audit.log", "queue/db/cluster.db*", "queue/db/testudo-*", home.LockPath,
 		"queue/db/global.db*", "queue/db/.global.db.lock", "queue/db/[0-9]*.db*", "backup/db/global.db-backup-*",
 	}
 }

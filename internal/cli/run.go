@@ -90,6 +90,9 @@ func (r *runner) run() (err error) {
 		return err
 	}
 	home.MakeWorkDirectories(r.cfg.Home)
+	if r.cfg.ServesAPI() {
+		home.MakeAPIDirectories(r.cfg.Home)
+	}
 	if err := r.becomeOwner(); err != nil {
 		return err
 	}

@@ -1,57 +1,51 @@
 package config
 
 import (
-	"bytes"
-	"cmp"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
+	"net"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 )
 
-// Paths of the Wazuh API's settings and TLS files, relative to the installation
+// Paths of the HTTP API's settings and TLS files, relative to the installation
 // directory.
 const (
 	APIConfPath = "api/configuration/api.yaml"
-	apiTLSDir   = "api/configuration/ssl"
+	APITLSDir   = "api/configuration/ssl"
 )
 
-const maxAPIConf = 1 << 20
-
-// APIConf holds the settings of the Wazuh API
-// (docs/protocol/node-functions.md#api-settings). The fields are in the order in which
-// they appear in JSON. A node only returns these settings when asked for them. The
-// exception is Upload, which it enforces on uploaded configurations.
+// APIConf holds the settings of the HTTP API (docs/api.md#settings). The fields are in
+// the order in which they appear in JSON.
 type APIConf struct {
-	Host          string      `json:"host"`
-	Port          json.Number `json:"port"`
-	DropRights    bool        `json:"drop_privileges"`
-	Experimental  bool        `json:"experimental_features"`
-	MaxUploadSize json.Number `json:"max_upload_size"`
+	Host          string `json:"host"`
+	Port          int    `json:"port"`
+	DropRights    bool   `json:"drop_privileges"`
+	Experimental  bool   `json:"experimental_features"`
+	MaxUploadSize int64  `json:"max_upload_size"`
 	Intervals     struct {
-		RequestTimeout json.Number `json:"request_timeout"`
+		RequestTimeout float64 `json:"request_timeout"` // seconds
 	} `json:"intervals"`
 	HTTPS APIConfTLS `json:"https"`
 	Logs  APIConfLog `json:"logs"`
 	CORS  APIConfWeb `json:"cors"`
 	Cache struct {
-		Enabled bool        `json:"enabled"`
-		Time    json.Number `json:"time"`
+		Enabled bool    `json:"enabled"`
+		Time    float64 `json:"time"`
 	} `json:"cache"`
 	Access struct {
-		LoginAttempts json.Number `json:"max_login_attempts"`
-		BlockTime     json.Number `json:"block_time"`
-		Requests      json.Number `json:"max_request_per_minute"`
+		LoginAttempts int `json:"max_login_attempts"`
+		BlockTime     int `json:"block_time"` // seconds
+		Requests      int `json:"max_request_per_minute"`
 	} `json:"access"`
 	Upload APIConfUpload `json:"upload_configuration"`
+
+	onlyRootWrites bool // see Config.StaysRoot
 }
 
-// APIConfTLS is the "https" section of api.yaml.
+// APIConfTLS is the "https" section of api.yaml. Key, Certificate and CA are paths that
+// begin with the installation directory.
 type APIConfTLS struct {
 	Enabled     bool   `json:"enabled"`
 	Key         string `json:"key"`
@@ -59,7 +53,9 @@ type APIConfTLS struct {
 	UseCA       bool   `json:"use_ca"`
 	CA          string `json:"ca"`
 	Protocol    string `json:"ssl_protocol"`
-	Ciphers     string `json:"ssl_ciphers"`
+	Ciphers     string `json:"ssl_ciphers"` // in lower case
+
+	CipherList string `json:"-"` // Ciphers as written
 }
 
 // APIConfLog is the "logs" section of api.yaml.
@@ -72,14 +68,13 @@ type APIConfLog struct {
 	} `json:"max_size"`
 }
 
-// APIConfWeb is the "cors" section of api.yaml. Source, Expose and Allow each hold a
-// JSON string or a list of strings.
+// APIConfWeb is the "cors" section of api.yaml.
 type APIConfWeb struct {
-	Enabled     bool            `json:"enabled"`
-	Source      json.RawMessage `json:"source_route"`
-	Expose      json.RawMessage `json:"expose_headers"`
-	Allow       json.RawMessage `json:"allow_headers"`
-	Credentials bool            `json:"allow_credentials"`
+	Enabled     bool        `json:"enabled"`
+	Source      string      `json:"source_route"`
+	Expose      HeaderNames `json:"expose_headers"`
+	Allow       HeaderNames `json:"allow_headers"`
+	Credentials bool        `json:"allow_credentials"`
 }
 
 // APIConfUpload restricts the content of uploaded configurations.
@@ -108,107 +103,76 @@ type APIConfAllow struct {
 	Allow bool `json:"allow"`
 }
 
-// apiDefaults are the default settings of the API.
-const apiDefaults = `{"host": "0.0.0.0", "port": 55000, "drop_privileges": true, "max_upload_size": 10485760,
-"intervals": {"request_timeout": 10},
-"https": {"enabled": true, "key": "server.key", "cert": "server.crt", "ca": "ca.crt", "ssl_protocol": "TLSv1.2"},
-"logs": {"level": "info", "format": "plain", "max_size": {"size": "1M"}},
-"cors": {"source_route": "*", "expose_headers": "*", "allow_headers": "*"},
-"cache": {"enabled": true, "time": 0.75},
-"access": {"max_login_attempts": 50, "block_time": 300, "max_request_per_minute": 300},
-"upload_configuration": {
- "remote_commands": {"localfile": {"allow": true, "exceptions": []}, "wodle_command": {"allow": true, "exceptions": []}},
- "limits": {"eps": {"allow": true}}, "agents": {"allow_higher_versions": {"allow": true}}}}`
-
-// ReadAPIConf reads api.yaml from the installation directory home. It returns the
-// defaults if the file is missing.
-func ReadAPIConf(home string) (APIConf, error) {
-	file, err := os.Open(filepath.Join(home, APIConfPath))
-	if errors.Is(err, fs.ErrNotExist) {
-		return apiConf(home, nil)
-	} else if err != nil {
-		return APIConf{}, fmt.Errorf("read settings of the API: %w", err)
-	}
-	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, maxAPIConf+1))
-	switch {
-	case err != nil:
-		return APIConf{}, fmt.Errorf("read settings of the API: %w", err)
-	case len(text) > maxAPIConf:
-		return APIConf{}, fmt.Errorf("%s is larger than %d bytes", APIConfPath, maxAPIConf)
-	}
-	return apiConf(home, text)
+// HeaderNames is a setting that names HTTP headers, as one string or as a list.
+type HeaderNames struct {
+	text string
+	list []string
 }
 
-func apiConf(home string, text []byte) (c APIConf, err error) {
-	if err := json.Unmarshal([]byte(apiDefaults), &c); err != nil {
-		return c, err
+// Names returns the names. all is true if one of them is "*".
+func (h HeaderNames) Names() (names []string, all bool) {
+	names = h.list
+	if names == nil {
+		names = strings.FieldsFunc(h.text, func(r rune) bool { return r == ',' || r == ' ' })
 	}
-	n, err := parseYAML(text)
-	if err == nil && n != nil {
-		err = c.set(nil, n, n.line)
-	}
-	if at, ok := errors.AsType[*lineError](err); ok {
-		return c, fmt.Errorf("%s:%d: %w", APIConfPath, at.line, err)
-	}
-	for _, name := range []*string{&c.HTTPS.Key, &c.HTTPS.Certificate, &c.HTTPS.CA} {
-		*name = filepath.Join(home, apiTLSDir, filepath.Base(*name))
-	}
-	return c, nil
+	return names, slices.Contains(names, "*")
 }
 
-// set stores the YAML value n in the setting whose path is keys. It recurses into
-// objects and stores one setting at a time, so that an error can name its line. Errors
-// are *lineError.
-func (c *APIConf) set(keys []string, n *node, line int) error {
-	path := strings.Join(keys, ".")
-	if path == "use_only_authd" || path == "logs.path" { // obsolete keys
-		return nil
+// MarshalJSON encodes the setting in the form that the file has.
+func (h HeaderNames) MarshalJSON() ([]byte, error) {
+	if h.list != nil {
+		return json.Marshal(h.list)
 	}
-	value := n.apiValue()
-	for _, key := range slices.Backward(keys) {
-		value = map[string]any{key: value}
-	}
-	text, err := json.Marshal(value)
-	if err == nil {
-		dec := json.NewDecoder(bytes.NewReader(text))
-		dec.DisallowUnknownFields()
-		err = dec.Decode(c)
-	}
-	switch {
-	case err != nil && strings.Contains(err.Error(), "unknown field"):
-		return &lineError{line, printable(path) + ": unknown key"}
-	case err != nil:
-		return &lineError{line, cmp.Or(printable(path), "the file") + " can't be " + n.describe()}
-	}
-	for _, m := range n.members {
-		if err := c.set(append(slices.Clip(keys), m.key), m.value, m.line); err != nil {
-			return err
-		}
-	}
-	return nil
+	return json.Marshal(h.text)
 }
 
-// apiValue converts a YAML value as Wazuh does: strings become lower case, and "yes"
-// and "no" become booleans. List items stay as written. An object is returned empty,
-// because [APIConf.set] handles its members one by one.
-func (n *node) apiValue() any {
-	if value, ok := n.flag(); ok {
-		return value
+// DefaultAPIPort is the default port of the API.
+const DefaultAPIPort = 55000
+
+func defaultAPIConf() APIConf {
+	c := APIConf{Host: "0.0.0.0", Port: DefaultAPIPort, DropRights: true, MaxUploadSize: 10 << 20}
+	c.Intervals.RequestTimeout = 10
+	c.HTTPS = APIConfTLS{Enabled: true, Key: "server.key", Certificate: "server.crt", CA: "ca.crt", Protocol: "TLSv1.2"}
+	c.Logs.Level, c.Logs.Format, c.Logs.MaxSize.Size = "info", "plain", "1M"
+	c.CORS = APIConfWeb{Source: "*", Expose: HeaderNames{text: "*"}, Allow: HeaderNames{text: "*"}}
+	c.Cache.Enabled, c.Cache.Time = true, 0.75
+	c.Access.LoginAttempts, c.Access.BlockTime, c.Access.Requests = 50, 300, 300
+	c.Upload.RemoteCommands.LocalFile = APIConfCommands{Allow: true, Exceptions: []string{}}
+	c.Upload.RemoteCommands.Module = APIConfCommands{Allow: true, Exceptions: []string{}}
+	c.Upload.Limits.EPS.Allow, c.Upload.Agents.HigherVersions.Allow = true, true
+	return c
+}
+
+// Address returns the HOST:PORT on which the API listens.
+func (c *APIConf) Address() string { return net.JoinHostPort(c.Host, strconv.Itoa(c.Port)) }
+
+// URL returns the address at which a client on the same machine reaches the API.
+func (c *APIConf) URL() string {
+	scheme, host := "http://", c.Host
+	if c.HTTPS.Enabled {
+		scheme = "https://"
 	}
-	switch n.kind {
-	case kindObject:
-		return struct{}{}
-	case kindText:
-		return strings.ToLower(n.text)
-	case kindNumber:
-		return json.Number(n.text)
-	case kindList:
-		list := make([]string, len(n.list))
-		for i, item := range n.list {
-			list[i] = item.text
-		}
-		return list
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = "localhost"
 	}
-	return nil
+	return scheme + net.JoinHostPort(host, strconv.Itoa(c.Port))
+}
+
+// RequestTimeout returns intervals.request_timeout. It is at least a nanosecond.
+func (c *APIConf) RequestTimeout() time.Duration {
+	return max(time.Duration(c.Intervals.RequestTimeout*float64(time.Second)), 1)
+}
+
+// MaxBytes returns the size at which the logs are rotated, or 0 if they are rotated at
+// midnight.
+func (l *APIConfLog) MaxBytes() int64 {
+	if !l.MaxSize.Enabled {
+		return 0
+	}
+	size := strings.ToUpper(l.MaxSize.Size)
+	number, _ := strconv.ParseInt(strings.TrimRight(size, "KM"), 10, 64) // checkLogSize has validated it
+	if strings.HasSuffix(size, "M") {
+		return number << 20
+	}
+	return number << 10
 }

@@ -15,7 +15,6 @@ func TestReadAPIConf(t *testing.T) {
 		{"of older versions", "use_only_authd: yes\nlogs:\n  path: /x\n  level: DEBUG\n", `"logs":{"level":"debug","format":"plain","max_size":{"enabled":false,"size":"1M"}}`},
 		{"headers", "cors:\n  allow_headers: [X-A, x-b]\n  enabled: yes\n", `"cors":{"enabled":true,"source_route":"*","expose_headers":"*","allow_headers":["X-A","x-b"],"allow_credentials":false}`},
 		{"commands", "upload_configuration:\n  remote_commands:\n    localfile:\n      allow: no\n      exceptions: [\"ls -L\"]\n", `"localfile":{"allow":false,"exceptions":["ls -L"]},"wodle_command":{"allow":true,"exceptions":[]}`},
-		{"a key that leads elsewhere", "https:\n  key: ../../../etc/shadow\n", `"key":"HOME/api/configuration/ssl/shadow"`},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -41,7 +40,7 @@ func TestReadAPIConf_Refused(t *testing.T) {
 		"another type":    "port: [1]\n",
 		"no YAML":         "host: [\n",
 		"text for a bool": "drop_privileges: perhaps\n",
-		"too large":       "# " + strings.Repeat("x", maxAPIConf),
+		"too large":       "# " + strings.Repeat("x", maxFileBytes),
 	} {
 		t.Run(name, func(t *testing.T) {
 			if conf, err := ReadAPIConf(homeWithAPI(t, text)); err == nil {

@@ -54,6 +54,9 @@ type Config struct {
 	Agentless Agentless
 	// Execd holds the settings for running active responses on this machine.
 	Execd Execd
+	// API holds the settings from api.yaml. APIError is the file's first error, or nil.
+	API      APIConf
+	APIError error
 	// Testudo holds the settings from etc/testudo.yaml.
 	Testudo Settings
 
@@ -201,6 +204,7 @@ func Default(home string) *Config {
 		Database: defaultDatabase(), Shared: defaultShared(), Auth: defaultAuth(),
 		Analysis: defaultAnalysis(), Remote: defaultRemote(), Monitor: defaultMonitor(), Daily: defaultDaily(),
 		Notifications: defaultNotifications(), Testudo: defaultSettings(), sources: map[string]string{},
+		API: defaultAPIConf(), leftToDaemon: [serviceCount]bool{APIService: true},
 	}
 }
 

@@ -106,7 +106,7 @@ func TestLoad_NamesMistakes(t *testing.T) {
 			t.Errorf("%q: %s", test.text, got)
 		}
 	}
-	if _, err := apiConf("", []byte("https:\n  enabled: off\n  use_ka: yes")); fmt.Sprint(err) != APIConfPath+":3: https.use_ka: unknown key" {
+	if _, err := ReadAPIConf(homeWithAPI(t, "https:\n  enabled: off\n  use_ka: yes")); fmt.Sprint(err) != APIConfPath+":3: https.use_ka: unknown key; did you mean https.use_ca?" {
 		t.Error(err)
 	}
 }

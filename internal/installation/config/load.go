@@ -85,7 +85,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 
 	return c, slices.Concat(installed.problems, own.problems, c.clusterRelations(), conf.problems,
 		shipped.problems, local.problems, settings.problems, c.settingsRelations(), c.authRelations(),
-		c.remoteRelations(), c.analysisRelations(), c.dailyRelations())
+		c.remoteRelations(), c.analysisRelations(), c.dailyRelations(), c.readAPI())
 }
 
 // check validates the <cluster> section, unless the cluster is disabled.

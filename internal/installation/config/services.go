@@ -20,11 +20,13 @@ const (
 	SyslogOutputService                // sends alerts to syslog servers
 	MonitorService                     // compresses, signs and deletes old logs
 	AgentlessService                   // checks devices that have no agent
+	APIService                         // serves the HTTP API
 	serviceCount
 )
 
 // Auto is the default of each Service's setting: embedded, unless the daemon's program
-// is in the bin directory or the node was started as wazuh-clusterd.
+// is in the bin directory or the node was started as wazuh-clusterd. APIService also
+// needs api.yaml, so that an upgrade opens no port.
 const Auto = "auto"
 
 var serviceTable = [serviceCount]struct{ key, daemon, work string }{
@@ -34,6 +36,7 @@ var serviceTable = [serviceCount]struct{ key, daemon, work string }{
 	SyslogOutputService: {"syslog_output", "wazuh-csyslogd", "Alerts to syslog servers"},
 	MonitorService:      {"monitor", "wazuh-monitord", "The daily work on old logs"},
 	AgentlessService:    {"agentless", "wazuh-agentlessd", "Checks of devices without an agent"},
+	APIService:          {"api", "wazuh-apid", "The HTTP API and the page"},
 }
 
 // Setting returns the service's path in testudo.yaml, such as "services.mail".
@@ -69,6 +72,9 @@ func (c *Config) findDaemons(asClusterd bool) {
 		info, err := os.Stat(filepath.Join(c.Home, "bin", s.Daemon()))
 		c.leftToDaemon[s] = asClusterd || err == nil && info.Mode().IsRegular()
 	}
+	if _, err := os.Lstat(filepath.Join(c.Home, APIConfPath)); err != nil {
+		c.leftToDaemon[APIService] = true
+	}
 }
 
 func defaultChoices() (choices [serviceCount]string) {
@@ -88,6 +94,7 @@ func choiceFields() []field {
 				"(external if that program is in bin/ or the node is started as wazuh-clusterd).", serviceTable[s].work, s.Daemon()),
 		})
 	}
+	fields[APIService].doc += "\nWith \"auto\", the API also needs the file " + APIConfPath + "."
 	return fields
 }
 

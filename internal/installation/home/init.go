@@ -46,7 +46,7 @@ func Init(dir string, s Spec, force bool) (Report, error) {
 	_, err := os.Lstat(filepath.Join(dir, config.ConfPath))
 	finished := err == nil
 	if finished {
-		s = Spec{Metrics: s.Metrics, EnrolBind: s.EnrolBind}
+		s = Spec{Metrics: s.Metrics, EnrolBind: s.EnrolBind, APIPort: s.APIPort, Bind: apiHostFor(dir, s.Bind)}
 	} else if s, key, err = s.complete(); err != nil {
 		return Report{}, err
 	}
@@ -73,6 +73,9 @@ func Init(dir string, s Spec, force bool) (Report, error) {
 	report, err := fill(root, files[:len(files)-1])
 	if err == nil {
 		err = report.certificate(dir, root, s)
+	}
+	if err == nil && s.APIPort != 0 {
+		err = report.api(dir, root, s)
 	}
 	if err == nil {
 		err = report.fill(root, files[len(files)-1:])

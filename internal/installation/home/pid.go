@@ -31,11 +31,12 @@ const (
 	IntegrationDaemon  = "wazuh-integratord"
 	SyslogOutputDaemon = "wazuh-csyslogd"
 	AgentlessDaemon    = "wazuh-agentlessd"
+	APIDaemon          = "wazuh-apid"
 )
 
 var otherDaemons = []string{
 	DatabaseDaemon, EnrolmentDaemon, ListenerDaemon, AnalysisDaemon, MonitorDaemon, ExecDaemon, ModulesDaemon,
-	MailDaemon, IntegrationDaemon, SyslogOutputDaemon, AgentlessDaemon,
+	MailDaemon, IntegrationDaemon, SyslogOutputDaemon, AgentlessDaemon, APIDaemon,
 }
 
 func pidPath(daemon string, pid int) string { return fmt.Sprintf("%s/%s-%d.pid", RunDir, daemon, pid) }

@@ -32,6 +32,8 @@ type Spec struct {
 
 	AgentPort int    // port that agents connect to; 0 means 1514, and -1 disables it
 	AgentBind string // address of the agents' port; empty means all
+
+	APIPort int // port of the HTTP API, which listens on Bind; 0 means no API
 }
 
 // ErrSpec is wrapped in the error for an invalid Spec.

@@ -36,6 +36,8 @@ type Options struct {
 	// Prepare, if not nil, is called for each node after its directory has been created
 	// and before it first starts.
 	Prepare func(n *Node) error
+	// API makes each node serve the HTTP API; see Node.APIPort.
+	API bool
 	// Flags are extra flags for each "testudo node" command.
 	Flags []string
 	// Program is the executable that the nodes run; empty for this program.
@@ -91,7 +93,7 @@ func TempDir() string {
 
 func (f *Fleet) makeHomes(ctx context.Context) error {
 	count := f.options.Workers + 1
-	ports, err := FreePorts(ctx, 1+3*count)
+	ports, err := FreePorts(ctx, 1+4*count)
 	if err != nil {
 		return err
 	}
@@ -99,7 +101,10 @@ func (f *Fleet) makeHomes(ctx context.Context) error {
 	for i := range count {
 		n := &Node{
 			Name: "master", Role: "master", Port: ports[0],
-			Metrics: loopback(ports[1+3*i]), EnrolPort: ports[2+3*i], AgentPort: ports[3+3*i], fleet: f,
+			Metrics: loopback(ports[1+4*i]), EnrolPort: ports[2+4*i], AgentPort: ports[3+4*i], fleet: f,
+		}
+		if f.options.API {
+			n.APIPort = ports[4+4*i]
 		}
 		if i > 0 {
 			n.Name, n.Role = fmt.Sprintf("worker%d", i), "worker"
@@ -107,7 +112,7 @@ func (f *Fleet) makeHomes(ctx context.Context) error {
 		n.Home = filepath.Join(f.dir, n.Name)
 		spec := home.Spec{
 			Role: n.Role, Name: n.Name, Cluster: "fleet", Key: key, Port: n.Port, Bind: "127.0.0.1", Metrics: n.Metrics,
-			EnrolPort: n.EnrolPort, EnrolBind: "127.0.0.1", AgentPort: n.AgentPort, AgentBind: "127.0.0.1",
+			EnrolPort: n.EnrolPort, EnrolBind: "127.0.0.1", AgentPort: n.AgentPort, AgentBind: "127.0.0.1", APIPort: n.APIPort,
 		}
 		if i > 0 {
 			spec.Master = "127.0.0.1"

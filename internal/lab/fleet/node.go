@@ -40,6 +40,7 @@ type Node struct {
 
 	EnrolPort int // where agents enrol
 	AgentPort int // where agents connect
+	APIPort   int // the HTTPS API on 127.0.0.1; 0 without Options.API
 
 	fleet *Fleet
 

@@ -1,0 +1,275 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// ReadAPIConf reads api.yaml from the installation directory home. It returns the
+// defaults if the file is missing. The error names the line of the first mistake.
+func ReadAPIConf(home string) (APIConf, error) {
+	c := &Config{Home: home, sources: map[string]string{}}
+	problems := c.readAPIFile()
+	return c.API, firstAPIError(problems)
+}
+
+func firstAPIError(problems []Problem) error {
+	for _, p := range problems {
+		if p.Severity != SeverityError {
+			continue
+		}
+		place := APIConfPath
+		if p.Line > 0 {
+			place = fmt.Sprintf("%s:%d", place, p.Line)
+		}
+		if p.Path != "" {
+			place += ": " + p.Path
+		}
+		return fmt.Errorf("%s: %s", place, p.Text)
+	}
+	return nil
+}
+
+// ServesAPI reports whether the node serves the HTTP API. It doesn't if api.yaml has
+// errors.
+func (c *Config) ServesAPI() bool { return c.Runs(APIService) && c.APIError == nil }
+
+// readAPI sets c.API and c.APIError. Errors in api.yaml only turn the API off, so it
+// returns them as warnings.
+func (c *Config) readAPI() []Problem {
+	own := &Config{Home: c.Home, sources: map[string]string{}}
+	problems := own.readAPIFile()
+	c.API, c.APIError = own.API, firstAPIError(problems)
+	if !c.Runs(APIService) {
+		return nil
+	}
+	for path, source := range own.sources {
+		c.sources["api."+path] = source
+	}
+	for i, p := range problems {
+		if p.Severity == SeverityError {
+			problems[i].Severity, problems[i].Text = SeverityWarning, "the API stays off: "+p.Text
+		}
+	}
+	if c.APIError != nil {
+		return problems
+	}
+	return append(problems, c.apiRelations()...)
+}
+
+// apiRelations returns notices about valid settings of the API.
+func (c *Config) apiRelations() (problems []Problem) {
+	note := func(severity Severity, path, text string) {
+		if r, line := c.place(0, "api."+path); line > 0 {
+			r.add(severity, 0, line, path, text)
+			problems = append(problems, r.problems...)
+		}
+	}
+	for _, path := range []string{"cache.enabled", "cache.time"} {
+		if c.API.Cache.Enabled && len(problems) == 0 {
+			note(SeverityInfo, path, "the API needs no cache of answers: it reads a rule file again only when the file has changed")
+		}
+	}
+	if !c.API.DropRights && !c.StaysRoot() {
+		note(SeverityWarning, "drop_privileges", "the node leaves root all the same, because other users can change this file; give it to root with mode 0640")
+	}
+	if host, err := netip.ParseAddr(c.API.Host); !c.API.HTTPS.Enabled && c.API.Host != "localhost" && (err != nil || !host.IsLoopback()) {
+		note(SeverityWarning, "https.enabled", "passwords and tokens cross the network unencrypted; turn HTTPS on, or set host to 127.0.0.1")
+	}
+	return problems
+}
+
+// StaysRoot reports whether "drop_privileges: no" keeps the node from leaving root. The
+// setting counts only if nobody but root can write api.yaml, so that the node's account
+// can't make itself root.
+func (c *Config) StaysRoot() bool {
+	return c.ServesAPI() && !c.API.DropRights && c.API.onlyRootWrites
+}
+
+// readAPIFile sets c.API to the defaults and applies api.yaml.
+func (c *Config) readAPIFile() []Problem {
+	r := &report{file: filepath.Join(c.Home, APIConfPath)}
+	c.API = defaultAPIConf()
+	defer c.resolveTLSFiles()
+	data, info, err := readSmallWithInfo(r.file)
+	if err != nil {
+		if !errors.Is(err, fs.ErrNotExist) {
+			r.errorf(0, "", "%s", err)
+		}
+		return r.problems
+	}
+	owner, ok := info.Sys().(*syscall.Stat_t)
+	c.API.onlyRootWrites = ok && owner.Uid == 0 && info.Mode()&0o022 == 0
+	switch root, err := parseYAML(data); {
+	case err != nil:
+		r.malformed(err)
+	case root != nil && root.kind != kindNull:
+		newAPIDecoder(r, c).object(root, "")
+	}
+	api := &c.API
+	api.HTTPS.CipherList = api.HTTPS.Ciphers
+	for _, text := range []*string{&api.Host, &api.HTTPS.Ciphers, &api.Logs.Level, &api.Logs.Format, &api.CORS.Source} {
+		*text = strings.ToLower(*text)
+	}
+	for path, text := range map[string]*string{"https.ssl_protocol": &api.HTTPS.Protocol, "logs.max_size.size": &api.Logs.MaxSize.Size} {
+		if !c.IsBuiltIn(path) { // the defaults keep their capitals
+			*text = strings.ToLower(*text)
+		}
+	}
+	if size := api.Logs.MaxSize; size.Enabled && api.Logs.MaxBytes() < 1<<20 {
+		_, line := c.Source("logs.max_size.size")
+		r.errorf(line, "logs.max_size.size", "%s is less than 1M", size.Size)
+	}
+	return r.problems
+}
+
+// resolveTLSFiles turns the names of the TLS files into paths. Wazuh looks for each name
+// in lower case; the name as written counts if only that file exists.
+func (c *Config) resolveTLSFiles() {
+	exists := func(path string) bool {
+		_, err := os.Lstat(path)
+		return err == nil
+	}
+	for _, name := range []*string{&c.API.HTTPS.Key, &c.API.HTTPS.Certificate, &c.API.HTTPS.CA} {
+		written := filepath.Join(c.Home, APITLSDir, *name)
+		*name = filepath.Join(c.Home, APITLSDir, strings.ToLower(*name))
+		if written != *name && exists(written) && !exists(*name) {
+			*name = written
+		}
+	}
+}
+
+func newAPIDecoder(r *report, c *Config) *decoder {
+	d := newDecoder(r, c, apiFields(), false)
+	for _, path := range []string{"use_only_authd", "logs.path"} {
+		d.special[path] = func(n *node) { r.warnf(n.line, path, "this option is obsolete and ignored; remove it") }
+	}
+	commands := &c.API.Upload.RemoteCommands
+	for path, list := range map[string]*[]string{"localfile": &commands.LocalFile.Exceptions, "wodle_command": &commands.Module.Exceptions} {
+		path = "upload_configuration.remote_commands." + path + ".exceptions"
+		d.special[path] = func(n *node) {
+			if texts, ok := n.texts(); ok {
+				*list = texts
+			} else if n.kind != kindNull {
+				r.errorf(n.line, path, "must be a list of strings, not %s", n.describe())
+			}
+		}
+	}
+	for path, headers := range map[string]*HeaderNames{"cors.expose_headers": &c.API.CORS.Expose, "cors.allow_headers": &c.API.CORS.Allow} {
+		d.special[path] = func(n *node) {
+			if texts, ok := n.texts(); ok {
+				*headers = HeaderNames{list: texts}
+			} else if n.kind == kindText {
+				*headers = HeaderNames{text: strings.ToLower(n.text)}
+			} else {
+				r.errorf(n.line, path, "must be a string or a list of strings, not %s", n.describe())
+			}
+		}
+	}
+	return d
+}
+
+// texts returns the items of a list of strings.
+func (n *node) texts() (texts []string, ok bool) {
+	texts = make([]string, 0, len(n.list))
+	for _, item := range n.list {
+		if item.kind == kindList || item.kind == kindObject || item.kind == kindNull {
+			return nil, false
+		}
+		texts = append(texts, item.text)
+	}
+	return texts, n.kind == kindList
+}
+
+func apiFields() []field {
+	plain := func(path string, at func(a *APIConf) any) field {
+		return field{path: path, at: func(c *Config) any { return at(&c.API) }, check: func(string) error { return nil }}
+	}
+	number := func(path string, low, high float64, at func(a *APIConf) any) field {
+		f := plain(path, at)
+		f.min, f.max = low, high
+		return f
+	}
+	text := func(path string, check func(string) error, at func(a *APIConf) any) field {
+		f := plain(path, at)
+		f.check = check
+		return f
+	}
+	const upload, most = "upload_configuration.", math.MaxInt32
+	return []field{
+		text("host", checkAPIHost, func(a *APIConf) any { return &a.Host }),
+		number("port", 1, 65535, func(a *APIConf) any { return &a.Port }),
+		plain("drop_privileges", func(a *APIConf) any { return &a.DropRights }),
+		plain("experimental_features", func(a *APIConf) any { return &a.Experimental }),
+		number("max_upload_size", 0, 1<<50, func(a *APIConf) any { return &a.MaxUploadSize }),
+		number("intervals.request_timeout", 0, most, func(a *APIConf) any { return &a.Intervals.RequestTimeout }),
+		plain("https.enabled", func(a *APIConf) any { return &a.HTTPS.Enabled }),
+		text("https.key", checkTLSName, func(a *APIConf) any { return &a.HTTPS.Key }),
+		text("https.cert", checkTLSName, func(a *APIConf) any { return &a.HTTPS.Certificate }),
+		plain("https.use_ca", func(a *APIConf) any { return &a.HTTPS.UseCA }),
+		text("https.ca", checkTLSName, func(a *APIConf) any { return &a.HTTPS.CA }),
+		text("https.ssl_protocol", oneOfAnyCase("TLS", "TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"), func(a *APIConf) any { return &a.HTTPS.Protocol }),
+		plain("https.ssl_ciphers", func(a *APIConf) any { return &a.HTTPS.Ciphers }),
+		plain("logs.level", func(a *APIConf) any { return &a.Logs.Level }),
+		text("logs.format", oneOfAnyCase("plain", "json", "plain,json", "json,plain"), func(a *APIConf) any { return &a.Logs.Format }),
+		plain("logs.max_size.enabled", func(a *APIConf) any { return &a.Logs.MaxSize.Enabled }),
+		text("logs.max_size.size", checkLogSize, func(a *APIConf) any { return &a.Logs.MaxSize.Size }),
+		plain("cors.enabled", func(a *APIConf) any { return &a.CORS.Enabled }),
+		plain("cors.source_route", func(a *APIConf) any { return &a.CORS.Source }),
+		plain("cors.allow_credentials", func(a *APIConf) any { return &a.CORS.Credentials }),
+		plain("cache.enabled", func(a *APIConf) any { return &a.Cache.Enabled }),
+		number("cache.time", -most, most, func(a *APIConf) any { return &a.Cache.Time }),
+		number("access.max_login_attempts", -1<<50, 1<<50, func(a *APIConf) any { return &a.Access.LoginAttempts }),
+		number("access.block_time", -most, most, func(a *APIConf) any { return &a.Access.BlockTime }),
+		number("access.max_request_per_minute", -1<<50, 1<<50, func(a *APIConf) any { return &a.Access.Requests }),
+		plain(upload+"remote_commands.localfile.allow", func(a *APIConf) any { return &a.Upload.RemoteCommands.LocalFile.Allow }),
+		plain(upload+"remote_commands.wodle_command.allow", func(a *APIConf) any { return &a.Upload.RemoteCommands.Module.Allow }),
+		plain(upload+"limits.eps.allow", func(a *APIConf) any { return &a.Upload.Limits.EPS.Allow }),
+		plain(upload+"agents.allow_higher_versions.allow", func(a *APIConf) any { return &a.Upload.Agents.HigherVersions.Allow }),
+	}
+}
+
+var (
+	apiHostName = regexp.MustCompile(`^[\w.-]*$`)
+	apiTLSName  = regexp.MustCompile(`^[\w.-]+$`)
+	apiLogSize  = regexp.MustCompile(`^\d{1,9}[KkMm]$`)
+)
+
+func checkAPIHost(text string) error {
+	if _, err := netip.ParseAddr(text); err != nil && !apiHostName.MatchString(text) {
+		return fmt.Errorf("%.64q is not an IP address or a host name", text)
+	}
+	return nil
+}
+
+func checkTLSName(text string) error {
+	if !apiTLSName.MatchString(text) || strings.Trim(text, ".") == "" {
+		return fmt.Errorf("%.64q is not a plain file name; put the file or a link to it into %s", text, APITLSDir)
+	}
+	return nil
+}
+
+func checkLogSize(text string) error {
+	if !apiLogSize.MatchString(text) {
+		return fmt.Errorf("%.64q is not a size such as 2048K or 10M", text)
+	}
+	return nil
+}
+
+func oneOfAnyCase(choices ...string) func(text string) error {
+	return func(text string) error {
+		if !slices.ContainsFunc(choices, func(choice string) bool { return strings.EqualFold(choice, text) }) {
+			return fmt.Errorf("%.64q is not one of %s", text, quoteAll(choices))
+		}
+		return nil
+	}
+}
