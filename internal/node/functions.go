@@ -29,7 +29,7 @@ func (n *Node) functionRegistry(info functions.Nodes) (*dapi.Registry, error) {
 			agents, changes, n.managerFunctions(), ruleset,
 			moduleapi.New(moduleapi.Config{Home: n.home, Database: n.agents.queries, Agents: changes}),
 			mitreapi.New(mitreapi.Config{Path: filepath.Join(n.cfg.Home, mitreFile), Techniques: ruleset.Techniques}),
-			n.scannerFunctions(changes),
+			n.scannerFunctions(changes), n.alertFunctions(agents),
 		},
 	})...)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"strings"
 
+	"testudo/internal/api/alertapi"
 	"testudo/internal/api/audit"
 	"testudo/internal/api/auth"
 	"testudo/internal/api/dapi"
@@ -45,11 +46,12 @@ type Config struct {
 	// If it is empty, sessions are valid only in this process.
 	Secret string
 
-	Auth  Auth
-	API   Operations
-	Calls dapi.Caller // runs functions that the HTTP API doesn't have
-	Audit *audit.Log  // may be nil
-	Log   *slog.Logger
+	Auth   Auth
+	API    Operations
+	Calls  dapi.Caller // runs functions that the HTTP API doesn't have
+	Alerts *alertapi.Cluster
+	Audit  *audit.Log // may be nil
+	Log    *slog.Logger
 }
 
 // Handler serves the page. It is safe for concurrent use.
