@@ -89,7 +89,7 @@ func (n *Node) masterAPI(files *integrity.Master, members func() []member.Member
 		Embedded: embedded, Features: features, Home: cfg.Home, Parallel: set.SendSync.Parallel, Waiting: set.SendSync.Waiting, AnswerTime: set.SendSync.AnswerTime,
 		MessageBytes: int(set.Local.MessageBytes), Log: n.log,
 	})
-	return []member.Exchange{info, requests, daemons}, nil
+	return []member.Exchange{info, requests, daemons, n.tokens}, nil
 }
 
 // workerAPI builds a worker's handlers for requests from local programs. It returns the
@@ -114,7 +114,7 @@ func (n *Node) workerAPI(connected func() bool) ([]member.Exchange, error) {
 			return fault.New(fault.NotConnected, nil)
 		},
 	}
-	return []member.Exchange{info, requests, daemons}, nil
+	return []member.Exchange{info, requests, daemons, n.tokens}, nil
 }
 
 // requestsConfig returns the configuration of the distributed API for either role.

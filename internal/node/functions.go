@@ -26,7 +26,7 @@ func (n *Node) functionRegistry(info functions.Nodes) (*dapi.Registry, error) {
 		Cluster: section.Name, Role: string(section.Role), Enabled: section.Present && !section.Disabled,
 		Config: n.clusterSection().JSON, Nodes: info, Files: n.awaitedFiles(),
 		Parts: []functions.Part{
-			agents, changes, n.managerFunctions(), ruleset,
+			agents, changes, n.managerFunctions(), ruleset, n.tokens,
 			moduleapi.New(moduleapi.Config{Home: n.home, Database: n.agents.queries, Agents: changes}),
 			mitreapi.New(mitreapi.Config{Path: filepath.Join(n.cfg.Home, mitreFile), Techniques: ruleset.Techniques}),
 			n.scannerFunctions(changes), n.alertFunctions(agents),

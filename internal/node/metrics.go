@@ -15,6 +15,7 @@ import (
 	"testudo/internal/analysis/agentless"
 	"testudo/internal/analysis/daily"
 	"testudo/internal/analysis/journal"
+	"testudo/internal/api/auth"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/localsock"
 	"testudo/internal/cluster/filestate"
@@ -41,7 +42,7 @@ var (
 // alike.
 func NewRegistry(name, role string) *status.Registry {
 	r := status.NewRegistry("testudo")
-	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, dapi.Metrics, localsock.Metrics, journal.Metrics, daily.Metrics, agentless.Metrics,
+	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, dapi.Metrics, auth.Metrics, localsock.Metrics, journal.Metrics, daily.Metrics, agentless.Metrics,
 		agentdb.Metrics, wdb.Metrics, census.Metrics, reconcile.Metrics, groups.Metrics, registrar.Metrics, enrolport.Metrics)
 	r.Set(nodeInfo, 1, name, role)
 	return r

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/agents/groups"
 	"testudo/internal/agents/monitor"
+	"testudo/internal/api/auth"
 	"testudo/internal/cluster/filestate"
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/cluster/member"
@@ -77,6 +78,7 @@ type Node struct {
 	api     api
 
 	security security
+	tokens   *auth.Service
 	execd    execdParts
 	analysis analysis
 	monitor  *monitor.Monitor // nil if the agent database or the analysis is external
@@ -125,6 +127,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 		return n, fmt.Errorf("cluster key: %w", err)
 	}
 	n.addSecurity(o)
+	n.addTokens()
 	db, err := n.addAgents(ctx, o)
 	if err != nil {
 		return n, err

@@ -1,18 +1,35 @@
 // Package auth checks the passwords of API users, and issues and checks their tokens
-// (docs/tokens.md).
+// (docs/tokens.md). Every node has a Service, which limits its callers and remembers
+// recent verdicts. The decisions are the master's.
+//
+// The files are:
+//   - login.go and limits.go for logins, and token.go for the check of each request;
+//   - master.go for the master's decisions, and functions.go to offer them to workers;
+//   - remote.go to ask a Testudo master, and wazuh.go to ask a 4.7.5 master;
+//   - claims.go, signature.go and keys.go for the tokens themselves.
 package auth
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"log/slog"
 	"net/netip"
+	"sync/atomic"
 	"time"
 
+	"testudo/internal/api/audit"
 	"testudo/internal/api/dapi"
+	"testudo/internal/api/password"
 	"testudo/internal/api/rbac"
+	"testudo/internal/api/userdb"
+	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/admit"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // Errors for a caller who isn't authenticated. Every other error of a Service is a
@@ -36,38 +53,142 @@ type Identity struct {
 
 // Config holds the settings and dependencies of a Service.
 type Config struct {
-	Calls       dapi.Caller   // reaches the master from a worker
+	Home confine.Dir
+
+	Users  *userdb.Store    // on the master; nil on a worker
+	Hasher *password.Hasher // on the master
+	Calls  dapi.Caller      // on a worker: reaches the master
+
 	MaxAttempts int           // access.max_login_attempts of api.yaml
 	BlockTime   time.Duration // access.block_time of api.yaml; 0 turns the login limits off
-	Log         *slog.Logger
+
+	Audit   *audit.Log       // optional
+	Log     *slog.Logger     // optional
+	Metrics *status.Registry // optional
+	Board   *status.Board    // optional
+}
+
+// authority decides about passwords and tokens: the master itself, or a way to ask it.
+type authority interface {
+	// checkPassword returns a receipt for newToken, or ErrCredentials.
+	checkPassword(ctx context.Context, user, password string) (receipt string, err error)
+	// newToken returns a new token. If there is a receipt and the password has changed
+	// since, it returns ErrCredentials or a revoked token.
+	newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error)
+	// checkToken returns what a token proves, or ErrToken.
+	checkToken(ctx context.Context, token string, client netip.Addr) (verdict, error)
 }
 
 // Service authenticates the callers of one node's API. It is safe for concurrent use.
-type Service struct{ cfg Config }
+type Service struct {
+	cfg       Config
+	keys      *keyFiles
+	master    *master                   // nil on a worker
+	authority atomic.Pointer[authority] // nil on a worker without a master
 
-// New returns the Service of a node.
-func New(cfg Config) *Service { return &Service{cfg: cfg} }
-
-// CheckPassword returns nil if the password is the user's. It counts failures, and
-// audits the attempt.
-func (s *Service) CheckPassword(context.Context, string, string, netip.Addr) error {
-	return fault.New(fault.NotConnected, nil)
+	limits    *loginLimits
+	logins    *gate
+	strangers *gate // for tokens that this node has no verdict on
+	verdicts  *verdicts
 }
 
-// NewToken returns a token for a user whose password has been checked. authContext is
-// the JSON object of a run_as login, or nil.
-func (s *Service) NewToken(context.Context, string, json.RawMessage) (string, error) {
-	return "", fault.New(fault.NotConnected, nil)
+// New returns the Service of a node. It must be one of the node's member.Exchanges, and
+// its Functions must be in the node's table.
+func New(cfg Config) *Service {
+	cfg.Log = logging.Limited(cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)))
+	s := &Service{
+		cfg: cfg, keys: &keyFiles{home: cfg.Home, log: cfg.Log, board: cfg.Board},
+		limits: newLoginLimits(cfg.MaxAttempts, cfg.BlockTime), logins: newGate(), strangers: newGate(),
+		verdicts: newVerdicts(),
+	}
+	if cfg.Users != nil {
+		s.master = newMaster(cfg, s.keys)
+		s.use(s.master)
+	}
+	return s
 }
 
-// CheckToken returns the identity that a token proves.
-func (s *Service) CheckToken(context.Context, string, netip.Addr) (Identity, error) {
-	return Identity{}, ErrToken
+// Offer implements member.Exchange. A master announces that it checks tokens itself. A
+// worker finds out which kind of master it has, for as long as the session lasts.
+func (s *Service) Offer(peer *session.Session, mux *session.Mux) func(context.Context) {
+	if s.master != nil {
+		mux.Offer(session.FeatureTokens)
+		return nil
+	}
+	return func(ctx context.Context) {
+		if peer.PeerHas(session.FeatureTokens) {
+			s.use(testudoMaster{s.cfg.Calls})
+		} else {
+			s.use(wazuhMaster{s.cfg.Calls, s.keys})
+		}
+		<-ctx.Done()
+		s.authority.Store(nil)
+	}
 }
 
-// LastKnown returns the stale identity of an unexpired token that was good when the
-// master last answered.
-func (s *Service) LastKnown(string, netip.Addr) (Identity, bool) { return Identity{}, false }
+func (s *Service) use(a authority) { s.authority.Store(&a) }
 
-// Blocked reports whether an address has used up its login attempts.
-func (s *Service) Blocked(netip.Addr) bool { return false }
+// currentAuthority fails with error 3023 on a worker without a master.
+func (s *Service) currentAuthority() (authority, error) {
+	if a := s.authority.Load(); a != nil {
+		return *a, nil
+	}
+	return nil, fault.New(fault.NotConnected, nil)
+}
+
+// answerTime bounds each wait for the authority.
+const answerTime = 10 * time.Second
+
+func withAnswerTime(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, answerTime, fault.New(fault.APITimeout, nil))
+}
+
+// publicError converts err into one of the errors that a Service returns.
+func publicError(err error) error {
+	var f *fault.Error
+	switch {
+	case err == nil, errors.Is(err, ErrCredentials), errors.Is(err, ErrToken):
+		return err
+	case errors.As(err, &f):
+		return f
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
+		return fault.Wrap(fault.APITimeout, nil, err)
+	}
+	return fault.Wrap(fault.Unspecified, nil, err)
+}
+
+// Limits of a gate.
+const (
+	gateSlots   = 6
+	gateWaiting = 4096
+)
+
+// gate lets a few callers at once through to the authority, and takes turns between their
+// addresses. One address gets at most half of the slots and of the queue.
+type gate struct {
+	open  admit.Quota[netip.Addr]
+	slots *admit.Slots[netip.Addr]
+}
+
+func newGate() *gate {
+	return &gate{slots: admit.NewSlots[netip.Addr](admit.SlotsConfig{Total: gateSlots, PerClient: gateSlots / 2})}
+}
+
+// enter waits for the client's turn. It fails with error 3090 or the context's cause.
+func (g *gate) enter(ctx context.Context, client netip.Addr) (leave func(), err error) {
+	uncount, err := g.open.Take(client, 0, func(own, total admit.Usage) error {
+		if own.Requests >= gateWaiting/2 || total.Requests >= gateWaiting {
+			return fault.New(fault.Busy, "too many callers are waiting to be authenticated")
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	release, err := g.slots.Acquire(ctx, client, "")
+	if err != nil {
+		uncount()
+		return nil, err
+	}
+	return func() { release(); uncount() }, nil
+}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"testudo/internal/api/agentapi"
+	"testudo/internal/api/auth"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/managerapi"
 	"testudo/internal/api/mitreapi"
@@ -62,6 +63,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 	agents := agentapi.New(agentapi.Config{})
 	registry, err := dapi.NewRegistry(Table(Deps{Parts: []Part{
 		agents, agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}), managerapi.New(managerapi.Config{}), rulesetapi.New(rulesetapi.Config{}),
+		auth.New(auth.Config{}),
 		moduleapi.New(moduleapi.Config{}), moduleapi.NoScanner{}, mitreapi.New(mitreapi.Config{}),
 	}})...)
 	if err != nil {

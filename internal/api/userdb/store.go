@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/installation/fault"
@@ -57,7 +58,7 @@ type Store struct {
 	file         fs.FileInfo  // the database file when it was opened or last written
 	dataVersion  int64        // SQLite's count of other connections' commits, as of current
 	current      *Snapshot    // nil if it must be loaded
-	version      uint64
+	version      atomic.Uint64
 	settings     Settings
 	settingsText []byte
 }
@@ -281,8 +282,7 @@ func (s *Store) reload(c *sqlitedb.Conn) (err error) {
 func (s *Store) snapshot() *Snapshot {
 	if s.current.Version == 0 || s.current.Settings != s.settings {
 		next := *s.current
-		s.version++
-		next.Version, next.Settings = s.version, s.settings
+		next.Version, next.Settings = s.version.Add(1), s.settings
 		s.current = &next
 	}
 	return s.current

@@ -121,6 +121,10 @@ const (
 	EmptyUpdate Code = 4001
 	ContentType Code = 6002
 
+	LoginsBlocked Code = 6000 // too many failed logins
+	TokenKey      Code = 6003 // the key that signs tokens is unusable
+	NoRunAs       Code = 6004 // the user may not log in with an authorization context
+
 	LogtestRefused Code = 7000
 	LogtestToken   Code = 7001 // the session token is missing
 

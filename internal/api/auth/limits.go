@@ -1,0 +1,169 @@
+package auth
+
+import (
+	"context"
+	"net/netip"
+	"sync"
+	"time"
+
+	"testudo/internal/installation/fault"
+)
+
+const (
+	// maxCounters bounds each table of failed logins. Every entry costs an attacker a
+	// password hash, so he can't push his own entry out within a usual block time.
+	maxCounters = 1 << 16
+	// maxFamiliar bounds the remembered pairs of user and address.
+	maxFamiliar = 1 << 14
+	// userFactor multiplies the limit of an address to give the limit of a user, so
+	// that one address alone can't get a user blocked.
+	userFactor = 2
+)
+
+// failures counts the failed logins of one address or user in a period that began with
+// the first of them.
+type failures struct {
+	count int
+	until time.Time
+}
+
+// counters limits the failed logins of each address, or of each user.
+type counters[K comparable] struct {
+	limit   int
+	failed  table[K, failures]
+	running map[K]int // attempts whose outcome isn't known yet
+}
+
+func newCounters[K comparable](limit int) counters[K] {
+	return counters[K]{limit: limit, failed: newTable[K, failures](maxCounters), running: map[K]int{}}
+}
+
+// left returns the number of failures that key may still have.
+func (c *counters[K]) left(key K, now time.Time) int {
+	if f, _ := c.failed.get(key); now.Before(f.until) {
+		return c.limit - f.count
+	}
+	return c.limit
+}
+
+// finish ends a running attempt, and reports whether it got key blocked.
+func (c *counters[K]) finish(key K, failed bool, period time.Duration) bool {
+	if c.running[key]--; c.running[key] == 0 {
+		delete(c.running, key)
+	}
+	if !failed {
+		return false
+	}
+	f, _ := c.failed.get(key)
+	if now := time.Now(); !now.Before(f.until) {
+		f = failures{until: now.Add(period)}
+	}
+	f.count++
+	c.failed.put(key, f)
+	return f.count == c.limit
+}
+
+// login is a user at an address.
+type login struct {
+	user   digest
+	client netip.Addr
+}
+
+// loginLimits decides which login attempts may be checked
+// (docs/tokens.md#failed-logins).
+type loginLimits struct {
+	period time.Duration
+
+	mu        sync.Mutex
+	addresses counters[netip.Addr]
+	users     counters[digest]
+	familiar  table[login, struct{}] // where users have proved who they are
+	finished  chan struct{}          // closed and replaced when an attempt ends
+}
+
+func newLoginLimits(attempts int, period time.Duration) *loginLimits {
+	attempts = min(max(attempts, 1), 1<<20)
+	return &loginLimits{
+		period: period, addresses: newCounters[netip.Addr](attempts), users: newCounters[digest](attempts * userFactor),
+		familiar: newTable[login, struct{}](maxFamiliar), finished: make(chan struct{}),
+	}
+}
+
+// attempt is a login that has passed the limits.
+type attempt struct {
+	login
+	countsForUser bool
+}
+
+// begin admits an attempt, which the caller must pass to finish. It waits while the
+// running attempts could use up a limit, and fails with error 6000 once they have.
+func (l *loginLimits) begin(ctx context.Context, who login) (attempt, error) {
+	for {
+		a, finished, err := l.tryBegin(who)
+		if finished == nil {
+			return a, err
+		}
+		select {
+		case <-finished:
+		case <-ctx.Done():
+			return attempt{}, context.Cause(ctx)
+		}
+	}
+}
+
+// tryBegin is like begin, but returns a channel to wait on instead of waiting.
+func (l *loginLimits) tryBegin(who login) (attempt, <-chan struct{}, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	_, familiar := l.familiar.get(who)
+	a := attempt{login: who, countsForUser: !familiar && !isLocalhost(who.client)}
+
+	now := time.Now()
+	left := l.addresses.left(who.client, now)
+	free := left - l.addresses.running[who.client]
+	if a.countsForUser {
+		n := l.users.left(who.user, now)
+		left, free = min(left, n), min(free, n-l.users.running[who.user])
+	}
+	switch {
+	case l.addresses.left(who.client, now) <= 0:
+		return attempt{}, nil, fault.New(fault.LoginsBlocked, nil)
+	case left <= 0:
+		return attempt{}, nil, fault.New(fault.LoginsBlocked, "for now, this user can log in only from addresses that it has used before")
+	case free <= 0 && l.period > 0:
+		return attempt{}, l.finished, nil
+	}
+	l.addresses.running[who.client]++
+	if a.countsForUser {
+		l.users.running[who.user]++
+	}
+	return a, nil, nil
+}
+
+// finish ends an attempt, and reports whether it got the address or the user blocked.
+func (l *loginLimits) finish(a attempt, failed bool) (address, user bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	close(l.finished)
+	l.finished = make(chan struct{})
+	failed = failed && l.period > 0
+	return l.addresses.finish(a.client, failed, l.period), a.countsForUser && l.users.finish(a.user, failed, l.period)
+}
+
+// trust exempts a user at an address from the user's limit.
+func (l *loginLimits) trust(who login) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.familiar.put(who, struct{}{})
+}
+
+func (l *loginLimits) isBlocked(client netip.Addr) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.addresses.left(client, time.Now()) <= 0
+}
+
+// isLocalhost reports whether a is the address that "localhost" stands for.
+func isLocalhost(a netip.Addr) bool {
+	return a == netip.AddrFrom4([4]byte{127, 0, 0, 1}) || a == netip.IPv6Loopback()
+}

@@ -1,0 +1,140 @@
+package auth
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/netip"
+	"unicode/utf8"
+
+	"testudo/internal/api/audit"
+	"testudo/internal/api/rbac"
+	"testudo/internal/api/result"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/logging"
+)
+
+// maxCredentialBytes is more than the name or the password of any user has.
+const maxCredentialBytes = 1024
+
+// CheckPassword returns nil if the password is the user's, and otherwise ErrCredentials.
+// It fails with error 6000 if the address or the user is blocked. It counts failures, and
+// audits the attempt.
+func (s *Service) CheckPassword(ctx context.Context, user, password string, from netip.Addr) error {
+	user, password = asUTF8(user), asUTF8(password)
+	_, err := s.checkWithinLimits(ctx, user, password, clientOf(from))
+	err = publicError(err)
+	s.recordLogin(user, from, err)
+	return err
+}
+
+// checkWithinLimits asks the authority about a password if the limits allow it, and
+// counts the outcome.
+func (s *Service) checkWithinLimits(ctx context.Context, user, password string, client netip.Addr) (string, error) {
+	ctx, cancel := withAnswerTime(ctx)
+	defer cancel()
+	leave, err := s.logins.enter(ctx, client)
+	if err != nil {
+		return "", err
+	}
+	defer leave()
+	who := login{digestOf(user), client}
+	try, err := s.limits.begin(ctx, who)
+	if err != nil {
+		return "", err
+	}
+
+	// A repeated right password is answered sooner than a wrong one. So a guess must
+	// count even if its sender hangs up, or if the master can't finish it.
+	receipt, err := s.askAboutPassword(context.WithoutCancel(ctx), user, password)
+	failed := errors.Is(err, ErrCredentials) || fault.Has(err, fault.Busy) || fault.Has(err, fault.APITimeout)
+	addressBlocked, userBlocked := s.limits.finish(try, failed)
+	if addressBlocked {
+		s.cfg.Log.Warn("IP blocked due to exceeded number of logins attempts: " + client.String())
+	}
+	if userBlocked {
+		s.cfg.Log.Warn("Too many failed logins for one API user; it can log in only from addresses that it has used before, until access.block_time has passed.",
+			"user", logging.Cut(user))
+	}
+	if err == nil {
+		s.limits.trust(who)
+	}
+	return receipt, err
+}
+
+func (s *Service) askAboutPassword(ctx context.Context, user, password string) (string, error) {
+	if len(user) > maxCredentialBytes || len(password) > maxCredentialBytes {
+		return "", ErrCredentials
+	}
+	a, err := s.currentAuthority()
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := withAnswerTime(ctx)
+	defer cancel()
+	return a.checkPassword(ctx, user, password)
+}
+
+// recordLogin counts an attempt, and audits it if it was decided.
+func (s *Service) recordLogin(user string, from netip.Addr, err error) {
+	s.cfg.Metrics.Inc(loginsTotal, resultOf(err))
+	entry := audit.Entry{User: user, Address: from, Action: "login"}
+	switch {
+	case err == nil:
+		entry.Status = http.StatusOK
+	case errors.Is(err, ErrCredentials):
+		entry.Status = http.StatusUnauthorized
+	case fault.Has(err, fault.LoginsBlocked):
+		entry.Status, entry.Code = http.StatusForbidden, int(fault.LoginsBlocked)
+	default:
+		return
+	}
+	s.cfg.Audit.Record(entry)
+}
+
+// asUTF8 reads text that isn't UTF-8 as Latin-1, in which some clients send basic
+// credentials.
+func asUTF8(text string) string {
+	if utf8.ValidString(text) {
+		return text
+	}
+	letters := make([]rune, len(text))
+	for i := range len(text) {
+		letters[i] = rune(text[i])
+	}
+	return string(letters)
+}
+
+// NewToken returns a token for a user whose password has been checked. authContext is
+// the JSON object of a run_as login, or nil. It fails with error 6004 if the user may not
+// log in with that context, and with ErrCredentials if the user is gone.
+func (s *Service) NewToken(ctx context.Context, user string, authContext json.RawMessage) (string, error) {
+	if err := checkContext(authContext); err != nil {
+		return "", err
+	}
+	a, err := s.currentAuthority()
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := withAnswerTime(ctx)
+	defer cancel()
+	token, err := a.newToken(ctx, user, "", authContext)
+	return token, publicError(err)
+}
+
+// checkContext returns an error unless an authorization context is nil, or a JSON object
+// that is safe to send to any node.
+func checkContext(authContext json.RawMessage) error {
+	if authContext == nil {
+		return nil
+	}
+	_, err := rbac.ParseContext(authContext)
+	if err == nil && result.HasTypeMarker(authContext) {
+		return fault.New(fault.BodyNotJSON, "a field has a name that the cluster protocol reserves")
+	}
+	return err
+}
+
+// Blocked reports whether an address has used up its login attempts.
+func (s *Service) Blocked(from netip.Addr) bool { return s.limits.isBlocked(clientOf(from)) }

@@ -1,0 +1,31 @@
+package auth
+
+import (
+	"errors"
+
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/status"
+)
+
+// Metrics declares the metrics of this package.
+var Metrics = new(status.MetricSet)
+
+var (
+	loginsTotal = Metrics.Counter("api_logins_total",
+		"Passwords offered to this node's API, by result.", status.By("result", "ok", "refused", "blocked", "error"))
+	tokenChecksTotal = Metrics.Counter("api_token_checks_total",
+		"Tokens that this node's API checked without a recent verdict, by result.", status.By("result", "ok", "refused", "error"))
+)
+
+// resultOf returns the value of the "result" label for the outcome of a check.
+func resultOf(err error) string {
+	switch {
+	case err == nil:
+		return "ok"
+	case errors.Is(err, ErrCredentials), errors.Is(err, ErrToken):
+		return "refused"
+	case fault.Has(err, fault.LoginsBlocked):
+		return "blocked"
+	}
+	return "error"
+}

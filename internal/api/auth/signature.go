@@ -1,0 +1,129 @@
+package auth
+
+import (
+	"crypto/ecdsa"
+	"encoding/json"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/golang-jwt/jwt/v5"
+	"golang.org/x/time/rate"
+
+	"testudo/internal/installation/fault"
+)
+
+// Sizes of a key's tables.
+const (
+	maxGoodSignatures = 1 << 16
+	maxBadSignatures  = 1 << 12
+	maxForgers        = 1 << 12
+)
+
+// Limits on wrong signatures. Verifying one takes milliseconds, so without them anybody
+// could keep the processors busy. An address may have forgeriesPerClient a second.
+const (
+	forgeriesPerClient = 5
+	forgeriesInAll     = 50
+	forgeryBurst       = 20 // in seconds' worth of the rates above
+)
+
+// signingKey signs and verifies tokens. It verifies each signature at most once, and
+// never one that it has made itself.
+type signingKey struct {
+	private *ecdsa.PrivateKey
+
+	verifying sync.Mutex // held during a verification; guards the fields below
+	forgeries *rate.Limiter
+	forgers   table[netip.Addr, *rate.Limiter]
+
+	mu        sync.Mutex // guards the fields below
+	good, bad table[digest, struct{}]
+}
+
+func newSigningKey(private *ecdsa.PrivateKey) *signingKey {
+	return &signingKey{
+		private:   private,
+		forgeries: rate.NewLimiter(forgeriesInAll, forgeriesInAll*forgeryBurst),
+		forgers:   newTable[netip.Addr, *rate.Limiter](maxForgers),
+		good:      newTable[digest, struct{}](maxGoodSignatures),
+		bad:       newTable[digest, struct{}](maxBadSignatures),
+	}
+}
+
+// sign returns the token with the given claims.
+func (k *signingKey) sign(c claims) (string, error) {
+	payload, err := json.Marshal(c)
+	if err != nil {
+		return "", err
+	}
+	signed := tokenEncoding.EncodeToString([]byte(header)) + "." + tokenEncoding.EncodeToString(payload)
+	signature, err := jwt.SigningMethodES512.Sign(signed, k.private)
+	if err != nil {
+		return "", err
+	}
+	token := signed + "." + tokenEncoding.EncodeToString(signature)
+	if len(token) > maxTokenBytes {
+		return "", fault.New(fault.Unspecified, "the user has too many roles for a token")
+	}
+	k.remember(digestOf(token), true)
+	return token, nil
+}
+
+// verify returns the claims of a token that this key has signed, or ErrToken. It fails
+// with error 3090 if there have been too many wrong signatures to verify another one.
+func (k *signingKey) verify(token string, client netip.Addr) (claims, error) {
+	t, ok := parseToken(token)
+	if !ok || time.Now().Unix() >= t.Expires {
+		return claims{}, ErrToken
+	}
+	id := digestOf(token)
+	good, known := k.recall(id)
+	if !known {
+		var err error
+		if good, err = k.verifyWithinLimits(t, client); err != nil {
+			return claims{}, err
+		}
+		k.remember(id, good)
+	}
+	if !good {
+		return claims{}, ErrToken
+	}
+	return t.claims, nil
+}
+
+func (k *signingKey) verifyWithinLimits(t parsedToken, client netip.Addr) (good bool, err error) {
+	k.verifying.Lock()
+	defer k.verifying.Unlock()
+	own, ok := k.forgers.get(client)
+	if !ok {
+		own = rate.NewLimiter(forgeriesPerClient, forgeriesPerClient*forgeryBurst)
+	}
+	if own.Tokens() < 1 || k.forgeries.Tokens() < 1 {
+		return false, fault.New(fault.Busy, "too many tokens with a wrong signature")
+	}
+	if good = jwt.SigningMethodES512.Verify(t.signed, t.signature, &k.private.PublicKey) == nil; !good {
+		own.Allow()
+		k.forgeries.Allow()
+		k.forgers.put(client, own)
+	}
+	return good, nil
+}
+
+func (k *signingKey) recall(token digest) (good, known bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	_, good = k.good.get(token)
+	_, bad := k.bad.get(token)
+	return good, good || bad
+}
+
+func (k *signingKey) remember(token digest, good bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if good {
+		k.good.put(token, struct{}{})
+	} else {
+		k.bad.put(token, struct{}{})
+	}
+}

@@ -1,0 +1,55 @@
+package auth
+
+import (
+	"crypto/sha256"
+	"net/netip"
+)
+
+// table is a map of bounded size that drops the entries that haven't been used for the
+// longest time, half of its capacity at once. It isn't safe for concurrent use.
+type table[K comparable, V any] struct {
+	limit       int
+	recent, old map[K]V
+}
+
+func newTable[K comparable, V any](limit int) table[K, V] {
+	return table[K, V]{limit: limit, recent: map[K]V{}}
+}
+
+func (t *table[K, V]) get(key K) (V, bool) {
+	v, ok := t.recent[key]
+	if !ok {
+		if v, ok = t.old[key]; ok {
+			t.put(key, v)
+		}
+	}
+	return v, ok
+}
+
+func (t *table[K, V]) put(key K, v V) {
+	delete(t.old, key)
+	if _, ok := t.recent[key]; !ok && len(t.recent) >= t.limit/2 {
+		t.old, t.recent = t.recent, map[K]V{}
+	}
+	t.recent[key] = v
+}
+
+func (t *table[K, V]) remove(key K) {
+	delete(t.recent, key)
+	delete(t.old, key)
+}
+
+// digest stands for a token or a name in a table, so that keys have a fixed size and a
+// table holds no secrets.
+type digest [sha256.Size]byte
+
+func digestOf(text string) digest { return sha256.Sum256([]byte(text)) }
+
+// clientOf returns the address by which a caller is limited. One IPv6 host usually
+// commands a whole /64.
+func clientOf(from netip.Addr) netip.Addr {
+	if from = from.Unmap(); !from.Is6() || from.IsLoopback() {
+		return from
+	}
+	return netip.PrefixFrom(from, 64).Masked().Addr()
+}
