@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/mitreapi"
 	"testudo/internal/api/moduleapi"
 	"testudo/internal/api/rulesetapi"
+	"testudo/internal/api/securityapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
@@ -26,6 +27,7 @@ func (n *Node) functionRegistry(info functions.Nodes) (*dapi.Registry, error) {
 		Cluster: section.Name, Role: string(section.Role), Enabled: section.Present && !section.Disabled,
 		Config: n.clusterSection().JSON, Nodes: info, Files: n.awaitedFiles(),
 		Parts: []functions.Part{
+			securityapi.New(n.security.users, n.security.hasher),
 			agents, changes, n.managerFunctions(), ruleset, n.tokens,
 			moduleapi.New(moduleapi.Config{Home: n.home, Database: n.agents.queries, Agents: changes}),
 			mitreapi.New(mitreapi.Config{Path: filepath.Join(n.cfg.Home, mitreFile), Techniques: ruleset.Techniques}),

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/mitreapi"
 	"testudo/internal/api/moduleapi"
 	"testudo/internal/api/rulesetapi"
+	"testudo/internal/api/securityapi"
 )
 
 var update = flag.Bool("update", false, "write the tables of docs/protocol/functions.md")
@@ -64,7 +65,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 	registry, err := dapi.NewRegistry(Table(Deps{Parts: []Part{
 		agents, agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}), managerapi.New(managerapi.Config{}), rulesetapi.New(rulesetapi.Config{}),
 		auth.New(auth.Config{}),
-		moduleapi.New(moduleapi.Config{}), moduleapi.NoScanner{}, mitreapi.New(mitreapi.Config{}),
+		moduleapi.New(moduleapi.Config{}), moduleapi.NoScanner{}, mitreapi.New(mitreapi.Config{}), securityapi.New(nil, nil),
 	}})...)
 	if err != nil {
 		t.Fatal(err)
