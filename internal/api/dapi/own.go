@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/api/result"
+	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
 )
 
@@ -80,13 +81,26 @@ func checkArgs(args result.Object, limit int) (size int, err error) {
 		if size += len(m.Value); size > limit {
 			return 0, busy("arguments of more than %d bytes", limit)
 		}
-		if result.HasTypeMarker(m.Value) {
+		if result.HasTypeMarker(m.Value) && !isDate(m) {
 			err := fault.New(fault.Unspecified, "an argument has a field name that the cluster protocol reserves")
 			err.Class = fault.ClassBadRequest
 			return 0, err
 		}
 	}
 	return size, nil
+}
+
+// isDate reports whether m is the argument "date" and holds nothing but a timestamp.
+func isDate(m result.Member) bool {
+	var date result.Time
+	members, err := result.SplitObject(m.Value)
+	return m.Name == "date" && err == nil && len(members) == 1 && date.UnmarshalJSON(m.Value) == nil
+}
+
+// MasterIsTestudo reports whether the worker is connected to a Testudo master.
+func (w *Worker) MasterIsTestudo() bool {
+	l := w.link(masterName)
+	return l != nil && l.s.PeerHas(session.FeatureCalls)
 }
 
 // askMaster sends a worker's own request to the master.

@@ -43,10 +43,13 @@ func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 }
 
 // dropStar removes the agent_list argument if it is "*", because functions treat an
-// absent list as all agents.
+// absent list as all agents. It does the same for node_list, which only a request that
+// was never routed still has.
 func dropStar(r *Request) {
-	if string(r.Args.Get(argAgents)) == `"*"` {
-		removeMember(&r.Args, argAgents)
+	for _, name := range []string{argAgents, argNodes} {
+		if string(r.Args.Get(name)) == `"*"` {
+			removeMember(&r.Args, name)
+		}
 	}
 }
 

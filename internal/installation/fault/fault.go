@@ -73,6 +73,9 @@ func (e *Error) Error() string {
 
 // Message returns the printed form without the number: `TEXT[: extra]`.
 func (e *Error) Message() string {
+	if extra, ok := e.Extra.(string); ok && e.Code == 0 { // the HTTP API refuses invalid requests without a number
+		return extra
+	}
 	text := e.Code.Text()
 	switch extra := e.Extra.(type) {
 	case nil:

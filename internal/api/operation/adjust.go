@@ -1,0 +1,188 @@
+package operation
+
+import (
+	"encoding/json"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"testudo/internal/api/contract"
+	"testudo/internal/api/result"
+	"testudo/internal/installation/fault"
+)
+
+// adjustments check or complete the arguments of the functions that need more than the
+// contract can express.
+var adjustments = map[string]func(b *binder, args *result.Object) error{
+	"wazuh.agent.add_agent":                    completeNewAgent,
+	"wazuh.agent.delete_agents":                encloseQuery,
+	"wazuh.agent.get_agent_config":             checkConfiguration,
+	"wazuh.agent.get_agents":                   encloseQuery,
+	"wazuh.agent.get_distinct_agents":          encloseQuery,
+	"wazuh.agent.get_outdated_agents":          encloseQuery,
+	"wazuh.agent.get_upgrade_result":           encloseQuery,
+	"wazuh.agent.upgrade_agents":               encloseQuery,
+	"wazuh.event.send_event_to_analysisd":      checkEventCount,
+	"wazuh.manager.get_config":                 checkConfiguration,
+	"wazuh.rootcheck.get_rootcheck_agent":      addAnyStatus,
+	"wazuh.security.update_security_config":    addDefaultSettings,
+	"wazuh.stats.deprecated_get_daemons_stats": addHome,
+	"wazuh.syscollector.get_item_agent":        addInventoryFilters,
+}
+
+// encloseQuery keeps an "or" in the query from escaping the filters and the user's
+// permissions on a Wazuh master, which joins them without parentheses.
+func encloseQuery(_ *binder, args *result.Object) error {
+	if !args.Has("q") {
+		return nil
+	}
+	q, err := enclose(unquote(args.Get("q")))
+	set(args, "q", quote(q))
+	return err
+}
+
+// completeNewAgent names the ID as the function does, and completes the rules for
+// replacing an agent. Only POST /agents/insert replaces agents without being asked to.
+func completeNewAgent(b *binder, args *result.Object) error {
+	insert := contract.Find(http.MethodPost, "/agents/insert")
+	if id := args.Get("id"); id != nil {
+		set(args, "agent_id", id)
+		set(args, "id", nil)
+	}
+	force := args.Get("force")
+	switch {
+	case force != nil:
+	case b.op == insert:
+		force = json.RawMessage(`{}`)
+	default:
+		force = json.RawMessage(`{"enabled": false}`)
+	}
+	if id := args.Get("agent_id"); id != nil {
+		if err := (checker{}).value(memberSchema(insert, "id"), "agent_id", id); err != nil {
+			return err
+		}
+	}
+	rules := memberSchema(insert, "force")
+	if err := (checker{}).value(rules, "force", force); err != nil {
+		return err
+	}
+	force, err := withDefaults(rules, force)
+	set(args, "force", force)
+	return err
+}
+
+// memberSchema returns the schema of a member that the operation's body has.
+func memberSchema(op *contract.Operation, name string) *contract.Schema {
+	members := op.Body.Members
+	return &members[slices.IndexFunc(members, func(m contract.Member) bool { return m.Name == name })].Schema
+}
+
+// withDefaults returns v with the defaults of its absent members, at any depth. It refuses
+// unknown members. v is nil if it is absent itself.
+func withDefaults(s *contract.Schema, v json.RawMessage) (json.RawMessage, error) {
+	if s.Type != contract.Object {
+		if v == nil {
+			return json.RawMessage(s.Default), nil
+		}
+		return v, nil
+	}
+	var given, complete result.Object
+	if v != nil {
+		given, _ = result.SplitObject(v) // the schema has accepted it
+	}
+	if err := checkKnown(s, given); err != nil {
+		return nil, err
+	}
+	for i := range s.Members {
+		m := &s.Members[i]
+		value, err := withDefaults(&m.Schema, given.Get(m.Name))
+		if err != nil {
+			return nil, err
+		}
+		set(&complete, m.Name, value)
+	}
+	return complete.JSON(), nil
+}
+
+// configurations lists the parts of its configuration that each component can report.
+var configurations = map[string][]string{
+	"agent":        {"buffer", "client", "internal", "labels"},
+	"agentless":    {"agentless"},
+	"analysis":     {"active_response", "alerts", "command", "decoders", "global", "internal", "rule_test", "rules"},
+	"auth":         {"auth"},
+	"com":          {"active-response", "cluster", "internal", "logging"},
+	"csyslog":      {"csyslog"},
+	"integrator":   {"integration"},
+	"logcollector": {"internal", "localfile", "socket"},
+	"mail":         {"alerts", "global", "internal"},
+	"monitor":      {"global", "internal", "reports"},
+	"request":      {"global", "internal", "remote"},
+	"syscheck":     {"internal", "rootcheck", "syscheck"},
+	"wazuh-db":     {"internal", "wdb"},
+	"wmodules":     {"wmodules"},
+}
+
+// checkConfiguration returns error 1128 if the component has no such configuration.
+func checkConfiguration(b *binder, _ *result.Object) error {
+	component := b.params.text("component")
+	if valid := configurations[component]; !slices.Contains(valid, b.params.text("configuration")) {
+		return fault.New(fault.ConfigNotOf, "Valid configuration values for '"+component+"': "+strings.Join(valid, ", "))
+	}
+	return nil
+}
+
+// maxEvents is the number of events that one request may bring.
+const maxEvents = 100
+
+func checkEventCount(_ *binder, args *result.Object) error {
+	count := 0
+	for range items(args.Get("events")) {
+		if count++; count > maxEvents {
+			return &refusal{http.StatusBadRequest, "Events bulk size exceeded", "The size of the events bulk is exceeding the limit"}
+		}
+	}
+	return nil
+}
+
+// addAnyStatus asks for solved and outstanding findings unless the request names a status.
+func addAnyStatus(_ *binder, args *result.Object) error {
+	filters, err := result.SplitObject(args.Get("filters"))
+	if !filters.Has("status") {
+		set(&filters, "status", quote("all"))
+		set(args, "filters", filters.JSON())
+	}
+	return err
+}
+
+// addDefaultSettings makes DELETE /security/config write the default settings.
+func addDefaultSettings(b *binder, args *result.Object) error {
+	if b.op.Method == http.MethodDelete {
+		set(args, "updated_config", json.RawMessage(`{"auth_token_exp_timeout": 900, "rbac_mode": "white"}`))
+	}
+	return nil
+}
+
+// addHome makes the path of a daemon's state file absolute, as a Wazuh node needs it.
+func addHome(b *binder, args *result.Object) error {
+	set(args, "filename", quote(filepath.Join("/", b.home, unquote(args.Get("filename")))))
+	return nil
+}
+
+// notFilters lists the query parameters of the inventory operations that name no field.
+var notFilters = []string{"pretty", "wait_for_complete", "agents_list", "offset", "limit", "select", "sort", "search", "q", "distinct"}
+
+// addInventoryFilters passes each parameter that names a field as a filter. Wazuh accepts
+// some of them and then ignores them.
+func addInventoryFilters(b *binder, args *result.Object) error {
+	var filters result.Object
+	for i := range b.op.Params {
+		if p := &b.op.Params[i]; p.In == contract.InQuery && !slices.Contains(notFilters, p.Name) {
+			set(&filters, p.Name, b.params[p.Name])
+		}
+	}
+	if args.Has("filters") {
+		set(args, "filters", filters.JSON())
+	}
+	return nil
+}

@@ -1,0 +1,138 @@
+package operation
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/jsontext"
+)
+
+// refusal is an error that has a status but no number, such as an invalid parameter.
+type refusal struct {
+	status        int
+	title, detail string
+}
+
+func (e *refusal) Error() string { return e.detail }
+
+// invalid returns the refusal of a request that violates the contract.
+func invalid(format string, args ...any) error {
+	return &refusal{http.StatusBadRequest, "Bad Request", fmt.Sprintf(format, args...)}
+}
+
+// Refusal returns an error answer without an error number. Its title is the status text.
+func Refusal(status int, detail string) *Answer {
+	return Problem(&refusal{status, http.StatusText(status), detail})
+}
+
+// Problem returns the error answer for err. An error that isn't a *fault.Error becomes
+// error 1000 without its text, which may hold details that a client must not see.
+func Problem(err error) *Answer { return problem(err, newPathCutter("")) }
+
+func problem(err error, paths *strings.Replacer) *Answer {
+	if r, ok := errors.AsType[*refusal](err); ok {
+		e := &fault.Error{Class: fault.ClassBadRequest, Title: r.title, Extra: r.detail, Err: r}
+		return &Answer{Status: r.status, ContentType: typeProblem, body: append(problemHead(r.title, r.detail), "}\n"...), err: e}
+	}
+	e, ok := errors.AsType[*fault.Error](err)
+	if !ok {
+		e = fault.Wrap(fault.Unspecified, nil, err)
+	}
+	if extra, ok := e.Extra.(string); ok { // Do returns the error itself
+		relative := *e
+		relative.Extra = paths.Replace(extra)
+		e = &relative
+	}
+	b := problemHead(e.Heading(), paths.Replace(message(e)))
+	b = appendRemedy(b, e, paths)
+	if len(e.NodeErrors) > 0 {
+		b = appendNodeErrors(append(b, `, "dapi_errors": `...), e.NodeErrors, paths)
+	}
+	b = fmt.Appendf(b, `, "error": %d}`+"\n", e.Code)
+	return &Answer{Status: statusOf(e), ContentType: typeProblem, Code: int(e.Code), body: b, err: e}
+}
+
+// problemHead returns the start of an error's body. It puts the detail on one line.
+func problemHead(title, detail string) []byte {
+	b := jsontext.AppendUTF8([]byte(`{"title": `), title)
+	detail = strings.ReplaceAll(strings.ReplaceAll(detail, "\n\n", ". "), "\n", "")
+	if detail = strings.Join(strings.Fields(detail), " "); detail != "" {
+		b = jsontext.AppendUTF8(append(b, `, "detail": `...), detail)
+	}
+	return b
+}
+
+// message returns the text of an error. If another daemon has reported the error, its own
+// text stands alone.
+func message(e *fault.Error) string {
+	if text, ok := e.Extra.(string); ok && e.CommandError {
+		return text
+	}
+	return e.Message()
+}
+
+// appendRemedy appends the member "remediation" if there is advice for the error.
+func appendRemedy(b []byte, e *fault.Error, paths *strings.Replacer) []byte {
+	extra, _ := e.Remedy.(string)
+	text := strings.TrimSpace(e.Code.Advice() + " " + extra)
+	if text == "" {
+		return b
+	}
+	return jsontext.AppendUTF8(append(b, `, "remediation": `...), paths.Replace(text))
+}
+
+// appendNodeErrors appends the value of "dapi_errors": the error of each node.
+func appendNodeErrors(b []byte, nodes map[string]any, paths *strings.Replacer) []byte {
+	b = append(b, '{')
+	for i, node := range slices.Sorted(maps.Keys(nodes)) {
+		if i > 0 {
+			b = append(b, ", "...)
+		}
+		entry, _ := nodes[node].(map[string]any)
+		text, _ := entry["error"].(string)
+		b = jsontext.AppendUTF8(b, node)
+		b = jsontext.AppendUTF8(append(b, `: {"error": `...), paths.Replace(text))
+		if file, ok := entry["logfile"].(string); ok {
+			b = jsontext.AppendUTF8(append(b, `, "logfile": `...), file)
+		}
+		b = append(b, '}')
+	}
+	return append(b, '}')
+}
+
+func statusOf(e *fault.Error) int {
+	class := e.Class
+	if !class.Known() {
+		class = e.Code.Class()
+	}
+	switch class {
+	case fault.ClassBadRequest:
+		return http.StatusBadRequest
+	case fault.ClassPermission:
+		return http.StatusForbidden
+	case fault.ClassNotFound:
+		return http.StatusNotFound
+	case fault.ClassNotAcceptable:
+		return http.StatusNotAcceptable
+	case fault.ClassTooMany:
+		return http.StatusTooManyRequests
+	}
+	return http.StatusInternalServerError
+}
+
+// usualHome is the home directory of a Wazuh node, whose errors hold absolute paths.
+const usualHome = "/var/ossec"
+
+// newPathCutter returns a replacer that makes the paths in a text relative to the home
+// directory of this node or of a Wazuh node.
+func newPathCutter(home string) *strings.Replacer {
+	if home = strings.TrimRight(home, "/"); home == "" {
+		return strings.NewReplacer(usualHome+"/", "")
+	}
+	return strings.NewReplacer(home+"/", "", usualHome+"/", "")
+}
