@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"testudo/internal/api/userdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fleet"
@@ -46,6 +47,8 @@ type initReport struct {
 
 	Fingerprint string `json:"fingerprint,omitempty"` // fingerprint of the enrolment certificate, if newly generated
 	API         string `json:"api,omitempty"`         // URL of the HTTP API, if the node serves it
+
+	Users []userdb.Credential `json:"users,omitempty"` // the API's users, only if newly created
 }
 
 // Validate rejects missing, conflicting and out-of-range flags.
@@ -126,13 +129,17 @@ func (c *initCmd) Run(e *env) error {
 		return err
 	}
 	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // ignore problems here: "testudo node -t" reports them
+	users, err := createUsers(e.ctx, cfg, &report)
+	if err != nil {
+		return err
+	}
 	if c.JSON {
 		return writeJSON(e.out, initReport{
 			Home: dir, Created: orEmpty(report.Created), Kept: orEmpty(report.Kept), Key: report.Key, Fingerprint: report.Fingerprint,
-			API: apiURL(cfg),
+			API: apiURL(cfg), Users: users,
 		})
 	}
-	_, err = io.WriteString(e.out, initSummary(dir, report, cfg))
+	_, err = io.WriteString(e.out, initSummary(dir, report, cfg, users))
 	return err
 }
 
@@ -198,7 +205,7 @@ func readSmall(name string) ([]byte, error) {
 
 // initSummary returns the output of "testudo init": the created files and the next
 // steps.
-func initSummary(dir string, r home.Report, cfg *config.Config) string {
+func initSummary(dir string, r home.Report, cfg *config.Config, users []userdb.Credential) string {
 	c := &cfg.Cluster
 	var b strings.Builder
 	fmt.Fprintf(&b, "Home of %s %s: %s\n", c.Role, c.NodeName, dir)
@@ -222,6 +229,7 @@ func initSummary(dir string, r home.Report, cfg *config.Config) string {
 	if url := apiURL(cfg); url != "" {
 		fmt.Fprintf(&b, "\nThe API and the page listen on %s: %s\n", cfg.API.Address(), url)
 	}
+	b.WriteString(usersSummary(users))
 	if r.Key != "" {
 		fmt.Fprintf(&b, "\nNew key of cluster %s, shown only once (it is stored in etc/ossec.conf):\n\n  %s\n", c.Name, r.Key)
 	}

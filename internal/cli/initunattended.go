@@ -14,7 +14,7 @@ import (
 
 // runUnattended prepares the home directory before a service manager starts the node
 // (docs/install.md). The output ends up in the system journal, so it never includes the
-// cluster key.
+// cluster key or a password.
 func (c *initCmd) runUnattended(e *env, dir string) error {
 	_, err := os.Lstat(filepath.Join(dir, config.ConfPath))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -58,6 +58,8 @@ func (c *initCmd) createUnattended(e *env, dir string) (err error) {
 	if _, err := c.create(e.ctx, dir, true); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(e.out, "Created %s for %s %s. The cluster's key is in its %s.\n", dir, c.Role, c.Name, config.ConfPath)
-	return err
+	if _, err = fmt.Fprintf(e.out, "Created %s for %s %s. The cluster's key is in its %s.\n", dir, c.Role, c.Name, config.ConfPath); err != nil {
+		return err
+	}
+	return createUsersUnattended(e, dir)
 }

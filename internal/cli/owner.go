@@ -92,6 +92,7 @@ func ownFiles() []string {
 	return []string{
 		logFile, "logs/api.log", "logs/api.json", "logs/api-audit.log", "queue/db/cluster.db*", "queue/db/testudo-*", home.LockPath,
 		"queue/db/global.db*", "queue/db/.global.db.lock", "queue/db/[0-9]*.db*", "backup/db/global.db-backup-*",
+		"api/configuration/security/rbac.db*", "api/configuration/security/security.yaml",
 	}
 }
 

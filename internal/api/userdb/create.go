@@ -17,10 +17,10 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Credential is a default user's first password.
+// Credential is a user's new password, to be shown once.
 type Credential struct {
 	User     string `json:"user"`
-	Password string `json:"password"`
+	Password string `json:"password,omitempty"`
 }
 
 // Create creates the database and returns the default users' passwords, which it stores
@@ -29,9 +29,10 @@ func Create(ctx context.Context, cfg Config) ([]Credential, error) {
 	return New(cfg).create(ctx, func([]Credential) error { return nil })
 }
 
-// createOnFirstUse creates the database. Nobody is there to read the passwords, so it
-// writes them to a file.
-func (s *Store) createOnFirstUse(ctx context.Context) error {
+// CreateWithFile is like Create, but writes the passwords to PasswordsFile and logs its
+// name. It reports whether it has created the database.
+func CreateWithFile(ctx context.Context, cfg Config) (bool, error) {
+	s := New(cfg)
 	credentials, err := s.create(ctx, func(credentials []Credential) error {
 		text := []byte("# The first passwords of the API's users. Keep them elsewhere and delete this file.\n")
 		for _, c := range credentials {
@@ -43,7 +44,7 @@ func (s *Store) createOnFirstUse(ctx context.Context) error {
 		s.cfg.Log.Warn("Created the API's users. Their passwords are in a file; keep them elsewhere and delete it.",
 			slog.String("file", s.path(PasswordsFile)))
 	}
-	return err
+	return credentials != nil, err
 }
 
 // create creates the database unless it exists. It calls keep before the file appears, so

@@ -80,13 +80,6 @@ func (s *Snapshot) loadRevocations(c *sqlitedb.Conn) error {
 // RevokeUser ends the user's current tokens.
 func (tx *Tx) RevokeUser(id int) error { return tx.revoke(scopeUser, id) }
 
-// ForgetRevocations deletes all revocation times. Call it only after all tokens have
-// been invalidated in another way, such as a new signing key.
-func (tx *Tx) ForgetRevocations() error {
-	return sqlitedb.ExecAll(tx.c, "DELETE FROM users_token_blacklist", "DELETE FROM roles_token_blacklist",
-		"DELETE FROM runas_token_blacklist", "DROP TABLE IF EXISTS testudo_revocations")
-}
-
 // revoke ends the current tokens of the given users or roles.
 func (tx *Tx) revoke(scope string, ids ...int) error {
 	for _, id := range ids {

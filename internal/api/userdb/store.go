@@ -22,7 +22,7 @@ const (
 	Dir           = "api/configuration/security"
 	File          = Dir + "/rbac.db"
 	SettingsFile  = Dir + "/security.yaml"
-	PasswordsFile = Dir + "/initial-passwords" // written if a Store creates the database on first use
+	PasswordsFile = Dir + "/initial-passwords" // see CreateWithFile
 	oldFile       = File + ".v0"               // the database as it was before its upgrade
 )
 
@@ -184,16 +184,28 @@ func (s *Store) locked(ctx context.Context, operation func(context.Context) erro
 
 // report logs a failure, raises the condition and returns the error for the API's user.
 func (s *Store) report(err error) *fault.Error {
-	failure, remedy := fault.Wrap(fault.SecurityStorage, nil, err), "Check the owner of "+Dir+" and the free disk space."
-	if e := fault.From(err); e.Code == fault.SecurityConfig {
-		failure, remedy = e, "Correct or delete "+SettingsFile+"."
+	failure := fault.Wrap(fault.SecurityStorage, nil, err)
+	if fault.Has(err, fault.SecurityConfig) {
+		failure = fault.From(err)
 	} else if sqlitedb.IsBroken(err) || errors.Is(err, sqlitedb.ErrSchema) {
 		failure = fault.Wrap(fault.DatabaseRights, nil, err)
-		remedy = "Restore " + File + " from a backup, or move it away to start again with the default users."
 	}
+	remedy := Remedy(failure.Code)
 	s.failures.Fail(s.cfg.Log, slog.LevelError, "Can't use the API's users; requests to the API fail. "+remedy, slog.Any("error", failure.Err))
 	s.cfg.Board.Raise(condition, status.Warning, fmt.Sprintf("Requests to the API fail: %v.", failure.Err), remedy)
 	return failure
+}
+
+// Remedy tells an operator what to do about an error of Store.Read.
+func Remedy(code fault.Code) string {
+	switch code {
+	case fault.SecurityConfig:
+		return "Correct or delete " + SettingsFile + "."
+	case fault.DatabaseRights:
+		return "Restore " + File + " from a backup, or move it away to start again with the default users."
+	default:
+		return "Check that the node's account may write to " + Dir + ", and that the disk isn't full."
+	}
 }
 
 // open reads the settings, and opens the database unless the open one is still the file
@@ -209,7 +221,7 @@ func (s *Store) open(ctx context.Context) error {
 	}
 	s.closeDB()
 	if errors.Is(err, fs.ErrNotExist) && s.cfg.NewPassword != nil {
-		err = s.createOnFirstUse(ctx)
+		_, err = CreateWithFile(ctx, s.cfg)
 	}
 	if err != nil {
 		return err

@@ -84,6 +84,7 @@ var checks = []struct {
 	{"files", (*exam).files, false},
 	{"disk", (*exam).disk, false},
 	{"databases", (*exam).databases, false},
+	{"users", (*exam).users, false},
 	{"limits", (*exam).limits, true},
 	{"versions", (*exam).versions, true},
 	{"clock", (*exam).clock, false},

@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"testudo/internal/api/password"
+	"testudo/internal/api/userdb"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/node"
+)
+
+// usersConfig returns the configuration of a master's user database for a command. If the
+// command runs as root, new files belong to the node's account.
+func usersConfig(cfg *config.Config, hasher *password.Hasher) userdb.Config {
+	uid, gid, ok := home.Identity()
+	if !ok || os.Geteuid() != 0 {
+		uid, gid = -1, -1
+	}
+	return node.UsersConfig(cfg, hasher, uid, gid)
+}
+
+// needsUsers reports whether init should create the API's users.
+func needsUsers(cfg *config.Config) bool { return cfg.Cluster.Role == config.Master && cfg.ServesAPI() }
+
+// createUsers creates the API's users on a master that serves the API and has none. It
+// adds the database to the report, and returns the passwords.
+func createUsers(ctx context.Context, cfg *config.Config, report *home.Report) ([]userdb.Credential, error) {
+	if !needsUsers(cfg) {
+		return nil, nil
+	}
+	credentials, err := userdb.Create(ctx, usersConfig(cfg, node.NewHasher(cfg)))
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("create the API's users: %w; 'testudo init --force' tries again", err)
+	case credentials == nil:
+		report.Kept = append(report.Kept, userdb.File)
+	default:
+		report.Created = append(report.Created, userdb.File)
+	}
+	return credentials, nil
+}
+
+// usersSummary returns the paragraph of init's output that shows the new passwords.
+func usersSummary(credentials []userdb.Credential) string {
+	if credentials == nil {
+		return ""
+	}
+	var b strings.Builder
+	b.WriteString("\nUsers of the API and their passwords, shown only once ('testudo api password USER' sets another):\n\n")
+	for _, c := range credentials {
+		fmt.Fprintf(&b, "  %-9s  %s\n", c.User, c.Password)
+	}
+	return b.String()
+}
+
+// createUsersUnattended is like createUsers, but writes the passwords to a file and prints
+// only its name.
+func createUsersUnattended(e *env, dir string) error {
+	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // ignore problems here: the node reports them at start-up
+	if !needsUsers(cfg) {
+		return nil
+	}
+	created, err := userdb.CreateWithFile(e.ctx, usersConfig(cfg, node.NewHasher(cfg)))
+	if err != nil {
+		return fmt.Errorf("create the API's users: %w", err)
+	}
+	if created {
+		_, err = fmt.Fprintf(e.out, "The passwords of the API's users are in %s.\n", filepath.Join(dir, userdb.PasswordsFile))
+	}
+	return err
+}
