@@ -40,6 +40,9 @@ type api struct {
 	daemons  *sendsync.Worker   // worker only: sends requests to the master's daemons
 	keys     *sendsync.Watch    // worker only: sends enrolment requests to the master
 
+	names         func(context.Context) ([]string, error) // of the master and the connected workers
+	testudoMaster func() bool                             // worker only
+
 	manager    *managerapi.API
 	execSocket *unixsock.Listener // wazuh-execd's socket, if this node serves it instead; otherwise nil
 }
@@ -69,7 +72,7 @@ func (n *Node) masterAPI(files *integrity.Master, members func() []member.Member
 	}
 	nodes := func() []string { return nodeNames(cfg.Cluster.NodeName, members()) }
 	requests := dapi.NewMaster(n.requestsConfig(), registry, agentNodes{n.eachNode()}, nodes)
-	n.api.nodes, n.api.requests = info, requests
+	n.api.nodes, n.api.names, n.api.requests = info, info.Names, requests
 	n.api.commands = localsock.Commands{
 		Nodes: info.GetNodes, Health: info.GetHealth, Hash: info.GetHash,
 		DAPI: requests.Handle, Forward: requests.Forward,
@@ -104,6 +107,7 @@ func (n *Node) workerAPI(connected func() bool) ([]member.Exchange, error) {
 	requests := dapi.NewWorker(n.requestsConfig(), registry)
 	daemons := sendsync.NewWorker(sendsync.WorkerConfig{Timeout: set.SendSync.AnswerTime + sendSyncMargin, Log: n.log})
 	n.api.requests, n.api.daemons, n.api.keys = requests, daemons, daemons.NewWatch()
+	n.api.names, n.api.testudoMaster = info.Names, requests.MasterIsTestudo
 	n.api.commands = localsock.Commands{
 		Nodes: info.GetNodes, Health: info.GetHealth, Hash: info.GetHash,
 		DAPI: requests.Handle, Sync: daemons.Ask, Relayed: true,

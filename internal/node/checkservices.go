@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/ciphers"
 	"testudo/internal/platform/confine"
 )
 
@@ -52,7 +53,7 @@ func (c *startCheck) certificates(now time.Time) {
 }
 
 func (c *startCheck) ciphers() {
-	if suites, unknown := enrolport.Ciphers(c.cfg.Auth.Ciphers); len(suites) == 0 {
+	if suites, unknown := ciphers.Parse(c.cfg.Auth.Ciphers); len(suites) == 0 {
 		c.add(config.SeverityError, "auth.ciphers", "", "the list selects no supported cipher")
 	} else if len(unknown) > 0 {
 		c.add(config.SeverityWarning, "auth.ciphers", "", "unknown words are ignored: "+strings.Join(unknown, ", "))

@@ -33,6 +33,9 @@ func Daemons(cfg *config.Config) []string {
 	if cfg.Runs(config.ExecService) {
 		daemons = append(daemons, home.ExecDaemon)
 	}
+	if cfg.ServesAPI() {
+		daemons = append(daemons, home.APIDaemon)
+	}
 	return daemons
 }
 
@@ -87,5 +90,6 @@ func (n *Node) missingDaemons() []string {
 // starting reports whether the node's own service that replaces the given Wazuh daemon
 // isn't ready yet, for example because the ruleset is broken.
 func (n *Node) starting(daemon string) bool {
-	return daemon == home.ListenerDaemon && !n.listen.ready() || daemon == home.AnalysisDaemon && !n.analysis.ready()
+	return daemon == home.ListenerDaemon && !n.listen.ready() || daemon == home.AnalysisDaemon && !n.analysis.ready() ||
+		daemon == home.APIDaemon && !n.http.serving()
 }

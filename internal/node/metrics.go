@@ -17,6 +17,7 @@ import (
 	"testudo/internal/analysis/journal"
 	"testudo/internal/api/auth"
 	"testudo/internal/api/dapi"
+	"testudo/internal/api/httpapi"
 	"testudo/internal/api/localsock"
 	"testudo/internal/cluster/filestate"
 	"testudo/internal/cluster/integrity"
@@ -43,7 +44,7 @@ var (
 func NewRegistry(name, role string) *status.Registry {
 	r := status.NewRegistry("testudo")
 	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, dapi.Metrics, auth.Metrics, localsock.Metrics, journal.Metrics, daily.Metrics, agentless.Metrics,
-		agentdb.Metrics, wdb.Metrics, census.Metrics, reconcile.Metrics, groups.Metrics, registrar.Metrics, enrolport.Metrics)
+		agentdb.Metrics, wdb.Metrics, census.Metrics, reconcile.Metrics, groups.Metrics, registrar.Metrics, enrolport.Metrics, httpapi.Metrics)
 	r.Set(nodeInfo, 1, name, role)
 	return r
 }

@@ -76,6 +76,7 @@ type Node struct {
 	agents  agents
 	enrol   enroller
 	api     api
+	http    httpParts
 
 	security security
 	tokens   *auth.Service
@@ -126,6 +127,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	if err != nil {
 		return n, fmt.Errorf("cluster key: %w", err)
 	}
+	n.addAudit(o)
 	n.addSecurity(o)
 	n.addTokens()
 	db, err := n.addAgents(ctx, o)
@@ -162,6 +164,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	if err = n.addSyslog(); err != nil {
 		return n, err
 	}
+	n.addHTTP(ctx, o)
 	n.addOps(ctx)
 	return n, n.addUpkeep(o)
 }
@@ -209,6 +212,9 @@ func (n *Node) Run(ctx context.Context) error {
 func (n *Node) Close() {
 	if n.cluster != nil {
 		_ = n.cluster.Close() // still open if New failed and the master never ran
+	}
+	if err := n.http.close(); err != nil {
+		n.log.Error("Closing the logs of the API failed", "error", err)
 	}
 	if err := n.listen.close(); err != nil {
 		n.log.Error("Closing the sockets of the listener failed", "error", err)

@@ -23,6 +23,9 @@ func (n *Node) publish() {
 	status.Publish(r, "requests", n.api.requests.Status)  // docs/protocol/dapi.md#the-queue
 	status.Publish(r, "local_socket", n.api.server.Stats) // docs/protocol/local-socket.md#connections
 	status.Publish(r, "enrolment", n.enrolmentStatus)
+	if n.http.server != nil {
+		status.Publish(r, "http", n.http.server.Status)
+	}
 	n.publishListener()
 	n.publishAnalysis()
 	if n.agents.inventory != nil {

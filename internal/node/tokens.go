@@ -15,7 +15,7 @@ func (n *Node) addTokens() {
 	n.tokens = auth.New(auth.Config{
 		Home: n.home, Users: n.security.users, Hasher: n.security.hasher, Calls: ownRequests{n},
 		MaxAttempts: access.LoginAttempts, BlockTime: time.Duration(access.BlockTime) * time.Second,
-		Log: n.log, Metrics: n.metrics, Board: n.board,
+		Audit: n.http.audit, Log: n.log, Metrics: n.metrics, Board: n.board,
 	})
 }
 

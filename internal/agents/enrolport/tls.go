@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/certificate"
+	"testudo/internal/platform/ciphers"
 )
 
 // errNoTLS is returned when a connection doesn't start with a TLS handshake.
@@ -26,7 +27,7 @@ func serverTLS(cfg Config, report *reporter) (*tls.Config, certificate.Info, err
 	if time.Now().After(info.NotAfter) {
 		report.expired(cfg.Certificate, info.NotAfter)
 	}
-	suites, unknown := Ciphers(cfg.Ciphers)
+	suites, unknown := ciphers.Parse(cfg.Ciphers)
 	if len(unknown) > 0 {
 		report.unknownCiphers(unknown)
 	}
@@ -43,11 +44,11 @@ func serverTLS(cfg Config, report *reporter) (*tls.Config, certificate.Info, err
 		// message.
 		DynamicRecordSizingDisabled: true,
 	}
-	_, t.CurvePreferences = suiteB(cfg.Ciphers)
+	_, t.CurvePreferences = ciphers.SuiteB(cfg.Ciphers)
 	if cfg.AutoNegotiate {
 		t.MinVersion = tls.VersionTLS10
 	}
-	if !usable(pair.Leaf, suites) {
+	if !ciphers.Usable(pair.Leaf, suites) {
 		report.uselessCiphers()
 	}
 	if cfg.ClientCA != "" {

@@ -121,6 +121,9 @@ const (
 	EmptyUpdate Code = 4001
 	ContentType Code = 6002
 
+	TooManyRequests Code = 6001
+	TooManyEvents   Code = 6005 // too many calls of /events
+
 	LoginsBlocked Code = 6000 // too many failed logins
 	TokenKey      Code = 6003 // the key that signs tokens is unusable
 	NoRunAs       Code = 6004 // the user may not log in with an authorization context

@@ -116,6 +116,9 @@ var apiCodes = map[Code]definition{
 	EmptyUpdate: {ClassBadRequest, "There is nothing to change in the request", ""},
 	ContentType: {ClassNotAcceptable, "Content type not supported", ""},
 
+	TooManyRequests: {ClassTooMany, "Maximum number of requests per minute reached", "Wait, or raise access.max_request_per_minute in api.yaml."},
+	TooManyEvents:   {ClassTooMany, "Maximum number of requests per minute reached", ""},
+
 	LoginsBlocked: {ClassPermission, "Limit of login attempts reached. The current IP has been blocked due to a high number of login attempts", "Wait until access.block_time of api.yaml has passed."},
 	TokenKey:      {ClassInternal, "Error trying to load the JWT secret", "Run `testudo status` on the master; it names the file and the cause."},
 	NoRunAs:       {ClassPermission, "The current user does not have authentication enabled through authorization context", "Allow it with PUT /security/users/{user_id}/run_as."},

@@ -1,4 +1,5 @@
-package enrolport
+// Package ciphers translates the cipher lists of OpenSSL into the cipher suites of Go.
+package ciphers
 
 import (
 	"crypto/ecdsa"
@@ -71,10 +72,10 @@ const emptyWords = " LOW EXP EXPORT EXPORT40 EXPORT56 eNULL NULL aNULL COMPLEMEN
 	" MD5 PSK kPSK aPSK kECDHEPSK kDHEPSK kRSAPSK SRP kSRP aSRP GOST kGOST aGOST aGOST01 aGOST12 GOST94 GOST89MAC GOST2012" +
 	" COMPLEMENTOFDEFAULT SHA384 "
 
-// suiteB returns the cipher suites and curves for a cipher list that begins with the
+// SuiteB returns the cipher suites and curves for a cipher list that begins with the
 // name of a Suite B mode (RFC 6460). OpenSSL ignores the rest of such a list. For any
-// other list, suiteB returns nil.
-func suiteB(list string) ([]uint16, []tls.CurveID) {
+// other list, SuiteB returns nil.
+func SuiteB(list string) ([]uint16, []tls.CurveID) {
 	const aes128, aes256 = tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
 	switch {
 	case strings.HasPrefix(list, "SUITEB128ONLY"):
@@ -93,13 +94,13 @@ func (s suite) is(word string) bool {
 	return s.name == word || tls.CipherSuiteName(s.id) == word || strings.Contains(s.words, " "+word+" ")
 }
 
-// Ciphers parses an OpenSSL cipher list, such as "HIGH:!ADH:@STRENGTH", and returns the
+// Parse parses an OpenSSL cipher list, such as "HIGH:!ADH:@STRENGTH", and returns the
 // suites of TLS 1.2 and older that it enables. TLS 1.3 suites are always enabled. Go
 // picks the order of preference itself, so entries that only change the order have no
-// effect. Like OpenSSL, Ciphers skips entries that it doesn't recognise; it returns
+// effect. Like OpenSSL, Parse skips entries that it doesn't recognise; it returns
 // them as the second result.
-func Ciphers(list string) (ids []uint16, unknown []string) {
-	if ids, _ := suiteB(list); ids != nil {
+func Parse(list string) (ids []uint16, unknown []string) {
+	if ids, _ := SuiteB(list); ids != nil {
 		return ids, nil
 	}
 	var on, killed [len(suites)]bool
@@ -165,8 +166,8 @@ func choose(words string) (chosen [len(suites)]bool, known bool) {
 	return chosen, true
 }
 
-// usable reports whether any of the suites works with the certificate's key type.
-func usable(leaf *x509.Certificate, ids []uint16) bool {
+// Usable reports whether any of the suites works with the certificate's key type.
+func Usable(leaf *x509.Certificate, ids []uint16) bool {
 	word := "aRSA"
 	switch leaf.PublicKey.(type) {
 	case *rsa.PublicKey:

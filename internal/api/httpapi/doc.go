@@ -1,0 +1,9 @@
+// Package httpapi serves the HTTP API and the page on one port (docs/api.md). It does
+// everything up to a known caller with a complete body; package operation does the rest.
+//
+//   - server.go opens the port, and stops it gracefully.
+//   - conns.go and tls.go admit and secure a connection.
+//   - handler.go takes a request through the limits, the route and the credentials.
+//   - body.go and writer.go bound the memory and time that a client can take.
+//   - accesslog.go writes logs/api.log.
+package httpapi

@@ -1,0 +1,134 @@
+package httpapi
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/logging"
+)
+
+// Bounds on what the access log shows of a request.
+const (
+	maxLoggedQuery = 2 << 10
+	maxLoggedBody  = 16 << 10
+	maxLoggedDepth = 32
+)
+
+const masked = `"****"`
+
+// isSecret reports whether the value of a parameter, member or header stays out of the log.
+func isSecret(name string) bool {
+	switch name = strings.ToLower(name); name {
+	case "key", "cookie":
+		return true
+	}
+	return strings.Contains(name, "password") || strings.Contains(name, "secret") || strings.HasSuffix(name, "token") ||
+		strings.HasSuffix(name, "authorization")
+}
+
+// appendPair appends a member of an object that began with '{'.
+func appendPair(b []byte, name, value string) []byte {
+	if b[len(b)-1] != '{' {
+		b = append(b, ", "...)
+	}
+	b = append(jsontext.AppendASCII(b, logging.Cut(name)), ": "...)
+	if isSecret(name) {
+		return append(b, masked...)
+	}
+	return jsontext.AppendASCII(b, value)
+}
+
+// appendQuery appends the query parameters as a JSON object, each with its first value.
+func appendQuery(b []byte, query string) []byte {
+	if len(query) > maxLoggedQuery {
+		query = query[:maxLoggedQuery] + "…"
+	}
+	b = append(b, '{')
+	var seen []string
+	for pair := range strings.SplitSeq(query, "&") {
+		name, value, _ := strings.Cut(pair, "=")
+		if name = unescape(name); name != "" && !slices.Contains(seen, name) {
+			seen = append(seen, name)
+			b = appendPair(b, name, unescape(value))
+		}
+	}
+	return append(b, '}')
+}
+
+func unescape(text string) string {
+	if plain, err := url.QueryUnescape(text); err == nil {
+		return plain
+	}
+	return text
+}
+
+func appendHeaders(b []byte, header http.Header) []byte {
+	b = append(b, '{')
+	for _, name := range slices.Sorted(maps.Keys(header)) {
+		b = appendPair(b, name, logging.Cut(header.Get(name)))
+	}
+	return append(b, '}')
+}
+
+// appendBody appends a body that is a JSON object, without its secrets. Any other body
+// appears as {}, and a long one as its size. Events are only counted, unless debug is set.
+func appendBody(b []byte, c *call, debug bool) []byte {
+	if !bytes.HasPrefix(bytes.TrimSpace(c.body), []byte("{")) {
+		return append(b, "{}"...)
+	}
+	if isEvents(c.r.URL.Path) && !debug {
+		var batch struct{ Events []skipped }
+		_ = json.Unmarshal(c.body, &batch) // an invalid body has no events
+		return fmt.Appendf(b, `{"events": %d}`, len(batch.Events))
+	}
+	if len(c.body) > maxLoggedBody {
+		return fmt.Appendf(b, `{"omitted_bytes": %d}`, len(c.body))
+	}
+	if jsontext.Validate(c.body, maxLoggedDepth) != nil {
+		return append(b, "{}"...)
+	}
+	s := jsontext.NewScanner(c.body, jsontext.Strict)
+	return appendMasked(b, &s)
+}
+
+// skipped is a JSON value that takes no memory.
+type skipped struct{}
+
+func (*skipped) UnmarshalJSON([]byte) error { return nil }
+
+// appendMasked copies the next value of valid JSON, as Python would print it.
+func appendMasked(b []byte, s *jsontext.Scanner[[]byte]) []byte {
+	opening := s.Peek()
+	if opening == '"' {
+		return jsontext.AppendASCII(b, s.String())
+	} else if opening != '{' && opening != '[' {
+		return append(b, s.Value(maxLoggedDepth)...)
+	}
+	closing := byte(']')
+	if opening == '{' {
+		closing = '}'
+	}
+	s.Enter(opening)
+	b = append(b, opening)
+	for separator := ""; s.More(closing); separator = ", " {
+		b = append(b, separator...)
+		if opening == '{' {
+			name := string(s.Key())
+			b = append(jsontext.AppendASCII(b, name), ": "...)
+			if isSecret(name) {
+				s.Skip(maxLoggedDepth)
+				b = append(b, masked...)
+				continue
+			}
+		}
+		b = appendMasked(b, s)
+	}
+	return append(b, closing)
+}

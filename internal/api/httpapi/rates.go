@@ -1,0 +1,87 @@
+package httpapi
+
+import (
+	"net/netip"
+	"sync"
+	"time"
+)
+
+// eventsPerMinute limits each user's calls of /events, unless requests are unlimited.
+const eventsPerMinute = 30
+
+// rates holds the limits per minute. Strangers have a table of their own, so they can
+// neither use up nor displace the count of a user.
+type rates struct {
+	users, events *counter[string]
+	strangers     *counter[netip.Addr] // requests without a valid token
+}
+
+func newRates(perMinute, clients int) *rates {
+	if perMinute <= 0 {
+		return &rates{}
+	}
+	return &rates{
+		users: newCounter[string](perMinute, clients), events: newCounter[string](eventsPerMinute, clients),
+		strangers: newCounter[netip.Addr](perMinute, clients),
+	}
+}
+
+// counter counts each client's requests in a minute that begins with its first request.
+// A nil counter allows everything.
+type counter[K comparable] struct {
+	limit, clients int
+
+	mu      sync.Mutex
+	windows map[K]window
+	swept   time.Time
+}
+
+type window struct {
+	start time.Time
+	count int
+}
+
+func newCounter[K comparable](limit, clients int) *counter[K] {
+	return &counter[K]{limit: limit, clients: clients, windows: map[K]window{}}
+}
+
+// take counts a request. excess is its position beyond the limit, or 0 if it is allowed;
+// wait is the rest of the client's minute.
+func (c *counter[K]) take(client K) (excess int, wait time.Duration) {
+	if c == nil {
+		return 0, 0
+	}
+	now := time.Now()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	w, known := c.windows[client]
+	if !known {
+		c.makeRoom(now)
+	}
+	if now.Sub(w.start) >= time.Minute {
+		w = window{start: now}
+	}
+	w.count++
+	c.windows[client] = w
+	return max(w.count-c.limit, 0), time.Minute - now.Sub(w.start)
+}
+
+// makeRoom removes the expired windows once a minute. If the table is still full, it
+// forgets a random client rather than refuse a new one.
+func (c *counter[K]) makeRoom(now time.Time) {
+	if now.Sub(c.swept) >= time.Minute {
+		c.swept = now
+		for client, w := range c.windows {
+			if now.Sub(w.start) >= time.Minute {
+				delete(c.windows, client)
+			}
+		}
+	}
+	if len(c.windows) < c.clients {
+		return
+	}
+	for client := range c.windows {
+		delete(c.windows, client)
+		return
+	}
+}
