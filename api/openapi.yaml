@@ -1,7 +1,105 @@
+# The contract of the HTTP API. The server's table, the Go client and the reference at /ui
+# are made from this file. After a change, run:
+#
+#     go generate ./api/... ./internal/api/contract
+#
+# docs/api-client.md describes the members that start with "x-".
 openapi: 3.0.3
 info:
   title: Testudo API
   version: 4.7.5
+  description: |
+    The HTTP API of a Testudo cluster. It is compatible with the API of Wazuh 4.7.5. Every node
+    serves all operations, and passes each request on to the nodes that have the data.
+
+    ## Logging in
+
+    Send a user name and password to `POST /security/user/authenticate`. Send the token from the
+    answer with every other request, as `Authorization: Bearer TOKEN`. A token is valid on all
+    nodes, for 15 minutes by default.
+
+    ## Answers
+
+    Most operations act on several objects, and answer with status 200 even if some of them fail.
+    `data.affected_items` has the results, and `data.failed_items` has the failures, grouped by
+    error number. The member `error` is 0 if nothing failed, 1 if everything failed, and 2
+    otherwise. Objects may have more members than this contract lists.
+
+    A request that fails as a whole has another status and a body of the type
+    `application/problem+json`. Its member `error` is the error number, if there is one. Rely on
+    the numbers, not on the texts.
+
+    Besides the errors that it lists, every operation can fail with 1000 (internal error), 1017
+    (the node isn't ready), 3021 (timeout), 6000 (blocked), 6001 (rate limit) and, in a cluster,
+    3018 to 3036 (another node can't be reached).
+
+    ## Parameters
+
+    Separate the values of a list with commas, or repeat the parameter. An empty value counts as
+    absent. An unknown parameter is an error. An item must pass all filters of a request.
+
+    ## Queries
+
+    The parameter `q` takes conditions of the form `field=value`. The operators are `=`, `!=`,
+    `<`, `>` and `~` (contains). `;` means "and", and binds tighter than `,`, which means "or".
+    Write `;` as `%3B` in a URL.
+
+    Queries on agents, their data and tasks ignore case, and group with parentheses, as in
+    `status=active;(group=web,group=db)`. There, `null` tests for a missing value, and dates
+    compare with a time such as `2024-03-01` or an age such as `7d`. Queries on other lists
+    respect case and ignore parentheses.
+
+tags:
+  - name: API Info
+    description: The API itself.
+  - name: Active-response
+    description: Commands that agents run on request.
+  - name: Agents
+    description: Registering, listing, grouping, restarting and upgrading agents.
+  - name: Groups
+    description: Groups of agents, and the files that their agents receive.
+  - name: Ciscat
+    description: The results of CIS-CAT benchmarks.
+  - name: Cluster
+    description: The nodes of the cluster, addressed by name.
+  - name: Lists
+    description: CDB lists, in which rules look values up.
+  - name: Logtest
+    description: Trying events against the ruleset.
+  - name: Manager
+    description: >-
+      The node that receives the request. In a cluster these operations need the `cluster`
+      permissions for that node, not the `manager` permissions.
+  - name: MITRE
+    description: >-
+      MITRE ATT&CK, read from `var/db/mitre.db`. Testudo doesn't include that file; without it, most
+      lists are empty.
+  - name: Rootcheck
+    description: The results of scans for rootkits and policy violations.
+  - name: Rules
+    description: The rules of the analysis engine, and their files.
+  - name: SCA
+    description: The results of the security configuration assessment.
+  - name: Syscheck
+    description: File integrity monitoring.
+  - name: Decoders
+    description: The decoders of the analysis engine, and their files.
+  - name: Experimental
+    description: >-
+      The data of many agents at once. These operations need `experimental_features` in `api.yaml`.
+  - name: Syscollector
+    description: The inventory of one agent.
+  - name: Security
+    description: Logins, users and their permissions.
+  - name: Overview
+    description: Figures for dashboards.
+  - name: Tasks
+    description: The progress of agent upgrades.
+  - name: Vulnerability
+    description: Operations of Wazuh that Testudo doesn't support.
+  - name: Events
+    description: Events from sources other than agents.
+
 security: [{token: []}]
 
 paths:
@@ -9,18 +107,28 @@ paths:
     get:
       operationId: getInfo
       tags: [API Info]
+      summary: Describe the API
+      description: >-
+        Returns the version of the API, and the host name and time of the node that answers.
       parameters:
         - $ref: "#/components/parameters/pretty"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/InfoAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
 
   /active-response:
     put:
       operationId: runActiveResponse
       tags: [Active-response]
+      summary: Run an active response
+      description: >-
+        Sends a command to active agents. The affected items are the agents that it was sent to;
+        they don't report its result.
       parameters:
         - $ref: "#/components/parameters/agents_list"
         - $ref: "#/components/parameters/pretty"
@@ -30,12 +138,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/RunActiveResponseBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["active-response:command"]
-      x-errors: [1010, 1018, 4000, 6002]
+      x-errors: [1010, 4000, 6002]
       x-item-errors: [1012, 1013, 1014, 1101, 1105, 1116, 1117, 1118, 1121, 1123, 1307, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1650, 1652, 1701, 1703, 1707, 1724, 1735, 1750, 2003, 2004, 2005, 2006, 2007, 2009, 3004, 3006, 4000]
       x-calls:
         - function: wazuh.active_response.run_command
@@ -52,37 +166,51 @@ paths:
     delete:
       operationId: deleteAgents
       tags: [Agents]
+      summary: Remove agents
+      description: >-
+        Removes the listed agents that match all filters, and their keys. Set `older_than=0s` to
+        remove agents however recently they connected. A listed agent that doesn't match fails with
+        error 1731.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
-        - $ref: "#/components/parameters/agents_list2"
+        - $ref: "#/components/parameters/agents_list_required"
         - name: purge
           in: query
+          description: >-
+            Delete the agents' lines from `client.keys`, instead of marking them as removed.
           schema: {type: boolean, default: false}
         - name: status
           in: query
+          description: Only agents in these connection states, or `all`.
           required: true
           explode: false
           schema: {type: array, minItems: 1, items: {type: string, enum: [all, active, pending, never_connected, disconnected]}}
         - name: older_than
           in: query
+          description: >-
+            Only agents whose last keep-alive is older than this, such as `7d`. For agents that
+            never connected, the time of registration counts. `0s` selects all.
           schema: {type: string, format: timeframe, default: 7d}
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/os_platform"
         - $ref: "#/components/parameters/os_version"
         - $ref: "#/components/parameters/os_name"
         - $ref: "#/components/parameters/manager"
-        - $ref: "#/components/parameters/version"
-        - $ref: "#/components/parameters/group"
+        - $ref: "#/components/parameters/agent_version"
+        - $ref: "#/components/parameters/agent_group"
         - $ref: "#/components/parameters/node_name"
-        - $ref: "#/components/parameters/name"
+        - $ref: "#/components/parameters/agent_name"
         - $ref: "#/components/parameters/ip"
         - $ref: "#/components/parameters/registerIP"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:delete"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 1726, 1757, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 1703, 1731, 4000]
@@ -98,6 +226,10 @@ paths:
     get:
       operationId: listAgents
       tags: [Agents]
+      summary: List agents
+      description: >-
+        Lists the agents of the whole cluster, by ID unless sorted otherwise. The master appears as
+        agent 000.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -107,30 +239,37 @@ paths:
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
-        - $ref: "#/components/parameters/status2"
+        - $ref: "#/components/parameters/agent_status"
         - $ref: "#/components/parameters/q"
         - name: older_than
           in: query
+          description: >-
+            Only agents whose last keep-alive is older than this, such as `7d`. For agents that
+            never connected, the time of registration counts. `0s` selects all.
           schema: {type: string, format: timeframe}
         - $ref: "#/components/parameters/os_platform"
         - $ref: "#/components/parameters/os_version"
         - $ref: "#/components/parameters/os_name"
         - $ref: "#/components/parameters/manager"
-        - $ref: "#/components/parameters/version"
-        - $ref: "#/components/parameters/group"
+        - $ref: "#/components/parameters/agent_version"
+        - $ref: "#/components/parameters/agent_group"
         - $ref: "#/components/parameters/node_name"
-        - $ref: "#/components/parameters/name"
+        - $ref: "#/components/parameters/agent_name"
         - $ref: "#/components/parameters/ip"
         - $ref: "#/components/parameters/registerIP"
         - name: group_config_status
           in: query
+          description: Only agents that have, or don't have, the current files of their groups.
           schema: {type: string, enum: [synced, not synced]}
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/AgentsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -151,6 +290,8 @@ paths:
     post:
       operationId: addAgent
       tags: [Agents]
+      summary: Register an agent
+      description: Registers an agent under the next free ID, and returns the key to import on it.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -159,12 +300,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/AddAgentBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NewAgentAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:create"]
-      x-errors: [1013, 1018, 1121, 1705, 1706, 1708, 1709, 1725, 1726, 1738, 4000, 6002]
+      x-errors: [1013, 1121, 1705, 1706, 1708, 1709, 1725, 1726, 1738, 4000, 6002]
       x-calls:
         - function: wazuh.agent.add_agent
           type: local_master
@@ -177,6 +324,10 @@ paths:
     get:
       operationId: getAgentConfig
       tags: [Agents]
+      summary: Get an agent's active configuration
+      description: >-
+        Asks an active agent for one part of the configuration that it runs with. A `configuration`
+        that doesn't belong to the `component` is error 1128.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/component"
@@ -184,10 +335,14 @@ paths:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ObjectAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [1013, 1101, 1116, 1117, 1118, 1121, 1123, 1128, 1307, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 1735, 1740, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -202,16 +357,24 @@ paths:
     delete:
       operationId: removeAgentFromGroups
       tags: [Agents]
+      summary: Remove an agent from groups
+      description: >-
+        Removes the agent from the listed groups, or from all. The affected items are the group
+        names. An agent without any other group returns to `default`.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/groups_list"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:modify_group", "group:modify_assignments"]
       x-errors: [1701, 1703, 4000]
       x-item-errors: [1013, 1014, 1105, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1710, 1722, 1724, 1734, 1745, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -226,16 +389,23 @@ paths:
     get:
       operationId: getAgentGroupSync
       tags: [Agents]
+      summary: Check an agent's shared configuration
+      description: >-
+        Says whether the agent has the current files of its groups. Use `group_config_status` of
+        `GET /agents` instead.
       deprecated: true
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/GroupSyncAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [4000]
       x-item-errors: [1013, 1014, 1105, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -249,16 +419,24 @@ paths:
     delete:
       operationId: removeAgentFromGroup
       tags: [Agents]
+      summary: Remove an agent from a group
+      description: >-
+        An agent without any other group returns to `default`. It can't leave `default` if that is
+        its only group (error 1745).
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/group_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/MessageAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:modify_group", "group:modify_assignments"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1710, 1722, 1724, 1734, 1745, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -267,9 +445,14 @@ paths:
           arguments:
             agent_list: {from: agent_id, wrapped: true}
             group_list: {from: group_id, wrapped: true}
+
     put:
       operationId: addAgentToGroup
       tags: [Agents]
+      summary: Add an agent to a group
+      description: >-
+        Appends the group to the agent's groups. The settings of a later group override those of an
+        earlier one. An agent can be in 128 groups.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/group_id"
@@ -277,10 +460,14 @@ paths:
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/force_single_group"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:modify_group", "group:modify_assignments"]
       x-errors: [1710, 1722, 4000]
       x-item-errors: [1701, 1703, 1737, 1751, 1752, 2003, 2005, 2007, 2009, 4000]
@@ -296,15 +483,21 @@ paths:
     get:
       operationId: getAgentKey
       tags: [Agents]
+      summary: Get an agent's key
+      description: >-
+        Returns the key in the form that an agent imports. Whoever has it can pose as the agent.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/AgentKeysAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [4000]
       x-item-errors: [1013, 1014, 1105, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -318,15 +511,21 @@ paths:
     put:
       operationId: restartAgent
       tags: [Agents]
+      summary: Restart an agent
+      description: >-
+        Sends the restart command to an active agent. The answer doesn't wait for the restart.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:restart"]
       x-errors: [1010, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1012, 1014, 1701, 1703, 1707, 4000]
@@ -340,19 +539,25 @@ paths:
     get:
       operationId: getAgentDaemonStats
       tags: [Agents]
+      summary: Get the manager's counters for an agent
+      description: Returns what the agent's node has counted for it, with one item for each daemon.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - name: daemons_list
           in: query
+          description: The daemons whose counters to return. The default is all of them.
           explode: false
           schema: {type: array, items: {type: string, enum: [wazuh-analysisd, wazuh-remoted]}}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/AgentDaemonStatsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1014, 1105, 1121, 1701, 1703, 1707, 4000]
@@ -367,19 +572,26 @@ paths:
     get:
       operationId: getAgentComponentStats
       tags: [Agents]
+      summary: Get an agent's own statistics
+      description: >-
+        Asks an active agent of version 4.2.0 or later for the counters of one of its components.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - name: component
           in: path
+          description: The part of the agent to ask.
           required: true
           schema: {type: string, enum: [logcollector, agent]}
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [4000]
       x-item-errors: [1013, 1014, 1015, 1105, 1117, 1118, 1121, 1123, 1307, 1310, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 1735, 2003, 2004, 2005, 2006, 2007, 2009]
@@ -394,38 +606,49 @@ paths:
     put:
       operationId: upgradeAgents
       tags: [Agents]
+      summary: Upgrade agents
+      description: >-
+        Starts a task for each agent that upgrades it from a package repository. Follow the tasks
+        with `GET /agents/upgrade_result`. The agents' nodes need `wazuh-modulesd`.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
-        - $ref: "#/components/parameters/agents_list2"
+        - $ref: "#/components/parameters/agents_list_required"
         - name: wpk_repo
           in: query
+          description: The repository to download the packages from, as a host name and path.
           schema: {type: string, format: path}
         - name: upgrade_version
           in: query
+          description: The version to install. The default is the manager's.
           schema: {type: string, format: wazuh_version}
         - name: use_http
           in: query
+          description: Download the packages over HTTP instead of HTTPS.
           schema: {type: boolean, default: false}
         - name: force
           in: query
+          description: Also upgrade agents that have this version or a newer one.
           schema: {type: boolean, default: false}
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/os_platform"
         - $ref: "#/components/parameters/os_version"
         - $ref: "#/components/parameters/os_name"
         - $ref: "#/components/parameters/manager"
-        - $ref: "#/components/parameters/version"
-        - $ref: "#/components/parameters/group"
+        - $ref: "#/components/parameters/agent_version"
+        - $ref: "#/components/parameters/agent_group"
         - $ref: "#/components/parameters/node_name"
-        - $ref: "#/components/parameters/name"
+        - $ref: "#/components/parameters/agent_name"
         - $ref: "#/components/parameters/ip"
         - $ref: "#/components/parameters/registerIP"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/UpgradeTasksAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:upgrade"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 1811, 1823, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 1703, 1707, 1731, 1819, 1820, 1821, 1822, 4000]
@@ -447,33 +670,44 @@ paths:
     put:
       operationId: upgradeAgentsCustom
       tags: [Agents]
+      summary: Upgrade agents from a file
+      description: >-
+        Starts a task for each agent that installs a WPK package from the agent's node. The file
+        must exist on each of these nodes, and they need `wazuh-modulesd`.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
-        - $ref: "#/components/parameters/agents_list2"
+        - $ref: "#/components/parameters/agents_list_required"
         - name: file_path
           in: query
+          description: The absolute path of the WPK package, below the node's home directory.
           required: true
           schema: {type: string, format: wpk_path}
         - name: installer
           in: query
+          description: >-
+            The script in the package that installs it. The default is `upgrade.sh`, or
+            `upgrade.bat` on Windows.
           schema: {type: string, format: alphanumeric}
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/os_platform"
         - $ref: "#/components/parameters/os_version"
         - $ref: "#/components/parameters/os_name"
         - $ref: "#/components/parameters/manager"
-        - $ref: "#/components/parameters/version"
-        - $ref: "#/components/parameters/group"
+        - $ref: "#/components/parameters/agent_version"
+        - $ref: "#/components/parameters/agent_group"
         - $ref: "#/components/parameters/node_name"
-        - $ref: "#/components/parameters/name"
+        - $ref: "#/components/parameters/agent_name"
         - $ref: "#/components/parameters/ip"
         - $ref: "#/components/parameters/registerIP"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/UpgradeTasksAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:upgrade"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 1811, 1823, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 1703, 1707, 1731, 1819, 1820, 1821, 1822, 4000]
@@ -493,6 +727,9 @@ paths:
     get:
       operationId: listUpgradeResults
       tags: [Agents]
+      summary: List the results of upgrades
+      description: >-
+        Returns the latest upgrade task of each agent. An agent without one fails with error 1813.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -502,17 +739,20 @@ paths:
         - $ref: "#/components/parameters/os_version"
         - $ref: "#/components/parameters/os_name"
         - $ref: "#/components/parameters/manager"
-        - $ref: "#/components/parameters/version"
-        - $ref: "#/components/parameters/group"
+        - $ref: "#/components/parameters/agent_version"
+        - $ref: "#/components/parameters/agent_group"
         - $ref: "#/components/parameters/node_name"
-        - $ref: "#/components/parameters/name"
+        - $ref: "#/components/parameters/agent_name"
         - $ref: "#/components/parameters/ip"
         - $ref: "#/components/parameters/registerIP"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/UpgradeResultsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:upgrade"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 1811, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 1703, 1707, 1731, 1813, 4000]
@@ -529,16 +769,22 @@ paths:
     delete:
       operationId: removeAgentsFromGroup
       tags: [Agents]
+      summary: Remove agents from a group
+      description: Agents without any other group return to `default`.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
-        - $ref: "#/components/parameters/agents_list2"
-        - $ref: "#/components/parameters/group_id2"
+        - $ref: "#/components/parameters/agents_list_required"
+        - $ref: "#/components/parameters/group_id_in_query"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:modify_group", "group:modify_assignments"]
       x-errors: [1710, 4000]
       x-item-errors: [1013, 1014, 1105, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1710, 1722, 1724, 1734, 1745, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -548,20 +794,29 @@ paths:
           arguments:
             agent_list: {from: agents_list, all-becomes: null}
             group_list: {from: group_id, wrapped: true}
+
     put:
       operationId: addAgentsToGroup
       tags: [Agents]
+      summary: Add agents to a group
+      description: >-
+        Appends the group to the groups of the listed agents, or of all agents. A member of the
+        group fails with error 1751.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/agents_list"
-        - $ref: "#/components/parameters/group_id2"
+        - $ref: "#/components/parameters/group_id_in_query"
         - $ref: "#/components/parameters/force_single_group"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:modify_group", "group:modify_assignments"]
       x-errors: [1710, 1722, 4000]
       x-item-errors: [1701, 1703, 1737, 1751, 1752, 2003, 2005, 2007, 2009, 4000]
@@ -577,15 +832,21 @@ paths:
     put:
       operationId: restartGroupAgents
       tags: [Agents]
+      summary: Restart the agents of a group
+      description: Sends the restart command to the group's active agents, and skips the others.
       parameters:
         - $ref: "#/components/parameters/group_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:restart"]
       x-errors: [1010, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1710, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1012, 1014, 1701, 1703, 1707, 4000]
@@ -605,20 +866,28 @@ paths:
     delete:
       operationId: deleteGroups
       tags: [Groups]
+      summary: Delete groups
+      description: >-
+        Deletes groups with their files, and removes their agents from them. The group `default`
+        can't be deleted (error 1712).
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - name: groups_list
           in: query
+          description: The names of the groups, or `all`.
           required: true
           explode: false
           schema: {type: array, items: {type: string, format: group_names_or_all, minLength: 1}}
         - $ref: "#/components/parameters/wait_for_sync"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ChangesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["group:delete"]
       x-errors: [4000]
       x-item-errors: [1710, 1712, 4000]
@@ -627,9 +896,13 @@ paths:
           type: local_master
           arguments:
             group_list: {from: groups_list, all-becomes: null}
+
     get:
       operationId: listGroups
       tags: [Groups]
+      summary: List groups
+      description: >-
+        Lists the groups by name, each with its number of agents and the checksums of its files.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -638,15 +911,18 @@ paths:
         - $ref: "#/components/parameters/limit"
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
-        - $ref: "#/components/parameters/hash"
+        - $ref: "#/components/parameters/hash_algorithm"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/GroupsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["group:read"]
       x-errors: [1123, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1723, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1710, 4000]
@@ -668,6 +944,10 @@ paths:
     post:
       operationId: createGroup
       tags: [Groups]
+      summary: Create a group
+      description: >-
+        Creates the group's directory below `etc/shared`, with an `agent.conf` that sets nothing. An
+        existing group is error 1711.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -677,12 +957,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/CreateGroupBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ChangeAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["group:create"]
-      x-errors: [1005, 1018, 1711, 1713, 1722, 4000, 6002]
+      x-errors: [1005, 1711, 1713, 1722, 4000, 6002]
       x-calls:
         - function: wazuh.agent.create_group
           type: local_master
@@ -693,6 +979,8 @@ paths:
     get:
       operationId: listGroupAgents
       tags: [Groups]
+      summary: List the agents of a group
+      description: Takes the same fields as `GET /agents`. An unknown group is error 1710.
       parameters:
         - $ref: "#/components/parameters/group_id"
         - $ref: "#/components/parameters/pretty"
@@ -702,14 +990,18 @@ paths:
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
-        - $ref: "#/components/parameters/status2"
+        - $ref: "#/components/parameters/agent_status"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/AgentsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read", "group:read"]
       x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1710, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -732,6 +1024,9 @@ paths:
     get:
       operationId: getGroupConfig
       tags: [Groups]
+      summary: Get a group's configuration
+      description: >-
+        Returns the group's `agent.conf` as JSON. Blocks with the same filters are merged.
       parameters:
         - $ref: "#/components/parameters/group_id"
         - $ref: "#/components/parameters/pretty"
@@ -739,10 +1034,14 @@ paths:
         - $ref: "#/components/parameters/offset"
         - $ref: "#/components/parameters/limit"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/GroupConfigAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["group:read"]
       x-errors: [1006, 1101, 1400, 1401, 1405, 1406, 1710, 4000]
       x-calls:
@@ -755,21 +1054,33 @@ paths:
     put:
       operationId: putGroupConfig
       tags: [Groups]
+      summary: Replace a group's configuration
+      description: >-
+        Checks the text and stores it as the group's `agent.conf`. The group's agents then receive
+        it.
       parameters:
         - $ref: "#/components/parameters/group_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/wait_for_sync"
       requestBody:
+        description: The new `agent.conf`, in UTF-8.
         required: true
         content:
           application/xml:
             schema: {type: string}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ChangeAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["group:update_config"]
       x-errors: [1016, 1111, 1112, 1113, 1114, 1115, 1710, 1743, 2006, 2007, 4000, 6002]
       x-calls:
@@ -783,6 +1094,10 @@ paths:
     get:
       operationId: listGroupFiles
       tags: [Groups]
+      summary: List the files of a group
+      description: >-
+        Lists the files in the group's directory, and the `ar.conf` that all agents receive, each
+        with its checksum.
       parameters:
         - $ref: "#/components/parameters/group_id"
         - $ref: "#/components/parameters/pretty"
@@ -791,15 +1106,18 @@ paths:
         - $ref: "#/components/parameters/limit"
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
-        - $ref: "#/components/parameters/hash"
+        - $ref: "#/components/parameters/hash_algorithm"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/GroupFilesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["group:read"]
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1722, 1723, 1724, 1727, 4000]
       x-item-errors: [1006, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1710, 1723, 1724]
@@ -823,17 +1141,23 @@ paths:
     get:
       operationId: getGroupFileJSON
       tags: [Groups]
+      summary: Get a group's file as JSON
+      description: Parses the file. The shape of `data` depends on the parser.
       parameters:
         - $ref: "#/components/parameters/group_id"
         - $ref: "#/components/parameters/file_name"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
-        - $ref: "#/components/parameters/type2"
+        - $ref: "#/components/parameters/parser"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ValueAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["group:read"]
       x-errors: [1006, 1101, 1104, 1400, 1401, 1405, 1406, 1710, 4000]
       x-calls:
@@ -849,17 +1173,23 @@ paths:
     get:
       operationId: getGroupFileXML
       tags: [Groups]
+      summary: Get a group's file as text
+      description: Returns the file as it is stored.
       parameters:
         - $ref: "#/components/parameters/group_id"
         - $ref: "#/components/parameters/file_name"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
-        - $ref: "#/components/parameters/type2"
+        - $ref: "#/components/parameters/parser"
       responses:
-        "200":
-          description: OK
-          content:
-            application/xml: {}
+        "200": {$ref: "#/components/responses/XMLAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["group:read"]
       x-errors: [1006, 1101, 1104, 1400, 1401, 1405, 1406, 1710, 4000]
       x-calls:
@@ -875,6 +1205,10 @@ paths:
     post:
       operationId: insertAgent
       tags: [Agents]
+      summary: Register an agent with a given ID and key
+      description: >-
+        Use it to move an agent from another manager. A missing ID or key is generated. With
+        `force`, the agent may replace one with the same name, address or ID.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -883,12 +1217,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/InsertAgentBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NewAgentAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:create"]
-      x-errors: [1013, 1018, 1121, 1705, 1706, 1708, 1709, 1725, 1726, 1738, 4000, 6002]
+      x-errors: [1013, 1121, 1705, 1706, 1708, 1709, 1725, 1726, 1738, 4000, 6002]
       x-calls:
         - function: wazuh.agent.add_agent
           type: local_master
@@ -904,18 +1244,24 @@ paths:
     post:
       operationId: quickAddAgent
       tags: [Agents]
+      summary: Register an agent by name
+      description: Registers an agent that may connect from any address.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - name: agent_name
           in: query
+          description: The name of the new agent.
           required: true
           schema: {type: string, format: names, maxLength: 128}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NewAgentAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:create"]
       x-errors: [1013, 1121, 1705, 1706, 1708, 1709, 1725, 1726, 1738, 4000]
       x-calls:
@@ -927,6 +1273,8 @@ paths:
     get:
       operationId: listUngroupedAgents
       tags: [Agents]
+      summary: List agents without a group
+      description: Takes the same fields as `GET /agents`, and leaves out agent 000.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -937,10 +1285,13 @@ paths:
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/q"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/AgentsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -959,15 +1310,21 @@ paths:
     put:
       operationId: restartNodeAgents
       tags: [Agents]
+      summary: Restart the agents of a node
+      description: Sends the restart command to the active agents that report to the node.
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read", "agent:restart"]
       x-errors: [1010, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 3013, 4000]
       x-item-errors: [1012, 1014, 1701, 1703, 1707, 1730, 4000]
@@ -983,6 +1340,9 @@ paths:
     get:
       operationId: listOutdatedAgents
       tags: [Agents]
+      summary: List outdated agents
+      description: >-
+        Lists the ID, name and version of the agents whose version differs from the manager's.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -992,10 +1352,14 @@ paths:
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/q"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/AgentsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -1012,15 +1376,22 @@ paths:
     put:
       operationId: reconnectAgents
       tags: [Agents]
+      summary: Make agents reconnect
+      description: >-
+        Tells active agents to close their connection and open a new one. Behind a load balancer,
+        this spreads them over the nodes again.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/agents_list"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:reconnect"]
       x-errors: [1010, 4000]
       x-item-errors: [1012, 1013, 1014, 1105, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1707, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -1034,15 +1405,21 @@ paths:
     put:
       operationId: restartAgents
       tags: [Agents]
+      summary: Restart agents
+      description: >-
+        Sends the restart command to active agents. The answer doesn't wait for the restarts.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/agents_list"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:restart"]
       x-errors: [1010, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1012, 1014, 1701, 1703, 1707, 4000]
@@ -1056,11 +1433,16 @@ paths:
     get:
       operationId: listDistinctAgentFields
       tags: [Agents]
+      summary: Count agents by field values
+      description: >-
+        Returns each combination of the fields' values, with the number of its agents in `count`. A
+        missing value appears as `unknown`. The total is the number of agents, not of combinations.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - name: fields
           in: query
+          description: The fields to count by. The default is all fields.
           explode: false
           schema: {type: array, items: {type: string, format: names}}
         - $ref: "#/components/parameters/offset"
@@ -1069,10 +1451,13 @@ paths:
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/q"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -1090,14 +1475,20 @@ paths:
     get:
       operationId: listAgentPlatforms
       tags: [Agents]
+      summary: List the agents' platforms
+      description: >-
+        Returns each operating system platform that an agent has reported, such as `ubuntu`.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -1108,14 +1499,21 @@ paths:
     get:
       operationId: getAgentSummary
       tags: [Agents]
+      summary: Count agents by state
+      description: >-
+        Counts the agents by connection state, and by whether they have their groups' current files.
+        Agent 000 isn't counted.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/AgentSummaryAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -1126,6 +1524,8 @@ paths:
     get:
       operationId: listCiscatResults
       tags: [Ciscat]
+      summary: List an agent's CIS-CAT results
+      description: Returns the totals of the CIS-CAT scans that the agent has reported.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
@@ -1145,10 +1545,13 @@ paths:
         - $ref: "#/components/parameters/score"
         - $ref: "#/components/parameters/q"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/CiscatResultsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["ciscat:read"]
       x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -1170,14 +1573,19 @@ paths:
     get:
       operationId: getLocalNode
       tags: [Cluster]
+      summary: Identify this node
+      description: Returns the name and role of the node that answers, and the name of its cluster.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/LocalNodeAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [3013, 4000]
       x-item-errors: [3004, 3006]
@@ -1190,6 +1598,8 @@ paths:
     get:
       operationId: listNodes
       tags: [Cluster]
+      summary: List nodes
+      description: Lists the master and the workers that are connected to it.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -1200,15 +1610,19 @@ paths:
         - $ref: "#/components/parameters/select"
         - name: type
           in: query
+          description: Only nodes with this role.
           schema: {type: string, enum: [worker, master]}
         - $ref: "#/components/parameters/nodes_list"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NodesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [1119, 1403, 1407, 1724, 3009, 3012, 3013, 3020, 4000]
       x-item-errors: [1730, 4000]
@@ -1233,15 +1647,22 @@ paths:
     get:
       operationId: getClusterHealth
       tags: [Cluster]
+      summary: Get the health of nodes
+      description: >-
+        Returns each connected node's number of active agents and, for workers, the times of the
+        latest synchronisations.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/nodes_list"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/HealthAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [1119, 3009, 3012, 3013, 3020, 4000]
       x-item-errors: [4000]
@@ -1257,15 +1678,22 @@ paths:
     get:
       operationId: getRulesetSync
       tags: [Cluster]
+      summary: Compare the nodes' rulesets
+      description: >-
+        Says for each node whether its custom rules, decoders and lists equal the master's.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/nodes_list"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/RulesetSyncAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [1119, 3009, 3012, 3013, 3020, 4000]
       x-item-errors: [1730, 3004, 3005, 3006, 4000]
@@ -1288,14 +1716,21 @@ paths:
     get:
       operationId: getClusterStatus
       tags: [Cluster]
+      summary: Check whether the cluster runs
+      description: >-
+        Also works on a manager without a cluster, where most other operations below `/cluster` fail
+        with error 3013.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ClusterStatusAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:status"]
       x-errors: [3004, 3006, 4000]
       x-calls:
@@ -1306,14 +1741,21 @@ paths:
     get:
       operationId: getLocalClusterConfig
       tags: [Cluster]
+      summary: Get this node's cluster settings
+      description: >-
+        Returns the `<cluster>` section of the node that answers, with defaults filled in. The
+        answer includes the cluster's key.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ClusterConfigAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [3013, 4000]
       x-item-errors: [3004, 3006]
@@ -1326,15 +1768,21 @@ paths:
     get:
       operationId: listAPIConfigs
       tags: [Cluster]
+      summary: Get the API settings of nodes
+      description: Returns each node's `api.yaml`, with defaults filled in.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/nodes_list"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/APIConfigsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read_api_config"]
       x-errors: [3013, 4000]
       x-item-errors: [1730, 4000]
@@ -1349,15 +1797,23 @@ paths:
     get:
       operationId: getNodeStatus
       tags: [Cluster]
+      summary: Get the daemon states of a node
+      description: >-
+        Returns one item that maps the name of each Wazuh daemon to its state. A daemon that Testudo
+        replaces is `running` while its replacement runs.
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/DaemonStatesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [1913, 3013, 4000]
       x-item-errors: [1730, 4000]
@@ -1371,15 +1827,21 @@ paths:
     get:
       operationId: getNodeInfo
       tags: [Cluster]
+      summary: Get the version and time zone of a node
+      description: Returns one item with the version, home directory and time zone.
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NodeInfoAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [3013, 4000]
       x-item-errors: [1730, 4000]
@@ -1393,6 +1855,10 @@ paths:
     get:
       operationId: getNodeConfig
       tags: [Cluster]
+      summary: Get the ossec.conf of a node
+      description: >-
+        Returns the file as one item, by section, or as XML with `raw=true`. The file may have
+        changed since the node started.
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/pretty"
@@ -1401,11 +1867,14 @@ paths:
         - $ref: "#/components/parameters/section"
         - $ref: "#/components/parameters/field"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
-            application/xml: {}
+        "200": {$ref: "#/components/responses/XMLFileAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [3013, 4000]
       x-item-errors: [1101, 1102, 1103, 1106, 1730, 4000]
@@ -1414,25 +1883,38 @@ paths:
           type: distributed_master
           node-list: true
           arguments: {node_id, section, field, raw}
+
     put:
       operationId: putNodeConfig
       tags: [Cluster]
+      summary: Replace the ossec.conf of a node
+      description: >-
+        Checks the new file and keeps the old one if it is invalid; the reason is then a failed
+        item. The file takes effect at the next restart, and isn't copied to other nodes.
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       requestBody:
+        description: The new `ossec.conf`, in UTF-8.
         required: true
         content:
           application/octet-stream:
             schema: {type: string}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:update_config"]
-      x-errors: [1013, 1014, 1901, 1904, 1911, 1912, 3013, 4000, 6002]
+      x-errors: [1013, 1014, 1901, 1904, 1912, 3013, 4000, 6002]
       x-item-errors: [1019, 1113, 1124, 1125, 1126, 1127, 1129, 1730, 1908, 4000]
       x-calls:
         - function: wazuh.manager.update_ossec_conf
@@ -1446,16 +1928,22 @@ paths:
     get:
       operationId: getNodeDaemonStats
       tags: [Cluster]
+      summary: Get the counters of a node
+      description: Returns one item for each daemon, with its counters since its start.
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/daemons_list"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/DaemonStatsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [3013, 4000]
       x-item-errors: [1014, 1105, 1121, 1730, 4000]
@@ -1471,16 +1959,23 @@ paths:
     get:
       operationId: getNodeStats
       tags: [Cluster]
+      summary: Get a day's alert counts of a node
+      description: >-
+        Returns one item for each completed hour of the day. A day without statistics is error 1308.
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/date"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/HourTotalsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [1308, 1309, 3013, 4000]
       x-item-errors: [1730, 4000]
@@ -1496,15 +1991,21 @@ paths:
     get:
       operationId: getNodeHourlyStats
       tags: [Cluster]
+      summary: Get the hourly event averages of a node
+      description: Returns the average number of events for each hour of the day.
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/HourlyAveragesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [3013, 4000]
       x-item-errors: [1730, 4000]
@@ -1518,15 +2019,23 @@ paths:
     get:
       operationId: getNodeWeeklyStats
       tags: [Cluster]
+      summary: Get the weekly event averages of a node
+      description: >-
+        Returns seven items, each with one member from `Sun` to `Sat`. Its `hours` are the average
+        numbers of events in each hour of that day.
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [3013, 4000]
       x-item-errors: [1730, 4000]
@@ -1540,16 +2049,23 @@ paths:
     get:
       operationId: getNodeAnalysisdStats
       tags: [Cluster]
+      summary: Get the analysis state file of a node
+      description: >-
+        Returns the counters in `var/run/wazuh-analysisd.state`. Use `daemons/stats` instead.
       deprecated: true
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/CountersAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [1104, 1308, 3013, 4000]
       x-item-errors: [1730, 4000]
@@ -1565,16 +2081,23 @@ paths:
     get:
       operationId: getNodeRemotedStats
       tags: [Cluster]
+      summary: Get the agent listener's state file of a node
+      description: >-
+        Returns the counters in `var/run/wazuh-remoted.state`. Use `daemons/stats` instead.
       deprecated: true
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/CountersAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [1104, 1308, 3013, 4000]
       x-item-errors: [1730, 4000]
@@ -1590,24 +2113,30 @@ paths:
     get:
       operationId: listNodeLogs
       tags: [Cluster]
+      summary: List the log entries of a node
+      description: Reads the last 2,000 lines of `logs/ossec.log`, newest first.
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/offset"
-        - $ref: "#/components/parameters/limit2"
+        - $ref: "#/components/parameters/log_limit"
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/tag"
-        - $ref: "#/components/parameters/level"
+        - $ref: "#/components/parameters/log_level"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/LogEntriesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [1013, 1020, 1101, 1116, 1117, 1118, 1121, 1307, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 3013, 4000]
       x-item-errors: [1730, 4000]
@@ -1633,15 +2162,23 @@ paths:
     get:
       operationId: getNodeLogSummary
       tags: [Cluster]
+      summary: Count the log entries of a node
+      description: >-
+        Counts the last 2,000 lines of `logs/ossec.log`. Each item maps one tag to its counts by
+        level.
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [1013, 1020, 1101, 1116, 1117, 1118, 1121, 1307, 3013, 4000]
       x-item-errors: [1730, 4000]
@@ -1655,15 +2192,21 @@ paths:
     put:
       operationId: restartNodes
       tags: [Cluster]
+      summary: Restart nodes
+      description: Tells the nodes to restart. The answer doesn't wait for the restarts.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/nodes_list"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read", "cluster:restart"]
       x-errors: [1014, 1901, 1902, 3013, 4000]
       x-item-errors: [1730, 4000]
@@ -1678,15 +2221,23 @@ paths:
     get:
       operationId: validateNodeConfigs
       tags: [Cluster]
+      summary: Check the configuration of nodes
+      description: >-
+        Each node checks the configuration that it would start with. A node with errors is a failed
+        item with error 1908.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/nodes_list"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ValidationsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [1013, 1014, 1901, 1904, 3013, 4000]
       x-item-errors: [1730, 1908, 4000]
@@ -1701,6 +2252,10 @@ paths:
     get:
       operationId: getNodeActiveConfig
       tags: [Cluster]
+      summary: Get the active configuration of a node
+      description: >-
+        Returns one part of the configuration that a component runs with. A `configuration` that
+        doesn't belong to the `component` is error 1128.
       parameters:
         - $ref: "#/components/parameters/node_id"
         - $ref: "#/components/parameters/component"
@@ -1708,10 +2263,14 @@ paths:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [1013, 1118, 1121, 1128, 3013, 4000]
       x-item-errors: [1101, 1116, 1117, 1121, 1307, 1730, 4000]
@@ -1725,6 +2284,9 @@ paths:
     get:
       operationId: listLists
       tags: [Lists]
+      summary: List CDB lists with their entries
+      description: >-
+        Returns the lists that rules can look values up in, each with all its keys and values.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -1734,14 +2296,17 @@ paths:
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/relative_dirname"
-        - $ref: "#/components/parameters/filename2"
+        - $ref: "#/components/parameters/filenames"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ListsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["lists:read"]
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 1800, 1802, 1803, 1804, 4000]
       x-item-errors: [4000]
@@ -1765,17 +2330,21 @@ paths:
     get:
       operationId: getListFile
       tags: [Lists]
+      summary: Get a list file
+      description: Returns one item that maps keys to values, or the file's text with `raw=true`.
       parameters:
-        - $ref: "#/components/parameters/filename22"
+        - $ref: "#/components/parameters/list_filename"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/raw"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
-            text/plain: {}
+        "200": {$ref: "#/components/responses/ListFileAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["lists:read"]
       x-errors: [4000]
       x-item-errors: [1800, 1802, 1803, 1804, 4000]
@@ -1783,27 +2352,39 @@ paths:
         - function: wazuh.cdb_list.get_list_file
           type: local_master
           arguments: {filename, raw}
+
     put:
       operationId: putListFile
       tags: [Lists]
+      summary: Upload a list file
+      description: >-
+        Stores the list in `etc/lists` on the master, which sends it to the workers. A malformed
+        line is a failed item with error 1800.
       parameters:
-        - $ref: "#/components/parameters/filename22"
+        - $ref: "#/components/parameters/list_filename"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/overwrite"
         - $ref: "#/components/parameters/wait_for_sync"
       requestBody:
+        description: The list in UTF-8, with one `key:value` on each line.
         required: true
         content:
           application/octet-stream:
             schema: {type: string}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ChangesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["lists:update", "lists:delete"]
-      x-errors: [1005, 1016, 1911, 1912, 4000, 6002]
+      x-errors: [1005, 1016, 1912, 4000, 6002]
       x-item-errors: [1006, 1019, 1112, 1800, 1805, 1905, 4000]
       x-calls:
         - function: wazuh.cdb_list.upload_list_file
@@ -1812,19 +2393,26 @@ paths:
             filename:
             overwrite:
             content: {from-body: text}
+
     delete:
       operationId: deleteListFile
       tags: [Lists]
+      summary: Delete a list file
+      description: >-
+        Deletes the list and its compiled form on the master. The workers then delete their copies.
       parameters:
-        - $ref: "#/components/parameters/filename22"
+        - $ref: "#/components/parameters/list_filename"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/wait_for_sync"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ChangesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["lists:delete"]
       x-errors: [4000]
       x-item-errors: [1906, 1907, 4000]
@@ -1837,6 +2425,8 @@ paths:
     get:
       operationId: listListFiles
       tags: [Lists]
+      summary: List the files of CDB lists
+      description: Returns the name and directory of each list, without its entries.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -1845,12 +2435,15 @@ paths:
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/relative_dirname"
-        - $ref: "#/components/parameters/filename2"
+        - $ref: "#/components/parameters/filenames"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/FilesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["lists:read"]
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 1800, 1802, 1803, 1804, 4000]
       x-item-errors: [4000]
@@ -1872,6 +2465,10 @@ paths:
     put:
       operationId: runLogtest
       tags: [Logtest]
+      summary: Test an event against the ruleset
+      description: >-
+        Decodes one event on the master and matches it against the rules, without raising an alert.
+        Send the returned token with later events to test rules that depend on earlier ones.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -1881,12 +2478,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/RunLogtestBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/LogtestAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["logtest:run"]
-      x-errors: [1013, 1018, 1121, 4000, 6002, 7000]
+      x-errors: [1013, 1121, 4000, 6002, 7000]
       x-calls:
         - function: wazuh.logtest.run_logtest
           type: local_master
@@ -1900,18 +2503,24 @@ paths:
     delete:
       operationId: endLogtestSession
       tags: [Logtest]
+      summary: End a test session
+      description: Frees the session's state before it expires.
       parameters:
         - name: token
           in: path
+          description: The token of the session.
           required: true
           schema: {type: string, format: alphanumeric}
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/LogtestAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["logtest:run"]
       x-errors: [1013, 1121, 4000, 7000, 7001]
       x-calls:
@@ -1923,14 +2532,21 @@ paths:
     get:
       operationId: getManagerStatus
       tags: [Manager]
+      summary: Get the daemon states of this node
+      description: >-
+        Returns one item that maps the name of each Wazuh daemon to its state. A daemon that Testudo
+        replaces is `running` while its replacement runs.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/DaemonStatesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [1913, 4000]
       x-calls:
@@ -1941,14 +2557,19 @@ paths:
     get:
       operationId: getManagerInfo
       tags: [Manager]
+      summary: Get the version and time zone of this node
+      description: Returns one item with the version, home directory and time zone.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NodeInfoAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [4000]
       x-calls:
@@ -1959,19 +2580,28 @@ paths:
     get:
       operationId: getManagerConfig
       tags: [Manager]
+      summary: Get the ossec.conf of this node
+      description: >-
+        Returns the file as one item, by section, or as XML with `raw=true`. The file may have
+        changed since the node started.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/raw"
         - $ref: "#/components/parameters/section"
         - $ref: "#/components/parameters/field"
-        - $ref: "#/components/parameters/distinct"
+        - name: distinct
+          in: query
+          description: Return repeated directories of the section `ruleset` only once.
+          schema: {type: boolean, default: false}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
-            application/xml: {}
+        "200": {$ref: "#/components/responses/XMLFileAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [4000]
       x-item-errors: [1101, 1102, 1103, 1106]
@@ -1979,24 +2609,36 @@ paths:
         - function: wazuh.manager.read_ossec_conf
           type: local_any
           arguments: {section, field, raw, distinct}
+
     put:
       operationId: putManagerConfig
       tags: [Manager]
+      summary: Replace the ossec.conf of this node
+      description: >-
+        Checks the new file and keeps the old one if it is invalid; the reason is then a failed
+        item. The file takes effect at the next restart, and isn't copied to other nodes.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       requestBody:
+        description: The new `ossec.conf`, in UTF-8.
         required: true
         content:
           application/octet-stream:
             schema: {type: string}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:update_config"]
-      x-errors: [1013, 1014, 1901, 1904, 1911, 1912, 4000, 6002]
+      x-errors: [1013, 1014, 1901, 1904, 1912, 4000, 6002]
       x-item-errors: [1019, 1113, 1124, 1125, 1126, 1127, 1129, 1908]
       x-calls:
         - function: wazuh.manager.update_ossec_conf
@@ -2008,15 +2650,20 @@ paths:
     get:
       operationId: getManagerDaemonStats
       tags: [Manager]
+      summary: Get the counters of this node
+      description: Returns one item for each daemon, with its counters since its start.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/daemons_list"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/DaemonStatsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [4000]
       x-item-errors: [1014, 1105, 1121]
@@ -2030,15 +2677,21 @@ paths:
     get:
       operationId: getManagerStats
       tags: [Manager]
+      summary: Get a day's alert counts of this node
+      description: >-
+        Returns one item for each completed hour of the day. A day without statistics is error 1308.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/date"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/HourTotalsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [1308, 1309, 4000]
       x-calls:
@@ -2051,14 +2704,19 @@ paths:
     get:
       operationId: getManagerHourlyStats
       tags: [Manager]
+      summary: Get the hourly event averages of this node
+      description: Returns the average number of events for each hour of the day.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/HourlyAveragesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [4000]
       x-calls:
@@ -2069,14 +2727,21 @@ paths:
     get:
       operationId: getManagerWeeklyStats
       tags: [Manager]
+      summary: Get the weekly event averages of this node
+      description: >-
+        Returns seven items, each with one member from `Sun` to `Sat`. Its `hours` are the average
+        numbers of events in each hour of that day.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [4000]
       x-calls:
@@ -2087,15 +2752,21 @@ paths:
     get:
       operationId: getManagerAnalysisdStats
       tags: [Manager]
+      summary: Get the analysis state file of this node
+      description: >-
+        Returns the counters in `var/run/wazuh-analysisd.state`. Use `daemons/stats` instead.
       deprecated: true
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/CountersAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [1104, 1308, 4000]
       x-calls:
@@ -2108,15 +2779,21 @@ paths:
     get:
       operationId: getManagerRemotedStats
       tags: [Manager]
+      summary: Get the agent listener's state file of this node
+      description: >-
+        Returns the counters in `var/run/wazuh-remoted.state`. Use `daemons/stats` instead.
       deprecated: true
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/CountersAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [1104, 1308, 4000]
       x-calls:
@@ -2129,23 +2806,28 @@ paths:
     get:
       operationId: listManagerLogs
       tags: [Manager]
+      summary: List the log entries of this node
+      description: Reads the last 2,000 lines of `logs/ossec.log`, newest first.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/offset"
-        - $ref: "#/components/parameters/limit2"
+        - $ref: "#/components/parameters/log_limit"
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/tag"
-        - $ref: "#/components/parameters/level"
+        - $ref: "#/components/parameters/log_level"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/LogEntriesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [1013, 1020, 1101, 1116, 1117, 1118, 1121, 1307, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-calls:
@@ -2168,14 +2850,21 @@ paths:
     get:
       operationId: getManagerLogSummary
       tags: [Manager]
+      summary: Count the log entries of this node
+      description: >-
+        Counts the last 2,000 lines of `logs/ossec.log`. Each item maps one tag to its counts by
+        level.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [1013, 1020, 1101, 1116, 1117, 1118, 1121, 1307, 4000]
       x-calls:
@@ -2186,14 +2875,19 @@ paths:
     get:
       operationId: getAPIConfig
       tags: [Manager]
+      summary: Get the API settings of this node
+      description: Returns the node's `api.yaml`, with defaults filled in.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/APIConfigsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read_api_config"]
       x-errors: [4000]
       x-calls:
@@ -2204,14 +2898,19 @@ paths:
     put:
       operationId: restartManager
       tags: [Manager]
+      summary: Restart this node
+      description: Tells the node that answers to restart. The answer doesn't wait for the restart.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read", "manager:restart"]
       x-errors: [1014, 1901, 1902, 4000]
       x-calls:
@@ -2222,14 +2921,21 @@ paths:
     get:
       operationId: validateManagerConfig
       tags: [Manager]
+      summary: Check the configuration of this node
+      description: >-
+        Checks the configuration that the node would start with. Errors are reported as a failed
+        item with error 1908.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ValidationsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [1013, 1014, 1901, 1904, 4000]
       x-item-errors: [1908]
@@ -2241,16 +2947,23 @@ paths:
     get:
       operationId: getManagerActiveConfig
       tags: [Manager]
+      summary: Get the active configuration of this node
+      description: >-
+        Returns one part of the configuration that a component runs with. A `configuration` that
+        doesn't belong to the `component` is error 1128.
       parameters:
         - $ref: "#/components/parameters/component"
         - $ref: "#/components/parameters/configuration"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [1013, 1118, 1121, 1128, 4000]
       x-item-errors: [1101, 1116, 1117, 1121, 1307]
@@ -2263,9 +2976,12 @@ paths:
     get:
       operationId: listMitreGroups
       tags: [MITRE]
+      summary: List threat groups
+      description: Lists the groups of attackers, each with the IDs of its software and techniques.
       parameters:
         - name: group_ids
           in: query
+          description: Only the groups with these IDs.
           explode: false
           schema: {type: array, items: {type: string}}
         - $ref: "#/components/parameters/pretty"
@@ -2278,10 +2994,13 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/MitreObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["mitre:read"]
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -2304,14 +3023,19 @@ paths:
     get:
       operationId: getMitreMetadata
       tags: [MITRE]
+      summary: Get the version of the ATT&CK database
+      description: Returns items with a `key` and a `value`.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["mitre:read"]
       x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -2322,9 +3046,13 @@ paths:
     get:
       operationId: listMitreMitigations
       tags: [MITRE]
+      summary: List mitigations
+      description: >-
+        Lists the countermeasures, each with the IDs of the techniques that it works against.
       parameters:
         - name: mitigation_ids
           in: query
+          description: Only the mitigations with these IDs.
           explode: false
           schema: {type: array, items: {type: string}}
         - $ref: "#/components/parameters/pretty"
@@ -2337,10 +3065,13 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/MitreObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["mitre:read"]
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -2363,9 +3094,13 @@ paths:
     get:
       operationId: listMitreReferences
       tags: [MITRE]
+      summary: List references
+      description: >-
+        Lists the sources that ATT&CK cites. The `id` of an item is that of the citing object.
       parameters:
         - name: reference_ids
           in: query
+          description: Only the references of the objects with these IDs.
           explode: false
           schema: {type: array, items: {type: string}}
         - $ref: "#/components/parameters/pretty"
@@ -2377,10 +3112,13 @@ paths:
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/q"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/MitreObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["mitre:read"]
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -2402,9 +3140,13 @@ paths:
     get:
       operationId: listMitreSoftware
       tags: [MITRE]
+      summary: List malware and tools
+      description: >-
+        Lists the software that attackers use, each with the IDs of its groups and techniques.
       parameters:
         - name: software_ids
           in: query
+          description: Only the software with these IDs.
           explode: false
           schema: {type: array, items: {type: string}}
         - $ref: "#/components/parameters/pretty"
@@ -2417,10 +3159,13 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/MitreObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["mitre:read"]
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -2443,9 +3188,12 @@ paths:
     get:
       operationId: listMitreTactics
       tags: [MITRE]
+      summary: List tactics
+      description: Lists the goals of attackers, each with the IDs of its techniques.
       parameters:
         - name: tactic_ids
           in: query
+          description: Only the tactics with these IDs.
           explode: false
           schema: {type: array, items: {type: string}}
         - $ref: "#/components/parameters/pretty"
@@ -2458,10 +3206,13 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/MitreObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["mitre:read"]
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -2484,9 +3235,14 @@ paths:
     get:
       operationId: listMitreTechniques
       tags: [MITRE]
+      summary: List techniques
+      description: >-
+        Lists the methods of attackers. Without the database, it lists the IDs of the techniques
+        that enabled rules name.
       parameters:
         - name: technique_ids
           in: query
+          description: Only the techniques with these IDs.
           explode: false
           schema: {type: array, items: {type: string}}
         - $ref: "#/components/parameters/pretty"
@@ -2499,10 +3255,13 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/MitreObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["mitre:read"]
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -2525,15 +3284,22 @@ paths:
     put:
       operationId: runRootcheck
       tags: [Rootcheck]
+      summary: Start a rootcheck scan
+      description: >-
+        Tells active agents to scan for rootkits and policy violations. The answer doesn't wait for
+        the scans.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/agents_list"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rootcheck:run"]
       x-errors: [1010, 1012, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1014, 1701, 1707, 4000]
@@ -2547,6 +3313,8 @@ paths:
     get:
       operationId: listRootcheckFindings
       tags: [Rootcheck]
+      summary: List an agent's rootcheck findings
+      description: Returns the most recently reported findings first.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
@@ -2558,16 +3326,24 @@ paths:
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
-        - $ref: "#/components/parameters/status22"
+        - name: status
+          in: query
+          description: Only findings that are `outstanding` or `solved`, or `all`.
+          schema: {type: string, format: alphanumeric}
         - $ref: "#/components/parameters/pci_dss"
         - name: cis
           in: query
+          description: Only findings that cover this CIS requirement.
           schema: {type: string, format: alphanumeric}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/FindingsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rootcheck:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [4000]
@@ -2585,18 +3361,24 @@ paths:
             distinct:
             filters:
               members: {status, pci_dss, cis}
+
     delete:
       operationId: clearRootcheck
       tags: [Rootcheck]
+      summary: Delete an agent's rootcheck findings
+      description: The agent reports current findings again in its next scan.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rootcheck:clear"]
       x-errors: [2005, 2007, 2009, 4000]
       x-item-errors: [1701, 2003, 2004, 2006, 4000]
@@ -2610,15 +3392,21 @@ paths:
     get:
       operationId: getRootcheckLastScan
       tags: [Rootcheck]
+      summary: Get the time of an agent's last rootcheck scan
+      description: Both times are null before the first scan, and `end` is null during a scan.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ScanTimesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rootcheck:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [4000]
@@ -2632,9 +3420,12 @@ paths:
     get:
       operationId: listRules
       tags: [Rules]
+      summary: List rules
+      description: Lists the rules in the rule files of the node that answers, by ID.
       parameters:
         - name: rule_ids
           in: query
+          description: Only the rules with these IDs.
           explode: false
           schema: {type: array, items: {type: integer, minimum: 1}}
         - $ref: "#/components/parameters/pretty"
@@ -2645,40 +3436,51 @@ paths:
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/q"
-        - $ref: "#/components/parameters/status"
+        - $ref: "#/components/parameters/file_status"
         - name: group
           in: query
+          description: Only rules in this rule group.
           schema: {type: string, format: alphanumeric}
         - name: level
           in: query
+          description: Only rules of this level or range of levels, such as `7` or `10-15`.
           schema: {type: string, format: range}
-        - $ref: "#/components/parameters/filename2"
+        - $ref: "#/components/parameters/filenames"
         - $ref: "#/components/parameters/relative_dirname"
         - $ref: "#/components/parameters/pci_dss"
         - name: gdpr
           in: query
+          description: Only rules that cover this GDPR requirement.
           schema: {type: string, format: alphanumeric}
         - name: gpg13
           in: query
+          description: Only rules that cover this GPG 13 requirement.
           schema: {type: string, format: alphanumeric}
         - name: hipaa
           in: query
+          description: Only rules that cover this HIPAA requirement.
           schema: {type: string, format: alphanumeric}
         - name: nist-800-53
           in: query
+          description: Only rules that cover this NIST 800-53 control.
           schema: {type: string, format: alphanumeric}
         - name: tsc
           in: query
+          description: Only rules that cover this Trust Services criterion.
           schema: {type: string, format: alphanumeric}
         - name: mitre
           in: query
+          description: Only rules that name this ATT&CK technique, such as `T1110`.
           schema: {type: string, format: alphanumeric}
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/RulesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rules:read"]
       x-errors: [1101, 1102, 1103, 1106, 1113, 1200, 1201, 1202, 1203, 1207, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [1208, 4000]
@@ -2713,6 +3515,8 @@ paths:
     get:
       operationId: listRuleGroups
       tags: [Rules]
+      summary: List rule groups
+      description: Returns each group name that a rule has.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -2721,10 +3525,13 @@ paths:
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rules:read"]
       x-errors: [1101, 1102, 1103, 1106, 1113, 1200, 1201, 1202, 1203, 1207, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [1208, 4000]
@@ -2743,9 +3550,13 @@ paths:
     get:
       operationId: listRuleRequirements
       tags: [Rules]
+      summary: List the requirements that rules cover
+      description: >-
+        Returns each requirement of one standard that a rule names, such as `10.2.4` for PCI DSS.
       parameters:
         - name: requirement
           in: path
+          description: The standard whose requirements to list.
           required: true
           schema: {type: string, enum: [pci_dss, gdpr, hipaa, nist-800-53, gpg13, tsc, mitre]}
         - $ref: "#/components/parameters/pretty"
@@ -2755,10 +3566,13 @@ paths:
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rules:read"]
       x-errors: [1101, 1102, 1103, 1106, 1113, 1200, 1201, 1202, 1203, 1207, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [1205, 1208, 4000]
@@ -2778,6 +3592,10 @@ paths:
     get:
       operationId: listRuleFiles
       tags: [Rules]
+      summary: List rule files
+      description: >-
+        Lists the files in the configured rule directories. A file is disabled if `ossec.conf`
+        excludes it.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -2786,16 +3604,19 @@ paths:
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/relative_dirname"
-        - $ref: "#/components/parameters/filename222"
-        - $ref: "#/components/parameters/status"
+        - $ref: "#/components/parameters/xml_filenames"
+        - $ref: "#/components/parameters/file_status"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/FilesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rules:read"]
       x-errors: [1101, 1102, 1103, 1106, 1200, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [4000]
@@ -2820,18 +3641,24 @@ paths:
     get:
       operationId: getRuleFile
       tags: [Rules]
+      summary: Get a rule file
+      description: >-
+        Returns the file as one item, with an `@` before the names of attributes, or as XML with
+        `raw=true`.
       parameters:
-        - $ref: "#/components/parameters/filename"
+        - $ref: "#/components/parameters/xml_filename"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/raw"
-        - $ref: "#/components/parameters/relative_dirname"
+        - $ref: "#/components/parameters/directory"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
-            application/xml: {}
+        "200": {$ref: "#/components/responses/XMLFileAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rules:read"]
       x-errors: [1101, 1102, 1103, 1106, 1200, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [1413, 1414, 1415, 4000]
@@ -2839,28 +3666,40 @@ paths:
         - function: wazuh.rule.get_rule_file
           type: local_master
           arguments: {filename, raw, relative_dirname}
+
     put:
       operationId: putRuleFile
       tags: [Rules]
+      summary: Upload a rule file
+      description: >-
+        Stores the file on the master, in `etc/rules` by default, if the ruleset loads with it. The
+        master sends it to the workers. The stock ruleset can't be changed.
       parameters:
-        - $ref: "#/components/parameters/filename"
+        - $ref: "#/components/parameters/xml_filename"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/overwrite"
-        - $ref: "#/components/parameters/relative_dirname"
+        - $ref: "#/components/parameters/directory"
         - $ref: "#/components/parameters/wait_for_sync"
       requestBody:
+        description: The rules, as XML in UTF-8.
         required: true
         content:
           application/octet-stream:
             schema: {type: string}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ChangesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rules:update", "rules:delete"]
-      x-errors: [1005, 1016, 1911, 1912, 4000, 6002]
+      x-errors: [1005, 1016, 1912, 4000, 6002]
       x-item-errors: [1006, 1019, 1101, 1102, 1103, 1106, 1112, 1113, 1124, 1127, 1129, 1905, 1906, 1907, 4000]
       x-calls:
         - function: wazuh.rule.upload_rule_file
@@ -2870,20 +3709,28 @@ paths:
             overwrite:
             relative_dirname:
             content: {from-body: text}
+
     delete:
       operationId: deleteRuleFile
       tags: [Rules]
+      summary: Delete a rule file
+      description: >-
+        Deletes the file on the master, from `etc/rules` by default. The workers then delete their
+        copies.
       parameters:
-        - $ref: "#/components/parameters/filename"
+        - $ref: "#/components/parameters/xml_filename"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
-        - $ref: "#/components/parameters/relative_dirname"
+        - $ref: "#/components/parameters/directory"
         - $ref: "#/components/parameters/wait_for_sync"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ChangesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rules:delete"]
       x-errors: [4000]
       x-item-errors: [1101, 1102, 1103, 1106, 1906, 1907, 4000]
@@ -2896,12 +3743,15 @@ paths:
     get:
       operationId: listSCAPolicies
       tags: [SCA]
+      summary: List an agent's assessment policies
+      description: Returns each policy with the totals of its latest scan.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - name: name
           in: query
+          description: Only the policy with this name.
           schema: {type: string}
         - $ref: "#/components/parameters/description"
         - $ref: "#/components/parameters/references"
@@ -2913,10 +3763,14 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/SCAPoliciesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["sca:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -2939,42 +3793,62 @@ paths:
     get:
       operationId: listSCAChecks
       tags: [SCA]
+      summary: List the checks of an assessment policy
+      description: Returns each check with its latest result on the agent.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - name: policy_id
           in: path
+          description: The ID of the assessment policy, such as `cis_ubuntu22-04`.
           required: true
           schema: {type: string, format: alphanumeric}
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - name: title
           in: query
+          description: Only checks with this title.
           schema: {type: string, format: alphanumeric_symbols}
         - $ref: "#/components/parameters/description"
         - name: rationale
           in: query
+          description: Only checks with this rationale.
           schema: {type: string, format: alphanumeric_symbols}
         - name: remediation
           in: query
+          description: Only checks with this remediation.
           schema: {type: string, format: alphanumeric_symbols}
-        - $ref: "#/components/parameters/command"
+        - name: command
+          in: query
+          description: Only checks that run this command.
+          schema: {type: string}
         - name: reason
           in: query
+          description: Only checks that give this reason for not applying.
           schema: {type: string, format: alphanumeric_symbols}
-        - $ref: "#/components/parameters/file"
-        - $ref: "#/components/parameters/process"
+        - name: file
+          in: query
+          description: Only checks that examine this file.
+          schema: {type: string}
+        - name: process
+          in: query
+          description: Only checks that look for this process.
+          schema: {type: string, format: alphanumeric}
         - name: directory
           in: query
+          description: Only checks that examine this directory.
           schema: {type: string}
         - name: registry
           in: query
+          description: Only checks that examine this registry key.
           schema: {type: string, format: alphanumeric}
         - $ref: "#/components/parameters/references"
         - name: result
           in: query
+          description: "Only checks with this result: `passed`, `failed` or `not applicable`."
           schema: {type: string, format: alphanumeric}
         - name: condition
           in: query
+          description: "Only checks that combine their rules in this way: `all`, `any` or `none`."
           schema: {type: string}
         - $ref: "#/components/parameters/offset"
         - $ref: "#/components/parameters/limit"
@@ -2984,10 +3858,14 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/SCAChecksAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["sca:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -3011,15 +3889,21 @@ paths:
     put:
       operationId: runSyscheck
       tags: [Syscheck]
+      summary: Start a file integrity scan
+      description: >-
+        Tells active agents to scan their monitored files. The answer doesn't wait for the scans.
       parameters:
         - $ref: "#/components/parameters/agents_list"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscheck:run"]
       x-errors: [1010, 1012, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1014, 1701, 1707, 4000]
@@ -3033,6 +3917,8 @@ paths:
     get:
       operationId: listSyscheckFiles
       tags: [Syscheck]
+      summary: List an agent's monitored files
+      description: Returns the latest known state of each file, registry key and registry value.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
@@ -3042,41 +3928,56 @@ paths:
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/select"
-        - $ref: "#/components/parameters/file"
+        - name: file
+          in: query
+          description: Only the file or registry key with this path.
+          schema: {type: string}
         - name: arch
           in: query
+          description: Only entries from this view of the registry.
           schema: {type: string, enum: ["[x32]", "[x64]"]}
         - name: value.name
           in: query
+          description: Only registry values with this name.
           schema: {type: string, format: alphanumeric}
         - name: value.type
           in: query
+          description: Only registry values of this type, such as `REG_SZ`.
           schema: {type: string, format: alphanumeric}
         - name: type
           in: query
+          description: Only entries of this kind.
           schema: {type: string, enum: [file, registry_key, registry_value]}
         - name: summary
           in: query
+          description: Return only `file`, `date` and `mtime`.
           schema: {type: boolean, default: false}
         - name: md5
           in: query
+          description: Only files with this MD5 checksum.
           schema: {type: string, format: hash}
         - name: sha1
           in: query
+          description: Only files with this SHA-1 checksum.
           schema: {type: string, format: hash}
         - name: sha256
           in: query
+          description: Only files with this SHA-256 checksum.
           schema: {type: string, format: hash}
         - name: hash
           in: query
+          description: Only files with this MD5, SHA-1 or SHA-256 checksum.
           schema: {type: string, format: hash}
         - $ref: "#/components/parameters/distinct"
         - $ref: "#/components/parameters/q"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/MonitoredFilesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscheck:read"]
       x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [4000]
@@ -3098,15 +3999,22 @@ paths:
     delete:
       operationId: clearSyscheck
       tags: [Syscheck]
+      summary: Delete an agent's file integrity data
+      description: >-
+        Works only for agents older than 3.12. Newer agents keep the data in step themselves, and
+        fail with error 1760.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscheck:clear"]
       x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1015, 1701, 1760, 2003, 2004, 2006, 4000]
@@ -3120,15 +4028,21 @@ paths:
     get:
       operationId: getSyscheckLastScan
       tags: [Syscheck]
+      summary: Get the time of an agent's last file integrity scan
+      description: Both times are null before the first scan, and `end` is null during a scan.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ScanTimesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscheck:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [4000]
@@ -3142,9 +4056,13 @@ paths:
     get:
       operationId: listDecoders
       tags: [Decoders]
+      summary: List decoders
+      description: >-
+        Lists the decoders in the decoder files of the node that answers, by file and position.
       parameters:
         - name: decoder_names
           in: query
+          description: Only the decoders with these names.
           explode: false
           schema: {type: array, items: {type: string, format: names}}
         - $ref: "#/components/parameters/pretty"
@@ -3155,15 +4073,18 @@ paths:
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/q"
-        - $ref: "#/components/parameters/filename2"
+        - $ref: "#/components/parameters/filenames"
         - $ref: "#/components/parameters/relative_dirname"
-        - $ref: "#/components/parameters/status"
+        - $ref: "#/components/parameters/file_status"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/DecodersAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["decoders:read"]
       x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1500, 1501, 1502, 1724, 4000]
       x-item-errors: [1504, 4000]
@@ -3189,6 +4110,10 @@ paths:
     get:
       operationId: listDecoderFiles
       tags: [Decoders]
+      summary: List decoder files
+      description: >-
+        Lists the files in the configured decoder directories. A file is disabled if `ossec.conf`
+        excludes it.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -3196,17 +4121,20 @@ paths:
         - $ref: "#/components/parameters/limit"
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
-        - $ref: "#/components/parameters/filename222"
+        - $ref: "#/components/parameters/xml_filenames"
         - $ref: "#/components/parameters/relative_dirname"
-        - $ref: "#/components/parameters/status"
+        - $ref: "#/components/parameters/file_status"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/FilesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["decoders:read"]
       x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1500, 1724, 4000]
       x-item-errors: [4000]
@@ -3231,18 +4159,24 @@ paths:
     get:
       operationId: getDecoderFile
       tags: [Decoders]
+      summary: Get a decoder file
+      description: >-
+        Returns the file as one item, with an `@` before the names of attributes, or as XML with
+        `raw=true`.
       parameters:
-        - $ref: "#/components/parameters/filename"
+        - $ref: "#/components/parameters/xml_filename"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/raw"
-        - $ref: "#/components/parameters/relative_dirname"
+        - $ref: "#/components/parameters/directory"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
-            application/xml: {}
+        "200": {$ref: "#/components/responses/XMLFileAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["decoders:read"]
       x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1500, 1724, 4000]
       x-item-errors: [1501, 1502, 1503, 4000]
@@ -3250,28 +4184,40 @@ paths:
         - function: wazuh.decoder.get_decoder_file
           type: local_master
           arguments: {filename, raw, relative_dirname}
+
     put:
       operationId: putDecoderFile
       tags: [Decoders]
+      summary: Upload a decoder file
+      description: >-
+        Stores the file on the master, in `etc/decoders` by default, if the ruleset loads with it.
+        The master sends it to the workers. The stock ruleset can't be changed.
       parameters:
-        - $ref: "#/components/parameters/filename"
+        - $ref: "#/components/parameters/xml_filename"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/overwrite"
-        - $ref: "#/components/parameters/relative_dirname"
+        - $ref: "#/components/parameters/directory"
         - $ref: "#/components/parameters/wait_for_sync"
       requestBody:
+        description: The decoders, as XML in UTF-8.
         required: true
         content:
           application/octet-stream:
             schema: {type: string}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ChangesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["decoders:update", "decoders:delete"]
-      x-errors: [1005, 1016, 1911, 1912, 4000, 6002]
+      x-errors: [1005, 1016, 1912, 4000, 6002]
       x-item-errors: [1006, 1019, 1101, 1102, 1103, 1106, 1112, 1113, 1124, 1127, 1129, 1905, 1906, 1907, 4000]
       x-calls:
         - function: wazuh.decoder.upload_decoder_file
@@ -3284,17 +4230,24 @@ paths:
     delete:
       operationId: deleteDecoderFile
       tags: [Decoders]
+      summary: Delete a decoder file
+      description: >-
+        Deletes the file on the master, from `etc/decoders` by default. The workers then delete
+        their copies.
       parameters:
-        - $ref: "#/components/parameters/filename"
+        - $ref: "#/components/parameters/xml_filename"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
-        - $ref: "#/components/parameters/relative_dirname"
+        - $ref: "#/components/parameters/directory"
         - $ref: "#/components/parameters/wait_for_sync"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ChangesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["decoders:delete"]
       x-errors: [4000]
       x-item-errors: [1101, 1102, 1103, 1106, 1906, 1907, 4000]
@@ -3307,6 +4260,8 @@ paths:
     get:
       operationId: listParentDecoders
       tags: [Decoders]
+      summary: List top-level decoders
+      description: Lists the decoders that have no parent.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -3316,10 +4271,13 @@ paths:
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/DecodersAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["decoders:read"]
       x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1500, 1501, 1502, 1724, 4000]
       x-item-errors: [1504, 4000]
@@ -3340,15 +4298,21 @@ paths:
     delete:
       operationId: clearAllRootcheck
       tags: [Experimental]
+      summary: Delete the rootcheck findings of many agents
+      description: The agents report current findings again in their next scans.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
-        - $ref: "#/components/parameters/agents_list2"
+        - $ref: "#/components/parameters/agents_list_required"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["rootcheck:clear"]
       x-errors: [1122, 2005, 2007, 2009, 4000]
@@ -3364,15 +4328,21 @@ paths:
     delete:
       operationId: clearAllSyscheck
       tags: [Experimental]
+      summary: Delete the file integrity data of many agents
+      description: Works only for agents older than 3.12. Newer agents fail with error 1760.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
-        - $ref: "#/components/parameters/agents_list2"
+        - $ref: "#/components/parameters/agents_list_required"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscheck:clear"]
       x-errors: [1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -3388,6 +4358,9 @@ paths:
     get:
       operationId: listAllCiscatResults
       tags: [Experimental]
+      summary: List the CIS-CAT results of many agents
+      description: >-
+        Returns the totals of the agents' CIS-CAT scans. `offset` and `limit` apply to each agent.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -3406,10 +4379,14 @@ paths:
         - $ref: "#/components/parameters/unknown"
         - $ref: "#/components/parameters/score"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/CiscatResultsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["ciscat:read"]
       x-errors: [1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -3432,6 +4409,10 @@ paths:
     get:
       operationId: listAllHardware
       tags: [Experimental]
+      summary: List the hardware of many agents
+      description: >-
+        Returns the processor, memory and board of each agent. `offset` and `limit` apply to each
+        agent.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -3443,27 +4424,37 @@ paths:
         - $ref: "#/components/parameters/select"
         - name: ram.free
           in: query
+          description: Only agents with this much free memory, in KiB.
           schema: {type: integer, minimum: 0}
         - name: ram.total
           in: query
+          description: Only agents with this much memory, in KiB.
           schema: {type: integer, minimum: 0}
         - name: cpu.cores
           in: query
+          description: Only agents with this number of processor cores.
           schema: {type: integer, minimum: 1}
         - name: cpu.mhz
           in: query
+          description: Only agents with this clock rate, in MHz.
           schema: {type: number, minimum: 1}
         - name: cpu.name
           in: query
+          description: Only agents with this processor model.
           schema: {type: string}
         - name: board_serial
           in: query
+          description: Only agents whose main board has this serial number.
           schema: {type: string, format: alphanumeric}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/HardwareAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -3480,13 +4471,17 @@ paths:
             sort: {from: sort, form: sort}
             search: {from: search, form: search}
             filters:
-              members: {board_serial}
+              members: {board_serial, ram.free, ram.total, cpu.cores, cpu.mhz, cpu.name}
             element_type: {value: hardware}
 
   /experimental/syscollector/netaddr:
     get:
       operationId: listAllAddresses
       tags: [Experimental]
+      summary: List the network addresses of many agents
+      description: >-
+        Returns the IPv4 and IPv6 addresses of each interface. `offset` and `limit` apply to each
+        agent.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -3501,10 +4496,14 @@ paths:
         - $ref: "#/components/parameters/broadcast"
         - $ref: "#/components/parameters/netmask"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/AddressesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -3521,13 +4520,16 @@ paths:
             sort: {from: sort, form: sort}
             search: {from: search, form: search}
             filters:
-              members: {iface_name, proto, address, broadcast, netmask}
+              members: {proto, address, broadcast, netmask}
             element_type: {value: netaddr}
 
   /experimental/syscollector/netiface:
     get:
       operationId: listAllInterfaces
       tags: [Experimental]
+      summary: List the network interfaces of many agents
+      description: >-
+        Returns each interface with its traffic counters. `offset` and `limit` apply to each agent.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -3537,10 +4539,13 @@ paths:
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/select"
-        - $ref: "#/components/parameters/name"
+        - $ref: "#/components/parameters/interface_name"
         - $ref: "#/components/parameters/adapter"
-        - $ref: "#/components/parameters/type"
-        - $ref: "#/components/parameters/state"
+        - name: type
+          in: query
+          description: Only interfaces of this type, such as `ethernet`.
+          schema: {type: string, format: alphanumeric}
+        - $ref: "#/components/parameters/interface_state"
         - $ref: "#/components/parameters/mtu"
         - $ref: "#/components/parameters/tx_packets"
         - $ref: "#/components/parameters/rx_packets"
@@ -3551,10 +4556,14 @@ paths:
         - $ref: "#/components/parameters/tx_dropped"
         - $ref: "#/components/parameters/rx_dropped"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/InterfacesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -3571,13 +4580,17 @@ paths:
             sort: {from: sort, form: sort}
             search: {from: search, form: search}
             filters:
-              members: {adapter, type, state, mtu}
+              members: {adapter, type, state, name, mtu, tx.packets, rx.packets, tx.bytes, rx.bytes, tx.errors, rx.errors, tx.dropped, rx.dropped}
             element_type: {value: netiface}
 
   /experimental/syscollector/netproto:
     get:
       operationId: listAllRoutes
       tags: [Experimental]
+      summary: List the gateways of many agents
+      description: >-
+        Returns the gateway and DHCP state of each interface and protocol. `offset` and `limit`
+        apply to each agent.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -3588,14 +4601,18 @@ paths:
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/iface"
-        - $ref: "#/components/parameters/type"
+        - $ref: "#/components/parameters/route_type"
         - $ref: "#/components/parameters/gateway"
         - $ref: "#/components/parameters/dhcp"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/RoutesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -3619,6 +4636,10 @@ paths:
     get:
       operationId: listAllOperatingSystems
       tags: [Experimental]
+      summary: List the operating systems of many agents
+      description: >-
+        Returns the name, version and kernel of each agent's system. `offset` and `limit` apply to
+        each agent.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -3631,15 +4652,23 @@ paths:
         - $ref: "#/components/parameters/os_name"
         - $ref: "#/components/parameters/architecture"
         - $ref: "#/components/parameters/os_version"
-        - $ref: "#/components/parameters/version"
+        - name: version
+          in: query
+          description: Only systems with this kernel build.
+          schema: {type: string, format: alphanumeric}
         - name: release
           in: query
+          description: Only systems with this kernel release.
           schema: {type: string, format: alphanumeric}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/OperatingSystemsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -3656,13 +4685,16 @@ paths:
             sort: {from: sort, form: sort}
             search: {from: search, form: search}
             filters:
-              members: {os_name, architecture, os_version, version, release}
+              members: {os.name, architecture, os.version, version, release}
             element_type: {value: os}
 
   /experimental/syscollector/packages:
     get:
       operationId: listAllPackages
       tags: [Experimental]
+      summary: List the packages of many agents
+      description: >-
+        Returns the installed programs and packages. `offset` and `limit` apply to each agent.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -3673,15 +4705,19 @@ paths:
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/vendor"
-        - $ref: "#/components/parameters/name"
+        - $ref: "#/components/parameters/package_name"
         - $ref: "#/components/parameters/architecture"
         - $ref: "#/components/parameters/format"
-        - $ref: "#/components/parameters/version2"
+        - $ref: "#/components/parameters/package_version"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/PackagesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -3705,6 +4741,10 @@ paths:
     get:
       operationId: listAllPorts
       tags: [Experimental]
+      summary: List the ports of many agents
+      description: >-
+        Returns the sockets that were open during the latest inventory scan. `offset` and `limit`
+        apply to each agent.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -3720,13 +4760,17 @@ paths:
         - $ref: "#/components/parameters/local_port"
         - $ref: "#/components/parameters/remote_ip"
         - $ref: "#/components/parameters/tx_queue"
-        - $ref: "#/components/parameters/state"
-        - $ref: "#/components/parameters/process"
+        - $ref: "#/components/parameters/port_state"
+        - $ref: "#/components/parameters/port_process"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/PortsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -3743,13 +4787,17 @@ paths:
             sort: {from: sort, form: sort}
             search: {from: search, form: search}
             filters:
-              members: {pid, protocol, tx_queue, state, process}
+              members: {pid, protocol, tx_queue, state, process, local.ip, local.port, remote.ip}
             element_type: {value: ports}
 
   /experimental/syscollector/processes:
     get:
       operationId: listAllProcesses
       tags: [Experimental]
+      summary: List the processes of many agents
+      description: >-
+        Returns the processes that ran during the latest inventory scan. `offset` and `limit` apply
+        to each agent.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -3760,12 +4808,12 @@ paths:
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/pid"
-        - $ref: "#/components/parameters/state"
+        - $ref: "#/components/parameters/process_state"
         - $ref: "#/components/parameters/ppid"
         - $ref: "#/components/parameters/egroup"
         - $ref: "#/components/parameters/euser"
         - $ref: "#/components/parameters/fgroup"
-        - $ref: "#/components/parameters/name"
+        - $ref: "#/components/parameters/process_name"
         - $ref: "#/components/parameters/nlwp"
         - $ref: "#/components/parameters/pgrp"
         - $ref: "#/components/parameters/priority"
@@ -3774,10 +4822,14 @@ paths:
         - $ref: "#/components/parameters/sgroup"
         - $ref: "#/components/parameters/suser"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ProcessesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -3801,6 +4853,8 @@ paths:
     get:
       operationId: listAllHotfixes
       tags: [Experimental]
+      summary: List the hotfixes of many agents
+      description: Returns the installed Windows updates. `offset` and `limit` apply to each agent.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -3812,10 +4866,14 @@ paths:
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/hotfix"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/HotfixesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
@@ -3839,16 +4897,21 @@ paths:
     get:
       operationId: getHardware
       tags: [Syscollector]
+      summary: Get an agent's hardware
+      description: Returns one item with the processor, memory and board.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/select"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/HardwareAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -3864,6 +4927,8 @@ paths:
     get:
       operationId: listHotfixes
       tags: [Syscollector]
+      summary: List an agent's hotfixes
+      description: Returns the installed Windows updates.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
@@ -3877,10 +4942,13 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/HotfixesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -3904,6 +4972,8 @@ paths:
     get:
       operationId: listAddresses
       tags: [Syscollector]
+      summary: List an agent's network addresses
+      description: Returns the IPv4 and IPv6 addresses of each interface.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
@@ -3921,10 +4991,13 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/AddressesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -3948,6 +5021,8 @@ paths:
     get:
       operationId: listInterfaces
       tags: [Syscollector]
+      summary: List an agent's network interfaces
+      description: Returns each interface with its traffic counters.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
@@ -3957,12 +5032,13 @@ paths:
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/select"
-        - $ref: "#/components/parameters/name"
+        - $ref: "#/components/parameters/interface_name"
         - $ref: "#/components/parameters/adapter"
         - name: type
           in: query
+          description: Only interfaces of this type, such as `ethernet`.
           schema: {type: string}
-        - $ref: "#/components/parameters/state"
+        - $ref: "#/components/parameters/interface_state"
         - $ref: "#/components/parameters/mtu"
         - $ref: "#/components/parameters/tx_packets"
         - $ref: "#/components/parameters/rx_packets"
@@ -3975,10 +5051,13 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/InterfacesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -3993,7 +5072,7 @@ paths:
             sort: {from: sort, form: sort}
             search: {from: search, form: search}
             filters:
-              members: {adapter, type, state, name, mtu}
+              members: {adapter, type, state, name, mtu, tx.packets, rx.packets, tx.bytes, rx.bytes, tx.errors, rx.errors, tx.dropped, rx.dropped}
             element_type: {value: netiface}
             q:
             distinct:
@@ -4002,6 +5081,8 @@ paths:
     get:
       operationId: listRoutes
       tags: [Syscollector]
+      summary: List an agent's gateways
+      description: Returns the gateway and DHCP state of each interface and protocol.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
@@ -4012,16 +5093,19 @@ paths:
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/iface"
-        - $ref: "#/components/parameters/type"
+        - $ref: "#/components/parameters/route_type"
         - $ref: "#/components/parameters/gateway"
         - $ref: "#/components/parameters/dhcp"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/RoutesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -4045,16 +5129,21 @@ paths:
     get:
       operationId: getOperatingSystem
       tags: [Syscollector]
+      summary: Get an agent's operating system
+      description: Returns one item with the system's name, version and kernel.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/select"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/OperatingSystemsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -4070,6 +5159,8 @@ paths:
     get:
       operationId: listPackages
       tags: [Syscollector]
+      summary: List an agent's packages
+      description: Returns the installed programs and packages.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
@@ -4080,17 +5171,20 @@ paths:
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/vendor"
-        - $ref: "#/components/parameters/name"
+        - $ref: "#/components/parameters/package_name"
         - $ref: "#/components/parameters/architecture"
         - $ref: "#/components/parameters/format"
-        - $ref: "#/components/parameters/version2"
+        - $ref: "#/components/parameters/package_version"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/PackagesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -4114,6 +5208,8 @@ paths:
     get:
       operationId: listPorts
       tags: [Syscollector]
+      summary: List an agent's ports
+      description: Returns the sockets that were open during the latest inventory scan.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
@@ -4129,15 +5225,18 @@ paths:
         - $ref: "#/components/parameters/local_port"
         - $ref: "#/components/parameters/remote_ip"
         - $ref: "#/components/parameters/tx_queue"
-        - $ref: "#/components/parameters/state"
-        - $ref: "#/components/parameters/process"
+        - $ref: "#/components/parameters/port_state"
+        - $ref: "#/components/parameters/port_process"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/PortsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -4152,7 +5251,7 @@ paths:
             sort: {from: sort, form: sort}
             search: {from: search, form: search}
             filters:
-              members: {pid, protocol, tx_queue, state, process}
+              members: {pid, protocol, tx_queue, state, process, local.ip, local.port, remote.ip}
             element_type: {value: ports}
             q:
             distinct:
@@ -4161,6 +5260,8 @@ paths:
     get:
       operationId: listProcesses
       tags: [Syscollector]
+      summary: List an agent's processes
+      description: Returns the processes that ran during the latest inventory scan.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
@@ -4171,12 +5272,12 @@ paths:
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/pid"
-        - $ref: "#/components/parameters/state"
+        - $ref: "#/components/parameters/process_state"
         - $ref: "#/components/parameters/ppid"
         - $ref: "#/components/parameters/egroup"
         - $ref: "#/components/parameters/euser"
         - $ref: "#/components/parameters/fgroup"
-        - $ref: "#/components/parameters/name"
+        - $ref: "#/components/parameters/process_name"
         - $ref: "#/components/parameters/nlwp"
         - $ref: "#/components/parameters/pgrp"
         - $ref: "#/components/parameters/priority"
@@ -4187,10 +5288,13 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ProcessesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
       x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
@@ -4214,15 +5318,21 @@ paths:
     post:
       operationId: logIn
       tags: [Security]
+      summary: Log in
+      description: >-
+        Exchanges a user name and password for a token. Repeated failures block further attempts for
+        a while (error 6000).
       security: [{password: []}]
       parameters:
-        - $ref: "#/components/parameters/raw"
+        - $ref: "#/components/parameters/raw_token"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
-            text/plain: {}
+        "200": {$ref: "#/components/responses/TokenAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-errors: [6004]
       x-calls:
         - function: wazuh.rbac.preprocessor.get_permissions
@@ -4230,19 +5340,24 @@ paths:
           time-limit: always
           permissions-sent: false
           arguments: {user_id: user}
+
     get:
       operationId: logInWithGet
       tags: [Security]
+      summary: Log in with GET
+      description: Does the same as `POST` on this path, which clients should use instead.
       deprecated: true
       security: [{password: []}]
       parameters:
-        - $ref: "#/components/parameters/raw"
+        - $ref: "#/components/parameters/raw_token"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
-            text/plain: {}
+        "200": {$ref: "#/components/responses/TokenAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-errors: [6004]
       x-calls:
         - function: wazuh.rbac.preprocessor.get_permissions
@@ -4250,14 +5365,20 @@ paths:
           time-limit: always
           permissions-sent: false
           arguments: {user_id: user}
+
     delete:
       operationId: logOut
       tags: [Security]
+      summary: Log out
+      description: Revokes all tokens of the calling user, on all nodes.
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/MessageAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-calls:
         - function: wazuh.security.revoke_current_user_tokens
           type: local_master
@@ -4268,19 +5389,29 @@ paths:
     post:
       operationId: logInRunAs
       tags: [Security]
+      summary: Log in on behalf of someone else
+      description: >-
+        For applications that authenticate people themselves. The token has the roles whose security
+        rules match the authorization context. A user without `allow_run_as` gets error 6004.
       security: [{password: []}]
       parameters:
-        - $ref: "#/components/parameters/raw"
+        - $ref: "#/components/parameters/raw_token"
       requestBody:
+        description: "The authorization context: any JSON object that describes the person."
         content:
           application/json:
             schema: {$ref: "#/components/schemas/LogInRunAsBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
-            text/plain: {}
+        "200": {$ref: "#/components/responses/TokenAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-errors: [6004]
       x-calls:
         - function: wazuh.rbac.preprocessor.get_permissions
@@ -4295,14 +5426,19 @@ paths:
     get:
       operationId: getCurrentUser
       tags: [Security]
+      summary: Get the calling user
+      description: Returns the user of the token, with the token's roles and their policies.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/CurrentUserAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724]
       x-item-errors: [5001]
       x-calls:
@@ -4316,23 +5452,35 @@ paths:
     get:
       operationId: getCurrentPermissions
       tags: [Security]
+      summary: Get the calling user's permissions
+      description: >-
+        Returns the merged policies of the token's roles. `data` maps each action to resources and
+        their effects, and has the `rbac_mode`.
       parameters:
         - $ref: "#/components/parameters/pretty"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ObjectAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
 
   /security/user/revoke:
     put:
       operationId: revokeAllTokens
       tags: [Security]
+      summary: Revoke all tokens
+      description: Logs out every user on all nodes, including the caller.
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/MessageAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-errors: [4000]
       x-calls:
         - function: wazuh.security.wrapper_revoke_tokens
@@ -4346,18 +5494,26 @@ paths:
     put:
       operationId: setRunAs
       tags: [Security]
+      summary: Allow or forbid run-as logins
+      description: >-
+        Sets whether the user may log in with an authorization context, and revokes the user's
+        tokens.
       parameters:
         - $ref: "#/components/parameters/user_id"
         - name: allow_run_as
           in: query
+          description: Whether the user may log in with an authorization context.
           schema: {type: boolean, default: false}
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/UsersAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:edit_run_as"]
       x-errors: [4000]
       x-item-errors: [5001, 5010]
@@ -4371,16 +5527,22 @@ paths:
     get:
       operationId: listActions
       tags: [Security]
+      summary: List the actions for policies
+      description: Returns each action with its resource types and the operations that need it.
       parameters:
         - name: endpoint
           in: query
+          description: Only the actions that this operation needs, such as `GET /agents`.
           schema: {type: string}
         - $ref: "#/components/parameters/pretty"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ActionsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-errors: [4020]
       x-calls:
         - function: wazuh.security.get_rbac_actions
@@ -4393,16 +5555,22 @@ paths:
     get:
       operationId: listResources
       tags: [Security]
+      summary: List the resource types for policies
+      description: Returns each type of object that a policy can name.
       parameters:
         - name: resource
           in: query
+          description: Only this resource type.
           schema: {type: string, enum: ["*:*", "agent:group", "agent:id", "group:id", "node:id", "decoder:file", "list:file", "rule:file", "policy:id", "role:id", "user:id"]}
         - $ref: "#/components/parameters/pretty"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/ResourcesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-errors: [4019]
       x-calls:
         - function: wazuh.security.get_rbac_resources
@@ -4415,9 +5583,12 @@ paths:
     get:
       operationId: listUsers
       tags: [Security]
+      summary: List users
+      description: Lists the API's users with the IDs of their roles.
       parameters:
         - name: user_ids
           in: query
+          description: Only the users with these IDs.
           explode: false
           schema: {type: array, items: {type: string, format: numbers}}
         - $ref: "#/components/parameters/limit"
@@ -4430,10 +5601,13 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/UsersAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:read"]
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [4000, 5001]
@@ -4454,6 +5628,8 @@ paths:
     post:
       operationId: createUser
       tags: [Security]
+      summary: Create a user
+      description: The user has no roles yet. A name that is taken is a failed item with error 5000.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -4462,12 +5638,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/CreateUserBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/UsersAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:create_user"]
-      x-errors: [1018, 4000, 5007, 5009, 6002]
+      x-errors: [4000, 5007, 5009, 6002]
       x-item-errors: [5000]
       x-calls:
         - function: wazuh.security.create_user
@@ -4475,22 +5657,31 @@ paths:
           arguments:
             username: {from-body: username}
             password: {from-body: password}
+
     delete:
       operationId: deleteUsers
       tags: [Security]
+      summary: Delete users
+      description: >-
+        Also revokes their tokens. The reserved users, with IDs up to 99, and the caller can't be
+        deleted.
       parameters:
         - name: user_ids
           in: query
+          description: The IDs of the users, or `all`.
           required: true
           explode: false
           schema: {type: array, items: {type: string, format: numbers_or_all}}
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/UsersAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:delete"]
       x-errors: [4000]
       x-item-errors: [4000, 4025, 5001, 5004, 5008]
@@ -4505,6 +5696,10 @@ paths:
     put:
       operationId: updateUser
       tags: [Security]
+      summary: Change a user's password
+      description: >-
+        Also revokes the user's tokens. Only a reserved user can change the password of a reserved
+        user (error 5011).
       parameters:
         - $ref: "#/components/parameters/user_id"
         - $ref: "#/components/parameters/pretty"
@@ -4514,12 +5709,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/UpdateUserBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/UsersAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:update"]
-      x-errors: [1018, 4000, 4001, 5007, 5009, 5011, 6002]
+      x-errors: [4000, 4001, 5007, 5009, 5011, 6002]
       x-item-errors: [4000, 5001]
       x-calls:
         - function: wazuh.security.update_user
@@ -4533,9 +5734,12 @@ paths:
     get:
       operationId: listRoles
       tags: [Security]
+      summary: List roles
+      description: Lists the roles with the IDs of their policies, security rules and users.
       parameters:
         - name: role_ids
           in: query
+          description: Only the roles with these IDs.
           explode: false
           schema: {type: array, items: {type: string, format: numbers}}
         - $ref: "#/components/parameters/limit"
@@ -4548,10 +5752,13 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/RolesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:read"]
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [4000, 4002]
@@ -4572,6 +5779,8 @@ paths:
     post:
       operationId: createRole
       tags: [Security]
+      summary: Create a role
+      description: The role allows nothing until it has policies.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -4580,30 +5789,44 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/CreateRoleBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/RolesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:create"]
-      x-errors: [1018, 4000, 6002]
+      x-errors: [4000, 6002]
       x-item-errors: [4003, 4005]
       x-calls:
         - function: wazuh.security.add_role
           type: local_master
           arguments:
             name: {from-body: name}
+
     delete:
       operationId: deleteRoles
       tags: [Security]
+      summary: Delete roles
+      description: >-
+        Also revokes the tokens that have them. The reserved roles, with IDs up to 99, can't be
+        deleted.
       parameters:
-        - $ref: "#/components/parameters/role_ids"
+        - $ref: "#/components/parameters/role_ids_or_all"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/RolesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:delete"]
       x-errors: [4000]
       x-item-errors: [4000, 4002, 4008, 4025]
@@ -4617,6 +5840,8 @@ paths:
     put:
       operationId: updateRole
       tags: [Security]
+      summary: Rename a role
+      description: The reserved roles, with IDs up to 99, can't be changed.
       parameters:
         - $ref: "#/components/parameters/role_id"
         - $ref: "#/components/parameters/pretty"
@@ -4626,12 +5851,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/UpdateRoleBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/RolesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:update"]
-      x-errors: [1018, 4000, 4001, 6002]
+      x-errors: [4000, 4001, 6002]
       x-item-errors: [4000, 4002, 4003, 4005, 4008]
       x-calls:
         - function: wazuh.security.update_role
@@ -4644,9 +5875,12 @@ paths:
     get:
       operationId: listSecurityRules
       tags: [Security]
+      summary: List security rules
+      description: Security rules choose the roles of a run-as login.
       parameters:
         - name: rule_ids
           in: query
+          description: Only the security rules with these IDs.
           explode: false
           schema: {type: array, items: {type: string, format: numbers}}
         - $ref: "#/components/parameters/limit"
@@ -4659,10 +5893,13 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/SecurityRulesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:read"]
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [4000, 4022]
@@ -4683,6 +5920,10 @@ paths:
     post:
       operationId: createSecurityRule
       tags: [Security]
+      summary: Create a security rule
+      description: >-
+        The rule has no effect until it is added to a role. Both its name and its condition must be
+        unique.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -4691,12 +5932,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/CreateSecurityRuleBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/SecurityRulesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:create"]
-      x-errors: [1018, 4000, 6002]
+      x-errors: [4000, 6002]
       x-item-errors: [4003, 4005]
       x-calls:
         - function: wazuh.security.add_rule
@@ -4704,18 +5951,24 @@ paths:
           arguments:
             name: {from-body: name}
             rule: {from-body: rule}
+
     delete:
       operationId: deleteSecurityRules
       tags: [Security]
+      summary: Delete security rules
+      description: The reserved rules, with IDs up to 99, can't be deleted.
       parameters:
-        - $ref: "#/components/parameters/rule_ids"
+        - $ref: "#/components/parameters/rule_ids_or_all"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/SecurityRulesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:delete"]
       x-errors: [4000]
       x-item-errors: [4000, 4008, 4022, 4025]
@@ -4729,9 +5982,14 @@ paths:
     put:
       operationId: updateSecurityRule
       tags: [Security]
+      summary: Change a security rule
+      description: >-
+        Changes the name, the condition or both. The reserved rules, with IDs up to 99, can't be
+        changed.
       parameters:
         - name: rule_id
           in: path
+          description: The ID of the security rule.
           required: true
           schema: {type: string, format: numbers}
         - $ref: "#/components/parameters/pretty"
@@ -4741,12 +5999,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/UpdateSecurityRuleBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/SecurityRulesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:update"]
-      x-errors: [1018, 4000, 4001, 6002]
+      x-errors: [4000, 4001, 6002]
       x-item-errors: [4000, 4003, 4005, 4008, 4022]
       x-calls:
         - function: wazuh.security.update_rule
@@ -4760,9 +6024,12 @@ paths:
     get:
       operationId: listPolicies
       tags: [Security]
+      summary: List policies
+      description: Lists the policies with the IDs of their roles.
       parameters:
         - name: policy_ids
           in: query
+          description: Only the policies with these IDs.
           explode: false
           schema: {type: array, items: {type: string, format: numbers}}
         - $ref: "#/components/parameters/limit"
@@ -4775,10 +6042,13 @@ paths:
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/distinct"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/PoliciesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:read"]
       x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [4000, 4007]
@@ -4799,6 +6069,10 @@ paths:
     post:
       operationId: createPolicy
       tags: [Security]
+      summary: Create a policy
+      description: >-
+        The policy has no effect until it is added to a role. Both its name and its content must be
+        unique.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -4807,12 +6081,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/CreatePolicyBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/PoliciesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:create"]
-      x-errors: [1018, 4000, 6002]
+      x-errors: [4000, 6002]
       x-item-errors: [4006, 4009]
       x-calls:
         - function: wazuh.security.add_policy
@@ -4820,18 +6100,24 @@ paths:
           arguments:
             name: {from-body: name}
             policy: {from-body: policy}
+
     delete:
       operationId: deletePolicies
       tags: [Security]
+      summary: Delete policies
+      description: The reserved policies, with IDs up to 99, can't be deleted.
       parameters:
-        - $ref: "#/components/parameters/policy_ids"
+        - $ref: "#/components/parameters/policy_ids_or_all"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/PoliciesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:delete"]
       x-errors: [4000]
       x-item-errors: [4000, 4007, 4008, 4025]
@@ -4845,9 +6131,14 @@ paths:
     put:
       operationId: updatePolicy
       tags: [Security]
+      summary: Change a policy
+      description: >-
+        Changes the name, the content or both, and revokes the tokens of the policy's roles. The
+        reserved policies, with IDs up to 99, can't be changed.
       parameters:
         - name: policy_id
           in: path
+          description: The ID of the policy.
           required: true
           schema: {type: string, format: numbers}
         - $ref: "#/components/parameters/pretty"
@@ -4857,12 +6148,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/UpdatePolicyBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/PoliciesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:update"]
-      x-errors: [1018, 4000, 4001, 6002]
+      x-errors: [4000, 4001, 6002]
       x-item-errors: [4000, 4006, 4007, 4008, 4013]
       x-calls:
         - function: wazuh.security.update_policy
@@ -4876,17 +6173,23 @@ paths:
     post:
       operationId: addUserRoles
       tags: [Security]
+      summary: Give roles to a user
+      description: >-
+        Also revokes the user's tokens. Where roles contradict each other, the later one wins.
       parameters:
         - $ref: "#/components/parameters/user_id"
-        - $ref: "#/components/parameters/role_ids"
+        - $ref: "#/components/parameters/role_ids_or_all"
         - $ref: "#/components/parameters/position"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/UsersAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:update"]
       x-errors: [4000, 4018]
       x-item-errors: [4000, 4002, 4008, 4017, 5001]
@@ -4894,19 +6197,26 @@ paths:
         - function: wazuh.security.set_user_role
           type: local_master
           arguments: {user_id, role_ids, position}
+
     delete:
       operationId: removeUserRoles
       tags: [Security]
+      summary: Take roles from a user
+      description: Also revokes the user's tokens.
       parameters:
         - $ref: "#/components/parameters/user_id"
-        - $ref: "#/components/parameters/role_ids"
+        - $ref: "#/components/parameters/role_ids_or_all"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/UsersAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:delete"]
       x-errors: [4000, 5001]
       x-item-errors: [4000, 4002, 4008, 4016]
@@ -4921,10 +6231,13 @@ paths:
     post:
       operationId: addRolePolicies
       tags: [Security]
+      summary: Add policies to a role
+      description: Where policies contradict each other, the later one wins.
       parameters:
         - $ref: "#/components/parameters/role_id"
         - name: policy_ids
           in: query
+          description: The IDs of the policies.
           required: true
           explode: false
           schema: {type: array, items: {type: string, format: numbers}}
@@ -4932,10 +6245,13 @@ paths:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/RolesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:update"]
       x-errors: [4000]
       x-item-errors: [4000, 4002, 4007, 4008, 4011]
@@ -4943,19 +6259,26 @@ paths:
         - function: wazuh.security.set_role_policy
           type: local_master
           arguments: {role_id, policy_ids, position}
+
     delete:
       operationId: removeRolePolicies
       tags: [Security]
+      summary: Remove policies from a role
+      description: Also revokes the tokens that have the role.
       parameters:
         - $ref: "#/components/parameters/role_id"
-        - $ref: "#/components/parameters/policy_ids"
+        - $ref: "#/components/parameters/policy_ids_or_all"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/RolesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:delete"]
       x-errors: [4000, 4002]
       x-item-errors: [4000, 4007, 4008, 4010]
@@ -4970,20 +6293,27 @@ paths:
     post:
       operationId: addRoleRules
       tags: [Security]
+      summary: Add security rules to a role
+      description: >-
+        A run-as login gets the role if one of its rules matches. Also revokes all run-as tokens.
       parameters:
         - $ref: "#/components/parameters/role_id"
         - name: rule_ids
           in: query
+          description: The IDs of the security rules.
           required: true
           explode: false
           schema: {type: array, items: {type: string, format: numbers}}
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/RolesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:update"]
       x-errors: [4000]
       x-item-errors: [4000, 4002, 4008, 4022, 4023]
@@ -4995,19 +6325,26 @@ paths:
             rule_ids:
             run_as:
               members: {user: {from-token: sub}, run_as: {from-token: run_as}}
+
     delete:
       operationId: removeRoleRules
       tags: [Security]
+      summary: Remove security rules from a role
+      description: Also revokes all run-as tokens.
       parameters:
         - $ref: "#/components/parameters/role_id"
-        - $ref: "#/components/parameters/rule_ids"
+        - $ref: "#/components/parameters/rule_ids_or_all"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/RolesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:delete"]
       x-errors: [4000, 4002]
       x-item-errors: [4000, 4008, 4022, 4024]
@@ -5022,14 +6359,21 @@ paths:
     get:
       operationId: getAgentOverview
       tags: [Overview]
+      summary: Get an overview of the agents
+      description: >-
+        Counts the agents by node, group, operating system, state and version, and returns the
+        newest agent.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/OverviewAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read", "group:read"]
       x-errors: [1123, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1723, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 1710, 4000]
@@ -5041,22 +6385,30 @@ paths:
     get:
       operationId: getSecurityConfig
       tags: [Security]
+      summary: Get the security settings
+      description: Returns the lifetime of tokens and the access control mode.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/SecurityConfigAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:read_config"]
       x-errors: [4000]
       x-calls:
         - function: wazuh.security.get_security_config
           type: local_master
+
     put:
       operationId: updateSecurityConfig
       tags: [Security]
+      summary: Change the security settings
+      description: Stores the settings and revokes all tokens, including the caller's.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -5065,12 +6417,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/UpdateSecurityConfigBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/MessageAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:update_config"]
-      x-errors: [1005, 1018, 4000, 6002]
+      x-errors: [1005, 4000, 6002]
       x-calls:
         - function: wazuh.security.update_security_config
           type: local_master
@@ -5083,17 +6441,23 @@ paths:
           time-limit: never
           node-list: true
           permissions-sent: false
+
     delete:
       operationId: resetSecurityConfig
       tags: [Security]
+      summary: Reset the security settings
+      description: Restores the default settings and revokes all tokens, including the caller's.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/MessageAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:update_config"]
       x-errors: [1005, 4000]
       x-calls:
@@ -5113,6 +6477,8 @@ paths:
     get:
       operationId: listTasks
       tags: [Tasks]
+      summary: List tasks
+      description: Lists the upgrade tasks of all agents, by task ID.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -5125,21 +6491,33 @@ paths:
         - $ref: "#/components/parameters/agents_list"
         - name: tasks_list
           in: query
+          description: Only the tasks with these IDs.
           explode: false
           schema: {type: array, items: {type: string, format: numbers}}
-        - $ref: "#/components/parameters/command"
+        - name: command
+          in: query
+          description: Only tasks of this command, such as `upgrade`.
+          schema: {type: string}
         - name: node
           in: query
+          description: Only tasks of this node.
           schema: {type: string, format: alphanumeric}
         - name: module
           in: query
+          description: Only tasks of this module, such as `upgrade_module`.
           schema: {type: string, format: alphanumeric}
-        - $ref: "#/components/parameters/status22"
+        - name: status
+          in: query
+          description: Only tasks in this state, such as `Done` or `In progress`.
+          schema: {type: string, format: alphanumeric}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/TasksAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["task:status"]
       x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -5159,19 +6537,25 @@ paths:
     put:
       operationId: runVulnerabilityScan
       tags: [Vulnerability]
+      summary: Start a vulnerability scan
+      description: >-
+        Testudo has no vulnerability scanner, so this operation fails with error 8090. Give the
+        inventory from `/syscollector` to a scanner instead.
       deprecated: true
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-unsupported: true
       x-actions: ["vulnerability:run"]
-      x-errors: [4000]
-      x-item-errors: [1121, 8000]
+      x-errors: [4000, 8090]
       x-calls:
         - function: wazuh.vulnerability.run_vulnerability_scan
           type: distributed_master
@@ -5184,6 +6568,10 @@ paths:
     get:
       operationId: listVulnerabilities
       tags: [Vulnerability]
+      summary: List an agent's vulnerabilities
+      description: >-
+        Testudo has no vulnerability scanner, so this operation fails with error 8090. Give the
+        inventory from `/syscollector` to a scanner instead.
       deprecated: true
       parameters:
         - $ref: "#/components/parameters/agent_id"
@@ -5199,28 +6587,39 @@ paths:
         - $ref: "#/components/parameters/architecture"
         - name: cve
           in: query
+          description: Only the vulnerability with this CVE ID.
           schema: {type: string, format: alphanumeric}
-        - $ref: "#/components/parameters/name"
+        - name: name
+          in: query
+          description: Only vulnerabilities of the package with this name.
+          schema: {type: string, format: alphanumeric}
         - name: version
           in: query
+          description: Only vulnerabilities of this package version.
           schema: {type: string, format: alphanumeric_symbols}
         - name: type
           in: query
+          description: Only vulnerabilities of the operating system, or of packages.
           schema: {type: string, enum: [os, package]}
         - name: status
           in: query
+          description: Only vulnerabilities in this state.
           schema: {type: string, enum: [valid, pending, obsolete]}
         - name: severity
           in: query
+          description: Only vulnerabilities of this severity.
           schema: {type: string, format: names}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-unsupported: true
       x-actions: ["vulnerability:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [4000, 8090]
       x-calls:
         - function: wazuh.vulnerability.get_agent_cve
           type: distributed_master
@@ -5240,19 +6639,26 @@ paths:
     get:
       operationId: getVulnerabilityLastScan
       tags: [Vulnerability]
+      summary: Get the time of an agent's last vulnerability scan
+      description: >-
+        Testudo has no vulnerability scanner, so this operation fails with error 8090. Give the
+        inventory from `/syscollector` to a scanner instead.
       deprecated: true
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-unsupported: true
       x-actions: ["vulnerability:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [4000, 8090]
       x-calls:
         - function: wazuh.vulnerability.last_scan
           type: distributed_master
@@ -5263,24 +6669,32 @@ paths:
     get:
       operationId: getVulnerabilitySummary
       tags: [Vulnerability]
+      summary: Count an agent's vulnerabilities by field
+      description: >-
+        Testudo has no vulnerability scanner, so this operation fails with error 8090. Give the
+        inventory from `/syscollector` to a scanner instead.
       deprecated: true
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - name: field
           in: path
+          description: The field to count by.
           required: true
           schema: {type: string, enum: [cve, name, version, architecture, detection_time, severity, cvss2_score, cvss3_score, external_references, type, status, condition, title, published, updated]}
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/limit"
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-unsupported: true
       x-actions: ["vulnerability:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [4000, 8090]
       x-calls:
         - function: wazuh.vulnerability.get_inventory_summary
           type: distributed_master
@@ -5293,6 +6707,10 @@ paths:
     post:
       operationId: ingestEvents
       tags: [Events]
+      summary: Send events for analysis
+      description: >-
+        Passes events to the analysis engine of the node that answers. The affected items are the
+        accepted events. More than 30 requests a minute are error 6005.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -5301,12 +6719,18 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/IngestEventsBody"}
       responses:
-        "200":
-          description: OK
-          content:
-            application/json: {}
+        "200": {$ref: "#/components/responses/NamesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["event:ingest"]
-      x-errors: [1010, 1018, 4000, 6002]
+      x-errors: [1010, 4000, 6002]
       x-item-errors: [1012, 1014]
       x-calls:
         - function: wazuh.event.send_event_to_analysisd
@@ -5317,621 +6741,2975 @@ paths:
 components:
   securitySchemes:
     token:
+      description: A token from `POST /security/user/authenticate`.
       type: http
       scheme: bearer
+      bearerFormat: JWT
     password:
+      description: The name and password of an API user.
       type: http
       scheme: basic
+
   parameters:
     adapter:
       name: adapter
       in: query
+      description: Only interfaces of this network adapter.
       schema: {type: string, format: alphanumeric}
     address:
       name: address
       in: query
+      description: Only entries with this address.
       schema: {type: string, format: alphanumeric}
+    agent_group:
+      name: group
+      in: query
+      description: Only agents in this group.
+      schema: {type: string, format: group_names}
     agent_id:
       name: agent_id
       in: path
+      description: The ID of the agent, with at least three digits.
       required: true
       schema: {type: string, format: numbers, minLength: 3}
+    agent_name:
+      name: name
+      in: query
+      description: Only the agent with this name.
+      schema: {type: string, format: alphanumeric}
+    agent_status:
+      name: status
+      in: query
+      description: Only agents in these connection states.
+      explode: false
+      schema: {type: array, minItems: 1, items: {type: string, enum: [active, pending, never_connected, disconnected]}}
+    agent_version:
+      name: version
+      in: query
+      description: Only agents of this version, such as `4.7.5`.
+      schema: {type: string, format: alphanumeric}
     agents_list:
       name: agents_list
       in: query
+      description: The IDs of the agents. The default is all agents that the user may use.
       explode: false
       schema: {type: array, items: {type: string, format: numbers, minLength: 3}}
-    agents_list2:
+    agents_list_required:
       name: agents_list
       in: query
+      description: The IDs of the agents, or `all`.
       required: true
       explode: false
       schema: {type: array, items: {type: string, format: numbers_or_all, minLength: 3}}
     architecture:
       name: architecture
       in: query
+      description: Only items for this processor architecture, such as `x86_64`.
       schema: {type: string, format: alphanumeric}
     benchmark:
       name: benchmark
       in: query
+      description: Only scans of this benchmark.
       schema: {type: string, format: alphanumeric}
     broadcast:
       name: broadcast
       in: query
+      description: Only entries with this broadcast address.
       schema: {type: string, format: alphanumeric}
-    command:
-      name: command
-      in: query
-      schema: {type: string}
     component:
       name: component
       in: path
+      description: The component to ask.
       required: true
       schema: {type: string, enum: [agent, agentless, analysis, auth, com, csyslog, integrator, logcollector, mail, monitor, request, syscheck, wazuh-db, wmodules]}
     configuration:
       name: configuration
       in: path
+      description: The part of the component's configuration.
       required: true
       schema: {type: string, enum: [client, buffer, labels, internal, agentless, global, active_response, alerts, command, rules, decoders, auth, logging, reports, active-response, cluster, csyslog, integration, localfile, socket, remote, syscheck, rootcheck, wdb, wmodules, rule_test]}
     daemons_list:
       name: daemons_list
       in: query
+      description: The daemons whose counters to return. The default is all of them.
       explode: false
       schema: {type: array, items: {type: string, enum: [wazuh-analysisd, wazuh-remoted, wazuh-db]}}
     date:
       name: date
       in: query
+      description: The day, such as `2024-03-01`. The default is today.
       schema: {type: string, format: date}
     description:
       name: description
       in: query
+      description: Only items with this description.
       schema: {type: string, format: alphanumeric_symbols}
     dhcp:
       name: dhcp
       in: query
+      description: Only entries with this DHCP state.
       schema: {type: string, enum: [enabled, disabled, unknown, BOOTP]}
+    directory:
+      name: relative_dirname
+      in: query
+      description: The directory of the file, relative to the home directory.
+      schema: {type: string, format: get_dirnames_path}
     distinct:
       name: distinct
       in: query
+      description: Return items that are equal in the selected fields only once.
       schema: {type: boolean, default: false}
     egroup:
       name: egroup
       in: query
+      description: Only processes with this effective group.
       schema: {type: string, format: alphanumeric}
     error:
       name: error
       in: query
+      description: Only scans with this number of checks that ended in an error.
       schema: {type: integer, minimum: 0}
     euser:
       name: euser
       in: query
+      description: Only processes with this effective user.
       schema: {type: string, format: alphanumeric}
     fail:
       name: fail
       in: query
+      description: Only scans with this number of failed checks.
       schema: {type: integer, minimum: 0}
     fgroup:
       name: fgroup
       in: query
+      description: Only processes with this file system group.
       schema: {type: string, format: alphanumeric}
     field:
       name: field
       in: query
+      description: Only this option of the section. It has no effect without `section`.
       schema: {type: string, format: names}
-    file:
-      name: file
-      in: query
-      schema: {type: string}
     file_name:
       name: file_name
       in: path
+      description: The name of a file in the group's directory.
       required: true
       schema: {type: string, format: alphanumeric}
-    filename:
-      name: filename
-      in: path
-      required: true
-      schema: {type: string, format: xml_filename_path}
-    filename2:
+    file_status:
+      name: status
+      in: query
+      description: Only items from files that are enabled, or from files that `ossec.conf` excludes.
+      schema: {type: string, minItems: 1, enum: [enabled, disabled, all]}
+    filenames:
       name: filename
       in: query
+      description: Only items from the files with these names.
       explode: false
       schema: {type: array, items: {type: string, format: alphanumeric}}
-    filename22:
-      name: filename
-      in: path
-      required: true
-      schema: {type: string, format: cdb_filename_path}
-    filename222:
-      name: filename
-      in: query
-      explode: false
-      schema: {type: array, items: {type: string, format: xml_filename}}
     force_single_group:
       name: force_single_group
       in: query
+      description: Also remove the agents from all other groups.
       schema: {type: boolean}
     format:
       name: format
       in: query
+      description: Only packages in this format, such as `deb` or `rpm`.
       schema: {type: string, format: alphanumeric}
     gateway:
       name: gateway
       in: query
+      description: Only entries with this gateway.
       schema: {type: string, format: alphanumeric}
-    group:
-      name: group
-      in: query
-      schema: {type: string, format: group_names}
     group_id:
       name: group_id
       in: path
+      description: The name of the group.
       required: true
       schema: {type: string, format: group_names}
-    group_id2:
+    group_id_in_query:
       name: group_id
       in: query
+      description: The name of the group.
       required: true
       schema: {type: string, format: group_names}
     groups_list:
       name: groups_list
       in: query
+      description: The names of the groups. The default is all of them.
       explode: false
       schema: {type: array, items: {type: string, format: group_names}}
-    hash:
+    hash_algorithm:
       name: hash
       in: query
+      description: The algorithm for the checksums. The default is `md5`.
       schema: {type: string, enum: [md5, sha1, sha224, sha256, sha384, sha512, blake2b, blake2s, sha3_224, sha3_256, sha3_384, sha3_512]}
     hotfix:
       name: hotfix
       in: query
+      description: Only the update with this name, such as `KB5034441`.
       schema: {type: string}
     iface:
       name: iface
       in: query
+      description: Only entries of the interface with this name.
+      schema: {type: string, format: alphanumeric}
+    interface_name:
+      name: name
+      in: query
+      description: Only interfaces with this name.
+      schema: {type: string, format: alphanumeric}
+    interface_state:
+      name: state
+      in: query
+      description: Only interfaces in this state, such as `up`.
       schema: {type: string, format: alphanumeric}
     ip:
       name: ip
       in: query
+      description: Only agents that last connected from this address.
       schema: {type: string, format: alphanumeric}
-    level:
-      name: level
-      in: query
-      schema: {type: string, enum: [critical, debug, debug2, error, info, warning]}
     limit:
       name: limit
       in: query
+      description: The maximum number of items to return.
       schema: {type: integer, minimum: 1, maximum: 100000, default: 500}
-    limit2:
-      name: limit
-      in: query
-      schema: {type: integer, minimum: 1, maximum: 500, default: 500}
+    list_filename:
+      name: filename
+      in: path
+      description: The name of the list file, without a directory.
+      required: true
+      schema: {type: string, format: cdb_filename_path}
     local_ip:
       name: local.ip
       in: query
+      description: Only sockets with this local address.
       schema: {type: string, format: alphanumeric}
     local_port:
       name: local.port
       in: query
+      description: Only sockets with this local port.
       schema: {type: string, format: numbers}
+    log_level:
+      name: level
+      in: query
+      description: Only entries of this level.
+      schema: {type: string, enum: [critical, debug, debug2, error, info, warning]}
+    log_limit:
+      name: limit
+      in: query
+      description: The maximum number of entries to return.
+      schema: {type: integer, minimum: 1, maximum: 500, default: 500}
     manager:
       name: manager
       in: query
+      description: Only agents that report to the manager with this host name.
       schema: {type: string, format: alphanumeric}
     mtu:
       name: mtu
       in: query
+      description: Only interfaces with this maximum transmission unit.
       schema: {type: integer, minimum: 0}
-    name:
-      name: name
-      in: query
-      schema: {type: string, format: alphanumeric}
     netmask:
       name: netmask
       in: query
+      description: Only entries with this network mask.
       schema: {type: string, format: alphanumeric}
     nlwp:
       name: nlwp
       in: query
+      description: Only processes with this number of threads.
       schema: {type: string, format: numbers}
     node_id:
       name: node_id
       in: path
+      description: The name of the node.
       required: true
       schema: {type: string, format: names}
     node_name:
       name: node_name
       in: query
+      description: Only agents that report to this node.
       schema: {type: string, format: names}
     nodes_list:
       name: nodes_list
       in: query
+      description: The names of the nodes. The default is all connected nodes.
       explode: false
       schema: {type: array, items: {type: string}}
     notchecked:
       name: notchecked
       in: query
+      description: Only scans with this number of skipped checks.
       schema: {type: integer, minimum: 0}
     offset:
       name: offset
       in: query
+      description: The number of items to skip.
       schema: {type: integer, minimum: 0, default: 0}
     os_name:
       name: os.name
       in: query
+      description: Only agents with this operating system, such as `Ubuntu`.
       schema: {type: string, format: alphanumeric}
     os_platform:
       name: os.platform
       in: query
+      description: Only agents on this platform, such as `ubuntu` or `windows`.
       schema: {type: string, format: alphanumeric}
     os_version:
       name: os.version
       in: query
+      description: Only agents with this version of the operating system.
       schema: {type: string, format: alphanumeric}
     overwrite:
       name: overwrite
       in: query
+      description: >-
+        Replace an existing file, which also needs the permission to delete it. Otherwise an
+        existing file is a failed item with error 1905.
       schema: {type: boolean, default: false}
+    package_name:
+      name: name
+      in: query
+      description: Only packages with this name.
+      schema: {type: string, format: alphanumeric}
+    package_version:
+      name: version
+      in: query
+      description: Only packages of this version.
+      schema: {type: string}
+    parser:
+      name: type
+      in: query
+      description: The parser for the file. By default, the file's name selects it.
+      explode: false
+      schema: {type: array, items: {type: string, enum: [conf, rootkit_files, rootkit_trojans, rcl]}}
     pass:
       name: pass
       in: query
+      description: Only scans with this number of passed checks.
       schema: {type: integer, minimum: 0}
     pci_dss:
       name: pci_dss
       in: query
+      description: Only items that cover this PCI DSS requirement.
       schema: {type: string, format: alphanumeric}
     pgrp:
       name: pgrp
       in: query
+      description: Only processes in this process group.
       schema: {type: string, format: numbers}
     pid:
       name: pid
       in: query
+      description: Only items of the process with this ID.
       schema: {type: string, format: numbers}
-    policy_ids:
+    policy_ids_or_all:
       name: policy_ids
       in: query
+      description: The IDs of the policies, or `all`.
       required: true
       explode: false
       schema: {type: array, items: {type: string, format: numbers_or_all}}
+    port_process:
+      name: process
+      in: query
+      description: Only sockets of the process with this name.
+      schema: {type: string, format: alphanumeric}
+    port_state:
+      name: state
+      in: query
+      description: Only sockets in this state, such as `listening`.
+      schema: {type: string, format: alphanumeric}
     position:
       name: position
       in: query
+      description: >-
+        Where to insert them among the existing ones, counted from 0. The default is the end.
       schema: {type: integer, minimum: 0}
     ppid:
       name: ppid
       in: query
+      description: Only the children of the process with this ID.
       schema: {type: string, format: numbers}
     pretty:
       name: pretty
       in: query
+      description: Indent the JSON of the answer.
       schema: {type: boolean, default: false}
     priority:
       name: priority
       in: query
+      description: Only processes with this scheduling priority.
       schema: {type: string, format: numbers}
-    process:
-      name: process
+    process_name:
+      name: name
       in: query
+      description: Only processes with this name.
+      schema: {type: string, format: alphanumeric}
+    process_state:
+      name: state
+      in: query
+      description: Only processes in this state, such as `S`.
       schema: {type: string, format: alphanumeric}
     profile:
       name: profile
       in: query
+      description: Only scans with this profile.
       schema: {type: string, format: alphanumeric}
     proto:
       name: proto
       in: query
+      description: "Only addresses of this protocol: `ipv4` or `ipv6`."
       schema: {type: string, format: alphanumeric}
     protocol:
       name: protocol
       in: query
+      description: Only sockets of this protocol, such as `tcp` or `udp6`.
       schema: {type: string, format: alphanumeric}
     q:
       name: q
       in: query
+      description: >-
+        Only items that match this query, such as `status=active;os.platform=ubuntu`. The
+        introduction describes the syntax.
       schema: {type: string}
     raw:
       name: raw
       in: query
+      description: Return the file as it is stored, instead of JSON. Failures are still JSON.
+      schema: {type: boolean}
+    raw_token:
+      name: raw
+      in: query
+      description: Return only the token, as plain text.
       schema: {type: boolean}
     references:
       name: references
       in: query
+      description: Only items with these references.
       schema: {type: string}
     registerIP:
       name: registerIP
       in: query
+      description: Only agents that were registered with this address, or with `any`.
       schema: {type: string, format: alphanumeric}
     relative_dirname:
       name: relative_dirname
       in: query
+      description: >-
+        Only items from this directory, relative to the home directory, such as `etc/rules`.
       schema: {type: string, format: get_dirnames_path}
     remote_ip:
       name: remote.ip
       in: query
+      description: Only sockets with this remote address.
       schema: {type: string, format: alphanumeric}
     rgroup:
       name: rgroup
       in: query
+      description: Only processes with this real group.
       schema: {type: string, format: alphanumeric}
     role_id:
       name: role_id
       in: path
+      description: The ID of the role.
       required: true
       schema: {type: string, format: numbers}
-    role_ids:
+    role_ids_or_all:
       name: role_ids
       in: query
+      description: The IDs of the roles, or `all`.
       required: true
       explode: false
       schema: {type: array, items: {type: string, format: numbers_or_all}}
-    rule_ids:
+    route_type:
+      name: type
+      in: query
+      description: "Only entries for this protocol: `ipv4` or `ipv6`."
+      schema: {type: string, format: alphanumeric}
+    rule_ids_or_all:
       name: rule_ids
       in: query
+      description: The IDs of the security rules, or `all`.
       required: true
       explode: false
       schema: {type: array, items: {type: string, format: numbers_or_all}}
     ruser:
       name: ruser
       in: query
+      description: Only processes with this real user.
       schema: {type: string, format: alphanumeric}
     rx_bytes:
       name: rx.bytes
       in: query
+      description: Only interfaces that have received this number of bytes.
       schema: {type: integer, minimum: 0}
     rx_dropped:
       name: rx.dropped
       in: query
+      description: Only interfaces that have dropped this number of incoming packets.
       schema: {type: integer, minimum: 0}
     rx_errors:
       name: rx.errors
       in: query
+      description: Only interfaces with this number of receive errors.
       schema: {type: integer, minimum: 0}
     rx_packets:
       name: rx.packets
       in: query
+      description: Only interfaces that have received this number of packets.
       schema: {type: integer, minimum: 0}
     score:
       name: score
       in: query
+      description: Only scans with this score.
       schema: {type: integer, minimum: 0}
     search:
       name: search
       in: query
+      description: >-
+        Only items that contain this text in any field, ignoring case. A leading `-` selects the
+        items that don't.
       schema: {type: string, format: search}
     section:
       name: section
       in: query
+      description: Only this section of the file.
       schema: {type: string, enum: [active-response, agentless, alerts, auth, client, client_buffer, cluster, command, database_output, email_alerts, global, integration, labels, localfile, logging, remote, reports, rootcheck, ruleset, sca, socket, syscheck, syslog_output, aws-s3, azure-logs, cis-cat, docker-listener, open-scap, osquery, syscollector, vulnerability-detector]}
     select:
       name: select
       in: query
+      description: The fields to return. Write nested fields with a dot, such as `os.name`.
       explode: false
       schema: {type: array, items: {type: string, format: names}}
     sgroup:
       name: sgroup
       in: query
+      description: Only processes with this saved group.
       schema: {type: string, format: alphanumeric}
     sort:
       name: sort
       in: query
+      description: >-
+        The fields to sort by, separated by commas. A leading `-` sorts in descending order. Write
+        nested fields with a dot, such as `os.name`.
       schema: {type: string, format: sort}
-    state:
-      name: state
-      in: query
-      schema: {type: string, format: alphanumeric}
-    status:
-      name: status
-      in: query
-      schema: {type: string, minItems: 1, enum: [enabled, disabled, all]}
-    status2:
-      name: status
-      in: query
-      explode: false
-      schema: {type: array, minItems: 1, items: {type: string, enum: [active, pending, never_connected, disconnected]}}
-    status22:
-      name: status
-      in: query
-      schema: {type: string, format: alphanumeric}
     suser:
       name: suser
       in: query
+      description: Only processes with this saved user.
       schema: {type: string, format: alphanumeric}
     tag:
       name: tag
       in: query
+      description: Only entries with this tag, such as `wazuh-remoted`.
       schema: {type: string, format: alphanumeric}
     tx_bytes:
       name: tx.bytes
       in: query
+      description: Only interfaces that have sent this number of bytes.
       schema: {type: integer, minimum: 0}
     tx_dropped:
       name: tx.dropped
       in: query
+      description: Only interfaces that have dropped this number of outgoing packets.
       schema: {type: integer, minimum: 0}
     tx_errors:
       name: tx.errors
       in: query
+      description: Only interfaces with this number of send errors.
       schema: {type: integer, minimum: 0}
     tx_packets:
       name: tx.packets
       in: query
+      description: Only interfaces that have sent this number of packets.
       schema: {type: integer, minimum: 0}
     tx_queue:
       name: tx_queue
       in: query
+      description: Only sockets with a send queue of this length.
       schema: {type: string, format: numbers}
-    type:
-      name: type
-      in: query
-      schema: {type: string, format: alphanumeric}
-    type2:
-      name: type
-      in: query
-      explode: false
-      schema: {type: array, items: {type: string, enum: [conf, rootkit_files, rootkit_trojans, rcl]}}
     unknown:
       name: unknown
       in: query
+      description: Only scans with this number of checks without a result.
       schema: {type: integer}
     user_id:
       name: user_id
       in: path
+      description: The ID of the user.
       required: true
       schema: {type: string, format: numbers}
     vendor:
       name: vendor
       in: query
-      schema: {type: string}
-    version:
-      name: version
-      in: query
-      schema: {type: string, format: alphanumeric}
-    version2:
-      name: version
-      in: query
+      description: Only packages from this vendor.
       schema: {type: string}
     wait_for_complete:
       name: wait_for_complete
       in: query
+      description: >-
+        Wait for the result however long it takes, instead of failing with error 3021 after the
+        request timeout.
       schema: {type: boolean, default: false}
     wait_for_sync:
       name: wait_for_sync
       in: query
+      description: >-
+        Answer only when every node has the change. The answer then has `data.nodes`, with the
+        outcome for each node. Wazuh doesn't have this parameter.
       schema: {type: boolean, default: false}
+    xml_filename:
+      name: filename
+      in: path
+      description: The name of the file, without a directory, such as `local_rules.xml`.
+      required: true
+      schema: {type: string, format: xml_filename_path}
+    xml_filenames:
+      name: filename
+      in: query
+      description: Only the files with these names.
+      explode: false
+      schema: {type: array, items: {type: string, format: xml_filename}}
+
+  responses:
+    BadRequest:
+      description: The request violates this contract, or the operation refuses its values.
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+
+    Unauthorized:
+      description: The token or the password is missing or invalid.
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+
+    Forbidden:
+      description: >-
+        The user lacks a permission (error 4000), or logins are blocked after too many failures
+        (error 6000).
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+
+    NotFound:
+      description: The object doesn't exist, or experimental operations are disabled (error 1122).
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+
+    NotAcceptable:
+      description: The body has the wrong content type (error 6002).
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+
+    RequestTimeout:
+      description: The body arrived too slowly.
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+
+    TooLarge:
+      description: The body exceeds `max_upload_size` of `api.yaml`.
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+
+    TooManyRequests:
+      description: The client has exceeded a rate limit (errors 6001 and 6005).
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+
+    InternalError:
+      description: The node failed, ran out of time (error 3021), or lost a node that it needed.
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+
+    OtherProblem:
+      description: >-
+        Any other failure, such as 404 for an unknown path or 405 for a method that the path doesn't
+        have.
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+
+    NamesAnswer:
+      description: The IDs or names of the affected objects.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {type: string}}
+
+    ChangesAnswer:
+      description: The changed files or groups.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {type: string}}
+                          nodes: {type: array, items: {$ref: "#/components/schemas/NodeSync"}}
+
+    ObjectsAnswer:
+      description: Objects whose members depend on the request.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {type: object}}
+
+    DaemonStatesAnswer:
+      description: >-
+        The state of each daemon: `running`, `starting`, `restarting`, `stopped` or `failed`.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {type: object, additionalProperties: {type: string}}}
+
+    CountersAnswer:
+      description: One item with the counters by name.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {type: object, additionalProperties: {type: number}}}
+
+    AgentsAnswer:
+      description: The agents.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Agent"}}
+
+    GroupSyncAnswer:
+      description: One item for the agent.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/GroupSync"}}
+
+    AgentKeysAnswer:
+      description: One item with the key.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/AgentKey"}}
+
+    AgentDaemonStatsAnswer:
+      description: The counters by daemon.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/AgentDaemonStats"}}
+
+    UpgradeTasksAnswer:
+      description: The started tasks.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/UpgradeTask"}}
+
+    UpgradeResultsAnswer:
+      description: The latest task of each agent.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/UpgradeResult"}}
+
+    TasksAnswer:
+      description: The tasks.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Task"}}
+
+    GroupsAnswer:
+      description: The groups.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Group"}}
+
+    GroupFilesAnswer:
+      description: The files.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/GroupFile"}}
+
+    CiscatResultsAnswer:
+      description: The scans.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/CiscatResult"}}
+
+    LocalNodeAnswer:
+      description: One item for the node.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/LocalNode"}}
+
+    NodesAnswer:
+      description: The nodes.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Node"}}
+
+    HealthAnswer:
+      description: The health of each node.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/NodeHealth"}}
+
+    RulesetSyncAnswer:
+      description: The result for each node.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/RulesetSync"}}
+
+    ClusterConfigAnswer:
+      description: One item with the settings.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/ClusterConfig"}}
+
+    APIConfigsAnswer:
+      description: The settings of each node.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/APIConfig"}}
+
+    NodeInfoAnswer:
+      description: One item for the node.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/NodeInfo"}}
+
+    DaemonStatsAnswer:
+      description: The counters by daemon.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/DaemonStats"}}
+
+    HourTotalsAnswer:
+      description: The counts by hour.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/HourTotals"}}
+
+    HourlyAveragesAnswer:
+      description: One item with the averages.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/HourlyAverages"}}
+
+    LogEntriesAnswer:
+      description: The entries.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/LogEntry"}}
+
+    ValidationsAnswer:
+      description: The nodes without errors.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Validation"}}
+
+    ListsAnswer:
+      description: The lists.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/List"}}
+
+    FilesAnswer:
+      description: The files.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/File"}}
+
+    RulesAnswer:
+      description: The rules.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Rule"}}
+
+    DecodersAnswer:
+      description: The decoders.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Decoder"}}
+
+    MitreObjectsAnswer:
+      description: The objects.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/MitreObject"}}
+
+    FindingsAnswer:
+      description: The findings.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+
+    ScanTimesAnswer:
+      description: One item with the times.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/ScanTimes"}}
+
+    MonitoredFilesAnswer:
+      description: The entries.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/MonitoredFile"}}
+
+    SCAPoliciesAnswer:
+      description: The policies.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/SCAPolicy"}}
+
+    SCAChecksAnswer:
+      description: The checks.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/SCACheck"}}
+
+    HardwareAnswer:
+      description: One item for each agent.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Hardware"}}
+
+    AddressesAnswer:
+      description: The addresses.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Address"}}
+
+    InterfacesAnswer:
+      description: The interfaces.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Interface"}}
+
+    RoutesAnswer:
+      description: The gateways.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Route"}}
+
+    OperatingSystemsAnswer:
+      description: One item for each agent.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/OperatingSystem"}}
+
+    PackagesAnswer:
+      description: The packages.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Package"}}
+
+    PortsAnswer:
+      description: The sockets.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Port"}}
+
+    ProcessesAnswer:
+      description: The processes.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Process"}}
+
+    HotfixesAnswer:
+      description: The updates.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Hotfix"}}
+
+    UsersAnswer:
+      description: The users.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/User"}}
+
+    CurrentUserAnswer:
+      description: One item for the user.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/CurrentUser"}}
+
+    RolesAnswer:
+      description: The roles.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Role"}}
+
+    SecurityRulesAnswer:
+      description: The security rules.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/SecurityRule"}}
+
+    PoliciesAnswer:
+      description: The policies.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Policy"}}
+
+    InfoAnswer:
+      description: The API and the node.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/Info"}
+
+    NewAgentAnswer:
+      description: The ID and key of the new agent.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/AgentKey"}
+
+    ObjectAnswer:
+      description: An object whose members depend on the request.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {type: object}
+
+    ValueAnswer:
+      description: The parsed file.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {}
+
+    GroupConfigAnswer:
+      description: The configuration.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/GroupConfig"}
+
+    AgentSummaryAnswer:
+      description: The counts.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/AgentSummary"}
+
+    OverviewAnswer:
+      description: The counts.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/AgentOverview"}
+
+    ClusterStatusAnswer:
+      description: The state of the cluster.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/ClusterStatus"}
+
+    LogtestAnswer:
+      description: The result.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/Logtest"}
+
+    TokenAnswer:
+      description: The token.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/Token"}
+        text/plain:
+          schema: {type: string}
+
+    ActionsAnswer:
+      description: The actions by name.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {type: object, additionalProperties: {$ref: "#/components/schemas/Action"}}
+
+    ResourcesAnswer:
+      description: The resource types by name.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {type: object, additionalProperties: {$ref: "#/components/schemas/Resource"}}
+
+    SecurityConfigAnswer:
+      description: The settings.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/SecurityConfig"}
+
+    MessageAnswer:
+      description: The operation succeeded.
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Envelope"}
+
+    ChangeAnswer:
+      description: The master has stored the change.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - properties:
+                  data:
+                    type: object
+                    properties:
+                      nodes: {type: array, items: {$ref: "#/components/schemas/NodeSync"}}
+
+    XMLAnswer:
+      description: The text of the file.
+      content:
+        application/xml:
+          schema: {type: string}
+
+    XMLFileAnswer:
+      description: The file as one item or, with `raw=true`, as text.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {type: object}}
+        application/xml:
+          schema: {type: string}
+
+    ListFileAnswer:
+      description: The list as one item or, with `raw=true`, as text.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {type: object}}
+        text/plain:
+          schema: {type: string}
+
   schemas:
+    Envelope:
+      description: The members that all JSON answers with status 200 have.
+      type: object
+      required: [error]
+      properties:
+        message:
+          description: A summary for people.
+          type: string
+        error:
+          description: 0 if nothing failed, 1 if all items failed, 2 if some did.
+          type: integer
+
+    Totals:
+      description: The members of `data` that accompany `affected_items`.
+      type: object
+      required: [total_affected_items, total_failed_items, failed_items]
+      properties:
+        total_affected_items:
+          description: The number of items before `offset` and `limit` apply.
+          type: integer
+        total_failed_items: {type: integer}
+        failed_items: {type: array, items: {$ref: "#/components/schemas/FailedItem"}}
+
+    FailedItem:
+      description: The objects that failed with the same error.
+      type: object
+      required: [error, id]
+      properties:
+        error:
+          type: object
+          required: [code, message]
+          properties:
+            code: {type: integer}
+            message: {type: string}
+            remediation: {type: string, nullable: true}
+        id:
+          description: Their IDs or names, as strings or numbers.
+          type: array
+          items: {nullable: true}
+
+    Problem:
+      description: Why a request failed as a whole.
+      type: object
+      required: [title]
+      properties:
+        title:
+          description: The class of the error, such as `Bad Request`.
+          type: string
+        detail:
+          description: What went wrong.
+          type: string
+        remediation:
+          description: What to do about it.
+          type: string
+        error:
+          description: The error number. Violations of this contract and failed logins have none.
+          type: integer
+        dapi_errors:
+          description: The error on each node, by node name.
+          type: object
+          additionalProperties:
+            type: object
+            properties:
+              error: {type: string}
+              logfile: {type: string}
+
+    NodeSync:
+      description: Whether a node has a change. Answers have these only with `wait_for_sync`.
+      type: object
+      required: [name, status]
+      properties:
+        name: {type: string}
+        status: {type: string, enum: [synchronised, pending, disconnected]}
+        reason:
+          description: Why the node doesn't have the change.
+          type: string
+
+    Agent:
+      description: >-
+        An agent. Members without a value are left out, as are those that `select` doesn't name.
+      type: object
+      properties:
+        id:
+          description: The ID, with at least three digits. The manager is `000`.
+          type: string
+        name: {type: string}
+        status:
+          description: >-
+            The connection state: `active`, `pending`, `disconnected` or `never_connected`.
+          type: string
+        status_code:
+          description: The reason for the state, such as the cause of a disconnection.
+          type: integer
+        ip:
+          description: The address that the agent last connected from, or else `registerIP`.
+          type: string
+        registerIP:
+          description: The address or network that the agent may connect from, or `any`.
+          type: string
+        version:
+          description: Such as `Wazuh v4.7.5`.
+          type: string
+        node_name:
+          description: The node that the agent last reported to.
+          type: string
+        manager:
+          description: The host name of that node.
+          type: string
+        group:
+          description: >-
+            The agent's groups. The settings of a later group override those of an earlier one.
+          type: array
+          items: {type: string}
+        group_config_status:
+          description: >-
+            `synced` if the agent has the current files of its groups, else `not synced`.
+          type: string
+        configSum:
+          description: The MD5 checksum of the agent's `agent.conf`.
+          type: string
+        mergedSum:
+          description: The MD5 checksum of the agent's `merged.mg`.
+          type: string
+        dateAdd:
+          description: The time of registration.
+          type: string
+          format: date-time
+        lastKeepAlive: {type: string, format: date-time}
+        disconnection_time: {type: string, format: date-time}
+        os: {$ref: "#/components/schemas/System"}
+
+    System:
+      description: An operating system.
+      type: object
+      properties:
+        name: {type: string}
+        platform: {type: string}
+        version: {type: string}
+        major: {type: string}
+        minor: {type: string}
+        build: {type: string}
+        codename: {type: string}
+        arch: {type: string}
+        uname: {type: string}
+        display_version: {type: string}
+
+    AgentKey:
+      description: The credentials of an agent.
+      type: object
+      properties:
+        id: {type: string}
+        key:
+          description: The agent's line of `client.keys`, in Base64.
+          type: string
+
+    AgentSummary:
+      description: The numbers of agents by state.
+      type: object
+      properties:
+        connection:
+          type: object
+          properties:
+            active: {type: integer}
+            disconnected: {type: integer}
+            never_connected: {type: integer}
+            pending: {type: integer}
+            total: {type: integer}
+        configuration:
+          type: object
+          properties:
+            synced: {type: integer}
+            not_synced: {type: integer}
+            total: {type: integer}
+
+    AgentOverview:
+      description: The numbers of agents by several properties.
+      type: object
+      properties:
+        nodes:
+          type: array
+          items:
+            type: object
+            properties:
+              node_name: {type: string}
+              count: {type: integer}
+        groups: {type: array, items: {$ref: "#/components/schemas/Group"}}
+        agent_os:
+          type: array
+          items:
+            type: object
+            properties:
+              os: {$ref: "#/components/schemas/System"}
+              count: {type: integer}
+        agent_status: {$ref: "#/components/schemas/AgentSummary"}
+        agent_version:
+          type: array
+          items:
+            type: object
+            properties:
+              version: {type: string}
+              count: {type: integer}
+        last_registered_agent: {type: array, items: {$ref: "#/components/schemas/Agent"}}
+
+    GroupSync:
+      description: Whether an agent has the current files of its groups.
+      type: object
+      properties:
+        id: {type: string}
+        synced: {type: boolean}
+
+    AgentDaemonStats:
+      description: The counters of one daemon for agents.
+      type: object
+      properties:
+        name: {type: string}
+        timestamp: {type: string}
+        agents:
+          type: array
+          items:
+            type: object
+            properties:
+              id: {type: integer}
+              uptime: {type: string}
+              metrics: {type: object}
+
+    UpgradeTask:
+      description: A started upgrade.
+      type: object
+      properties:
+        agent: {type: string}
+        task_id: {type: integer}
+
+    UpgradeResult:
+      description: The state of an agent's latest upgrade.
+      type: object
+      properties:
+        agent: {type: string}
+        task_id: {type: integer}
+        node: {type: string}
+        module: {type: string}
+        command: {type: string}
+        status: {type: string}
+        message: {type: string}
+        error_msg: {type: string}
+        create_time: {type: string}
+        update_time: {type: string}
+
+    Task:
+      description: A task of the upgrade module.
+      type: object
+      properties:
+        task_id: {type: integer}
+        agent_id: {type: string}
+        node: {type: string}
+        module: {type: string}
+        command: {type: string}
+        status: {type: string}
+        error_message: {type: string}
+        create_time: {type: string}
+        last_update_time: {type: string}
+
+    Group:
+      description: A group of agents that share a configuration.
+      type: object
+      properties:
+        name: {type: string}
+        count:
+          description: The number of agents.
+          type: integer
+        configSum:
+          description: The checksum of `agent.conf`.
+          type: string
+        mergedSum:
+          description: The checksum of `merged.mg`, which packs the group's files for its agents.
+          type: string
+
+    GroupFile:
+      description: A file that a group's agents receive.
+      type: object
+      properties:
+        filename: {type: string}
+        hash: {type: string}
+
+    GroupConfig:
+      description: The blocks of an `agent.conf`.
+      type: object
+      properties:
+        total_affected_items: {type: integer}
+        affected_items:
+          type: array
+          items:
+            type: object
+            properties:
+              filters: {type: object}
+              config: {type: object}
+
+    Node:
+      description: A node of the cluster.
+      type: object
+      properties:
+        name: {type: string}
+        type:
+          description: "`master` or `worker`."
+          type: string
+        version: {type: string}
+        ip: {type: string}
+
+    LocalNode:
+      description: The node that answers.
+      type: object
+      properties:
+        node: {type: string}
+        cluster: {type: string}
+        type: {type: string}
+
+    NodeHealth:
+      description: The health of a node.
+      type: object
+      properties:
+        info:
+          type: object
+          properties:
+            name: {type: string}
+            type: {type: string}
+            version: {type: string}
+            ip: {type: string}
+            n_active_agents: {type: integer}
+        status:
+          description: >-
+            For a worker, `last_keep_alive` and the start, end and size of its latest
+            synchronisations. A time that isn't known is `n/a`.
+          type: object
+
+    RulesetSync:
+      description: Whether a node has the master's rules, decoders and lists.
+      type: object
+      properties:
+        name: {type: string}
+        synced: {type: boolean}
+
+    ClusterStatus:
+      description: Both members are `yes` or `no`.
+      type: object
+      properties:
+        enabled: {type: string}
+        running: {type: string}
+
+    ClusterConfig:
+      description: The `<cluster>` section of `ossec.conf`.
+      type: object
+      properties:
+        name: {type: string}
+        node_name: {type: string}
+        node_type: {type: string}
+        key: {type: string}
+        port: {type: integer}
+        bind_addr: {type: string}
+        nodes: {type: array, items: {type: string}}
+        hidden: {type: string}
+        disabled: {type: boolean}
+
+    APIConfig:
+      description: The `api.yaml` of a node.
+      type: object
+      properties:
+        node_name: {type: string}
+        node_api_config: {type: object}
+
+    NodeInfo:
+      description: The installation of a node.
+      type: object
+      properties:
+        path: {type: string}
+        version: {type: string}
+        compilation_date: {type: string}
+        type: {type: string}
+        max_agents: {type: string}
+        openssl_support: {type: string}
+        tz_offset: {type: string}
+        tz_name: {type: string}
+
+    DaemonStats:
+      description: The counters of one daemon.
+      type: object
+      properties:
+        name: {type: string}
+        uptime:
+          description: The time of the daemon's start.
+          type: string
+        timestamp: {type: string}
+        metrics: {type: object}
+
+    HourTotals:
+      description: The events and alerts of one hour.
+      type: object
+      properties:
+        hour: {type: integer}
+        alerts:
+          type: array
+          items:
+            type: object
+            properties:
+              sigid: {type: integer}
+              level: {type: integer}
+              times: {type: integer}
+        totalAlerts: {type: integer}
+        events: {type: integer}
+        syscheck: {type: integer}
+        firewall: {type: integer}
+
+    HourlyAverages:
+      description: The average number of events for each hour of the day.
+      type: object
+      properties:
+        averages: {type: array, items: {type: integer}}
+        interactions:
+          description: The number of days in the averages.
+          type: integer
+
+    LogEntry:
+      description: A line of a node's log.
+      type: object
+      properties:
+        timestamp: {type: string}
+        tag: {type: string}
+        level: {type: string}
+        description: {type: string}
+
+    Validation:
+      description: A node whose configuration is valid.
+      type: object
+      properties:
+        name: {type: string}
+        status: {type: string}
+
+    File:
+      description: A file of the ruleset.
+      type: object
+      properties:
+        filename: {type: string}
+        relative_dirname:
+          description: The directory, relative to the home directory.
+          type: string
+        status:
+          description: "`enabled` or `disabled`. Lists have none."
+          type: string
+
+    Rule:
+      description: A rule of the analysis engine.
+      type: object
+      properties:
+        id: {type: integer}
+        level: {type: integer}
+        description: {type: string}
+        status: {type: string}
+        filename: {type: string}
+        relative_dirname: {type: string}
+        groups: {type: array, items: {type: string}}
+        pci_dss: {type: array, items: {type: string}}
+        gdpr: {type: array, items: {type: string}}
+        gpg13: {type: array, items: {type: string}}
+        hipaa: {type: array, items: {type: string}}
+        nist_800_53: {type: array, items: {type: string}}
+        tsc: {type: array, items: {type: string}}
+        mitre: {type: array, items: {type: string}}
+        details:
+          description: The rule's conditions and options, by element name.
+          type: object
+
+    Decoder:
+      description: A decoder of the analysis engine.
+      type: object
+      properties:
+        name: {type: string}
+        position:
+          description: The decoder's place in its file, counted from 0.
+          type: integer
+        status: {type: string}
+        filename: {type: string}
+        relative_dirname: {type: string}
+        details:
+          description: The decoder's patterns and options, by element name.
+          type: object
+
+    List:
+      description: A CDB list.
+      type: object
+      properties:
+        filename: {type: string}
+        relative_dirname: {type: string}
+        items:
+          type: array
+          items:
+            type: object
+            properties:
+              key: {type: string}
+              value: {type: string}
+
+    Logtest:
+      description: The result of a test event.
+      type: object
+      properties:
+        token:
+          description: Continues the session in a later request.
+          type: string
+        messages:
+          description: Warnings and errors from loading the ruleset.
+          type: array
+          items: {type: string}
+        output:
+          description: The decoded event with the rule that matched, in the form of an alert.
+          type: object
+        alert:
+          description: Whether the event would raise an alert.
+          type: boolean
+        codemsg: {type: integer}
+
+    MitreObject:
+      description: >-
+        An object of MITRE ATT&CK. Related objects appear as lists of IDs, such as `techniques`.
+      type: object
+      properties:
+        id: {type: string}
+        external_id:
+          description: The public ID, such as `T1110`.
+          type: string
+        name: {type: string}
+        description: {type: string}
+        source: {type: string}
+        url: {type: string}
+
+    Finding:
+      description: A finding of rootcheck.
+      type: object
+      properties:
+        log: {type: string}
+        status: {type: string}
+        date_first: {type: string}
+        date_last: {type: string}
+        pci_dss: {type: string}
+        cis: {type: string}
+
+    ScanTimes:
+      description: The start and end of a scan.
+      type: object
+      properties:
+        start: {type: string, nullable: true}
+        end: {type: string, nullable: true}
+
+    MonitoredFile:
+      description: A file, registry key or registry value that an agent monitors.
+      type: object
+      properties:
+        file: {type: string}
+        type: {type: string}
+        size: {type: integer}
+        perm:
+          description: "The permissions: a string, or an object for a Windows access control list."
+        uid: {type: string}
+        gid: {type: string}
+        uname: {type: string}
+        gname: {type: string}
+        inode: {type: integer}
+        md5: {type: string}
+        sha1: {type: string}
+        sha256: {type: string}
+        attributes: {type: string}
+        arch: {type: string}
+        value:
+          type: object
+          properties:
+            name: {type: string}
+            type: {type: string}
+        changes:
+          description: How often the entry has changed.
+          type: integer
+        mtime:
+          description: The time of modification.
+          type: string
+        date:
+          description: The time of the agent's latest report about the entry.
+          type: string
+
+    SCAPolicy:
+      description: >-
+        A policy of the security configuration assessment, with the totals of its latest scan.
+      type: object
+      properties:
+        policy_id: {type: string}
+        name: {type: string, nullable: true}
+        description: {type: string, nullable: true}
+        references: {type: string, nullable: true}
+        pass: {type: integer}
+        fail: {type: integer}
+        invalid: {type: integer}
+        total_checks: {type: integer}
+        score: {type: integer}
+        hash_file: {type: string, nullable: true}
+        start_scan: {type: string, nullable: true}
+        end_scan: {type: string, nullable: true}
+
+    SCACheck:
+      description: A check of an assessment policy.
+      type: object
+      properties:
+        id: {type: integer}
+        policy_id: {type: string}
+        title: {type: string}
+        description: {type: string}
+        rationale: {type: string}
+        remediation: {type: string}
+        references: {type: string}
+        file: {type: string}
+        directory: {type: string}
+        process: {type: string}
+        registry: {type: string}
+        command: {type: string}
+        condition: {type: string}
+        result: {type: string}
+        reason: {type: string}
+        compliance:
+          type: array
+          items:
+            type: object
+            properties:
+              key: {type: string}
+              value: {type: string}
+        rules:
+          type: array
+          items:
+            type: object
+            properties:
+              type: {type: string}
+              rule: {type: string}
+
+    Scan:
+      description: The scan that reported an item.
+      type: object
+      properties:
+        id: {type: integer}
+        time: {type: string}
+
+    CiscatResult:
+      description: The totals of a CIS-CAT scan.
+      type: object
+      properties:
+        agent_id: {type: string}
+        scan: {$ref: "#/components/schemas/Scan"}
+        benchmark: {type: string}
+        profile: {type: string}
+        pass: {type: integer}
+        fail: {type: integer}
+        error: {type: integer}
+        notchecked: {type: integer}
+        unknown: {type: integer}
+        score: {type: integer}
+
+    Hardware:
+      description: The hardware of an agent. Memory is in KiB, and its usage in per cent.
+      type: object
+      properties:
+        agent_id: {type: string}
+        scan: {$ref: "#/components/schemas/Scan"}
+        board_serial: {type: string}
+        cpu:
+          type: object
+          properties:
+            name: {type: string}
+            cores: {type: integer}
+            mhz: {type: number}
+        ram:
+          type: object
+          properties:
+            total: {type: integer}
+            free: {type: integer}
+            usage: {type: integer}
+
+    Address:
+      description: An address of a network interface.
+      type: object
+      properties:
+        agent_id: {type: string}
+        scan: {$ref: "#/components/schemas/Scan"}
+        iface: {type: string}
+        proto: {type: string}
+        address: {type: string}
+        netmask: {type: string}
+        broadcast: {type: string}
+
+    Traffic:
+      description: The counters of a network interface in one direction.
+      type: object
+      properties:
+        packets: {type: integer}
+        bytes: {type: integer}
+        errors: {type: integer}
+        dropped: {type: integer}
+
+    Interface:
+      description: A network interface.
+      type: object
+      properties:
+        agent_id: {type: string}
+        scan: {$ref: "#/components/schemas/Scan"}
+        name: {type: string}
+        adapter: {type: string}
+        type: {type: string}
+        state: {type: string}
+        mtu: {type: integer}
+        mac: {type: string}
+        tx: {$ref: "#/components/schemas/Traffic"}
+        rx: {$ref: "#/components/schemas/Traffic"}
+
+    Route:
+      description: The gateway of a network interface for one protocol.
+      type: object
+      properties:
+        agent_id: {type: string}
+        scan: {$ref: "#/components/schemas/Scan"}
+        iface: {type: string}
+        type: {type: string}
+        gateway: {type: string}
+        dhcp: {type: string}
+
+    OperatingSystem:
+      description: The operating system of an agent.
+      type: object
+      properties:
+        agent_id: {type: string}
+        scan: {$ref: "#/components/schemas/Scan"}
+        hostname: {type: string}
+        architecture: {type: string}
+        os: {$ref: "#/components/schemas/System"}
+        os_release: {type: string}
+        sysname: {type: string}
+        release: {type: string}
+        version: {type: string}
+
+    Package:
+      description: An installed package.
+      type: object
+      properties:
+        agent_id: {type: string}
+        scan: {$ref: "#/components/schemas/Scan"}
+        name: {type: string}
+        version: {type: string}
+        architecture: {type: string}
+        format: {type: string}
+        vendor: {type: string}
+        description: {type: string}
+        priority: {type: string}
+        section: {type: string}
+        size: {type: integer}
+        install_time: {type: string}
+        multiarch: {type: string}
+        source: {type: string}
+        location: {type: string}
+
+    Port:
+      description: An open socket.
+      type: object
+      properties:
+        agent_id: {type: string}
+        scan: {$ref: "#/components/schemas/Scan"}
+        protocol: {type: string}
+        local:
+          type: object
+          properties:
+            ip: {type: string}
+            port: {type: integer}
+        remote:
+          type: object
+          properties:
+            ip: {type: string}
+            port: {type: integer}
+        state: {type: string}
+        pid: {type: integer}
+        process: {type: string}
+        inode: {type: integer}
+        tx_queue: {type: integer}
+        rx_queue: {type: integer}
+
+    Process:
+      description: A running process.
+      type: object
+      properties:
+        agent_id: {type: string}
+        scan: {$ref: "#/components/schemas/Scan"}
+        pid: {type: string}
+        ppid: {type: integer}
+        name: {type: string}
+        cmd: {type: string}
+        argvs: {type: string}
+        state: {type: string}
+        euser: {type: string}
+        ruser: {type: string}
+        suser: {type: string}
+        egroup: {type: string}
+        rgroup: {type: string}
+        sgroup: {type: string}
+        fgroup: {type: string}
+        priority: {type: integer}
+        nice: {type: integer}
+        size: {type: integer}
+        vm_size: {type: integer}
+        resident: {type: integer}
+        share: {type: integer}
+        start_time: {type: integer}
+        utime: {type: integer}
+        stime: {type: integer}
+        pgrp: {type: integer}
+        session: {type: integer}
+        nlwp: {type: integer}
+        tgid: {type: integer}
+        tty: {type: integer}
+        processor: {type: integer}
+
+    Hotfix:
+      description: An installed Windows update.
+      type: object
+      properties:
+        agent_id: {type: string}
+        scan_id: {type: integer}
+        scan_time: {type: string}
+        hotfix: {type: string}
+
+    User:
+      description: A user of the API.
+      type: object
+      properties:
+        id: {type: integer}
+        username: {type: string}
+        allow_run_as: {type: boolean}
+        roles:
+          description: The IDs of the user's roles, in order.
+          type: array
+          items: {type: integer}
+
+    CurrentUser:
+      description: The user of a token.
+      type: object
+      properties:
+        id: {type: integer}
+        username: {type: string}
+        allow_run_as: {type: boolean}
+        roles:
+          description: The token's roles, each with its policies and security rules.
+          type: array
+          items: {type: object}
+
+    Role:
+      description: A set of policies that users can have.
+      type: object
+      properties:
+        id: {type: integer}
+        name: {type: string}
+        policies:
+          description: The IDs of the role's policies, in order.
+          type: array
+          items: {type: integer}
+        rules: {type: array, items: {type: integer}}
+        users: {type: array, items: {type: integer}}
+
+    SecurityRule:
+      description: A condition on the authorization context of a run-as login.
+      type: object
+      properties:
+        id: {type: integer}
+        name: {type: string}
+        rule: {type: object}
+        roles: {type: array, items: {type: integer}}
+
+    Policy:
+      description: Allows or denies actions on resources.
+      type: object
+      properties:
+        id: {type: integer}
+        name: {type: string}
+        policy:
+          type: object
+          properties:
+            actions: {type: array, items: {type: string}}
+            resources: {type: array, items: {type: string}}
+            effect: {type: string}
+        roles: {type: array, items: {type: integer}}
+
+    SecurityConfig:
+      description: The security settings of the cluster.
+      type: object
+      properties:
+        auth_token_exp_timeout:
+          description: The lifetime of a token, in seconds.
+          type: integer
+        rbac_mode:
+          description: >-
+            `white` denies everything that no policy allows; `black` allows everything that no
+            policy denies.
+          type: string
+
+    Action:
+      description: Something that a policy can allow or deny.
+      type: object
+      properties:
+        description: {type: string}
+        resources: {type: array, items: {type: string}}
+        example: {type: object}
+        related_endpoints: {type: array, items: {type: string}}
+
+    Resource:
+      description: A type of object that a policy can name.
+      type: object
+      properties:
+        description: {type: string}
+
+    Info:
+      description: The API and the node that answers.
+      type: object
+      properties:
+        title: {type: string}
+        api_version: {type: string}
+        revision: {type: integer}
+        license_name: {type: string}
+        license_url: {type: string}
+        hostname: {type: string}
+        timestamp: {type: string}
+
+    Token:
+      description: A bearer token for the header `Authorization`.
+      type: object
+      properties:
+        token: {type: string}
+
     RunActiveResponseBody:
       type: object
       required: [command]
       properties:
-        arguments: {type: array, items: {type: string}}
-        command: {type: string, format: active_response_command}
-        custom: {type: boolean, default: false}
+        arguments:
+          description: Arguments for the command.
+          type: array
+          items: {type: string}
+        command:
+          description: The name of a configured command, or `!` and the name of a script.
+          type: string
+          format: active_response_command
+        custom:
+          description: Send the command without checking that it is configured.
+          type: boolean
+          default: false
         alert:
+          description: The alert to pass to the command.
           type: object
           properties:
-            data: {type: object}
+            data:
+              description: The alert's fields, such as `srcip`.
+              type: object
       additionalProperties: false
+
     AddAgentBody:
       type: object
       required: [name]
       properties:
-        name: {type: string, format: names}
-        ip: {type: string, format: alphanumeric}
-        force: {}
+        name:
+          description: The name of the agent, with at most 128 characters.
+          type: string
+          format: names
+        ip:
+          description: The address or network that the agent may connect from. The default is `any`.
+          type: string
+          format: alphanumeric
+        force:
+          description: As in `POST /agents/insert`, but off by default.
       additionalProperties: false
+
     CreateGroupBody:
       type: object
       required: [group_id]
       properties:
-        group_id: {type: string, format: group_names, maxLength: 128}
+        group_id:
+          description: The name of the group.
+          type: string
+          format: group_names
+          maxLength: 128
       additionalProperties: false
+
     InsertAgentBody:
       type: object
       required: [name]
       properties:
-        id: {type: string, format: numbers, minLength: 3}
-        key: {type: string, format: wazuh_key, minLength: 64, maxLength: 64}
-        name: {type: string, format: names}
-        ip: {type: string, format: alphanumeric}
+        id:
+          description: The ID for the agent.
+          type: string
+          format: numbers
+          minLength: 3
+        key:
+          description: The secret that the agent already has.
+          type: string
+          format: wazuh_key
+          minLength: 64
+          maxLength: 64
+        name:
+          description: The name of the agent, with at most 128 characters.
+          type: string
+          format: names
+        ip:
+          description: The address or network that the agent may connect from. The default is `any`.
+          type: string
+          format: alphanumeric
         force:
+          description: When the agent may replace an existing one.
           type: object
           properties:
-            enabled: {type: boolean, default: true}
+            enabled:
+              description: Whether it may replace one at all.
+              type: boolean
+              default: true
             disconnected_time:
+              description: Replace only a disconnected agent.
               type: object
               properties:
-                enabled: {type: boolean, default: true}
-                value: {type: string, format: timeframe, default: 1h}
-            after_registration_time: {type: string, format: timeframe, default: 1h}
-        agent_id: {}
+                enabled:
+                  description: Whether this condition applies.
+                  type: boolean
+                  default: true
+                value:
+                  description: How long the agent must have been disconnected.
+                  type: string
+                  format: timeframe
+                  default: 1h
+            after_registration_time:
+              description: Replace only an agent that was registered at least this long ago.
+              type: string
+              format: timeframe
+              default: 1h
+        agent_id:
+          description: Another name for `id`.
       additionalProperties: false
+
     RunLogtestBody:
       type: object
       required: [log_format, location, event]
       properties:
-        token: {type: string}
-        log_format: {type: string}
-        location: {type: string}
-        event: {type: string}
+        token:
+          description: The token of a session to continue. Without it, a new session starts.
+          type: string
+        log_format:
+          description: The format of the event, such as `syslog` or `json`.
+          type: string
+        location:
+          description: Where the event comes from, such as the path of a log file.
+          type: string
+        event:
+          description: The text of the event.
+          type: string
       additionalProperties: false
+
     LogInRunAsBody:
       type: object
       additionalProperties: true
+
     CreateUserBody:
       type: object
       required: [username, password]
       properties:
-        username: {type: string, format: names, minLength: 4, maxLength: 64}
-        password: {type: string, format: password}
+        username:
+          description: The name to log in with.
+          type: string
+          format: names
+          minLength: 4
+          maxLength: 64
+        password:
+          description: >-
+            8 to 64 characters, with a lower-case letter, an upper-case letter, a digit and a
+            symbol.
+          type: string
+          format: password
       additionalProperties: false
+
     UpdateUserBody:
       type: object
       properties:
-        password: {type: string, format: password}
+        password:
+          description: >-
+            8 to 64 characters, with a lower-case letter, an upper-case letter, a digit and a
+            symbol.
+          type: string
+          format: password
       additionalProperties: false
+
     CreateRoleBody:
       type: object
       required: [name]
       properties:
-        name: {type: string, format: names, maxLength: 64}
+        name:
+          description: A unique name.
+          type: string
+          format: names
+          maxLength: 64
       additionalProperties: false
+
     UpdateRoleBody:
       type: object
       properties:
-        name: {type: string, format: names, maxLength: 64}
+        name:
+          description: A unique name.
+          type: string
+          format: names
+          maxLength: 64
       additionalProperties: false
+
     CreateSecurityRuleBody:
       type: object
       required: [name, rule]
       properties:
-        name: {type: string, format: names, maxLength: 64}
-        rule: {type: object}
+        name:
+          description: A unique name.
+          type: string
+          format: names
+          maxLength: 64
+        rule:
+          description: >-
+            A condition made of `MATCH`, `FIND`, `AND`, `OR` and `NOT`, such as `{"FIND":
+            {"username": "ada"}}`.
+          type: object
       additionalProperties: false
+
     UpdateSecurityRuleBody:
       type: object
       properties:
-        name: {type: string, format: names, maxLength: 64}
-        rule: {type: object}
+        name:
+          description: A unique name.
+          type: string
+          format: names
+          maxLength: 64
+        rule:
+          description: >-
+            A condition made of `MATCH`, `FIND`, `AND`, `OR` and `NOT`, such as `{"FIND":
+            {"username": "ada"}}`.
+          type: object
       additionalProperties: false
+
     CreatePolicyBody:
       type: object
       required: [name, policy]
       properties:
-        name: {type: string, format: names, maxLength: 64}
+        name:
+          description: A unique name.
+          type: string
+          format: names
+          maxLength: 64
         policy:
+          description: What the policy allows or denies.
           type: object
           required: [actions, resources, effect]
           properties:
-            actions: {type: array, items: {type: string}}
-            resources: {type: array, items: {type: string}}
-            effect: {type: string}
+            actions:
+              description: Actions from `GET /security/actions`, such as `agent:read`.
+              type: array
+              items: {type: string}
+            resources:
+              description: Resources such as `agent:id:001`, `agent:group:web` or `agent:id:*`.
+              type: array
+              items: {type: string}
+            effect:
+              description: "`allow` or `deny`."
+              type: string
       additionalProperties: false
+
     UpdatePolicyBody:
       type: object
       properties:
-        name: {type: string, format: names, maxLength: 64}
+        name:
+          description: A unique name.
+          type: string
+          format: names
+          maxLength: 64
         policy:
+          description: What the policy allows or denies.
           type: object
           required: [actions, resources, effect]
           properties:
-            actions: {type: array, items: {type: string}}
-            resources: {type: array, items: {type: string}}
-            effect: {type: string}
+            actions:
+              description: Actions from `GET /security/actions`, such as `agent:read`.
+              type: array
+              items: {type: string}
+            resources:
+              description: Resources such as `agent:id:001`, `agent:group:web` or `agent:id:*`.
+              type: array
+              items: {type: string}
+            effect:
+              description: "`allow` or `deny`."
+              type: string
       additionalProperties: false
+
     UpdateSecurityConfigBody:
       type: object
       minProperties: 1
       properties:
-        auth_token_exp_timeout: {type: integer, minimum: 30}
-        rbac_mode: {type: string, enum: [white, black]}
+        auth_token_exp_timeout:
+          description: The lifetime of a token, in seconds.
+          type: integer
+          minimum: 30
+        rbac_mode:
+          description: >-
+            `white` denies everything that no policy allows; `black` allows everything that no
+            policy denies.
+          type: string
+          enum: [white, black]
       additionalProperties: false
+
     IngestEventsBody:
       type: object
       required: [events]
       properties:
-        events: {type: array, items: {type: string}}
+        events:
+          description: The texts of at most 100 events.
+          type: array
+          items: {type: string}
       additionalProperties: false
+
+x-formats:
+  active_response_command: A `path`, optionally after one `!`.
+  alphanumeric: "Letters, digits, white space and `_ , . + : -`."
+  alphanumeric_symbols: >-
+    Letters, digits, white space and `_ , . + : - * < > ! / ( ) [ ] ' " | = ~ #`.
+  cdb_filename_path: Letters, digits, `_` and `-`.
+  date: A date such as `2024-03-01`.
+  get_dirnames_path: >-
+    A directory that starts with `etc/rules`, `etc/decoders`, `etc/lists`, `ruleset/rules` or
+    `ruleset/decoders`, and has no dots.
+  group_names: ASCII letters, digits and `_ . -`, except `.`, `..` and `all`.
+  group_names_or_all: A group name or `all`.
+  hash: An MD5, SHA-1 or SHA-2 checksum in hexadecimal.
+  names: ASCII letters, digits and `_ . % -`.
+  numbers: Digits.
+  numbers_or_all: Digits or `all`.
+  password: Any text. The operation checks its strength.
+  path: "Letters, digits and `_ . / \\ : -`, without `..` next to a separator."
+  range: A number, or two numbers below 100 joined by `-`.
+  search: Any text without `; | & ^ * >`.
+  sort: Letters, digits, white space and `_ , . + -`.
+  timeframe: A number with an optional unit `d`, `h`, `m` or `s`. The default unit is seconds.
+  wazuh_key: ASCII letters and digits.
+  wazuh_version: A version such as `4.7.5`, `v4.7.5` or `Wazuh v4.7.5`.
+  wpk_path: An absolute path below the node's home directory that ends with `.wpk`.
+  xml_filename: One or more `xml_filename_path`, separated by commas.
+  xml_filename_path: Letters, digits, `_` and `-`, followed by `.xml`.
 
 x-action-catalogue:
   active-response:command:

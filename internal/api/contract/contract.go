@@ -178,7 +178,7 @@ type Argument struct {
 	Name string
 
 	// Exactly one of these sources is set.
-	From            string     // a parameter
+	From            string     // a parameter; in a login, "user" is the user's name
 	FromBody        string     // a member of the body; "text" is a whole uploaded text
 	FromBodyMembers []string   // an object with these members of the body
 	FromToken       string     // a claim of the token; "*" is all of them

@@ -4,19 +4,23 @@ package contract
 
 var param_adapter = Param{Name: "adapter", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_address = Param{Name: "address", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
+var param_agent_group = Param{Name: "group", In: "query", Schema: Schema{Type: "string", Format: "group_names"}}
 var param_agent_id = Param{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}}
+var param_agent_name = Param{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
+var param_agent_status = Param{Name: "status", In: "query", Schema: Schema{Type: "array", MinItems: 1, Items: &Schema{Type: "string", Enum: []string{"active", "pending", "never_connected", "disconnected"}}}}
+var param_agent_version = Param{Name: "version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_agents_list = Param{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}}
-var param_agents_list2 = Param{Name: "agents_list", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all", MinLength: 3}}}
+var param_agents_list_required = Param{Name: "agents_list", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all", MinLength: 3}}}
 var param_architecture = Param{Name: "architecture", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_benchmark = Param{Name: "benchmark", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_broadcast = Param{Name: "broadcast", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_command = Param{Name: "command", In: "query", Schema: Schema{Type: "string"}}
 var param_component = Param{Name: "component", In: "path", Required: true, Schema: Schema{Type: "string", Enum: []string{"agent", "agentless", "analysis", "auth", "com", "csyslog", "integrator", "logcollector", "mail", "monitor", "request", "syscheck", "wazuh-db", "wmodules"}}}
 var param_configuration = Param{Name: "configuration", In: "path", Required: true, Schema: Schema{Type: "string", Enum: []string{"client", "buffer", "labels", "internal", "agentless", "global", "active_response", "alerts", "command", "rules", "decoders", "auth", "logging", "reports", "active-response", "cluster", "csyslog", "integration", "localfile", "socket", "remote", "syscheck", "rootcheck", "wdb", "wmodules", "rule_test"}}}
 var param_daemons_list = Param{Name: "daemons_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Enum: []string{"wazuh-analysisd", "wazuh-remoted", "wazuh-db"}}}}
 var param_date = Param{Name: "date", In: "query", Schema: Schema{Type: "string", Format: "date"}}
 var param_description = Param{Name: "description", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric_symbols"}}
 var param_dhcp = Param{Name: "dhcp", In: "query", Schema: Schema{Type: "string", Enum: []string{"enabled", "disabled", "unknown", "BOOTP"}}}
+var param_directory = Param{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}}
 var param_distinct = Param{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}}
 var param_egroup = Param{Name: "egroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_error = Param{Name: "error", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
@@ -24,31 +28,29 @@ var param_euser = Param{Name: "euser", In: "query", Schema: Schema{Type: "string
 var param_fail = Param{Name: "fail", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
 var param_fgroup = Param{Name: "fgroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_field = Param{Name: "field", In: "query", Schema: Schema{Type: "string", Format: "names"}}
-var param_file = Param{Name: "file", In: "query", Schema: Schema{Type: "string"}}
 var param_file_name = Param{Name: "file_name", In: "path", Required: true, Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_filename = Param{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "xml_filename_path"}}
-var param_filename2 = Param{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "alphanumeric"}}}
-var param_filename22 = Param{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "cdb_filename_path"}}
-var param_filename222 = Param{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "xml_filename"}}}
+var param_file_status = Param{Name: "status", In: "query", Schema: Schema{Type: "string", Enum: []string{"enabled", "disabled", "all"}, MinItems: 1}}
+var param_filenames = Param{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "alphanumeric"}}}
 var param_force_single_group = Param{Name: "force_single_group", In: "query", Schema: Schema{Type: "boolean"}}
 var param_format = Param{Name: "format", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_gateway = Param{Name: "gateway", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_group = Param{Name: "group", In: "query", Schema: Schema{Type: "string", Format: "group_names"}}
 var param_group_id = Param{Name: "group_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "group_names"}}
-var param_group_id2 = Param{Name: "group_id", In: "query", Required: true, Schema: Schema{Type: "string", Format: "group_names"}}
+var param_group_id_in_query = Param{Name: "group_id", In: "query", Required: true, Schema: Schema{Type: "string", Format: "group_names"}}
 var param_groups_list = Param{Name: "groups_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "group_names"}}}
-var param_hash = Param{Name: "hash", In: "query", Schema: Schema{Type: "string", Enum: []string{"md5", "sha1", "sha224", "sha256", "sha384", "sha512", "blake2b", "blake2s", "sha3_224", "sha3_256", "sha3_384", "sha3_512"}}}
+var param_hash_algorithm = Param{Name: "hash", In: "query", Schema: Schema{Type: "string", Enum: []string{"md5", "sha1", "sha224", "sha256", "sha384", "sha512", "blake2b", "blake2s", "sha3_224", "sha3_256", "sha3_384", "sha3_512"}}}
 var param_hotfix = Param{Name: "hotfix", In: "query", Schema: Schema{Type: "string"}}
 var param_iface = Param{Name: "iface", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
+var param_interface_name = Param{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
+var param_interface_state = Param{Name: "state", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_ip = Param{Name: "ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_level = Param{Name: "level", In: "query", Schema: Schema{Type: "string", Enum: []string{"critical", "debug", "debug2", "error", "info", "warning"}}}
 var param_limit = Param{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}}
-var param_limit2 = Param{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 500}}}
+var param_list_filename = Param{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "cdb_filename_path"}}
 var param_local_ip = Param{Name: "local.ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_local_port = Param{Name: "local.port", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
+var param_log_level = Param{Name: "level", In: "query", Schema: Schema{Type: "string", Enum: []string{"critical", "debug", "debug2", "error", "info", "warning"}}}
+var param_log_limit = Param{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 500}}}
 var param_manager = Param{Name: "manager", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_mtu = Param{Name: "mtu", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_name = Param{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_netmask = Param{Name: "netmask", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_nlwp = Param{Name: "nlwp", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
 var param_node_id = Param{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}}
@@ -60,29 +62,37 @@ var param_os_name = Param{Name: "os.name", In: "query", Schema: Schema{Type: "st
 var param_os_platform = Param{Name: "os.platform", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_os_version = Param{Name: "os.version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_overwrite = Param{Name: "overwrite", In: "query", Schema: Schema{Type: "boolean", Default: "false"}}
+var param_package_name = Param{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
+var param_package_version = Param{Name: "version", In: "query", Schema: Schema{Type: "string"}}
+var param_parser = Param{Name: "type", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Enum: []string{"conf", "rootkit_files", "rootkit_trojans", "rcl"}}}}
 var param_pass = Param{Name: "pass", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
 var param_pci_dss = Param{Name: "pci_dss", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_pgrp = Param{Name: "pgrp", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
 var param_pid = Param{Name: "pid", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
-var param_policy_ids = Param{Name: "policy_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}}
+var param_policy_ids_or_all = Param{Name: "policy_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}}
+var param_port_process = Param{Name: "process", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
+var param_port_state = Param{Name: "state", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_position = Param{Name: "position", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
 var param_ppid = Param{Name: "ppid", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
 var param_pretty = Param{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}}
 var param_priority = Param{Name: "priority", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
-var param_process = Param{Name: "process", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
+var param_process_name = Param{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
+var param_process_state = Param{Name: "state", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_profile = Param{Name: "profile", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_proto = Param{Name: "proto", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_protocol = Param{Name: "protocol", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_q = Param{Name: "q", In: "query", Schema: Schema{Type: "string"}}
 var param_raw = Param{Name: "raw", In: "query", Schema: Schema{Type: "boolean"}}
+var param_raw_token = Param{Name: "raw", In: "query", Schema: Schema{Type: "boolean"}}
 var param_references = Param{Name: "references", In: "query", Schema: Schema{Type: "string"}}
 var param_registerIP = Param{Name: "registerIP", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_relative_dirname = Param{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}}
 var param_remote_ip = Param{Name: "remote.ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_rgroup = Param{Name: "rgroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_role_id = Param{Name: "role_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}}
-var param_role_ids = Param{Name: "role_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}}
-var param_rule_ids = Param{Name: "rule_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}}
+var param_role_ids_or_all = Param{Name: "role_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}}
+var param_route_type = Param{Name: "type", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
+var param_rule_ids_or_all = Param{Name: "rule_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}}
 var param_ruser = Param{Name: "ruser", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_rx_bytes = Param{Name: "rx.bytes", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
 var param_rx_dropped = Param{Name: "rx.dropped", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
@@ -94,10 +104,6 @@ var param_section = Param{Name: "section", In: "query", Schema: Schema{Type: "st
 var param_select = Param{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}}
 var param_sgroup = Param{Name: "sgroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_sort = Param{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}}
-var param_state = Param{Name: "state", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_status = Param{Name: "status", In: "query", Schema: Schema{Type: "string", Enum: []string{"enabled", "disabled", "all"}, MinItems: 1}}
-var param_status2 = Param{Name: "status", In: "query", Schema: Schema{Type: "array", MinItems: 1, Items: &Schema{Type: "string", Enum: []string{"active", "pending", "never_connected", "disconnected"}}}}
-var param_status22 = Param{Name: "status", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_suser = Param{Name: "suser", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_tag = Param{Name: "tag", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
 var param_tx_bytes = Param{Name: "tx.bytes", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
@@ -105,15 +111,13 @@ var param_tx_dropped = Param{Name: "tx.dropped", In: "query", Schema: Schema{Typ
 var param_tx_errors = Param{Name: "tx.errors", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
 var param_tx_packets = Param{Name: "tx.packets", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
 var param_tx_queue = Param{Name: "tx_queue", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
-var param_type = Param{Name: "type", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_type2 = Param{Name: "type", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Enum: []string{"conf", "rootkit_files", "rootkit_trojans", "rcl"}}}}
 var param_unknown = Param{Name: "unknown", In: "query", Schema: Schema{Type: "integer"}}
 var param_user_id = Param{Name: "user_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}}
 var param_vendor = Param{Name: "vendor", In: "query", Schema: Schema{Type: "string"}}
-var param_version = Param{Name: "version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_version2 = Param{Name: "version", In: "query", Schema: Schema{Type: "string"}}
 var param_wait_for_complete = Param{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}}
 var param_wait_for_sync = Param{Name: "wait_for_sync", In: "query", Schema: Schema{Type: "boolean", Default: "false"}}
+var param_xml_filename = Param{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "xml_filename_path"}}
+var param_xml_filenames = Param{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "xml_filename"}}}
 
 var operations = []*Operation{
 	{
@@ -162,7 +166,7 @@ var operations = []*Operation{
 		Params: []Param{
 			param_pretty,
 			param_wait_for_complete,
-			param_agents_list2,
+			param_agents_list_required,
 			{Name: "purge", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "status", In: "query", Required: true, Schema: Schema{Type: "array", MinItems: 1, Items: &Schema{Type: "string", Enum: []string{"all", "active", "pending", "never_connected", "disconnected"}}}},
 			{Name: "older_than", In: "query", Schema: Schema{Type: "string", Format: "timeframe", Default: "\"7d\""}},
@@ -171,10 +175,10 @@ var operations = []*Operation{
 			param_os_version,
 			param_os_name,
 			param_manager,
-			param_version,
-			param_group,
+			param_agent_version,
+			param_agent_group,
 			param_node_name,
-			param_name,
+			param_agent_name,
 			param_ip,
 			param_registerIP,
 		},
@@ -215,17 +219,17 @@ var operations = []*Operation{
 			param_select,
 			param_sort,
 			param_search,
-			param_status2,
+			param_agent_status,
 			param_q,
 			{Name: "older_than", In: "query", Schema: Schema{Type: "string", Format: "timeframe"}},
 			param_os_platform,
 			param_os_version,
 			param_os_name,
 			param_manager,
-			param_version,
-			param_group,
+			param_agent_version,
+			param_agent_group,
 			param_node_name,
-			param_name,
+			param_agent_name,
 			param_ip,
 			param_registerIP,
 			{Name: "group_config_status", In: "query", Schema: Schema{Type: "string", Enum: []string{"synced", "not synced"}}},
@@ -461,7 +465,7 @@ var operations = []*Operation{
 		Params: []Param{
 			param_pretty,
 			param_wait_for_complete,
-			param_agents_list2,
+			param_agents_list_required,
 			{Name: "wpk_repo", In: "query", Schema: Schema{Type: "string", Format: "path"}},
 			{Name: "upgrade_version", In: "query", Schema: Schema{Type: "string", Format: "wazuh_version"}},
 			{Name: "use_http", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
@@ -471,10 +475,10 @@ var operations = []*Operation{
 			param_os_version,
 			param_os_name,
 			param_manager,
-			param_version,
-			param_group,
+			param_agent_version,
+			param_agent_group,
 			param_node_name,
-			param_name,
+			param_agent_name,
 			param_ip,
 			param_registerIP,
 		},
@@ -510,7 +514,7 @@ var operations = []*Operation{
 		Params: []Param{
 			param_pretty,
 			param_wait_for_complete,
-			param_agents_list2,
+			param_agents_list_required,
 			{Name: "file_path", In: "query", Required: true, Schema: Schema{Type: "string", Format: "wpk_path"}},
 			{Name: "installer", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			param_q,
@@ -518,10 +522,10 @@ var operations = []*Operation{
 			param_os_version,
 			param_os_name,
 			param_manager,
-			param_version,
-			param_group,
+			param_agent_version,
+			param_agent_group,
 			param_node_name,
-			param_name,
+			param_agent_name,
 			param_ip,
 			param_registerIP,
 		},
@@ -561,10 +565,10 @@ var operations = []*Operation{
 			param_os_version,
 			param_os_name,
 			param_manager,
-			param_version,
-			param_group,
+			param_agent_version,
+			param_agent_group,
 			param_node_name,
-			param_name,
+			param_agent_name,
 			param_ip,
 			param_registerIP,
 		},
@@ -596,8 +600,8 @@ var operations = []*Operation{
 		Params: []Param{
 			param_pretty,
 			param_wait_for_complete,
-			param_agents_list2,
-			param_group_id2,
+			param_agents_list_required,
+			param_group_id_in_query,
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "remove_agents_from_group", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -616,7 +620,7 @@ var operations = []*Operation{
 			param_pretty,
 			param_wait_for_complete,
 			param_agents_list,
-			param_group_id2,
+			param_group_id_in_query,
 			param_force_single_group,
 		},
 		Calls: []Call{
@@ -681,7 +685,7 @@ var operations = []*Operation{
 			param_limit,
 			param_sort,
 			param_search,
-			param_hash,
+			param_hash_algorithm,
 			param_q,
 			param_select,
 			param_distinct,
@@ -737,7 +741,7 @@ var operations = []*Operation{
 			param_select,
 			param_sort,
 			param_search,
-			param_status2,
+			param_agent_status,
 			param_q,
 			param_distinct,
 		},
@@ -812,7 +816,7 @@ var operations = []*Operation{
 			param_limit,
 			param_sort,
 			param_search,
-			param_hash,
+			param_hash_algorithm,
 			param_q,
 			param_select,
 			param_distinct,
@@ -844,7 +848,7 @@ var operations = []*Operation{
 			param_file_name,
 			param_pretty,
 			param_wait_for_complete,
-			param_type2,
+			param_parser,
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_file_conf", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -866,7 +870,7 @@ var operations = []*Operation{
 			param_file_name,
 			param_pretty,
 			param_wait_for_complete,
-			param_type2,
+			param_parser,
 		},
 		RawType: "application/xml",
 		Calls: []Call{
@@ -1463,11 +1467,11 @@ var operations = []*Operation{
 			param_pretty,
 			param_wait_for_complete,
 			param_offset,
-			param_limit2,
+			param_log_limit,
 			param_sort,
 			param_search,
 			param_tag,
-			param_level,
+			param_log_level,
 			param_q,
 			param_select,
 			param_distinct,
@@ -1576,7 +1580,7 @@ var operations = []*Operation{
 			param_sort,
 			param_search,
 			param_relative_dirname,
-			param_filename2,
+			param_filenames,
 			param_q,
 			param_distinct,
 		},
@@ -1603,7 +1607,7 @@ var operations = []*Operation{
 		Path:   "/lists/files/{filename}",
 		Tag:    "Lists",
 		Params: []Param{
-			param_filename22,
+			param_list_filename,
 			param_pretty,
 			param_wait_for_complete,
 			param_raw,
@@ -1623,7 +1627,7 @@ var operations = []*Operation{
 		Path:   "/lists/files/{filename}",
 		Tag:    "Lists",
 		Params: []Param{
-			param_filename22,
+			param_list_filename,
 			param_pretty,
 			param_wait_for_complete,
 			param_overwrite,
@@ -1645,7 +1649,7 @@ var operations = []*Operation{
 		Path:   "/lists/files/{filename}",
 		Tag:    "Lists",
 		Params: []Param{
-			param_filename22,
+			param_list_filename,
 			param_pretty,
 			param_wait_for_complete,
 			param_wait_for_sync,
@@ -1670,7 +1674,7 @@ var operations = []*Operation{
 			param_sort,
 			param_search,
 			param_relative_dirname,
-			param_filename2,
+			param_filenames,
 		},
 		Calls: []Call{
 			{Module: "wazuh.cdb_list", Function: "get_path_lists", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -1768,7 +1772,7 @@ var operations = []*Operation{
 			param_raw,
 			param_section,
 			param_field,
-			param_distinct,
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		RawType: "application/xml",
 		Calls: []Call{
@@ -1903,11 +1907,11 @@ var operations = []*Operation{
 			param_pretty,
 			param_wait_for_complete,
 			param_offset,
-			param_limit2,
+			param_log_limit,
 			param_sort,
 			param_search,
 			param_tag,
-			param_level,
+			param_log_level,
 			param_q,
 			param_select,
 			param_distinct,
@@ -2259,7 +2263,7 @@ var operations = []*Operation{
 			param_select,
 			param_q,
 			param_distinct,
-			param_status22,
+			{Name: "status", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			param_pci_dss,
 			{Name: "cis", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 		},
@@ -2331,10 +2335,10 @@ var operations = []*Operation{
 			param_sort,
 			param_search,
 			param_q,
-			param_status,
+			param_file_status,
 			{Name: "group", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "level", In: "query", Schema: Schema{Type: "string", Format: "range"}},
-			param_filename2,
+			param_filenames,
 			param_relative_dirname,
 			param_pci_dss,
 			{Name: "gdpr", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
@@ -2438,8 +2442,8 @@ var operations = []*Operation{
 			param_sort,
 			param_search,
 			param_relative_dirname,
-			param_filename222,
-			param_status,
+			param_xml_filenames,
+			param_file_status,
 			param_q,
 			param_select,
 			param_distinct,
@@ -2468,11 +2472,11 @@ var operations = []*Operation{
 		Path:   "/rules/files/{filename}",
 		Tag:    "Rules",
 		Params: []Param{
-			param_filename,
+			param_xml_filename,
 			param_pretty,
 			param_wait_for_complete,
 			param_raw,
-			param_relative_dirname,
+			param_directory,
 		},
 		RawType: "application/xml",
 		Calls: []Call{
@@ -2490,11 +2494,11 @@ var operations = []*Operation{
 		Path:   "/rules/files/{filename}",
 		Tag:    "Rules",
 		Params: []Param{
-			param_filename,
+			param_xml_filename,
 			param_pretty,
 			param_wait_for_complete,
 			param_overwrite,
-			param_relative_dirname,
+			param_directory,
 			param_wait_for_sync,
 		},
 		Body: &Body{Required: true, ContentType: "application/octet-stream", Schema: Schema{Type: "string"}},
@@ -2514,10 +2518,10 @@ var operations = []*Operation{
 		Path:   "/rules/files/{filename}",
 		Tag:    "Rules",
 		Params: []Param{
-			param_filename,
+			param_xml_filename,
 			param_pretty,
 			param_wait_for_complete,
-			param_relative_dirname,
+			param_directory,
 			param_wait_for_sync,
 		},
 		Calls: []Call{
@@ -2581,10 +2585,10 @@ var operations = []*Operation{
 			param_description,
 			{Name: "rationale", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric_symbols"}},
 			{Name: "remediation", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric_symbols"}},
-			param_command,
+			{Name: "command", In: "query", Schema: Schema{Type: "string"}},
 			{Name: "reason", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric_symbols"}},
-			param_file,
-			param_process,
+			{Name: "file", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "process", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "directory", In: "query", Schema: Schema{Type: "string"}},
 			{Name: "registry", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			param_references,
@@ -2659,7 +2663,7 @@ var operations = []*Operation{
 			param_sort,
 			param_search,
 			param_select,
-			param_file,
+			{Name: "file", In: "query", Schema: Schema{Type: "string"}},
 			{Name: "arch", In: "query", Schema: Schema{Type: "string", Enum: []string{"[x32]", "[x64]"}}},
 			{Name: "value.name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "value.type", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
@@ -2747,9 +2751,9 @@ var operations = []*Operation{
 			param_sort,
 			param_search,
 			param_q,
-			param_filename2,
+			param_filenames,
 			param_relative_dirname,
-			param_status,
+			param_file_status,
 			param_distinct,
 		},
 		Calls: []Call{
@@ -2783,9 +2787,9 @@ var operations = []*Operation{
 			param_limit,
 			param_sort,
 			param_search,
-			param_filename222,
+			param_xml_filenames,
 			param_relative_dirname,
-			param_status,
+			param_file_status,
 			param_q,
 			param_select,
 			param_distinct,
@@ -2814,11 +2818,11 @@ var operations = []*Operation{
 		Path:   "/decoders/files/{filename}",
 		Tag:    "Decoders",
 		Params: []Param{
-			param_filename,
+			param_xml_filename,
 			param_pretty,
 			param_wait_for_complete,
 			param_raw,
-			param_relative_dirname,
+			param_directory,
 		},
 		RawType: "application/xml",
 		Calls: []Call{
@@ -2836,11 +2840,11 @@ var operations = []*Operation{
 		Path:   "/decoders/files/{filename}",
 		Tag:    "Decoders",
 		Params: []Param{
-			param_filename,
+			param_xml_filename,
 			param_pretty,
 			param_wait_for_complete,
 			param_overwrite,
-			param_relative_dirname,
+			param_directory,
 			param_wait_for_sync,
 		},
 		Body: &Body{Required: true, ContentType: "application/octet-stream", Schema: Schema{Type: "string"}},
@@ -2860,10 +2864,10 @@ var operations = []*Operation{
 		Path:   "/decoders/files/{filename}",
 		Tag:    "Decoders",
 		Params: []Param{
-			param_filename,
+			param_xml_filename,
 			param_pretty,
 			param_wait_for_complete,
-			param_relative_dirname,
+			param_directory,
 			param_wait_for_sync,
 		},
 		Calls: []Call{
@@ -2910,7 +2914,7 @@ var operations = []*Operation{
 		Params: []Param{
 			param_pretty,
 			param_wait_for_complete,
-			param_agents_list2,
+			param_agents_list_required,
 		},
 		Calls: []Call{
 			{Module: "wazuh.rootcheck", Function: "clear", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -2928,7 +2932,7 @@ var operations = []*Operation{
 		Params: []Param{
 			param_pretty,
 			param_wait_for_complete,
-			param_agents_list2,
+			param_agents_list_required,
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscheck", Function: "clear", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -3015,6 +3019,11 @@ var operations = []*Operation{
 				{Name: "search", From: "search", Form: "search"},
 				{Name: "filters", Members: []Argument{
 					{Name: "board_serial", From: "board_serial"},
+					{Name: "ram.free", From: "ram.free"},
+					{Name: "ram.total", From: "ram.total"},
+					{Name: "cpu.cores", From: "cpu.cores"},
+					{Name: "cpu.mhz", From: "cpu.mhz"},
+					{Name: "cpu.name", From: "cpu.name"},
 				}},
 				{Name: "element_type", Value: "\"hardware\""},
 			}},
@@ -3050,7 +3059,6 @@ var operations = []*Operation{
 				{Name: "sort", From: "sort", Form: "sort"},
 				{Name: "search", From: "search", Form: "search"},
 				{Name: "filters", Members: []Argument{
-					{Name: "iface_name", From: "iface_name"},
 					{Name: "proto", From: "proto"},
 					{Name: "address", From: "address"},
 					{Name: "broadcast", From: "broadcast"},
@@ -3076,10 +3084,10 @@ var operations = []*Operation{
 			param_sort,
 			param_search,
 			param_select,
-			param_name,
+			param_interface_name,
 			param_adapter,
-			param_type,
-			param_state,
+			{Name: "type", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			param_interface_state,
 			param_mtu,
 			param_tx_packets,
 			param_rx_packets,
@@ -3102,7 +3110,16 @@ var operations = []*Operation{
 					{Name: "adapter", From: "adapter"},
 					{Name: "type", From: "type"},
 					{Name: "state", From: "state"},
+					{Name: "name", From: "name"},
 					{Name: "mtu", From: "mtu"},
+					{Name: "tx.packets", From: "tx.packets"},
+					{Name: "rx.packets", From: "rx.packets"},
+					{Name: "tx.bytes", From: "tx.bytes"},
+					{Name: "rx.bytes", From: "rx.bytes"},
+					{Name: "tx.errors", From: "tx.errors"},
+					{Name: "rx.errors", From: "rx.errors"},
+					{Name: "tx.dropped", From: "tx.dropped"},
+					{Name: "rx.dropped", From: "rx.dropped"},
 				}},
 				{Name: "element_type", Value: "\"netiface\""},
 			}},
@@ -3125,7 +3142,7 @@ var operations = []*Operation{
 			param_search,
 			param_select,
 			param_iface,
-			param_type,
+			param_route_type,
 			param_gateway,
 			param_dhcp,
 		},
@@ -3166,7 +3183,7 @@ var operations = []*Operation{
 			param_os_name,
 			param_architecture,
 			param_os_version,
-			param_version,
+			{Name: "version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "release", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 		},
 		Calls: []Call{
@@ -3178,9 +3195,9 @@ var operations = []*Operation{
 				{Name: "sort", From: "sort", Form: "sort"},
 				{Name: "search", From: "search", Form: "search"},
 				{Name: "filters", Members: []Argument{
-					{Name: "os_name", From: "os_name"},
+					{Name: "os.name", From: "os.name"},
 					{Name: "architecture", From: "architecture"},
-					{Name: "os_version", From: "os_version"},
+					{Name: "os.version", From: "os.version"},
 					{Name: "version", From: "version"},
 					{Name: "release", From: "release"},
 				}},
@@ -3205,10 +3222,10 @@ var operations = []*Operation{
 			param_search,
 			param_select,
 			param_vendor,
-			param_name,
+			param_package_name,
 			param_architecture,
 			param_format,
-			param_version2,
+			param_package_version,
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -3251,8 +3268,8 @@ var operations = []*Operation{
 			param_local_port,
 			param_remote_ip,
 			param_tx_queue,
-			param_state,
-			param_process,
+			param_port_state,
+			param_port_process,
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -3268,6 +3285,9 @@ var operations = []*Operation{
 					{Name: "tx_queue", From: "tx_queue"},
 					{Name: "state", From: "state"},
 					{Name: "process", From: "process"},
+					{Name: "local.ip", From: "local.ip"},
+					{Name: "local.port", From: "local.port"},
+					{Name: "remote.ip", From: "remote.ip"},
 				}},
 				{Name: "element_type", Value: "\"ports\""},
 			}},
@@ -3290,12 +3310,12 @@ var operations = []*Operation{
 			param_search,
 			param_select,
 			param_pid,
-			param_state,
+			param_process_state,
 			param_ppid,
 			param_egroup,
 			param_euser,
 			param_fgroup,
-			param_name,
+			param_process_name,
 			param_nlwp,
 			param_pgrp,
 			param_priority,
@@ -3481,10 +3501,10 @@ var operations = []*Operation{
 			param_sort,
 			param_search,
 			param_select,
-			param_name,
+			param_interface_name,
 			param_adapter,
 			{Name: "type", In: "query", Schema: Schema{Type: "string"}},
-			param_state,
+			param_interface_state,
 			param_mtu,
 			param_tx_packets,
 			param_rx_packets,
@@ -3511,6 +3531,14 @@ var operations = []*Operation{
 					{Name: "state", From: "state"},
 					{Name: "name", From: "name"},
 					{Name: "mtu", From: "mtu"},
+					{Name: "tx.packets", From: "tx.packets"},
+					{Name: "rx.packets", From: "rx.packets"},
+					{Name: "tx.bytes", From: "tx.bytes"},
+					{Name: "rx.bytes", From: "rx.bytes"},
+					{Name: "tx.errors", From: "tx.errors"},
+					{Name: "rx.errors", From: "rx.errors"},
+					{Name: "tx.dropped", From: "tx.dropped"},
+					{Name: "rx.dropped", From: "rx.dropped"},
 				}},
 				{Name: "element_type", Value: "\"netiface\""},
 				{Name: "q", From: "q"},
@@ -3534,7 +3562,7 @@ var operations = []*Operation{
 			param_search,
 			param_select,
 			param_iface,
-			param_type,
+			param_route_type,
 			param_gateway,
 			param_dhcp,
 			param_q,
@@ -3596,10 +3624,10 @@ var operations = []*Operation{
 			param_search,
 			param_select,
 			param_vendor,
-			param_name,
+			param_package_name,
 			param_architecture,
 			param_format,
-			param_version2,
+			param_package_version,
 			param_q,
 			param_distinct,
 		},
@@ -3645,8 +3673,8 @@ var operations = []*Operation{
 			param_local_port,
 			param_remote_ip,
 			param_tx_queue,
-			param_state,
-			param_process,
+			param_port_state,
+			param_port_process,
 			param_q,
 			param_distinct,
 		},
@@ -3664,6 +3692,9 @@ var operations = []*Operation{
 					{Name: "tx_queue", From: "tx_queue"},
 					{Name: "state", From: "state"},
 					{Name: "process", From: "process"},
+					{Name: "local.ip", From: "local.ip"},
+					{Name: "local.port", From: "local.port"},
+					{Name: "remote.ip", From: "remote.ip"},
 				}},
 				{Name: "element_type", Value: "\"ports\""},
 				{Name: "q", From: "q"},
@@ -3687,12 +3718,12 @@ var operations = []*Operation{
 			param_search,
 			param_select,
 			param_pid,
-			param_state,
+			param_process_state,
 			param_ppid,
 			param_egroup,
 			param_euser,
 			param_fgroup,
-			param_name,
+			param_process_name,
 			param_nlwp,
 			param_pgrp,
 			param_priority,
@@ -3741,7 +3772,7 @@ var operations = []*Operation{
 		Tag:         "Security",
 		Credentials: Basic,
 		Params: []Param{
-			param_raw,
+			param_raw_token,
 		},
 		RawType: "text/plain",
 		Calls: []Call{
@@ -3757,7 +3788,7 @@ var operations = []*Operation{
 		Tag:         "Security",
 		Credentials: Basic,
 		Params: []Param{
-			param_raw,
+			param_raw_token,
 		},
 		RawType: "text/plain",
 		Calls: []Call{
@@ -3783,7 +3814,7 @@ var operations = []*Operation{
 		Tag:         "Security",
 		Credentials: Basic,
 		Params: []Param{
-			param_raw,
+			param_raw_token,
 		},
 		Body:    &Body{ContentType: "application/json", FreeForm: true, Schema: Schema{Type: "object"}},
 		RawType: "text/plain",
@@ -4027,7 +4058,7 @@ var operations = []*Operation{
 		Path:   "/security/roles",
 		Tag:    "Security",
 		Params: []Param{
-			param_role_ids,
+			param_role_ids_or_all,
 			param_pretty,
 			param_wait_for_complete,
 		},
@@ -4119,7 +4150,7 @@ var operations = []*Operation{
 		Path:   "/security/rules",
 		Tag:    "Security",
 		Params: []Param{
-			param_rule_ids,
+			param_rule_ids_or_all,
 			param_pretty,
 			param_wait_for_complete,
 		},
@@ -4217,7 +4248,7 @@ var operations = []*Operation{
 		Path:   "/security/policies",
 		Tag:    "Security",
 		Params: []Param{
-			param_policy_ids,
+			param_policy_ids_or_all,
 			param_pretty,
 			param_wait_for_complete,
 		},
@@ -4262,7 +4293,7 @@ var operations = []*Operation{
 		Tag:    "Security",
 		Params: []Param{
 			param_user_id,
-			param_role_ids,
+			param_role_ids_or_all,
 			param_position,
 			param_pretty,
 			param_wait_for_complete,
@@ -4283,7 +4314,7 @@ var operations = []*Operation{
 		Tag:    "Security",
 		Params: []Param{
 			param_user_id,
-			param_role_ids,
+			param_role_ids_or_all,
 			param_pretty,
 			param_wait_for_complete,
 		},
@@ -4323,7 +4354,7 @@ var operations = []*Operation{
 		Tag:    "Security",
 		Params: []Param{
 			param_role_id,
-			param_policy_ids,
+			param_policy_ids_or_all,
 			param_pretty,
 			param_wait_for_complete,
 		},
@@ -4365,7 +4396,7 @@ var operations = []*Operation{
 		Tag:    "Security",
 		Params: []Param{
 			param_role_id,
-			param_rule_ids,
+			param_rule_ids_or_all,
 			param_pretty,
 			param_wait_for_complete,
 		},
@@ -4459,10 +4490,10 @@ var operations = []*Operation{
 			param_sort,
 			param_agents_list,
 			{Name: "tasks_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers"}}},
-			param_command,
+			{Name: "command", In: "query", Schema: Schema{Type: "string"}},
 			{Name: "node", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "module", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
-			param_status22,
+			{Name: "status", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.task", Function: "get_task_status", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4520,7 +4551,7 @@ var operations = []*Operation{
 			param_distinct,
 			param_architecture,
 			{Name: "cve", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
-			param_name,
+			{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric_symbols"}},
 			{Name: "type", In: "query", Schema: Schema{Type: "string", Enum: []string{"os", "package"}}},
 			{Name: "status", In: "query", Schema: Schema{Type: "string", Enum: []string{"valid", "pending", "obsolete"}}},

@@ -124,6 +124,9 @@ func (g *generator) schema(n *yaml.Node) string {
 	n = g.resolve(n)
 	g.allowKeys(n, "description example type format enum default minimum maximum minLength maxLength "+
 		"items minItems properties required minProperties additionalProperties")
+	if name := text(n, "format"); name != "" && get(get(g.root, "x-formats"), name) == nil {
+		g.fail(n, "format %q isn't described under x-formats", name)
+	}
 	var l literal
 	l.text("Type", text(n, "type"))
 	l.text("Format", text(n, "format"))

@@ -1,0 +1,55 @@
+package contract
+
+import (
+	"slices"
+	"testing"
+)
+
+// A parameter that no call receives would be accepted and then ignored.
+func TestTable_BindsEveryParameter(t *testing.T) {
+	// The server reads these itself.
+	general := []string{"pretty", "wait_for_complete", "wait_for_sync", "raw"}
+	for _, op := range All() {
+		var bound []string
+		for _, call := range op.Calls {
+			bound = appendSources(bound, call.Arguments)
+		}
+		for _, p := range op.Params {
+			if !slices.Contains(bound, p.Name) && !slices.Contains(general, p.Name) {
+				t.Errorf("%s: no call receives the parameter %s", op, p.Name)
+			}
+		}
+		for _, name := range bound {
+			if op.Param(name) == nil && (name != "user" || op.Credentials != Basic) {
+				t.Errorf("%s: a call reads the undeclared parameter %s", op, name)
+			}
+		}
+	}
+}
+
+func appendSources(names []string, arguments []Argument) []string {
+	for _, a := range arguments {
+		if a.From != "" {
+			names = append(names, a.From)
+		}
+		names = appendSources(names, a.Members)
+	}
+	return names
+}
+
+func TestCatalogue_RelatesActionsAndOperations(t *testing.T) {
+	var names []string
+	for _, a := range Actions() {
+		names = append(names, a.Name)
+		if a.Description == "" || len(a.Operations()) == 0 {
+			t.Errorf("%s needs a description and an operation", a.Name)
+		}
+	}
+	for _, op := range All() {
+		for _, name := range op.Actions {
+			if !slices.Contains(names, name) {
+				t.Errorf("%s: the catalogue lacks the action %s", op, name)
+			}
+		}
+	}
+}

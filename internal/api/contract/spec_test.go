@@ -1,0 +1,214 @@
+package contract
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"testudo/internal/testkit/recording"
+)
+
+// These types decode spec/api-operations.json, which describes Wazuh's operations.
+type (
+	specOperation struct {
+		Method, Path, Tag, Credentials string
+		Parameters                     []specSchema
+		Body                           *specSchema
+		Calls                          []specCall
+		Deprecated                     bool
+		Experimental                   bool     `json:"needs_experimental_features"`
+		Actions                        []string `json:"catalogue_actions"`
+		Answer                         struct {
+			Type string `json:"content_type"`
+			Raw  struct {
+				Type string `json:"content_type"`
+			}
+		}
+	}
+	specSchema struct {
+		Name, In, Type, Format string
+		Required               bool
+		Enum                   []string
+		Default                json.RawMessage
+		Minimum, Maximum       *int
+		Items                  *specSchema
+		Members                map[string]specSchema
+		Checked                *bool    `json:"format_checked"`
+		MinLength              int      `json:"min_length"`
+		MaxLength              int      `json:"max_length"`
+		MinItems               int      `json:"min_items"`
+		MinProperties          int      `json:"min_properties"`
+		ContentTypes           []string `json:"content_types"`
+		Accepted               []string `json:"accepted_members"`
+		Unknown                string   `json:"unknown_members"`
+	}
+	specCall struct {
+		Module, Function, Broadcast string
+		Arguments                   map[string]specArgument
+		RequestType                 any    `json:"request_type"`
+		IsAsync                     bool   `json:"is_async"`
+		TimeLimit                   string `json:"time_limit"`
+		NodeList                    bool   `json:"node_list"`
+		DeniedNodesRemoved          bool   `json:"denied_nodes_removed"`
+		ClusterClient               string `json:"cluster_client"`
+		PermissionsSent             bool   `json:"permissions_sent"`
+		UserSent                    bool   `json:"user_sent"`
+	}
+	specArgument struct {
+		From, Form, Prefix, Wrapped, Only string
+		Members                           map[string]specArgument
+		Replaced                          []string
+		Value, Default                    json.RawMessage
+		AllBecomes                        json.RawMessage `json:"all_becomes"`
+		FromBody                          json.RawMessage `json:"from_body"`
+		FromToken                         string          `json:"from_token"`
+		FromFirstCall                     bool            `json:"from_first_call"`
+	}
+)
+
+// TestTable_MatchesWazuh compares the table with the specification of Wazuh's API. The
+// options name all differences.
+func TestTable_MatchesWazuh(t *testing.T) {
+	var spec []specOperation
+	if err := json.Unmarshal(recording.Read(t, "spec/api-operations.json"), &spec); err != nil {
+		t.Fatal(err)
+	}
+	if len(All()) != len(spec) {
+		t.Errorf("got %d operations, want %d", len(All()), len(spec))
+	}
+	options := cmp.Options{
+		cmpopts.EquateEmpty(),
+		cmpopts.IgnoreFields(Operation{}, "ID"),
+		cmpopts.IgnoreSliceElements(func(p Param) bool { return p.Name == "wait_for_sync" }),
+		cmpopts.SortSlices(func(a, b Member) bool { return a.Name < b.Name }),
+		cmpopts.SortSlices(func(a, b Argument) bool { return a.Name < b.Name }),
+	}
+	for _, s := range spec {
+		options := options
+		if strings.Contains(s.Path, "/syscollector/") {
+			// The specification lacks the filters with a dot, and Wazuh ignores three
+			// parameters. TestTable_BindsEveryParameter covers these filters.
+			options = cmp.Options{options, cmpopts.IgnoreFields(Argument{}, "Members")}
+		}
+		if diff := cmp.Diff(s.operation(), Find(s.Method, s.Path), options); diff != "" {
+			t.Errorf("%s %s (-Wazuh +Testudo):\n%s", s.Method, s.Path, diff)
+		}
+	}
+}
+
+func (s specOperation) operation() *Operation {
+	op := &Operation{
+		Method: s.Method, Path: s.Path, Tag: s.Tag, RawType: s.Answer.Type + s.Answer.Raw.Type, Actions: s.Actions,
+		Experimental: s.Experimental, Deprecated: s.Deprecated, Unsupported: s.Tag == "Vulnerability",
+	}
+	if s.Credentials == "basic" {
+		op.Credentials = Basic
+	}
+	for _, p := range s.Parameters {
+		op.Params = append(op.Params, Param{Name: p.Name, In: Location(p.In), Required: p.Required, Schema: p.schema()})
+	}
+	if b := s.Body; b != nil {
+		op.Body = &Body{ContentType: b.ContentTypes[0], Required: b.Required, Schema: b.schema(), FreeForm: b.Unknown == "kept"}
+		op.Body.Type = String
+		if op.Body.ContentType == "application/json" {
+			op.Body.Type = Object
+		}
+	}
+	for _, c := range s.Calls {
+		op.Calls = append(op.Calls, c.call())
+	}
+	return op
+}
+
+func (s specSchema) schema() Schema {
+	bound := func(limit *int) Bound {
+		if limit == nil {
+			return Bound{}
+		}
+		return Bound{true, *limit}
+	}
+	schema := Schema{
+		Type: Type(s.Type), Enum: s.Enum, Default: compact(s.Default), Minimum: bound(s.Minimum), Maximum: bound(s.Maximum),
+		MinLength: s.MinLength, MaxLength: s.MaxLength, MinItems: s.MinItems, MinProperties: s.MinProperties,
+	}
+	if s.Type == "string" && s.Checked == nil { // the contract omits formats that nothing checks
+		schema.Format = Format(s.Format)
+	}
+	if s.Items != nil {
+		schema.Items = new(s.Items.schema())
+	}
+	for name, m := range s.Members {
+		schema.Members = append(schema.Members, Member{Name: name, Required: m.Required, Schema: m.schema()})
+	}
+	for _, name := range s.Accepted {
+		if _, declared := s.Members[name]; !declared {
+			schema.Members = append(schema.Members, Member{Name: name})
+		}
+	}
+	return schema
+}
+
+func (s specCall) call() Call {
+	c := Call{
+		Module: s.Module, Function: s.Function, Arguments: argumentsOf(s.Arguments), IsAsync: s.IsAsync,
+		NodeList: s.NodeList, DeniedNodesRemoved: s.DeniedNodesRemoved, ClusterClient: s.ClusterClient,
+		PermissionsSent: s.PermissionsSent, UserSent: s.UserSent,
+		TimeLimit: map[string]TimeLimit{"never": LimitNever, "always": LimitAlways}[s.TimeLimit],
+		Broadcast: map[string]Broadcast{
+			"when agents_list is absent or all": BroadcastAllAgents,
+			"when nodes_list is absent or all":  BroadcastAllNodes,
+			"when the cluster is on":            BroadcastCluster,
+		}[s.Broadcast],
+	}
+	switch kind := s.RequestType.(type) {
+	case string:
+		c.RequestType = kind
+	case map[string]any:
+		c.RequestType, _ = kind["cluster"].(string)
+		c.StandaloneType, _ = kind["standalone"].(string)
+	}
+	return c
+}
+
+func argumentsOf(spec map[string]specArgument) []Argument {
+	arguments := make([]Argument, 0, len(spec))
+	for name, s := range spec {
+		a := Argument{
+			Name: name, From: s.From, FromToken: s.FromToken, FromFirstCall: s.FromFirstCall, Members: argumentsOf(s.Members),
+			Value: compact(s.Value), Form: Form(s.Form), Default: compact(s.Default), AllBecomes: compact(s.AllBecomes),
+			Wrapped: s.Wrapped != "", Prefix: s.Prefix, Replaced: s.Replaced, ClusterOnly: s.Only != "",
+		}
+		if json.Unmarshal(s.FromBody, &a.FromBody) != nil {
+			_ = json.Unmarshal(s.FromBody, &a.FromBodyMembers) // fails if the member is absent
+		}
+		arguments = append(arguments, a)
+	}
+	return arguments
+}
+
+func compact(value json.RawMessage) JSON { return JSON(strings.ReplaceAll(string(value), ", ", ",")) }
+
+func TestCatalogue_MatchesWazuh(t *testing.T) {
+	var spec struct {
+		Actions   map[string][]string
+		Resources []string `json:"resource_types"`
+	}
+	if err := json.Unmarshal(recording.Read(t, "spec/api-rbac-defaults.json"), &spec); err != nil {
+		t.Fatal(err)
+	}
+	got := make(map[string][]string)
+	for _, a := range Actions() {
+		got[a.Name] = a.Resources
+	}
+	if !maps.EqualFunc(got, spec.Actions, slices.Equal) {
+		t.Errorf("actions differ:\n%s", cmp.Diff(spec.Actions, got))
+	}
+	if !slices.EqualFunc(Resources(), spec.Resources, func(r Resource, name string) bool { return r.Name == name }) {
+		t.Errorf("got the resources %v, want %v", Resources(), spec.Resources)
+	}
+}
