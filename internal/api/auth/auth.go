@@ -49,6 +49,8 @@ type Identity struct {
 	Permissions rbac.Permissions
 	Expires     time.Time // by this node's clock
 	Stale       bool      // from LastKnown: the master hasn't confirmed it
+
+	receipt string // from CheckPassword, for NewToken
 }
 
 // Config holds the settings and dependencies of a Service.

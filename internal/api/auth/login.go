@@ -6,7 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/netip"
-	"unicode/utf8"
+	"time"
 
 	"testudo/internal/api/audit"
 	"testudo/internal/api/rbac"
@@ -18,15 +18,16 @@ import (
 // maxCredentialBytes is more than the name or the password of any user has.
 const maxCredentialBytes = 1024
 
-// CheckPassword returns nil if the password is the user's, and otherwise ErrCredentials.
-// It fails with error 6000 if the address or the user is blocked. It counts failures, and
-// audits the attempt.
-func (s *Service) CheckPassword(ctx context.Context, user, password string, from netip.Addr) error {
-	user, password = asUTF8(user), asUTF8(password)
-	_, err := s.checkWithinLimits(ctx, user, password, clientOf(from))
-	err = publicError(err)
-	s.recordLogin(user, from, err)
-	return err
+// CheckPassword returns an identity without permissions, for NewToken, if the password is
+// the user's, and otherwise ErrCredentials. It fails with error 6000 if the address or the
+// user is blocked. It counts failures, and audits the attempt.
+func (s *Service) CheckPassword(ctx context.Context, user, password string, from netip.Addr) (Identity, error) {
+	receipt, err := s.checkWithinLimits(ctx, user, password, clientOf(from))
+	s.recordLogin(user, from, publicError(err))
+	if err != nil {
+		return Identity{}, publicError(err)
+	}
+	return Identity{User: user, Address: from, receipt: receipt}, nil
 }
 
 // checkWithinLimits asks the authority about a password if the limits allow it, and
@@ -93,23 +94,10 @@ func (s *Service) recordLogin(user string, from netip.Addr, err error) {
 	s.cfg.Audit.Record(entry)
 }
 
-// asUTF8 reads text that isn't UTF-8 as Latin-1, in which some clients send basic
-// credentials.
-func asUTF8(text string) string {
-	if utf8.ValidString(text) {
-		return text
-	}
-	letters := make([]rune, len(text))
-	for i := range len(text) {
-		letters[i] = rune(text[i])
-	}
-	return string(letters)
-}
-
-// NewToken returns a token for a user whose password has been checked. authContext is
-// the JSON object of a run_as login, or nil. It fails with error 6004 if the user may not
-// log in with that context, and with ErrCredentials if the user is gone.
-func (s *Service) NewToken(ctx context.Context, user string, authContext json.RawMessage) (string, error) {
+// NewToken returns a token for an identity from CheckPassword. authContext is the JSON
+// object of a run_as login, or nil. It fails with error 6004 if the user may not log in
+// with that context, and with ErrCredentials if the user is gone or has a new password.
+func (s *Service) NewToken(ctx context.Context, who Identity, authContext json.RawMessage) (string, error) {
 	if err := checkContext(authContext); err != nil {
 		return "", err
 	}
@@ -119,8 +107,30 @@ func (s *Service) NewToken(ctx context.Context, user string, authContext json.Ra
 	}
 	ctx, cancel := withAnswerTime(ctx)
 	defer cancel()
-	token, err := a.newToken(ctx, user, "", authContext)
+	token, err := a.newToken(ctx, who.User, who.receipt, authContext)
 	return token, publicError(err)
+}
+
+// Renew returns a new token for the user of a good one, or ErrToken. A token from a run_as
+// login can't be renewed.
+func (s *Service) Renew(ctx context.Context, token string, from netip.Addr) (string, error) {
+	who, err := s.CheckToken(ctx, token, from)
+	if err != nil {
+		return "", err
+	} else if who.RunAs {
+		return "", ErrToken
+	}
+	renewed, err := s.NewToken(ctx, who, nil)
+	if errors.Is(err, ErrCredentials) {
+		return "", ErrToken
+	} else if err != nil {
+		return "", err
+	}
+	// The new token escapes a revocation that the first verdict was too old to show.
+	if _, _, err := s.askAboutToken(ctx, token, time.Now(), clientOf(from)); err != nil {
+		return "", publicError(err)
+	}
+	return renewed, nil
 }
 
 // checkContext returns an error unless an authorization context is nil, or a JSON object

@@ -237,7 +237,7 @@ func isRevoked(db *userdb.Snapshot, c claims) bool {
 	// A token from before its user belongs to a namesake, perhaps in a database that has
 	// been replaced. A time in the future means only that the clock was set back.
 	created := u.Created()
-	return c.NotBefore < created.Unix() && created.Before(time.Now())
+	return c.NotBefore < created.Unix() && !created.After(time.Now())
 }
 
 // permissionsOf returns the merged policies of the roles, with the mode.

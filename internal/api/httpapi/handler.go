@@ -158,13 +158,14 @@ func (s *Server) checkToken(c *call) error {
 func (s *Server) checkPassword(c *call) *operation.Answer {
 	user, password, _ := c.r.BasicAuth()
 	c.claimed = fromLatin1(user)
-	switch err := s.cfg.Auth.CheckPassword(c.r.Context(), c.claimed, fromLatin1(password), c.conn.address); {
+	who, err := s.cfg.Auth.CheckPassword(c.r.Context(), c.claimed, fromLatin1(password), c.conn.address)
+	switch {
 	case errors.Is(err, auth.ErrCredentials):
 		return operation.Refusal(http.StatusUnauthorized, "Invalid credentials")
 	case err != nil:
 		return operation.Problem(err)
 	}
-	c.accept(auth.Identity{User: c.claimed, Address: c.conn.address})
+	c.accept(who)
 	return nil
 }
 

@@ -22,7 +22,7 @@ import (
 
 // Tokens issues the token of a login. *auth.Service implements it.
 type Tokens interface {
-	NewToken(ctx context.Context, user string, authContext json.RawMessage) (string, error)
+	NewToken(ctx context.Context, who auth.Identity, authContext json.RawMessage) (string, error)
 }
 
 // Config holds the settings and dependencies of a Runner.

@@ -16,7 +16,7 @@ func (r *Runner) logIn(ctx context.Context, q *request) (*Answer, error) {
 	if q.op.Body != nil {
 		authContext = q.body
 	}
-	token, err := r.cfg.Tokens.NewToken(ctx, q.who.User, authContext)
+	token, err := r.cfg.Tokens.NewToken(ctx, q.who, authContext)
 	if err != nil {
 		return nil, err
 	}

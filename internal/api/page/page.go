@@ -25,8 +25,9 @@ const securityPolicy = "default-src 'none'; style-src 'self'; script-src 'self';
 
 // Auth checks passwords and tokens. [auth.Service] implements it.
 type Auth interface {
-	CheckPassword(ctx context.Context, user, password string, from netip.Addr) error
-	NewToken(ctx context.Context, user string, authContext json.RawMessage) (string, error)
+	CheckPassword(ctx context.Context, user, password string, from netip.Addr) (auth.Identity, error)
+	NewToken(ctx context.Context, who auth.Identity, authContext json.RawMessage) (string, error)
+	Renew(ctx context.Context, token string, from netip.Addr) (string, error)
 	CheckToken(ctx context.Context, token string, from netip.Addr) (auth.Identity, error)
 	LastKnown(token string, from netip.Addr) (auth.Identity, bool)
 }

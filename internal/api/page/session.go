@@ -146,12 +146,8 @@ func (h *Handler) renew(w http.ResponseWriter, r *request) {
 	if now.Sub(issued) < r.who.Expires.Sub(issued)/3 || now.Sub(time.Unix(s.Started, 0)) > maxSession {
 		return
 	}
-	token, err := h.cfg.Auth.NewToken(r.Context(), r.who.User, nil)
+	token, err := h.cfg.Auth.Renew(r.Context(), s.Token, r.who.Address)
 	if err != nil {
-		return
-	}
-	// A revocation just before NewToken wouldn't apply to the new token.
-	if _, err := h.cfg.Auth.CheckToken(r.Context(), s.Token, r.who.Address); err != nil {
 		return
 	}
 	s.Token, s.Issued = token, now.Unix()

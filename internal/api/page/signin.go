@@ -87,9 +87,9 @@ func (h *Handler) signIn(w http.ResponseWriter, r *http.Request) {
 	}
 	form.Name = r.PostForm.Get("name")
 	var token string
-	err := h.cfg.Auth.CheckPassword(r.Context(), form.Name, r.PostForm.Get("password"), clientAddress(r))
+	who, err := h.cfg.Auth.CheckPassword(r.Context(), form.Name, r.PostForm.Get("password"), clientAddress(r))
 	if err == nil {
-		token, err = h.cfg.Auth.NewToken(r.Context(), form.Name, nil)
+		token, err = h.cfg.Auth.NewToken(r.Context(), who, nil)
 	}
 	entry := audit.Entry{User: form.Name, Address: clientAddress(r), Action: "POST " + signInPath, Status: http.StatusOK}
 	if err != nil {
