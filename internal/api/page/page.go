@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"time"
 
 	"testudo/internal/api/alertapi"
 	"testudo/internal/api/audit"
@@ -61,11 +62,16 @@ type Handler struct {
 	mux      *http.ServeMux
 	cookies  cipher.AEAD
 	failures logging.Recurring
+	limit    requestLimit
+
+	groupChoices shared[[]string]
+	agentChoices shared[[]agentItem]
 }
 
 // New returns a Handler for the requests that [Wants] accepts.
 func New(cfg Config) *Handler {
 	h := &Handler{cfg: cfg, mux: http.NewServeMux(), cookies: newCookieCipher(cfg.Secret)}
+	h.agentChoices.keep = time.Minute // finding them reads every agent
 	h.mux.HandleFunc("GET "+prefix+"static/{file}", serveStatic)
 	h.mux.Handle("GET "+prefix+"{$}", http.RedirectHandler("/", http.StatusSeeOther))
 	h.mux.HandleFunc("GET "+signInPath, h.showSignIn)
@@ -128,6 +134,10 @@ type content struct {
 func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) {
 	r, ok := h.authenticate(w, plain, v)
 	if !ok {
+		return
+	}
+	if err := h.limit.admit(r.who.User, r.isUpdate()); err != nil {
+		h.showProblem(w, r, v, err)
 		return
 	}
 	c, err := v.serve(r)

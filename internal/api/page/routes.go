@@ -5,6 +5,13 @@ func (h *Handler) views() []view {
 	return []view{
 		{pattern: "GET /{$}", section: "Overview", withoutMaster: true, serve: h.overview},
 
+		{pattern: "GET /page/alerts", section: "Alerts", serve: h.alerts},
+		{pattern: "GET /page/alerts/{node}/{position}", section: "Alerts", serve: h.alert},
+		{pattern: "GET /page/agents", section: "Agents", serve: h.agents},
+		{pattern: "GET /page/agents/{id}", section: "Agents", serve: h.agent},
+		{pattern: "POST /page/agents/{id}/restart", section: "Agents", serve: h.restartAgent},
+		{pattern: "POST /page/agents/{id}/move", section: "Agents", serve: h.moveAgent},
+
 		{pattern: "GET /page/", serve: notFound},
 	}
 }

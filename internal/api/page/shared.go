@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"sync"
@@ -21,6 +22,8 @@ const (
 // result depends on the user's permissions, they must be part of the key; see
 // permissionsKey. The zero value is ready to use.
 type shared[V any] struct {
+	keep time.Duration // how long a result is shared; 0 means sharedFor
+
 	mu      sync.Mutex
 	results map[string]*sharedResult[V]
 }
@@ -60,7 +63,7 @@ func (s *shared[V]) get(ctx context.Context, key string, load func(context.Conte
 func (s *shared[V]) finish(r *sharedResult[V]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r.expires = time.Now().Add(sharedFor)
+	r.expires = time.Now().Add(cmp.Or(s.keep, sharedFor))
 }
 
 // forget drops all results. An action calls it, so that the next page shows the change.

@@ -1,5 +1,7 @@
 package rbac
 
+import "slices"
+
 // AllowsAll reports whether the action is certainly allowed on every resource of a
 // type. It is a quick, conservative check: false doesn't prove that any resource is
 // denied. Use Filter for the exact answer.
@@ -13,4 +15,10 @@ func (p Permissions) AllowsAll(action, kind string) bool {
 		}
 	}
 	return all
+}
+
+// AllowsAny reports whether the action may be allowed on some resource. It is a quick
+// check: true doesn't prove that any resource is allowed.
+func (p Permissions) AllowsAny(action string) bool {
+	return p.mode == Black || slices.ContainsFunc(p.entries(action), entry.allows)
 }

@@ -52,7 +52,7 @@ let waiting = null; // a newer page whose rows the reader has not asked for yet
 // load returns the current page from the server, or null if the session has ended.
 // If the server explains why it can't show the page, load throws that explanation.
 async function load() {
-  const response = await fetch(location.href, { headers: { Accept: 'text/html' }, signal: AbortSignal.timeout(20000) });
+  const response = await fetch(location.href, { headers: { Accept: 'text/html', 'Testudo-Update': '1' }, signal: AbortSignal.timeout(20000) });
   if (response.status === 401 || response.redirected) return null;
   const page = new DOMParser().parseFromString(await response.text(), 'text/html');
   if (!page.documentElement.dataset.now) throw new Error(`status ${response.status}`);
@@ -102,7 +102,7 @@ function sessionEnded() {
 // isBeingRead reports whether moving the rows of a list would disturb the reader.
 function isBeingRead(list) {
   const selection = getSelection();
-  return paused || scrollY > 200 || list.matches(':hover') || list.contains(document.activeElement)
+  return paused || (control && scrollY > 200) || list.matches(':hover') || list.contains(document.activeElement)
     || (!selection.isCollapsed && list.contains(selection.anchorNode));
 }
 
@@ -130,11 +130,12 @@ function show(page, force = false) {
   for (const part of all('[data-live]')) {
     const next = page.getElementById(part.id);
     if (!next || content(next) === content(part)) continue;
+    if (part.dataset.live === 'caption' && !force && isBeingRead(document.querySelector('[data-live=list]'))) continue;
     if (part.dataset.live === 'list') {
       const added = all('tr[id]', next).filter((row) => !document.getElementById(row.id));
       for (const row of added) row.classList.add('new');
       const wait = !force && isBeingRead(part);
-      offer(page, wait ? added.length : 0);
+      offer(page, wait ? added.length : 0, added.length === all('tr[id]', next).length && next.querySelector('.pages'));
       if (wait) continue;
     }
     if (part.querySelector('details[open]')) continue; // somebody is about to confirm an action
@@ -145,12 +146,13 @@ function show(page, force = false) {
 }
 
 // offer tells the reader about new rows without moving the ones on the screen.
-function offer(page, count) {
+// If orMore is true, the new rows fill the list and further ones may have arrived.
+function offer(page, count, orMore) {
   waiting = page;
   const button = document.querySelector('#more');
   if (!button) return;
   button.hidden = count === 0;
-  button.textContent = count === 1 ? 'Show 1 new alert' : `Show ${count} new alerts`;
+  button.textContent = count === 1 ? 'Show 1 new alert' : `Show ${orMore ? 'the newest ' + count : count + ' new'} alerts`;
 }
 
 if (control) {
@@ -164,7 +166,7 @@ if (control) {
   });
   document.querySelector('#more').addEventListener('click', () => {
     show(waiting, true);
-    document.querySelector('[data-live=list] a').focus();
+    document.querySelector('[data-live=list] a')?.focus();
   });
 }
 

@@ -1,0 +1,303 @@
+package page
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/spelling"
+)
+
+const (
+	agentsPath    = prefix + "agents"
+	agentsPerPage = 40
+	agentRead     = "agent:read"
+)
+
+// affected is the answer of an operation that lists items.
+type affected[T any] struct {
+	Data struct {
+		Items  []T `json:"affected_items"`
+		Total  int `json:"total_affected_items"`
+		Failed []struct {
+			Error struct {
+				Code                 int
+				Message, Remediation string
+			}
+		} `json:"failed_items"`
+	}
+}
+
+// agentItem is an item of GET /agents.
+type agentItem struct {
+	ID, Name, IP, Status, Version string
+	Node                          string    `json:"node_name"`
+	Groups                        []string  `json:"group"`
+	Sync                          string    `json:"group_config_status"`
+	Code                          int       `json:"status_code"`
+	Seen                          time.Time `json:"lastKeepAlive"`
+	Added                         time.Time `json:"dateAdd"`
+	OS                            struct{ Name, Version, Arch string }
+}
+
+// Path returns the address of the agent's view.
+func (a agentItem) Path() string { return agentsPath + "/" + a.ID }
+
+// IsManager reports whether this is agent 000, which stands for the managers themselves.
+func (a agentItem) IsManager() bool { return a.ID == agent.Manager.String() }
+
+// HasConnected reports whether the agent has ever reported to a node.
+func (a agentItem) HasConnected() bool { return !a.IsManager() && a.Status != "never_connected" }
+
+// IsBehind reports whether the agent's copy of its groups' files is out of date.
+func (a agentItem) IsBehind() bool { return a.HasConnected() && a.Sync != "synced" }
+
+// Release returns the number of the agent's version.
+func (a agentItem) Release() string { return release(a.Version) }
+
+func release(version string) string {
+	return strings.TrimPrefix(strings.TrimPrefix(version, "Wazuh "), "v")
+}
+
+// State returns the state of the agent's connection.
+func (a agentItem) State() state {
+	switch a.Status {
+	case "active":
+		return state{good, "Connected"}
+	case "disconnected":
+		return state{bad, "Disconnected"}
+	case "pending":
+		return state{warn, "Connecting"}
+	}
+	return state{off, "Never connected"}
+}
+
+var (
+	stateOptions = []option{
+		{Name: "Any"}, {Value: "active", Name: "Connected"}, {Value: "disconnected", Name: "Disconnected"},
+		{Value: "never_connected", Name: "Never connected"}, {Value: "pending", Name: "Connecting"},
+	}
+	configOptions = []option{{Name: "Any"}, {Value: "synced", Name: "In step"}, {Value: "behind", Name: "Behind"}}
+
+	// sortFields maps the page's names of columns to the API's.
+	sortFields = map[string]string{"name": "name", "state": "status", "seen": "lastKeepAlive", "node": "node_name", "id": "id"}
+
+	// searchable matches the texts that can be part of an agent's name or address. They
+	// have no meaning in the API's query language.
+	searchable = regexp.MustCompile(`^[\pL\pN_ .:/@%-]{1,128}$`)
+)
+
+// agentsPage is the data of agents.html.
+type agentsPage struct {
+	Query  url.Values // the filters and the order, without empty values and without the page
+	Agents []agentItem
+	Total  int
+	Page   int
+
+	States, Configs, Groups, Nodes, Versions []option
+	Similar                                  []agentItem // agents with names like the text that found none
+}
+
+func (h *Handler) agents(r *request) (content, error) {
+	if !r.who.Permissions.AllowsAny(agentRead) {
+		return content{}, denied("agents", agentRead)
+	}
+	p := &agentsPage{Query: filled(r.URL.Query(), "q", "state", "config", "group", "node", "version", "sort")}
+	page, _ := strconv.ParseInt(strings.NewReplacer(",", "", " ", "").Replace(r.URL.Query().Get("page")), 10, 24) // anything else means the first or the last page
+	p.Page = max(int(page), 1)
+	if _, ok := sortFields[strings.TrimPrefix(p.order(), "-")]; !ok {
+		return content{}, badFilter("The list can be sorted by name, state, seen, node or id.")
+	}
+	if err := h.findAgents(r, p); err != nil {
+		return content{}, err
+	}
+	if p.Total > 0 && p.Page > p.Pages() {
+		return content{redirect: p.With("page", strconv.Itoa(p.Pages()))}, nil
+	}
+	if p.Total == 0 {
+		p.Similar = h.similarAgents(r, p.Text())
+	}
+	nodes, versions := h.nodesAndVersions(r)
+	p.States, p.Configs = choose(p.Query.Get("state"), stateOptions...), choose(p.Query.Get("config"), configOptions...)
+	p.Groups = anyOf(p.Query.Get("group"), h.groupNames(r))
+	p.Nodes, p.Versions = anyOf(p.Query.Get("node"), nodes), anyOf(p.Query.Get("version"), versions)
+	return content{template: "agents", title: "Agents", data: p, still: true}, nil
+}
+
+// findAgents fills in p.Agents and p.Total. It leaves out agent 000.
+func (h *Handler) findAgents(r *request, p *agentsPage) error {
+	query := url.Values{
+		"select": {"name,status,lastKeepAlive,group_config_status,group,node_name,ip,version"},
+		"limit":  {strconv.Itoa(agentsPerPage)}, "offset": {strconv.Itoa((p.Page - 1) * agentsPerPage)},
+	}
+	for own, name := range map[string]string{"state": "status", "group": "group", "node": "node_name", "version": "version"} {
+		if value := p.Query.Get(own); value != "" {
+			query.Set(name, value)
+		}
+	}
+	if field, descending := strings.CutPrefix(p.order(), "-"); descending {
+		query.Set("sort", "-"+sortFields[field])
+	} else {
+		query.Set("sort", sortFields[field])
+	}
+	q := "id>0"
+	switch p.Query.Get("config") {
+	case "":
+	case "synced":
+		q += ";group_config_status=synced;status!=never_connected"
+	case "behind":
+		q += ";group_config_status!=synced;status!=never_connected"
+	default:
+		return badFilter("The configuration must be synced or behind.")
+	}
+	if text := p.Text(); text != "" {
+		if !searchable.MatchString(text) {
+			return nil
+		}
+		q += ";(" + containing(text) + ")"
+	}
+	query.Set("q", q)
+	var found affected[agentItem]
+	err := h.get(r, "/agents?"+query.Encode(), &found)
+	p.Agents, p.Total = found.Data.Items, found.Data.Total
+	return err
+}
+
+// containing returns a query for agents that have text in their name or address, or as their ID.
+func containing(text string) string {
+	if text == "all" { // the query language drops a clause with this value
+		return "name~aLL"
+	}
+	q := "name~" + text
+	if strings.Trim(text, "0123456789abcdefABCDEF.:/") == "" {
+		q += ",ip~" + text
+	}
+	if id, err := agent.ParseID(text); err == nil {
+		q += ",id=" + id.String()
+	}
+	return q
+}
+
+// similarAgents returns a few agents whose names are close to text. One typing error
+// leaves the start or the end of a name intact, so it looks among names that have either.
+func (h *Handler) similarAgents(r *request, text string) []agentItem {
+	letters := []rune(text)
+	if len(letters) < 4 || !searchable.MatchString(text) {
+		return nil
+	}
+	half := len(letters) / 2
+	q := fmt.Sprintf("id>0;(name~%s,name~%s)", string(letters[:half]), string(letters[half+1:]))
+	var found affected[agentItem]
+	if h.get(r, "/agents?select=name&limit=2000&q="+url.QueryEscape(q), &found) != nil {
+		return nil
+	}
+	names := make([]string, len(found.Data.Items))
+	for i, a := range found.Data.Items {
+		names[i] = a.Name
+	}
+	closest := spelling.Closest(text, names)
+	similar := slices.DeleteFunc(found.Data.Items, func(a agentItem) bool { return !slices.Contains(closest, a.Name) })
+	return similar[:min(len(similar), 5)]
+}
+
+// groupNames returns the groups that the user may read, for a form. Without them the
+// form is still usable, so a failure gives an empty list.
+func (h *Handler) groupNames(r *request) []string {
+	if !r.who.Permissions.AllowsAny("group:read") {
+		return nil
+	}
+	names, _ := h.groupChoices.get(r.Context(), r.permissionsKey(), func(ctx context.Context) (names []string, err error) {
+		var found affected[struct{ Name string }]
+		err = h.cfg.API.Do(ctx, r.who, http.MethodGet, "/groups?select=name&sort=name&limit=5000", nil, &found)
+		for _, g := range found.Data.Items {
+			names = append(names, g.Name)
+		}
+		return names, err
+	})
+	return names
+}
+
+// nodesAndVersions returns the nodes and versions of the user's agents, for a form.
+func (h *Handler) nodesAndVersions(r *request) (nodes, versions []string) {
+	pairs, _ := h.agentChoices.get(r.Context(), r.permissionsKey(), func(ctx context.Context) ([]agentItem, error) {
+		var found affected[agentItem]
+		target := "/agents/stats/distinct?fields=node_name,version&limit=5000&q=" + url.QueryEscape("id>0;status!=never_connected")
+		err := h.cfg.API.Do(ctx, r.who, http.MethodGet, target, nil, &found)
+		return found.Data.Items, err
+	})
+	for _, a := range pairs {
+		nodes, versions = append(nodes, a.Node), append(versions, a.Release())
+	}
+	distinct := func(list []string) []string {
+		slices.Sort(list)
+		return slices.DeleteFunc(slices.Compact(list), func(s string) bool { return s == "" || s == "unknown" })
+	}
+	return distinct(nodes), distinct(versions)
+}
+
+// Text returns the text that was searched for.
+func (p *agentsPage) Text() string { return strings.TrimSpace(p.Query.Get("q")) }
+
+func (p *agentsPage) order() string { return cmp.Or(p.Query.Get("sort"), "id") }
+
+// With returns the address of the first page with one parameter changed.
+func (p *agentsPage) With(name, value string) string {
+	return address(agentsPath, p.Query, name, value)
+}
+
+// IsFiltered reports whether the list may leave out agents.
+func (p *agentsPage) IsFiltered() bool {
+	return len(filled(p.Query, "q", "state", "config", "group", "node", "version")) > 0
+}
+
+// Pages returns the number of pages.
+func (p *agentsPage) Pages() int { return (p.Total + agentsPerPage - 1) / agentsPerPage }
+
+// Turn returns the address of a neighbouring page, or "" if there is none.
+func (p *agentsPage) Turn(by int) string {
+	if page := p.Page + by; page >= 1 && page <= p.Pages() {
+		return p.With("page", strconv.Itoa(page))
+	}
+	return ""
+}
+
+// Summary describes the part of the list that is shown.
+func (p *agentsPage) Summary() string {
+	first := (p.Page-1)*agentsPerPage + 1
+	part := fmt.Sprintf("Agents %s to %s of %s", number(first), number(first+len(p.Agents)-1), number(p.Total))
+	if p.Pages() == 1 {
+		part = count(p.Total, "agent", "agents")
+	}
+	field, descending := strings.CutPrefix(p.order(), "-")
+	part += ", sorted by " + cmp.Or(map[string]string{"id": "ID", "seen": "last keep-alive"}[field], field)
+	if descending {
+		part += " in reverse"
+	}
+	return part
+}
+
+// sortColumn is the heading of a column by which the list can be sorted.
+type sortColumn struct {
+	Name, Class, Path string
+	Order             string // the value of aria-sort; empty unless the list is sorted by it
+}
+
+// Column returns the heading of a column. Its link reverses the order if the list is
+// sorted by that column already.
+func (p *agentsPage) Column(field, name, class string) sortColumn {
+	switch p.order() {
+	case field:
+		return sortColumn{name, class, p.With("sort", "-"+field), "ascending"}
+	case "-" + field:
+		return sortColumn{name, class, p.With("sort", field), "descending"}
+	}
+	return sortColumn{name, class, p.With("sort", field), ""}
+}

@@ -1,0 +1,128 @@
+package page
+
+import (
+	"encoding/json"
+	"errors"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"testudo/internal/api/alertapi"
+)
+
+// alertPage is the data of alert.html.
+type alertPage struct {
+	List      *alertList
+	Alert     *alertapi.Alert
+	Row       alertRow
+	AgentPath string
+	Source    string // the address that the event came from, if the decoder found one
+
+	// An update by the script needs none of these, and leaves them nil.
+	Rule                        *ruleFacts // also nil if the rule is gone or the user may not read it
+	OfRule, FromSource, OfAgent *alertList
+}
+
+var errNoAlert = &problem{http.StatusNotFound, "There is no such alert.",
+	"Its file may have been deleted, or you may lack the permission agent:read for its agent."}
+
+func (h *Handler) alert(r *request) (content, error) {
+	list, err := h.filteredAlerts(r)
+	if err != nil {
+		return content{}, err
+	}
+	node := r.PathValue("node")
+	at, err := alertapi.ParsePosition(r.PathValue("position"))
+	if err != nil {
+		return content{}, errNoAlert
+	}
+	a, err := h.cfg.Alerts.Alert(r.Context(), r.searcher(), node, at)
+	if errors.Is(err, alertapi.ErrNoAlert) {
+		return content{}, errNoAlert
+	}
+	if err != nil {
+		return content{}, &problem{http.StatusServiceUnavailable, "This alert is on " + node + ", which can’t show it at present.", err.Error()}
+	}
+	for i, row := range list.Rows {
+		list.Rows[i].Current = row.Node == node && row.Position == at
+	}
+	page := &alertPage{List: list, Alert: a, Row: alertRow{Row: &a.Row}, AgentPath: agentPath(a.Agent)}
+	for _, f := range a.Fields {
+		if f.Name == "data.srcip" && len(f.Value) <= alertapi.MaxText {
+			page.Source = f.Value
+		}
+	}
+	if !r.isUpdate() {
+		err = h.addRelated(r, page)
+	}
+	return content{template: "alert", title: page.Row.Title(), data: page}, err
+}
+
+// addRelated adds the alert's rule, and other alerts of the same rule, agent and source.
+func (h *Handler) addRelated(r *request, page *alertPage) (err error) {
+	a := page.Alert
+	page.Rule = h.ruleFacts(r, a.Rule)
+	if page.OfRule, err = h.briefAlerts(r, url.Values{"rule": {strconv.Itoa(a.Rule)}}); err != nil {
+		return err
+	}
+	others := func(query url.Values) (*alertList, error) {
+		list, err := h.briefAlerts(r, query)
+		if err == nil {
+			list.Rows = slices.DeleteFunc(list.Rows, func(row alertRow) bool { return row.Node == a.Node && row.Position == a.Position })
+		}
+		return list, err
+	}
+	if page.OfAgent, err = others(url.Values{"agent": {a.Agent.String()}}); err != nil || page.Source == "" {
+		return err
+	}
+	if page.FromSource, err = others(url.Values{"only": {"data.srcip=" + page.Source}}); err == nil {
+		page.FromSource.ShowAgent = true
+	}
+	return err
+}
+
+// ruleFacts is a rule as its file has it at present.
+type ruleFacts struct {
+	File    string
+	Options []alertapi.Field
+}
+
+// ruleFacts returns nil if the rule can't be read.
+func (h *Handler) ruleFacts(r *request, id int) *ruleFacts {
+	var found affected[struct {
+		Filename string                     `json:"filename"`
+		Folder   string                     `json:"relative_dirname"`
+		Details  map[string]json.RawMessage `json:"details"`
+	}]
+	if h.get(r, "/rules?status=enabled&rule_ids="+strconv.Itoa(id), &found) != nil || len(found.Data.Items) == 0 {
+		return nil
+	}
+	rule := found.Data.Items[len(found.Data.Items)-1] // a later definition overwrites an earlier one
+	facts := &ruleFacts{File: rule.Folder + "/" + rule.Filename}
+	for _, name := range slices.Sorted(maps.Keys(rule.Details)) {
+		facts.Options = append(facts.Options, alertapi.Field{Name: name, Value: describeOption(rule.Details[name])})
+	}
+	return facts
+}
+
+// describeOption formats the value of a rule's option, which is a text or a pattern with
+// attributes.
+func describeOption(value json.RawMessage) string {
+	var text string
+	if json.Unmarshal(value, &text) == nil {
+		return text
+	}
+	var pattern struct{ Pattern, Negate, Type string }
+	if json.Unmarshal(value, &pattern) != nil || pattern.Pattern == "" {
+		return string(value)
+	}
+	if text = pattern.Pattern; pattern.Negate == "yes" {
+		text = "not " + text
+	}
+	if pattern.Type != "" {
+		text += " (" + pattern.Type + ")"
+	}
+	return text
+}

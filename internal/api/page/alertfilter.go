@@ -1,0 +1,204 @@
+package page
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/api/alertapi"
+)
+
+const alertsPath = prefix + "alerts"
+
+// period is a choice of the filter "In the last".
+type period struct {
+	Value, Name string
+	span, step  time.Duration
+	StepName    string
+}
+
+var periods = []period{
+	{"1h", "hour", time.Hour, time.Minute, "minute"},
+	{"24h", "24 hours", 24 * time.Hour, 15 * time.Minute, "15 minutes"},
+	{"7d", "7 days", 7 * 24 * time.Hour, 2 * time.Hour, "2 hours"},
+}
+
+// lastDay is the default period.
+var lastDay = periods[1]
+
+// alertFilter holds the filters in the address of a list of alerts.
+type alertFilter struct {
+	alertapi.Filter
+	Period period
+	cursor string     // from alertapi.Result.Older; empty on the first page
+	values url.Values // the parameters that aren't empty, without the cursor
+}
+
+// parseAlertFilter reads the filters from the query of an address.
+func parseAlertFilter(query url.Values) (*alertFilter, error) {
+	f := &alertFilter{Period: lastDay, cursor: query.Get("before"), values: filled(query, "q", "level", "rule", "agent", "group", "time", "only", "without")}
+	f.Text, f.Agent, f.Group = f.values.Get("q"), strings.TrimSpace(f.values.Get("agent")), f.values.Get("group")
+	var err error
+	if f.Level, err = strconv.Atoi(cmp.Or(f.values.Get("level"), strconv.Itoa(alertapi.Medium))); err != nil || f.Level < 0 {
+		return nil, badFilter("The level must be a number, such as 7.")
+	}
+	if f.Rule, err = strconv.Atoi(cmp.Or(strings.TrimSpace(f.values.Get("rule")), "0")); err != nil || f.Rule < 0 {
+		return nil, badFilter("The rule must be a number, such as 5710.")
+	}
+	if value := f.values.Get("time"); value != "" {
+		i := slices.IndexFunc(periods, func(p period) bool { return p.Value == value })
+		if i < 0 {
+			return nil, badFilter("The time must be 1h, 24h or 7d.")
+		}
+		f.Period = periods[i]
+	}
+	for _, parameter := range []string{"only", "without"} {
+		for _, text := range f.values[parameter] {
+			name, value, _ := strings.Cut(text, "=")
+			f.Fields = append(f.Fields, alertapi.Condition{Field: alertapi.Field{Name: name, Value: value}, Not: parameter == "without"})
+		}
+	}
+	q := f.query(alertsPerPage)
+	if err := q.Validate(); err != nil {
+		return nil, badFilter("There is a limit: " + err.Error() + ".")
+	}
+	return f, nil
+}
+
+// filled returns the named parameters of a query, without the empty ones.
+func filled(query url.Values, names ...string) url.Values {
+	values := url.Values{}
+	for _, name := range names {
+		if query.Get(name) != "" {
+			values[name] = query[name]
+		}
+	}
+	return values
+}
+
+func badFilter(text string) *problem {
+	return &problem{http.StatusBadRequest, "A filter isn’t valid.", text + " Go back and correct it."}
+}
+
+// address joins a path and a query, after setting one parameter or, if value is empty,
+// removing it.
+func address(path string, query url.Values, name, value string) string {
+	query = maps.Clone(query)
+	if delete(query, name); value != "" {
+		query[name] = []string{value}
+	}
+	if len(query) == 0 {
+		return path
+	}
+	return path + "?" + query.Encode()
+}
+
+func (f *alertFilter) query(rows int) alertapi.Query {
+	return alertapi.Query{Filter: f.Filter, Span: f.Period.span, Step: f.Period.step, Rows: rows}
+}
+
+// With returns the address of the newest alerts with one filter changed.
+func (f *alertFilter) With(name, value string) string {
+	return address(alertsPath, f.values, name, value)
+}
+
+// Here returns the address of the list that f describes.
+func (f *alertFilter) Here() string { return f.With("before", f.cursor) }
+
+// IsOlder reports whether f describes a later page than the first.
+func (f *alertFilter) IsOlder() bool { return f.cursor != "" }
+
+// IsNarrow reports whether f has a filter besides the level and the period.
+func (f *alertFilter) IsNarrow() bool {
+	return f.Text != "" || f.Rule != 0 || f.Agent != "" || f.Group != "" || len(f.Fields) > 0
+}
+
+// Adding returns the address of the list with one more condition. parameter is "only" or
+// "without". The result is empty if the field can't be a filter.
+func (f *alertFilter) Adding(parameter string, field alertapi.Field) string {
+	if len(f.Fields) == alertapi.MaxFields || len(field.Value) > alertapi.MaxText || strings.Contains(field.Name, "=") {
+		return ""
+	}
+	values, text := maps.Clone(f.values), field.Name+"="+field.Value
+	if !slices.Contains(values[parameter], text) {
+		values[parameter] = append(slices.Clone(values[parameter]), text)
+	}
+	return address(alertsPath, values, "", "")
+}
+
+// fieldFilter is a condition on a field, as the form shows it.
+type fieldFilter struct {
+	alertapi.Condition
+	Parameter, Text string // its form in an address
+	Remove          string // address of the list without it
+}
+
+// FieldFilters returns the conditions on fields.
+func (f *alertFilter) FieldFilters() []fieldFilter {
+	list := make([]fieldFilter, len(f.Fields))
+	for i, c := range f.Fields {
+		parameter, at := "only", i
+		if c.Not {
+			parameter, at = "without", i-len(f.values["only"])
+		}
+		values := maps.Clone(f.values)
+		values[parameter] = slices.Delete(slices.Clone(values[parameter]), at, at+1)
+		list[i] = fieldFilter{c, parameter, f.values[parameter][at], address(alertsPath, values, "", "")}
+	}
+	return list
+}
+
+// option is an entry of a <select> element: {{template "options" .}} takes a list.
+type option struct {
+	Value, Name string
+	Selected    bool
+}
+
+// choose marks the option with the given value. It adds one if there is none, so that
+// the form always shows the filter that is in effect.
+func choose(value string, options ...option) []option {
+	options = slices.Clone(options)
+	i := slices.IndexFunc(options, func(o option) bool { return o.Value == value })
+	if i < 0 {
+		return append(options, option{value, value, true})
+	}
+	options[i].Selected = true
+	return options
+}
+
+// anyOf returns the options "Any" and names, of which value is selected.
+func anyOf(value string, names []string) []option {
+	options := append(make([]option, 0, 1+len(names)), option{Name: "Any"})
+	for _, name := range names {
+		options = append(options, option{Value: name, Name: name})
+	}
+	return choose(value, options...)
+}
+
+// Levels returns the options of the filter "Level".
+func (f *alertFilter) Levels() []option {
+	return choose(strconv.Itoa(f.Level), option{Value: "0", Name: "Any"}, option{Value: "7", Name: "7 and up"}, option{Value: "12", Name: "12 and up"})
+}
+
+// Periods returns the options of the filter "In the last".
+func (f *alertFilter) Periods() []option {
+	options := make([]option, len(periods))
+	for i, p := range periods {
+		options[i] = option{p.Value, p.Name, p == f.Period}
+	}
+	return options
+}
+
+// Scope completes a sentence about alerts: "of level 7 and up in the last 24 hours".
+func (f *alertFilter) Scope() string {
+	if f.Level == 0 {
+		return "in the last " + f.Period.Name
+	}
+	return fmt.Sprintf("of level %d and up in the last %s", f.Level, f.Period.Name)
+}

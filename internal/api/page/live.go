@@ -1,0 +1,69 @@
+package page
+
+import (
+	"net/http"
+	"sync"
+	"time"
+)
+
+const (
+	// updateInterval is the time between two updates of an open page. The script has the
+	// same value.
+	updateInterval = 5 * time.Second
+	// updateHeader marks the requests with which the script updates an open page.
+	updateHeader = "Testudo-Update"
+)
+
+// Limits for each updateInterval. An open page sends one update in that time, and holds no
+// connection or goroutine in between, so the first two bound the number of open pages.
+const (
+	maxUpdates        = 1000
+	maxUpdatesPerUser = 400
+	maxVisitsPerUser  = 250 // all other requests
+)
+
+var (
+	errTooManyPages = &problem{http.StatusTooManyRequests, "Too many pages are open on this node, so this one updates less often.",
+		"Close some pages, or use another node."}
+	errTooManyVisits = &problem{http.StatusTooManyRequests, "You have opened too many pages in a short time.", "Try again in a few seconds."}
+)
+
+// isUpdate reports whether the script sent r. It uses only the parts marked data-live, so
+// a view may leave out the data of the others.
+func (r *request) isUpdate() bool {
+	return r.Method == http.MethodGet && r.Header.Get(updateHeader) != ""
+}
+
+// requestLimit bounds the requests of signed-in users, which don't count against the API's
+// requests per minute. The zero value is ready to use.
+type requestLimit struct {
+	mu      sync.Mutex
+	began   time.Time // start of the current interval
+	updates int
+	byUser  map[requestKind]int
+}
+
+type requestKind struct {
+	user   string
+	update bool
+}
+
+// admit counts a request. It returns a problem if the request exceeds a limit.
+func (l *requestLimit) admit(user string, update bool) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if now := time.Now(); now.Sub(l.began) >= updateInterval {
+		l.began, l.updates, l.byUser = now, 0, map[requestKind]int{}
+	}
+	kind := requestKind{user, update}
+	switch {
+	case !update && l.byUser[kind] == maxVisitsPerUser:
+		return errTooManyVisits
+	case update && (l.byUser[kind] == maxUpdatesPerUser || l.updates == maxUpdates):
+		return errTooManyPages
+	case update:
+		l.updates++
+	}
+	l.byUser[kind]++
+	return nil
+}
