@@ -12,10 +12,12 @@ import (
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/localsock"
 	"testudo/internal/api/managerapi"
+	"testudo/internal/api/survey"
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/cluster/member"
 	"testudo/internal/cluster/nodeinfo"
 	"testudo/internal/cluster/sendsync"
+	"testudo/internal/cluster/why"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
@@ -42,6 +44,9 @@ type api struct {
 
 	names         func(context.Context) ([]string, error) // of the master and the connected workers
 	testudoMaster func() bool                             // worker only
+
+	survey  *survey.Service
+	reports func() []why.Report // master only
 
 	manager    *managerapi.API
 	execSocket *unixsock.Listener // wazuh-execd's socket, if this node serves it instead; otherwise nil

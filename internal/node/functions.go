@@ -31,7 +31,7 @@ func (n *Node) functionRegistry(info functions.Nodes) (*dapi.Registry, error) {
 			agents, changes, n.managerFunctions(), ruleset, n.tokens,
 			moduleapi.New(moduleapi.Config{Home: n.home, Database: n.agents.queries, Agents: changes}),
 			mitreapi.New(mitreapi.Config{Path: filepath.Join(n.cfg.Home, mitreFile), Techniques: ruleset.Techniques}),
-			n.scannerFunctions(changes), n.alertFunctions(agents),
+			n.scannerFunctions(changes), n.alertFunctions(agents), n.newSurvey(),
 		},
 	})...)
 	if err != nil {

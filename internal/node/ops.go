@@ -113,6 +113,7 @@ func optionalTime(t time.Time) *time.Time {
 // without it.
 func (n *Node) addOps(ctx context.Context) {
 	n.group.Add("gauges", n.updateGauges)
+	n.group.Add("survey", n.api.survey.Run)
 	n.publish()
 	address := n.cfg.Testudo.Metrics.Address
 	if address == "" {

@@ -21,6 +21,7 @@ func (n *Node) masterWhy(files *integrity.Master, master func() *member.Master) 
 			return n.forgetNode(ctx, master(), files, name)
 		},
 	})
+	n.api.reports = m.All
 	n.api.commands.Why, n.api.commands.Forget = m.Ask, m.Forget
 	return m
 }
@@ -28,22 +29,23 @@ func (n *Node) masterWhy(files *integrity.Master, master func() *member.Master) 
 // workerWhy builds a worker's handlers for `ctl why` and `ctl forget`. It must be
 // called after workerAPI.
 func (n *Node) workerWhy(files *integrity.Worker, link func() why.Link) member.Exchange {
-	health := n.api.commands.Health
 	var keys why.Enrolment
 	if n.cfg.EnrolmentEmbedded() && n.cfg.Auth.RemoteEnrollment {
 		keys = n.api.keys
 	}
 	w := why.NewWorker(why.WorkerConfig{
 		Enrolment: keys, Name: n.cfg.Cluster.NodeName, Link: link, InStep: files.Ready, Board: n.board, Started: time.Now(),
-		Components: n.metrics,
-		Health: func(ctx context.Context) (nodeinfo.Health, error) {
-			text, err := health(ctx, []byte("null"))
-			if err != nil {
-				return nodeinfo.Health{}, err
-			}
-			return nodeinfo.ParseHealth(text)
-		},
+		Components: n.metrics, Health: n.clusterHealth,
 	})
 	n.api.commands.Why, n.api.commands.Forget = w.Ask, w.Forget
 	return w
+}
+
+// clusterHealth returns the master's answer to get_health for all nodes.
+func (n *Node) clusterHealth(ctx context.Context) (nodeinfo.Health, error) {
+	text, err := n.api.commands.Health(ctx, []byte("null"))
+	if err != nil {
+		return nodeinfo.Health{}, err
+	}
+	return nodeinfo.ParseHealth(text)
 }

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"reflect"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -18,6 +19,23 @@ var templateFunctions = template.FuncMap{
 	"duration": duration,
 	"static":   staticAddress,
 	"nodePath": nodePath,
+	"rate":     rate,
+	"percent":  percent,
+
+	"splitCommands": splitCommands,
+}
+
+// splitCommands splits a message of the node after each command that it quotes, as in
+// "run 'testudo doctor' there".
+func splitCommands(text string) (parts []step) {
+	for {
+		before, rest, _ := strings.Cut(text, "'testudo ")
+		command, after, found := strings.Cut(rest, "'")
+		if !found {
+			return append(parts, step{Text: text})
+		}
+		parts, text = append(parts, step{before, "testudo " + command}), after
+	}
 }
 
 // nodePath returns the address of a node's view.

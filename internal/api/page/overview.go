@@ -1,5 +1,59 @@
 package page
 
-func (h *Handler) overview(*request) (content, error) {
-	return content{template: "overview", title: "Overview"}, nil
+import (
+	"context"
+	"net/http"
+)
+
+// maxTasks is the number of tasks on the overview. The nodes' views have the rest.
+const maxTasks = 12
+
+// overviewData is the data of the template "overview".
+type overviewData struct {
+	*cluster
+	Verdict   verdict
+	Tasks     []task
+	MoreTasks int
+	Rows      []nodeRow
+	Agents    *agentTotals // nil if the user may see no agent, or the master doesn't tell
+}
+
+// agentTotals counts the agents that a user may see.
+type agentTotals struct {
+	Active         int `json:"active"`
+	Disconnected   int `json:"disconnected"`
+	NeverConnected int `json:"never_connected"`
+	Pending        int `json:"pending"`
+	Total          int `json:"total"`
+}
+
+func (h *Handler) overview(r *request) (content, error) {
+	c, err := h.visibleCluster(r)
+	if err != nil {
+		return content{}, err
+	}
+	tasks := c.tasks()
+	shown := min(len(tasks), maxTasks)
+	data := overviewData{cluster: c, Verdict: c.verdict(tasks), Tasks: tasks[:shown], MoreTasks: len(tasks) - shown, Rows: c.rows()}
+	if c.NoMaster == nil && !r.who.Stale {
+		data.Agents = h.agentTotals(r)
+	}
+	if a := data.Agents; a != nil && a.Total > 0 && data.Verdict.Tone == good {
+		data.Verdict.Text += " " + number(a.Active) + " of " + count(a.Total, "agent is", "agents are") + " connected."
+	}
+	return content{template: "overview", title: data.Verdict.Short, data: data}, nil
+}
+
+func (h *Handler) agentTotals(r *request) *agentTotals {
+	totals, err := h.totals.get(r.Context(), r.permissionsKey(), func(ctx context.Context) (*agentTotals, error) {
+		var answer struct {
+			Data struct{ Connection *agentTotals }
+		}
+		err := h.cfg.API.Do(ctx, r.who, http.MethodGet, "/agents/summary/status", nil, &answer)
+		return answer.Data.Connection, err
+	})
+	if err != nil {
+		return nil
+	}
+	return totals
 }

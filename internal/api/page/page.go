@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/audit"
 	"testudo/internal/api/auth"
 	"testudo/internal/api/dapi"
+	"testudo/internal/api/survey"
 	"testudo/internal/platform/logging"
 )
 
@@ -48,6 +49,7 @@ type Config struct {
 	// If it is empty, sessions are valid only in this process.
 	Secret string
 
+	Survey Survey
 	Auth   Auth
 	API    Operations
 	Calls  dapi.Caller // runs functions that the HTTP API doesn't have
@@ -58,6 +60,12 @@ type Config struct {
 
 // Handler serves the page. It is safe for concurrent use.
 type Handler struct {
+	surveys    shared[*survey.Cluster]
+	fileLists  shared[survey.Files]
+	logs       shared[[]string]
+	totals     shared[*agentTotals]
+	groupPages shared[groupPage]
+
 	cfg      Config
 	mux      *http.ServeMux
 	cookies  cipher.AEAD

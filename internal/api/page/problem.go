@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 
+	"testudo/internal/api/audit"
 	"testudo/internal/installation/fault"
 )
 
@@ -58,7 +59,11 @@ func (h *Handler) explain(err error) *problem {
 
 func (h *Handler) showProblem(w http.ResponseWriter, r *request, v view, err error) {
 	p := h.explain(err)
-	h.render(w, r, v, p.Status, content{template: "problem", title: p.Title, data: p, still: r.Method == http.MethodPost})
+	refused := p.Status == http.StatusForbidden
+	if _, own := errors.AsType[*problem](err); own && refused { // operations audit their refusals themselves
+		h.cfg.Audit.Record(audit.Entry{User: r.who.User, Address: clientAddress(r.Request), Action: r.Method + " " + r.URL.Path, Status: p.Status})
+	}
+	h.render(w, r, v, p.Status, content{template: "problem", title: p.Title, data: p, still: refused || r.Method == http.MethodPost})
 }
 
 // logFailure logs an unexpected error, unless the browser has merely gone away.

@@ -59,12 +59,16 @@ const (
 )
 
 func (h *Handler) render(w http.ResponseWriter, r *request, v view, status int, c content) {
+	var badge *state
+	if c.template != "overview" {
+		badge = h.badge(r)
+	}
 	h.execute(w, status, c.template, "layout", frame{
 		Data: c.data, CSRF: r.session.CSRF,
 		Title: strings.TrimSuffix(c.title, "."), View: c.template, Section: v.section, Path: r.URL.Path, Still: c.still,
 		Now:  time.Now().UTC().Format(time.RFC3339),
 		User: r.who.User, Node: h.cfg.Node, Cluster: h.cfg.Cluster, Version: h.cfg.Version,
-		Navigation: navigation,
+		Navigation: navigation, Badge: badge,
 	})
 }
 

@@ -4,6 +4,11 @@ package page
 func (h *Handler) views() []view {
 	return []view{
 		{pattern: "GET /{$}", section: "Overview", withoutMaster: true, serve: h.overview},
+		{pattern: "GET /page/nodes", section: "Nodes", withoutMaster: true, serve: h.nodes},
+		{pattern: "GET /page/nodes/{name}", section: "Nodes", withoutMaster: true, serve: h.node},
+		{pattern: "GET /page/groups", section: "Groups", serve: h.groups},
+		{pattern: "GET /page/rules", section: "Rules", serve: h.rules},
+		{pattern: "POST /page/signout/everywhere", serve: h.signOutEverywhere},
 
 		{pattern: "GET /page/alerts", section: "Alerts", serve: h.alerts},
 		{pattern: "GET /page/alerts/{node}/{position}", section: "Alerts", serve: h.alert},

@@ -150,6 +150,10 @@ func (h *Handler) renew(w http.ResponseWriter, r *request) {
 	if err != nil {
 		return
 	}
+	// LastKnown must have the new token if the master fails before the next request.
+	if _, err := h.cfg.Auth.CheckToken(r.Context(), token, r.who.Address); err != nil {
+		return
+	}
 	s.Token, s.Issued = token, now.Unix()
 	h.writeSession(w, r.Request, s)
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/api/audit"
 	"testudo/internal/api/auth"
 	"testudo/internal/installation/fault"
 )
@@ -91,14 +90,12 @@ func (h *Handler) signIn(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		token, err = h.cfg.Auth.NewToken(r.Context(), who, nil)
 	}
-	entry := audit.Entry{User: form.Name, Address: clientAddress(r), Action: "POST " + signInPath, Status: http.StatusOK}
 	if err != nil {
-		entry.Status, form.Failure = h.explainSignIn(err)
-		h.cfg.Audit.Record(entry)
-		h.renderSignIn(w, r, entry.Status, form)
+		var status int
+		status, form.Failure = h.explainSignIn(err)
+		h.renderSignIn(w, r, status, form)
 		return
 	}
-	h.cfg.Audit.Record(entry)
 	now := time.Now().Unix()
 	h.writeSession(w, r, session{Token: token, CSRF: rand.Text(), Started: now, Issued: now})
 	http.Redirect(w, r, returnAddress(form.Next), http.StatusSeeOther)
@@ -130,4 +127,12 @@ func (h *Handler) signOut(w http.ResponseWriter, r *http.Request) {
 		setCookie(w, r, sessionCookie, "")
 	}
 	http.Redirect(w, r, signInPath+"?out=1", http.StatusSeeOther)
+}
+
+// signOutEverywhere revokes all of the user's tokens: those of other browsers, of a copy
+// of this session's cookie, and of programs that use the API.
+func (h *Handler) signOutEverywhere(r *request) (content, error) {
+	var answer struct{}
+	err := h.cfg.API.Do(r.Context(), r.who, http.MethodDelete, "/security/user/authenticate", nil, &answer)
+	return content{redirect: signInPath + "?out=1"}, err
 }

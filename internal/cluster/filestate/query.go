@@ -49,6 +49,12 @@ func Walk(ctx context.Context, path string, f Filter, each func(Row) error) erro
 	})
 }
 
+// Walk calls each for the files of one node whose paths have the prefix, in order. It
+// stops at the first error from each and returns it.
+func (s *Store) Walk(ctx context.Context, node, prefix string, each func(Row) error) error {
+	return walkNodes(ctx, s.database(), []string{node}, Filter{FilePrefix: prefix}, each)
+}
+
 func walkNodes(ctx context.Context, db *sqlitedb.DB, nodes []string, f Filter, each func(Row) error) error {
 	left := f.Limit
 	for _, f.Node = range nodes {

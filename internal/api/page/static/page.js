@@ -119,9 +119,10 @@ function replace(part, next) {
   const copy = document.importNode(next, true);
   const focusable = 'a, button, summary, [tabindex]';
   const focused = [part, ...all(focusable, part)].indexOf(document.activeElement);
-  const left = part.scrollLeft;
+  const scrollers = (from) => [from, ...all('.table, pre', from)];
+  const left = scrollers(part).map((element) => element.scrollLeft);
   part.replaceWith(copy);
-  copy.scrollLeft = left;
+  scrollers(copy).forEach((element, i) => { element.scrollLeft = left[i] ?? 0; });
   [copy, ...all(focusable, copy)][focused]?.focus({ preventScroll: true });
 }
 
@@ -139,6 +140,8 @@ function show(page, force = false) {
       if (wait) continue;
     }
     if (part.querySelector('details[open]')) continue; // somebody is about to confirm an action
+    const selection = getSelection();
+    if (!force && !selection.isCollapsed && part.contains(selection.anchorNode)) continue; // or to copy a text
     replace(part, next);
   }
   showTimes();

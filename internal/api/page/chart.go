@@ -1,0 +1,52 @@
+package page
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"testudo/internal/api/survey"
+)
+
+// The size of a spark in the units of its viewBox.
+const sparkWidth, sparkHeight = 120, 24
+
+// spark is a small line chart of the events in the last hour: {{template "spark" .}}.
+type spark struct {
+	Path  string
+	Label string // the chart in words
+}
+
+// newSpark draws a rate for each minute, the latest at the right edge. The scale reaches
+// from zero to top or the highest rate. It returns nil if there are no rates.
+func newSpark(rates []float32, top float32) *spark {
+	if len(rates) == 0 {
+		return nil
+	}
+	rates = rates[max(len(rates)-survey.HistoryMinutes, 0):]
+	low, high := slices.Min(rates), slices.Max(rates)
+	top = max(top, high, 1)
+	const step = sparkWidth / survey.HistoryMinutes
+	y := func(rate float32) float32 { return sparkHeight - (sparkHeight-2)*rate/top }
+	x := sparkWidth - step*len(rates)
+	var path strings.Builder
+	fmt.Fprintf(&path, "M%d %.1f", x, y(rates[0]))
+	for _, rate := range rates {
+		x += step
+		fmt.Fprintf(&path, "L%d %.1f", x, y(rate))
+	}
+	return &spark{path.String(), fmt.Sprintf("Last %s: %s to %s events a second",
+		count(len(rates), "minute", "minutes"), rate(float64(low)), rate(float64(high)))}
+}
+
+// rate formats a number of events per second, with a decimal if it is small.
+func rate(perSecond float64) string {
+	if perSecond > 0 && perSecond < 9.95 {
+		return fmt.Sprintf("%.1f", perSecond)
+	}
+	return number(int64(math.Round(perSecond)))
+}
+
+// percent converts a share from 0 to 1.
+func percent(share float64) int { return int(math.Round(100 * share)) }

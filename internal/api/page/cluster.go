@@ -1,0 +1,199 @@
+package page
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"testudo/internal/api/survey"
+	"testudo/internal/cluster/why"
+)
+
+// settleTime is how long a worker may take to get a change, or to check its files after
+// it has connected, before that counts as a problem. A Wazuh worker needs two checks,
+// nine seconds apart.
+const settleTime = 30 * time.Second
+
+// Survey tells the state of the cluster. [survey.Service] implements it.
+type Survey interface {
+	Cluster(ctx context.Context) (*survey.Cluster, error)
+	Files(ctx context.Context, q survey.FileQuery, basic bool) (survey.Files, error)
+	Log(ctx context.Context, node, about string) ([]string, error)
+}
+
+// cluster is the part of a survey that one user may see.
+type cluster struct {
+	survey.Cluster
+	Here    string // the name of this node
+	Partial bool   // some nodes are left out
+}
+
+var errNoNodes = denied("the state of the cluster", "cluster:read")
+
+func (r *request) mayReadNode(name string) bool {
+	return r.who.Permissions.Allows("cluster:read", "node:id:"+name)
+}
+
+// cluster returns the nodes that the user may see, which may be none.
+func (h *Handler) cluster(r *request) (*cluster, error) {
+	all, err := h.surveys.get(r.Context(), "", h.cfg.Survey.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	c := &cluster{Cluster: *all, Here: h.cfg.Node}
+	if !r.who.Permissions.AllowsAll("cluster:read", "node:id") {
+		c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(n survey.Node) bool { return !r.mayReadNode(n.Name) })
+		c.Partial, c.Strangers = len(c.Nodes) < len(all.Nodes), nil
+	}
+	return c, nil
+}
+
+// visibleCluster is like cluster, but fails if the user may see no node.
+func (h *Handler) visibleCluster(r *request) (*cluster, error) {
+	c, err := h.cluster(r)
+	if err == nil && len(c.Nodes) == 0 {
+		return nil, errNoNodes
+	}
+	return c, err
+}
+
+// Master returns the master, or nil if it is unknown or hidden from the user.
+func (c *cluster) Master() *survey.Node {
+	if len(c.Nodes) > 0 && c.Nodes[0].Master {
+		return &c.Nodes[0]
+	}
+	return nil
+}
+
+// MasterName returns the master's name, or "the master".
+func (c *cluster) MasterName() string {
+	if m := c.Master(); m != nil {
+		return m.Name
+	}
+	return "the master"
+}
+
+// names returns the names of the nodes in a state.
+func (c *cluster) names(state why.State) (names []string) {
+	for i := range c.Nodes {
+		if c.Nodes[i].State == state {
+			names = append(names, c.Nodes[i].Name)
+		}
+	}
+	return names
+}
+
+// isSettling reports whether a worker has only just connected or fallen behind.
+func isSettling(n *survey.Node) bool {
+	if slices.ContainsFunc(n.Findings, func(f why.Finding) bool { return f.Severity == why.Critical }) {
+		return false
+	}
+	return time.Since(n.Since) < settleTime || time.Since(n.BehindSince) < settleTime
+}
+
+// isBehind reports whether a connected worker has lacked files for too long.
+func isBehind(n *survey.Node) bool { return !n.BehindSince.IsZero() && !isSettling(n) }
+
+// behindText completes the sentence "The node is".
+func behindText(n *survey.Node) string {
+	if n.FilesBehind == 0 {
+		return "behind"
+	}
+	return count(n.FilesBehind, "file", "files") + " behind"
+}
+
+// nodeState sums up a node in a word or two.
+func (c *cluster) nodeState(n *survey.Node) state {
+	switch {
+	case n.State == why.Gone:
+		return state{bad, "Down"}
+	case n.State == why.Refused:
+		return state{bad, "Refused"}
+	case n.State == why.Unknown && n.Master:
+		return state{bad, "Unreachable"}
+	case n.State == why.Unknown:
+		return state{off, "Unknown"}
+	case c.NoMaster != nil:
+		return state{warn, "No master"}
+	case n.Silent:
+		return state{warn, "Doesn’t answer"}
+	}
+	tasks := c.nodeTasks(n)
+	switch {
+	case slices.ContainsFunc(tasks, func(t task) bool { return t.Tone == bad }):
+		return state{bad, "Works in part"}
+	case isBehind(n):
+		return state{warn, capitalise(behindText(n))}
+	case len(tasks) > 0:
+		return state{warn, "Needs attention"}
+	case n.Vitals == nil:
+		return state{good, "Connected"}
+	}
+	return state{good, "Works"}
+}
+
+// nodeRow is a node in a table.
+type nodeRow struct {
+	*survey.Node
+	Status state
+	Files  string // how its files compare with the master's
+	Chart  *spark // nil without a history of events
+}
+
+// Present reports whether the node is known to be running.
+func (n nodeRow) Present() bool { return n.State == why.Well }
+
+// Role returns "Master" or "Worker".
+func (n nodeRow) Role() string {
+	if n.Master {
+		return "Master"
+	}
+	return "Worker"
+}
+
+// Software returns the name and version of the node's program, or "" if unknown.
+func (n nodeRow) Software() string {
+	switch {
+	case n.Vitals != nil:
+		return "Testudo " + n.Vitals.Version
+	case n.Testudo:
+		return "Testudo"
+	case n.Version == "":
+		return ""
+	}
+	return "Protocol " + n.Version
+}
+
+// rows returns all nodes. Their charts have the same scale.
+func (c *cluster) rows() []nodeRow {
+	var top float32
+	for i := range c.Nodes {
+		if v := c.Nodes[i].Vitals; v != nil && len(v.History) > 0 {
+			top = max(top, slices.Max(v.History))
+		}
+	}
+	rows := make([]nodeRow, len(c.Nodes))
+	for i := range c.Nodes {
+		rows[i] = c.row(&c.Nodes[i], top)
+	}
+	return rows
+}
+
+// row returns one node. top is the least upper end of its chart's scale.
+func (c *cluster) row(n *survey.Node, top float32) nodeRow {
+	row := nodeRow{Node: n, Status: c.nodeState(n)}
+	if v := n.Vitals; v != nil && v.Ruleset != nil {
+		row.Chart = newSpark(v.History, top)
+	}
+	switch {
+	case n.Master:
+		row.Files = "–"
+	case n.InStep:
+		row.Files = "In step"
+	case !n.BehindSince.IsZero():
+		row.Files = duration(max(time.Since(n.BehindSince), 0)) + " behind"
+	case n.FilesBehind > 0:
+		row.Files = behindText(n)
+	}
+	return row
+}

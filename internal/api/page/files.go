@@ -1,0 +1,139 @@
+package page
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/api/survey"
+	"testudo/internal/cluster/why"
+)
+
+// This file has what the views of groups and rules share: the state of a file.
+
+// fileRow is a synchronised file in a table.
+type fileRow struct {
+	survey.File
+	Name    string
+	Kind    string // "Rules", "Decoders" or "List"; empty for a file of a group
+	Status  state
+	Comment string
+	Lacking []string // the connected nodes that have lacked it for too long
+}
+
+// files returns the state of files, whatever the user may see.
+func (h *Handler) files(r *request, q survey.FileQuery, basic bool) (survey.Files, error) {
+	key := q.Behind + "\n" + strings.Join(q.Prefixes, "\n")
+	return h.fileLists.get(r.Context(), key, func(ctx context.Context) (survey.Files, error) { return h.cfg.Survey.Files(ctx, q, basic) })
+}
+
+// mayKnowFile reports whether the user may see that a synchronised file exists.
+func (r *request) mayKnowFile(file string) bool {
+	if group, _ := splitGroupFile(file); group != "" {
+		return r.who.Permissions.Allows("group:read", "group:id:"+group)
+	}
+	if kind := kindOf(file); kind != nil {
+		return r.who.Permissions.Allows(kind.action, kind.resource+":"+path.Base(file))
+	}
+	return true // client.keys and the like, which every cluster has
+}
+
+// fileRow describes how a file stands on the nodes. local is survey.Files.Local.
+func (c *cluster) fileRow(f survey.File, name string, local bool) fileRow {
+	row := fileRow{File: f, Name: name, Status: state{good, "In step"}}
+	var down []string
+	for _, lag := range f.Behind {
+		n, node := c.Find(lag.Node), lag.Node
+		if n == nil {
+			node = "another node"
+		}
+		switch {
+		case n != nil && n.State == why.Gone:
+			down = append(down, node)
+		case lag.Reason == "" && time.Since(lag.Since) < settleTime:
+			row.Status = state{off, "On its way"}
+		case !slices.Contains(row.Lacking, node):
+			row.Lacking = append(row.Lacking, node)
+			if n != nil && lag.Reason != "" {
+				row.Comment = sentence(lag.Reason)
+			}
+		}
+	}
+	switch {
+	case f.Fault != nil:
+		row.Status, row.Comment = state{bad, "Not in use: has an error"}, ""
+	case len(row.Lacking) > 0:
+		row.Status = state{warn, "Behind on " + listed(row.Lacking, "nodes")}
+	case local:
+		row.Status = state{off, "Unknown"}
+	case len(down) > 0:
+		row.Status = state{warn, "Behind on " + listed(down, "nodes")}
+		row.Comment = plural(len(down), "That node is down.", "Those nodes are down.")
+	}
+	if f.Changed.IsZero() && f.Fault == nil {
+		row.Comment = strings.TrimSpace("Deleted on the master. " + row.Comment)
+	}
+	return row
+}
+
+// filesSummary is the head of the views of groups and rules: {{template "files" .}}.
+type filesSummary struct {
+	Title, Text string
+	Link        *link
+	Broken      []brokenFile
+	Truncated   bool
+}
+
+// brokenFile is a file with an error, shown with the lines around it.
+type brokenFile struct {
+	survey.File
+	Title string
+	Shown bool // Excerpt has the wrong line
+}
+
+// summarise returns the most important thing to say about the rows. what names them in
+// the plural, and begins with a capital letter.
+func (c *cluster) summarise(what string, rows []fileRow, files survey.Files) filesSummary {
+	s := filesSummary{Truncated: files.Truncated}
+	var lacking []string
+	var behind, moving int
+	for _, row := range rows {
+		if f := row.Fault; f != nil {
+			shown := slices.ContainsFunc(row.Excerpt, func(l survey.Line) bool { return l.Number == f.Line })
+			s.Broken = append(s.Broken, brokenFile{row.File, faultTitle(f), shown})
+		}
+		if len(row.Lacking) > 0 {
+			behind++
+			lacking = append(lacking, row.Lacking...)
+		} else if row.Status.Tone == off {
+			moving++
+		}
+	}
+	lacking = slices.Compact(slices.Sorted(slices.Values(lacking)))
+	switch down := c.names(why.Gone); {
+	case len(s.Broken) > 0:
+		s.Title = s.Broken[0].Title + "."
+		if len(s.Broken) > 1 {
+			s.Title = capitalise(spelled(len(s.Broken))) + " files have errors."
+		}
+		s.Text = faultEffect(s.Broken[0].Fault) + " Correct the file on " + c.MasterName() + "; the nodes take it over by themselves."
+	case behind > 0:
+		s.Title = capitalise(spelled(behind)) + plural(behind, " file is", " files are") + " out of date on " + listed(lacking, "nodes") + "."
+		s.Text = "Until the transfer works, the old version is in use there."
+		if c.Find(lacking[0]) != nil {
+			s.Link = &link{"See what is known about " + lacking[0], nodePath(lacking[0])}
+		}
+	case files.Local:
+		s.Title = what + " on " + c.Here
+		s.Text = "The master doesn’t tell which nodes have which files, so these are the copies on " + c.Here + "."
+	case moving > 0:
+		s.Title = capitalise(spelled(moving)) + plural(moving, " file is on its", " files are on their") + " way to the workers."
+	case len(down) > 0 || c.Partial:
+		s.Title = what + " are the same on all connected nodes."
+	default:
+		s.Title = what + " are the same on all nodes."
+	}
+	return s
+}

@@ -1,0 +1,127 @@
+package page
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"testudo/internal/api/survey"
+)
+
+const (
+	groupsDir     = "etc/shared/"
+	groupsPerPage = 50
+)
+
+// groupsData is the data of the template "groups".
+type groupsData struct {
+	Summary        filesSummary
+	Groups         []groupRow
+	Search         string
+	First, Last    int // the numbers of the groups shown, from 1
+	Total          int
+	Previous, Next string // addresses; empty at the ends
+}
+
+// groupRow is a group with its files.
+type groupRow struct {
+	Name   string `json:"name"`
+	Agents int    `json:"count"`
+	Files  []fileRow
+}
+
+// groupPage is the answer of GET /groups.
+type groupPage struct {
+	Data struct {
+		Items []groupRow `json:"affected_items"`
+		Total int        `json:"total_affected_items"`
+	}
+}
+
+// groupPath returns the address of the view that has a group.
+func groupPath(group string) string { return prefix + "groups?q=" + url.QueryEscape(group) }
+
+// splitGroupFile returns the group and the rest of a path, or empty strings if it isn't
+// a file of a group.
+func splitGroupFile(file string) (group, rest string) {
+	below, inGroups := strings.CutPrefix(file, groupsDir)
+	if group, rest, ok := strings.Cut(below, "/"); ok && inGroups {
+		return group, rest
+	}
+	return "", ""
+}
+
+func (h *Handler) groups(r *request) (content, error) {
+	data := groupsData{Search: strings.TrimSpace(r.FormValue("q"))}
+	offset, _ := strconv.ParseUint(r.FormValue("offset"), 10, 30) // anything else is the first page
+	found, err := h.findGroups(r, data.Search, int(offset))
+	if err != nil {
+		return content{}, err
+	}
+	data.Groups, data.Total = append([]groupRow(nil), found.Data.Items...), found.Data.Total
+	if data.Total == 0 && data.Search == "" && !r.who.Permissions.AllowsAll("group:read", "group:id") {
+		return content{}, denied("any group", "group:read")
+	}
+	data.First, data.Last = int(offset)+1, int(offset)+len(data.Groups)
+	if offset > 0 {
+		data.Previous = groupPath(data.Search) + "&offset=" + strconv.Itoa(max(int(offset)-groupsPerPage, 0))
+	}
+	if data.Last < data.Total {
+		data.Next = groupPath(data.Search) + "&offset=" + strconv.Itoa(data.Last)
+	}
+	if err := h.addGroupFiles(r, &data); err != nil {
+		return content{}, err
+	}
+	return content{template: "groups", title: "Groups", data: data}, nil
+}
+
+// findGroups returns one page of the groups that the user may see.
+func (h *Handler) findGroups(r *request, search string, offset int) (groupPage, error) {
+	query := url.Values{"select": {"name,count"}, "sort": {"name"}, "limit": {strconv.Itoa(groupsPerPage)}, "offset": {strconv.Itoa(offset)}}
+	if search = strings.TrimLeft(search, "-"); search != "" { // to the API, a hyphen means "not"
+		query.Set("search", search)
+	}
+	target := "/groups?" + query.Encode()
+	return h.groupPages.get(r.Context(), target+r.permissionsKey(), func(ctx context.Context) (found groupPage, err error) {
+		err = h.cfg.API.Do(ctx, r.who, http.MethodGet, target, nil, &found)
+		return found, err
+	})
+}
+
+// addGroupFiles adds the files of the groups in data, and the summary.
+func (h *Handler) addGroupFiles(r *request, data *groupsData) error {
+	if len(data.Groups) == 0 {
+		data.Summary = filesSummary{Title: "No group was found.", Text: "Check the name, or search for a part of it."}
+		return nil
+	}
+	c, err := h.cluster(r)
+	if err != nil {
+		return err
+	}
+	var q survey.FileQuery
+	byName := make(map[string]*groupRow)
+	for i, g := range data.Groups {
+		q.Prefixes, byName[g.Name] = append(q.Prefixes, groupsDir+g.Name+"/"), &data.Groups[i]
+	}
+	files, err := h.files(r, q, c.Basic)
+	if err != nil {
+		return err
+	}
+	var all []fileRow
+	for _, f := range files.List {
+		group, name := splitGroupFile(f.Path)
+		row := c.fileRow(f, name, files.Local)
+		// The master builds merged.mg from the other files. It matters only if it is late.
+		if g := byName[group]; g != nil && (name != "merged.mg" || row.Fault != nil || len(row.Lacking) > 0) {
+			g.Files, all = append(g.Files, row), append(all, row)
+		}
+	}
+	what := "The files of the groups"
+	if len(data.Groups) < data.Total || data.Search != "" {
+		what = "The files of these groups"
+	}
+	data.Summary = c.summarise(what, all, files)
+	return nil
+}

@@ -1,0 +1,107 @@
+package page
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"testudo/internal/api/survey"
+	"testudo/internal/installation/fault"
+)
+
+// fileKind is a kind of file of the ruleset, with the permission to read one.
+type fileKind struct{ name, dir, action, resource string }
+
+var fileKinds = []fileKind{
+	{"Rules", "etc/rules/", "rules:read", "rule:file"},
+	{"Decoders", "etc/decoders/", "decoders:read", "decoder:file"},
+	{"List", "etc/lists/", "lists:read", "list:file"},
+}
+
+// kindOf returns the kind of a file, or nil if it isn't one of the operator's own rules,
+// decoders or lists.
+func kindOf(file string) *fileKind {
+	if i := slices.IndexFunc(fileKinds, func(k fileKind) bool { return strings.HasPrefix(file, k.dir) }); i >= 0 {
+		return &fileKinds[i]
+	}
+	return nil
+}
+
+// rulesData is the data of the template "rules".
+type rulesData struct {
+	Summary filesSummary
+	Files   []fileRow
+	Nodes   []rulesetRow
+}
+
+// rulesetRow tells which ruleset a node uses.
+type rulesetRow struct {
+	Node    string
+	Status  state
+	Ruleset *survey.Ruleset // nil if unknown
+}
+
+func (h *Handler) rules(r *request) (content, error) {
+	c, err := h.cluster(r)
+	if err != nil {
+		return content{}, err
+	}
+	if c.NoMaster != nil {
+		return content{}, fault.New(fault.NotConnected, nil)
+	}
+	var q survey.FileQuery
+	mayReadAKind := false
+	for _, kind := range fileKinds {
+		q.Prefixes = append(q.Prefixes, kind.dir)
+		mayReadAKind = mayReadAKind || r.who.Permissions.AllowsAll(kind.action, kind.resource)
+	}
+	files, err := h.files(r, q, c.Basic)
+	if err != nil {
+		return content{}, err
+	}
+	var data rulesData
+	for _, f := range files.List {
+		if kind := kindOf(f.Path); kind != nil && r.mayKnowFile(f.Path) && !strings.HasSuffix(f.Path, ".cdb") {
+			row := c.fileRow(f, strings.TrimPrefix(f.Path, kind.dir), files.Local)
+			row.Kind = kind.name
+			data.Files = append(data.Files, row)
+		}
+	}
+	if len(data.Files) == 0 && !mayReadAKind {
+		return content{}, denied("any rules, decoders or lists", "rules:read")
+	}
+	urgency := map[tone]int{bad: -2, warn: -1}
+	slices.SortStableFunc(data.Files, func(a, b fileRow) int {
+		return cmp.Or(urgency[a.Status.Tone]-urgency[b.Status.Tone], cmp.Compare(a.Name, b.Name))
+	})
+	data.Summary = c.summarise("Your rules, decoders and lists", data.Files, files)
+	c.addRulesets(&data)
+	return content{template: "rules", title: "Rules", data: data}, nil
+}
+
+// addRulesets adds the ruleset of each node. A node that can't load its files is more
+// important than anything but a broken file.
+func (c *cluster) addRulesets(data *rulesData) {
+	var failing []string
+	for i := range c.Nodes {
+		n := &c.Nodes[i]
+		row := rulesetRow{Node: n.Name, Status: state{off, "Unknown"}}
+		if n.Vitals != nil {
+			row.Ruleset, row.Status.Text = n.Vitals.Ruleset, "Another program analyses events"
+		}
+		switch set := row.Ruleset; {
+		case set == nil:
+		case set.Rules == 0:
+			row.Status, failing = state{bad, "No ruleset"}, append(failing, n.Name)
+		case set.Fault != nil:
+			row.Status, failing = state{warn, "Uses its last good ruleset"}, append(failing, n.Name)
+		default:
+			row.Status = state{good, "Uses its current files"}
+		}
+		data.Nodes = append(data.Nodes, row)
+	}
+	if s := &data.Summary; len(failing) > 0 && len(s.Broken) == 0 {
+		s.Title, s.Text = "The ruleset can’t be loaded on "+listed(failing, "nodes")+".", ""
+		s.Link = &link{"See what " + failing[0] + " reports", nodePath(failing[0])}
+	}
+}

@@ -1,0 +1,162 @@
+package page
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/api/survey"
+	"testudo/internal/cluster/why"
+)
+
+// verdict answers the question "is all well?": {{template "verdict" .}}. It is about the
+// cluster, never about the security of the monitored machines.
+type verdict struct {
+	Tone  tone
+	Title string // one sentence
+	Short string // for the window's title, and for the badge on other pages
+
+	// The explanation is Lead, Time and Text. Lead and Time are optional.
+	Lead string
+	Time time.Time
+	Text string
+}
+
+// verdict sums up the cluster and its tasks.
+func (c *cluster) verdict(tasks []task) verdict {
+	if c.NoMaster != nil {
+		return c.noMasterVerdict()
+	}
+	if down := c.names(why.Gone); len(down) > 0 {
+		return c.downVerdict(down)
+	}
+	subject := "The cluster"
+	if c.Partial {
+		subject = "The part of the cluster that you may see"
+	}
+	if len(tasks) == 0 && c.Basic {
+		return verdict{Tone: good, Short: "No problem is known", Title: "No problem is known.", Text: c.allNodes("is", "are") + " connected."}
+	}
+	if len(tasks) == 0 {
+		return verdict{Tone: good, Short: "The cluster is well", Title: subject + " is well.", Text: c.wellText()}
+	}
+	things := capitalise(spelled(len(tasks))) + plural(len(tasks), " thing needs", " things need") + " attention."
+	v := verdict{Tone: warn, Short: count(len(tasks), "thing", "things") + " to do", Title: subject + " works. " + things}
+	v.Text = c.allNodes("is", "are") + " connected."
+	if len(c.Nodes) == 1 {
+		v.Text = c.Nodes[0].Name + " is running."
+	}
+	if tasks[0].Tone == bad {
+		v.Tone, v.Title, v.Text = bad, subject+" works only in part. "+things, "The most urgent comes first."
+	}
+	return v
+}
+
+// allNodes returns the beginning of a sentence about all connected nodes.
+func (c *cluster) allNodes(one, many string) string {
+	switch names := c.names(why.Well); len(names) {
+	case 1:
+		return names[0] + " " + one
+	case 2:
+		return "Both nodes " + many
+	default:
+		return "All " + spelled(len(names)) + " nodes " + many
+	}
+}
+
+func (c *cluster) wellText() string {
+	text := c.allNodes("works", "work")
+	if slices.ContainsFunc(c.Nodes, func(n survey.Node) bool { return n.Vitals == nil }) {
+		text = c.allNodes("is", "are") + " connected"
+	}
+	switch {
+	case slices.ContainsFunc(c.Nodes, func(n survey.Node) bool { return !n.Master && !n.InStep }):
+		return text + ". Files are being compared or transferred."
+	case len(c.Nodes) > 1:
+		return text + " and have the same files."
+	}
+	return text + "."
+}
+
+func (c *cluster) noMasterVerdict() verdict {
+	v := verdict{
+		Tone: bad, Short: "No master", Title: c.Here + " can’t reach the master.",
+		Text: "The master may be down, or " + c.Here + " may be cut off. This page shows only what " + c.Here + " knows.",
+	}
+	if !c.NoMaster.Since.IsZero() {
+		v.Lead, v.Time = "This began", c.NoMaster.Since
+	}
+	return v
+}
+
+func (c *cluster) downVerdict(down []string) verdict {
+	v := verdict{Tone: bad, Short: capitalise(spelled(len(down))) + " nodes are down"}
+	if len(down) == 1 {
+		v.Short = down[0] + " is down"
+		v.Lead, v.Time = "The master lost contact with it", c.Find(down[0]).Since
+	}
+	v.Title = v.Short + "."
+	if others := c.names(why.Well); len(others) == 1 {
+		v.Text = others[0] + " is still running. "
+	} else if len(others) > 1 {
+		v.Text = "The other " + spelled(len(others)) + " nodes are connected. "
+	}
+	v.Text += "Agents move to another node only if they know its address or use a load balancer."
+	return v
+}
+
+// badge returns the state that other pages show in their head, or nil if all is well or
+// the user may not know.
+func (h *Handler) badge(r *request) *state {
+	if r.who.User == "" {
+		return nil
+	}
+	c, err := h.visibleCluster(r)
+	if err != nil {
+		return nil
+	}
+	if v := c.verdict(c.tasks()); v.Tone != good {
+		return &state{v.Tone, v.Short}
+	}
+	return nil
+}
+
+// plural returns one if n is 1, and many otherwise.
+func plural(n int, one, many string) string {
+	if n == 1 {
+		return one
+	}
+	return many
+}
+
+// spelled returns a small number as a word.
+func spelled(n int) string {
+	if words := strings.Fields("no one two three four five six seven eight nine"); n < len(words) {
+		return words[n]
+	}
+	return number(n)
+}
+
+// listed joins names for a sentence: "a, b and c". It counts more than three.
+func listed(names []string, noun string) string {
+	switch n := len(names); {
+	case n > 3:
+		return number(n) + " " + noun
+	case n > 1:
+		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
+	}
+	return strings.Join(names, "")
+}
+
+// capitalise begins text with a capital letter, unless its first word is a path or a
+// name with digits.
+func capitalise(text string) string {
+	first, _, _ := strings.Cut(text, " ")
+	if first == "" || first[0] < 'a' || first[0] > 'z' || strings.ContainsAny(strings.TrimSuffix(first, "."), "/._-0123456789") {
+		return text
+	}
+	return strings.ToUpper(text[:1]) + text[1:]
+}
+
+// sentence capitalises text and ends it with a full stop.
+func sentence(text string) string { return strings.TrimSuffix(capitalise(text), ".") + "." }
