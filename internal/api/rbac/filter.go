@@ -60,7 +60,8 @@ type Verdict struct {
 func (v Verdict) Refused() bool { return len(v.Allowed) == 0 && len(v.Denied) > 0 }
 
 // Filter splits resources into allowed and denied ones. It fails only if the query's
-// All or Members callback fails.
+// All or Members callback fails. As in Wazuh, "agent:group:*" covers every named agent,
+// but among all agents only those that are in a group.
 func (p Permissions) Filter(ask Query) (Verdict, error) {
 	resources := ask.Named
 	if resources == nil {
@@ -94,6 +95,7 @@ func (p Permissions) Filter(ask Query) (Verdict, error) {
 // be checked quickly. The last matching entry decides.
 type rules struct {
 	kind      string
+	named     bool // the user named the resources
 	byDefault bool // result if no entry matches
 	entries   []entry
 	last      map[string]int // for each resource, index of the last entry that names it or its group
@@ -105,7 +107,7 @@ type rules struct {
 
 func (p Permissions) rules(ask Query) (*rules, error) {
 	r := &rules{
-		kind: ask.Type, byDefault: p.mode == Black, entries: p.entries(ask.Action), wildcard: -1,
+		kind: ask.Type, named: ask.Named != nil, byDefault: p.mode == Black, entries: p.entries(ask.Action), wildcard: -1,
 		last: map[string]int{}, groups: map[string]map[string]struct{}{}, members: ask.Members,
 	}
 	for i, e := range r.entries {
@@ -128,7 +130,7 @@ func (r *rules) index(i int, resource string) error {
 		return nil
 	}
 	switch kind, value := split(resource); {
-	case kind == r.kind && value == "*":
+	case kind == r.kind && value == "*", r.named && r.kind == typeAgent && resource == typeGroup+":*":
 		r.wildcard = i
 	case kind == r.kind:
 		r.last[value] = i

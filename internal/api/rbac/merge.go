@@ -20,19 +20,23 @@ var usablePart = regexp.MustCompile(`^(\*.*|[\w.]+:[\w.]+:[\w.*/-]+)\n?$`)
 func Merge(mode Mode, policies []Policy) (Permissions, error) {
 	var names []string // in the order of first use
 	actions := map[string]*mergedAction{}
-	entries, pairs := 0, 0
+	entries, pairs, size := 0, 0, 0
 	for _, p := range policies {
 		if entries += len(p.Actions) * len(p.Resources); entries > maxEntries {
 			return Permissions{}, fault.New(fault.BadResources, "the policies have too many resources")
 		}
 		for _, resource := range p.Resources {
-			if len(p.Actions) > 0 && !Usable(resource) {
+			if len(p.Actions) > 0 && !usable(resource) {
 				return Permissions{}, fault.New(fault.BadResources, nil)
 			}
 			pairs += len(p.Actions) * strings.Count(resource, "&")
+			size += len(p.Actions) * (len(resource) + len(p.Effect))
 		}
 		if pairs > maxJoined {
 			return Permissions{}, fault.New(fault.BadResources, "the policies have too many pairs of resources")
+		}
+		if size > maxBytes/2 { // the other half is for names and punctuation
+			return Permissions{}, fault.New(fault.BadResources, "the policies are too large")
 		}
 		for _, name := range p.Actions {
 			a := actions[name]
@@ -55,8 +59,8 @@ func Merge(mode Mode, policies []Policy) (Permissions, error) {
 	return merged, nil
 }
 
-// Usable reports whether Merge accepts a policy with this resource.
-func Usable(resource string) bool {
+// usable reports whether Merge accepts a policy with this resource.
+func usable(resource string) bool {
 	first, second, isPair := strings.Cut(resource, "&")
 	return usablePart.MatchString(first) && (!isPair || usablePart.MatchString(second) && !strings.Contains(second, "&"))
 }

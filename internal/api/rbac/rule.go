@@ -35,6 +35,9 @@ func ParseRule(data []byte) (*Rule, error) {
 	if result.HasTypeMarker(data) {
 		return nil, fault.New(fault.BadSecurityRule, "it has a member name that the cluster protocol reserves")
 	}
+	if len(root.appendJSON(nil)) > maxRuleBytes {
+		return nil, fault.New(fault.BadSecurityRule, "it is too large after escaping")
+	}
 	root.compile()
 	return &Rule{root}, nil
 }
@@ -205,12 +208,11 @@ func (e *evaluation) fits(want, got value, exact bool) bool {
 	if (exact || len(want.items) == 0) && len(want.items) != len(got.items) {
 		return false
 	}
-	for _, w := range want.items {
-		if !e.holds(got.items, w) {
-			return false
-		}
+	missing := func(w value) bool { return !e.holds(got.items, w) }
+	extra := func(g value) bool {
+		return !slices.ContainsFunc(want.items, func(w value) bool { return e.same(w, g) })
 	}
-	return true
+	return !slices.ContainsFunc(want.items, missing) && (!exact || !slices.ContainsFunc(got.items, extra))
 }
 
 // hasMembers reports whether each member of want fits a member of got.
