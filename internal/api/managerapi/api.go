@@ -119,9 +119,13 @@ func (a *API) statsFunctions() []dapi.Function {
 }
 
 // needs returns the two RBAC permissions for an action: the first applies if the
-// cluster is enabled, the second if it is disabled.
+// cluster is enabled, the second if it is disabled. A restart needs "read" as well.
 func needs(act string) []dapi.Permission {
-	return []dapi.Permission{{Action: "cluster:" + act, Resource: nodeID}, {Action: "manager:" + act, Resource: noResource}}
+	list := []dapi.Permission{{Action: "cluster:" + act, Resource: nodeID}, {Action: "manager:" + act, Resource: noResource}}
+	if act == "restart" {
+		return append(needs("read"), list...)
+	}
+	return list
 }
 
 type noArgs struct{}
@@ -130,12 +134,12 @@ type noArgs struct{}
 // run and returns r. If the user may not, it returns a permission error, or r with no
 // items if the request was broadcast to all nodes.
 func (a *API) runIfPermitted(c *dapi.Call, act string, r *result.Affected, run func() error) (result.Result, error) {
-	action, resource, denied := "cluster:"+act, nodeID+":"+c.Node, rbac.Denied(nodeID, c.Node)
+	prefix, resource, denied := "cluster:", nodeID+":"+c.Node, rbac.Denied(nodeID, c.Node)
 	if a.cfg.Alone {
-		action, resource, denied = "manager:"+act, "*:*:*", rbac.Denied(noResource)
+		prefix, resource, denied = "manager:", "*:*:*", rbac.Denied(noResource)
 	}
 	switch {
-	case c.Permissions.Allows(action, resource):
+	case c.Permissions.Allows(prefix+act, resource) && (act != "restart" || c.Permissions.Allows(prefix+"read", resource)):
 		if err := run(); err != nil {
 			return nil, err
 		}

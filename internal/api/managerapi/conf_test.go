@@ -223,6 +223,17 @@ func TestPermissions(t *testing.T) {
 	}
 }
 
+func TestRestart_NeedsReadToo(t *testing.T) {
+	p, err := rbac.Parse([]byte(`{"rbac_mode": "black", "cluster:read": {"node:id:w3": "deny"}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := newFixture(t).callAs(&dapi.Call{Node: "w3", Permissions: p}, "wazuh.manager.restart", `{}`)
+	if o.Err == nil || o.Err.Code != fault.PermissionDenied {
+		t.Errorf("%s, want error 4000", o.JSON())
+	}
+}
+
 // With the cluster disabled, replies name the node "manager" and the manager:*
 // permissions apply.
 func TestClusterDisabled(t *testing.T) {
