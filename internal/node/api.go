@@ -94,7 +94,7 @@ func (n *Node) masterAPI(files *integrity.Master, members func() []member.Member
 		embedded[remoted] = n.listen.answerWorker
 	}
 	daemons := sendsync.NewMaster(sendsync.MasterConfig{
-		Embedded: embedded, Features: features, Home: cfg.Home, Parallel: set.SendSync.Parallel, Waiting: set.SendSync.Waiting, AnswerTime: set.SendSync.AnswerTime,
+		Embedded: n.withTaskManager(embedded), Features: features, Home: cfg.Home, Parallel: set.SendSync.Parallel, Waiting: set.SendSync.Waiting, AnswerTime: set.SendSync.AnswerTime,
 		MessageBytes: int(set.Local.MessageBytes), Log: n.log,
 	})
 	return []member.Exchange{info, requests, daemons, n.tokens}, nil

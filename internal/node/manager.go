@@ -17,7 +17,7 @@ func (n *Node) managerFunctions() *managerapi.API {
 	cfg := managerapi.Config{
 		Dir: n.cfg.Home, Home: n.home, Version: n.cfg.Testudo.Version,
 		Alone: !n.cfg.Cluster.Present || n.cfg.Cluster.Disabled, Embedded: Daemons(n.cfg), Starting: n.starting,
-		StandIns: n.standIns, Key: n.cfg.Cluster.Key, HideKey: !n.cfg.Testudo.Local.ShowKey, Check: n.checkConf,
+		StandIns: n.standIns, Key: n.cfg.Cluster.Key, HideKey: !n.cfg.Testudo.Local.ShowKey, Check: n.checkConf, Section: n.ownSection,
 		UID: atomicfile.Keep, GID: atomicfile.Keep,
 	}
 	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {

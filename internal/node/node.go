@@ -85,6 +85,7 @@ type Node struct {
 	monitor  *monitor.Monitor // nil if the agent database or the analysis is external
 	listen   listenerParts
 	notify   notifications
+	upgrades upgradeParts
 
 	provided []string // daemons whose work a config.Service of this node does; see provide
 	standIns []string // uninstalled daemons whose pid files the API needs; see missingDaemons
@@ -161,6 +162,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	if err = n.addListener(o); err != nil {
 		return n, err
 	}
+	n.addUpgrades(o)
 	if err = n.addSyslog(); err != nil {
 		return n, err
 	}

@@ -33,6 +33,9 @@ func (n *Node) publish() {
 	}
 	status.Publish(r, "notifications", n.notify.forwarders.Status)
 	n.publishResponses()
+	if n.upgrades.upgrader != nil {
+		status.Publish(r, "agent_upgrades", n.upgrades.upgrader.Status)
+	}
 	status.Publish(r, "conditions", n.board.All)
 }
 

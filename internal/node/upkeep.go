@@ -60,7 +60,7 @@ func (n *Node) stepAside(taken []*upkeep.TakenError) {
 	settings := map[string]*string{
 		home.DatabaseDaemon: &set.AgentDB, home.EnrolmentDaemon: &set.Enrolment,
 		home.ListenerDaemon: &set.Listener, home.AnalysisDaemon: &set.Analysis,
-		home.ExecDaemon: &set.Choice[config.ExecService],
+		home.ExecDaemon: &set.Choice[config.ExecService], home.ModulesDaemon: &set.Choice[config.UpgradeService],
 	}
 	for _, t := range taken {
 		*settings[t.Daemon] = config.External

@@ -1,5 +1,5 @@
-// Package taskdb manages queue/tasks/tasks.db, in which Wazuh's wazuh-modulesd tracks
-// the upgrades of agents (docs/protocol/agentdb-socket.md#the-actor-task).
+// Package taskdb manages queue/tasks/tasks.db, in which the master tracks the
+// upgrades of agents (docs/protocol/agentdb-socket.md#the-actor-task).
 //
 // Requests are rare, so each one opens the file, creating it if necessary, and commits
 // and closes it before it returns.
@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -33,6 +34,12 @@ type DB struct {
 // New returns the database at path. It doesn't touch the file. If path is empty, every
 // request returns ErrOpen.
 func New(path string) *DB { return &DB{path: path, turn: make(chan struct{}, 1)} }
+
+// Exists reports whether a request has created the file.
+func (db *DB) Exists() bool {
+	_, err := os.Stat(db.path)
+	return err == nil
+}
 
 // createTables creates Wazuh's tables in a file that lacks them.
 func createTables(c *sqlitedb.Conn) error {

@@ -162,6 +162,9 @@ func (s *Server) Tasks() EmbeddedTasks { return EmbeddedTasks{s.tasks} }
 // EmbeddedTasks is like [Tasks], for the task database of a Server.
 type EmbeddedTasks struct{ db *taskdb.DB }
 
+// DB returns the database itself.
+func (t EmbeddedTasks) DB() *taskdb.DB { return t.db }
+
 // SQL runs a query on the task database, like External.SQL.
 func (t EmbeddedTasks) SQL(ctx context.Context, statement string) ([]byte, error) {
 	rows, err := t.db.SQL(ctx, statement, replyBytes, false)

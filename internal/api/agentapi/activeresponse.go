@@ -56,7 +56,7 @@ func (x *Changes) runCommand(ctx context.Context, c *dapi.Call, a commandArgs) (
 	if err != nil {
 		return nil, err
 	}
-	err = x.sendToAgents(ctx, r, keepActive(r, found), func(to agentState) (string, error) {
+	err = x.sendToAgents(ctx, r, x.keepResponding(ctx, r, keepActive(r, found)), func(to agentState) (string, error) {
 		text, err := inJSON, refusal
 		if err == nil && olderThan(to.version, jsonSince) {
 			text, err = x.oldCommandText(a)

@@ -97,6 +97,11 @@ func (a *API) queryActiveConfig(ctx context.Context, args activeArgs) (result.Ob
 	if err != nil {
 		return nil, err
 	}
+	if a.cfg.Section != nil {
+		if section, replaced := a.cfg.Section(part.name, args.Config); replaced {
+			return encodeSection(section, args)
+		}
+	}
 	text := []byte("getconfig " + args.Config)
 	if part.json {
 		if text, err = newMessage("getconfig", map[string]any{"section": args.Config}); err != nil {
@@ -113,6 +118,18 @@ func (a *API) queryActiveConfig(ctx context.Context, args activeArgs) (result.Ob
 		return a.fromJSON(args, answer)
 	}
 	return a.fromText(args, answer)
+}
+
+// encodeSection converts a result of Config.Section.
+func encodeSection(section any, args activeArgs) (result.Object, error) {
+	if section == nil {
+		return nil, unknownConfig(fault.ConfigUnknown, args)
+	}
+	text, err := json.Marshal(section)
+	if err != nil {
+		return nil, err
+	}
+	return decodeObject(text)
 }
 
 // notConfigured returns the error for a component whose socket does not exist.

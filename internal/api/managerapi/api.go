@@ -46,6 +46,11 @@ type Config struct {
 	// looking at the installation.
 	Check func(ctx context.Context, conf []byte) []config.Problem
 
+	// Section returns a section of a component's active configuration, or nil for an
+	// unknown section, if this process replaces the component without serving its socket.
+	// Section may be nil.
+	Section func(component, name string) (section any, replaced bool)
+
 	UID, GID int // owner of a written ossec.conf; a negative value keeps the owner
 
 	// SocketTimeout limits one exchange with a daemon. The default is 30 s.

@@ -2,6 +2,7 @@ package managerapi
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -27,15 +28,20 @@ func (a *API) ListenAsExecutor(uid, gid int) (*unixsock.Listener, error) {
 	return listener, err
 }
 
+// LogFormats says which of ossec.log and ossec.json the API's requests for logs read.
+func (a *API) LogFormats() json.RawMessage {
+	if a.onlyJSONLog() {
+		return json.RawMessage(`{"plain":"no","json":"yes"}`)
+	}
+	return json.RawMessage(`{"plain":"yes","json":"no"}`)
+}
+
 // AnswerAsExecutor handles a request on the socket from ListenAsExecutor. It reports
 // the log format and validates the configuration, but never executes commands.
 func (a *API) AnswerAsExecutor(ctx context.Context, _ *unixsock.Conn, request []byte) []byte {
 	switch string(request) {
 	case "getconfig logging":
-		if a.onlyJSONLog() {
-			return []byte(`ok {"logging":{"plain":"no","json":"yes"}}`)
-		}
-		return []byte(`ok {"logging":{"plain":"yes","json":"no"}}`)
+		return fmt.Appendf(nil, `ok {"logging":%s}`, a.LogFormats())
 	case "check-manager-configuration":
 		err := a.validate(ctx)
 		if err == nil {

@@ -124,7 +124,7 @@ func TestExecd_Options(t *testing.T) {
 		"<active-response><repeated_offenders>1, 30</repeated_offenders></active-response>",
 		"<active-response><disabled>yes</disabled><repeated_offenders>7</repeated_offenders></active-response>",
 		"<active-response><disabled>no</disabled></active-response>"))
-	want := Execd{Disabled: true, RepeatedOffenders: []time.Duration{time.Minute, 30 * time.Minute}}
+	want := Execd{Disabled: true, RepeatedOffenders: []time.Duration{time.Minute, 30 * time.Minute}, RequestTimeout: 60, MaxRestartLock: 600}
 	if diff := cmp.Diff(want, c.Execd); diff != "" || problems != "" {
 		t.Errorf("%s (-want +got):\n%s", problems, diff)
 	}

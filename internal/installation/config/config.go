@@ -52,6 +52,8 @@ type Config struct {
 	Reports Reports
 	// Agentless holds the checks of devices without an agent.
 	Agentless Agentless
+	// Upgrades holds the settings for upgrading agents.
+	Upgrades Upgrades
 	// Execd holds the settings for running active responses on this machine.
 	Execd Execd
 	// API holds the settings from api.yaml. APIError is the file's first error, or nil.
@@ -203,6 +205,7 @@ func Default(home string) *Config {
 		DistributedAPI: true, Agents: defaultAgents(), Backup: defaultBackup(),
 		Database: defaultDatabase(), Shared: defaultShared(), Auth: defaultAuth(),
 		Analysis: defaultAnalysis(), Remote: defaultRemote(), Monitor: defaultMonitor(), Daily: defaultDaily(),
+		Execd: Execd{RequestTimeout: 60, MaxRestartLock: 600}, Upgrades: defaultUpgrades(),
 		Notifications: defaultNotifications(), Testudo: defaultSettings(), sources: map[string]string{},
 		API: defaultAPIConf(), leftToDaemon: [serviceCount]bool{APIService: true},
 	}

@@ -17,6 +17,9 @@ type Execd struct {
 	// RepeatedOffenders lists the timeouts for the second, third and later responses to
 	// the same offender, from the first <repeated_offenders>.
 	RepeatedOffenders []time.Duration
+	// RequestTimeout and MaxRestartLock are internal options, in seconds. They have no
+	// effect; the API only shows them.
+	RequestTimeout, MaxRestartLock int
 }
 
 // ExecdSettings is the "execd" section of testudo.yaml.
@@ -32,6 +35,13 @@ func execdFields() []field {
 		path: "execd.time_limit", min: 1, max: day, at: func(c *Config) any { return &c.Testudo.Execd.TimeLimit },
 		doc: "How long the program of an active response may run on this machine before it is killed.",
 	}}
+}
+
+func execdOptionFields() []field {
+	return []field{
+		{path: "execd.request_timeout", min: 1, max: 3600, at: func(c *Config) any { return &c.Execd.RequestTimeout }},
+		{path: "execd.max_restart_lock", max: 3600, at: func(c *Config) any { return &c.Execd.MaxRestartLock }},
+	}
 }
 
 // execd reads Config.Execd. It does so even if the service is external, because "testudo

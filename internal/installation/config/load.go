@@ -78,6 +78,9 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	if c.Runs(MonitorService) {
 		c.readLenientOptions(dailyOptionFields(), shipped, local)
 	}
+	if c.Runs(ExecService) {
+		c.readLenientOptions(execdOptionFields(), shipped, local)
+	}
 	if c.usesMonitorOptions() {
 		c.readLenientOptions(monitorOptionFields(), shipped, local)
 	}

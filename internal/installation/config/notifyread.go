@@ -73,6 +73,9 @@ func (d *daemonReader) notifications(roots []*ossecxml.Element) {
 			d.agentless(section)
 		}
 	}
+	if d.config.Runs(UpgradeService) {
+		d.upgrades(sections["agent-upgrade"], sections["task-manager"])
+	}
 }
 
 // childText returns the trimmed text of the last child with that name, or "".
@@ -102,15 +105,21 @@ func (d *daemonReader) destination(section *ossecxml.Element, known []string) *d
 // strictSection is like destination, but adds the mistakes to unusable.
 func (d *daemonReader) strictSection(section *ossecxml.Element, known []string, unusable *[]Problem) *destinationReader {
 	r := &destinationReader{daemonReader: d, section: section, consequence: "the section is ignored", unusable: unusable}
+	r.rejectUnknown(known)
+	return r
+}
+
+// rejectUnknown rejects the options that aren't known, and warns of repeated ones.
+func (r *destinationReader) rejectUnknown(known []string) {
+	section := r.section
 	for _, option := range section.Children {
 		switch last := section.Child(option.Name); {
 		case !slices.Contains(known, option.Name):
 			r.reject(option.Name, "there is no such option%s", strings.TrimSuffix(didYouMean(option.Name, known), "?"))
 		case last.Text != option.Text && !slices.Contains([]string{"email_to", "host", "rule", "rule_id"}, option.Name):
-			d.warnf(last.Line, section.Name+"."+option.Name, "overrides the value on line %d; remove one of the two", option.Line)
+			r.warnf(last.Line, section.Name+"."+option.Name, "overrides the value on line %d; remove one of the two", option.Line)
 		}
 	}
-	return r
 }
 
 // reject reports a mistake in the named option, which may be missing.

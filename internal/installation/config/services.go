@@ -21,6 +21,7 @@ const (
 	MonitorService                     // compresses, signs and deletes old logs
 	AgentlessService                   // checks devices that have no agent
 	APIService                         // serves the HTTP API
+	UpgradeService                     // upgrades agents
 	serviceCount
 )
 
@@ -36,6 +37,7 @@ var serviceTable = [serviceCount]struct{ key, daemon, work string }{
 	SyslogOutputService: {"syslog_output", "wazuh-csyslogd", "Alerts to syslog servers"},
 	MonitorService:      {"monitor", "wazuh-monitord", "The daily work on old logs"},
 	AgentlessService:    {"agentless", "wazuh-agentlessd", "Checks of devices without an agent"},
+	UpgradeService:      {"upgrades", "wazuh-modulesd", "Upgrades of agents"},
 	APIService:          {"api", "wazuh-apid", "The HTTP API and the page"},
 }
 

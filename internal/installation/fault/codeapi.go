@@ -90,6 +90,7 @@ const (
 	ActiveOnly        Code = 1740
 	CheckerAbsent     Code = 1743
 	OnlyDefaultGroup  Code = 1745
+	ResponsesDisabled Code = 1750
 	AlreadyInGroup    Code = 1751
 	SingleGroup       Code = 1752 // forcing the agent into a single group failed
 	RemoveFailed      Code = 1757

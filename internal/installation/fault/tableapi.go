@@ -89,6 +89,7 @@ var apiCodes = map[Code]definition{
 	ActiveOnly:        {ClassBadRequest, "Action only available for active agents", ""},
 	CheckerAbsent:     {ClassInternal, "The program that checks agents' configurations cannot be run", ""},
 	OnlyDefaultGroup:  {ClassBadRequest, "Agent only belongs to 'default' and it cannot be unassigned from this group.", ""},
+	ResponsesDisabled: {ClassBadRequest, "Could not send restart command, active-response is disabled in the agent", "Enable active responses in the agent's ossec.conf"},
 	AlreadyInGroup:    {ClassBadRequest, "Could not assign agent to group", ""},
 	SingleGroup:       {ClassBadRequest, "The agent cannot be made a member of this group only", ""},
 	RemoveFailed:      {ClassInternal, "Error deleting an agent", ""},

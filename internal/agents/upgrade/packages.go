@@ -1,0 +1,136 @@
+package upgrade
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha1" //nolint:gosec // repositories and agents use SHA-1; agents also verify a signature
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/dotted"
+	"testudo/internal/platform/openfile"
+)
+
+// Limits on downloads. A package has about 10 MiB.
+const (
+	maxListBytes    = 1 << 20
+	maxPackageBytes = 256 << 20
+	listTime        = 20 * time.Second
+	downloadTime    = 10 * time.Minute
+)
+
+// openPackage opens the job's package, and returns the name that it gets on the agent.
+func (u *Upgrader) openPackage(ctx context.Context, j *job) (file *os.File, name string, err error) {
+	local := j.File
+	if name = filepath.Base(local); local == "" {
+		var dir string
+		dir, name = j.agent.packageName(j.Version)
+		if local, err = u.fetch(ctx, u.repository(j)+"/"+dir, name, j.Version); err != nil {
+			return nil, "", err
+		}
+	}
+	if !filepath.IsAbs(local) {
+		local = filepath.Join(u.c.Home.Name(), local)
+	}
+	if file, _, err = openfile.Regular(os.OpenFile, local); err != nil {
+		return nil, "", fmt.Errorf("%w: %w", errNoPackage, err)
+	}
+	return file, name, nil
+}
+
+// repository returns the URL of the job's repository, without a slash at its end.
+func (u *Upgrader) repository(j *job) string {
+	standard := "packages.wazuh.com/wpk"
+	if n, _ := dotted.Version(j.Version); n[0] >= 4 {
+		standard = fmt.Sprintf("packages.wazuh.com/%d.x/wpk", n[0])
+	}
+	url := strings.TrimSuffix(cmp.Or(j.Repository, u.c.Settings.Repository, standard), "/")
+	switch {
+	case strings.HasPrefix(url, "http://"), strings.HasPrefix(url, "https://"):
+		return url
+	case j.HTTP:
+		return "http://" + url
+	}
+	return "https://" + url
+}
+
+// fetch downloads a package from a directory of a repository, unless an earlier job has
+// done so, and returns its path in the home.
+func (u *Upgrader) fetch(ctx context.Context, dir, name, version string) (string, error) {
+	sum, err := listedSum(ctx, dir+"/versions", version)
+	if err != nil {
+		return "", err
+	}
+	u.downloading.Lock()
+	defer u.downloading.Unlock()
+	local := path.Join(workDir, sum+".wpk")
+	if _, err := u.c.Home.Stat(local); err == nil {
+		return local, nil
+	}
+	hash := sha1.New() //nolint:gosec // see the import
+	err = download(ctx, dir+"/"+name, downloadTime, func(body io.Reader) error {
+		content := io.TeeReader(io.LimitReader(body, maxPackageBytes), hash)
+		_, err := atomicfile.WriteFrom(u.c.Home, local+".part", content, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep})
+		return err
+	})
+	switch {
+	case err != nil:
+		return "", fmt.Errorf("%w: %w", errNoPackage, err)
+	case hex.EncodeToString(hash.Sum(nil)) != sum:
+		return "", errChecksum
+	}
+	return local, u.c.Home.Rename(local+".part", local)
+}
+
+var listLine = regexp.MustCompile(`(?m)^(\S+) ([0-9a-fA-F]{40})\s*$`)
+
+// listedSum returns the SHA-1 sum of a version from a list of lines "VERSION SUM".
+func listedSum(ctx context.Context, url, version string) (string, error) {
+	var list []byte
+	err := download(ctx, url, listTime, func(body io.Reader) (err error) {
+		list, err = io.ReadAll(io.LimitReader(body, maxListBytes))
+		return err
+	})
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", errRepository, err)
+	}
+	wanted, _ := dotted.Version(version)
+	for _, line := range listLine.FindAllStringSubmatch(string(list), -1) {
+		if listed, ok := dotted.Version(line[1]); ok && listed == wanted {
+			return strings.ToLower(line[2]), nil
+		}
+	}
+	return "", errNoVersion
+}
+
+// download gets a URL and passes the body to read.
+func download(ctx context.Context, url string, limit time.Duration, read func(body io.Reader) error) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
+	if err != nil {
+		return errBadURL // err would quote the URL, which may hold a password
+	}
+	r.Close = true // downloads are too rare to keep a connection
+	response, err := http.DefaultClient.Do(r)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s: %s", r.URL.Redacted(), response.Status)
+	}
+	return read(response.Body)
+}
+
+var errBadURL = errors.New("the repository's URL is invalid")
