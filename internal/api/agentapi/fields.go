@@ -2,6 +2,7 @@ package agentapi
 
 import (
 	"regexp"
+	"strings"
 	"time"
 
 	"testudo/internal/api/query"
@@ -17,7 +18,8 @@ func (a *API) agentTable() *query.Table {
 }
 
 // agentFields lists the fields in output order. The "os." fields must be adjacent,
-// because they form one nested object.
+// because they form one nested object. Unlike in Wazuh, "internal_key" is no field:
+// searching or sorting would reveal an agent's key piece by piece.
 var agentFields = []query.Field{
 	{Name: "os.arch", Column: "os_arch"},
 	{Name: "os.build", Column: "os_build", Version: &query.Version{Text: "os_build", Parts: 2}},
@@ -47,9 +49,6 @@ var agentFields = []query.Field{
 	{Name: "group_config_status", Column: "group_config_status"},
 	{Name: "mergedSum", Column: "merged_sum"},
 	{Name: "configSum", Column: "config_sum"},
-	// This field is hidden because filtering on it, which Wazuh allows, lets a user
-	// guess an agent's key piece by piece.
-	{Name: "internal_key", Column: "internal_key", Hidden: true},
 }
 
 // agentVersion extracts the version number from "Wazuh v4.7.5" or "Wazuh 4.7.5".
@@ -57,15 +56,17 @@ var agentVersion = query.Version{Text: "ltrim(substr(version, instr(version, 'v'
 
 var versionForm = regexp.MustCompile(`(?i)^(?:wazuh )?v?(\d+\.\d+\.\d+)$`)
 
-// normaliseValue converts a version in a filter to the stored form, "Wazuh v4.7.5". It
-// returns other values unchanged.
-func normaliseValue(f *query.Field, value string) string {
-	if f.Name == "version" {
-		if m := versionForm.FindStringSubmatch(value); m != nil {
-			return "Wazuh v" + m[1]
-		}
+// normaliseValue converts a version in a filter to the stored form, "Wazuh v4.7.5". In a
+// query it only accepts that form without the space, as Wazuh does. It returns other values
+// unchanged.
+func normaliseValue(f *query.Field, value string, isFilter bool) string {
+	if f.Name != "version" {
+		return value
 	}
-	return value
+	if m := versionForm.FindStringSubmatch(value); m != nil && isFilter {
+		return "Wazuh v" + m[1]
+	}
+	return strings.Replace(value, "Wazuhv", "Wazuh v", 1)
 }
 
 // timeEncoder encodes timestamps for replies. It caches the formatted date, because

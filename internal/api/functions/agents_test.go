@@ -88,7 +88,7 @@ func checkAgents(t *testing.T, w *world) {
 		{"get_distinct_agents", `{"fields": ["group"], "q": "id=0"}`, `{"group":["unknown"],"count":1} of 1`},
 		{"get_agents", `{"q": "group=null"}`, "0 of 1"},
 		{"get_agents", `{"q": "os.major>11;os.minor=5", "limit": 1}`, "1 of 11"},
-		{"get_agents", `{"q": "version=v4.7.5;id<3"}`, "1 2 of 2"},
+		{"get_agents", `{"q": "version=Wazuhv4.7.5;id<3"}`, "1 2 of 2"},
 		{"get_agents", `{"q": "disconnection_time>1d"}`, " of 0"}, // no agent has a disconnection time
 		{"get_agents", `{"search": {"value": "AGENT-00001", "negation": false}}`, "10 11 12 of 3"},
 		{"get_agents", `{"search": {"value": "agent", "negation": true}}`, "0 of 1"},
@@ -136,6 +136,8 @@ func checkAgentsErrors(t *testing.T, w *world) {
 		{"get_agents", `{"q": "zzz"}`, fault.BadQuery},
 		{"get_agents", `{"q": "zzz=1"}`, fault.BadQueryField},
 		{"get_agents", `{"q": "internal_key~a"}`, fault.BadQueryField},
+		{"get_agents", `{"sort": {"fields": ["internal_key"], "order": "asc"}}`, fault.BadSortField},
+		{"get_distinct_agents", `{"fields": ["internal_key"]}`, fault.BadSelect},
 		{"get_agents", `{"q": "group<web"}`, fault.BadOperator},
 		{"get_agents", `{"q": "dateAdd<never"}`, fault.BadDate},
 		{"get_agents", `{"filters": {"older_than": "x"}}`, fault.BadTimeFrame},

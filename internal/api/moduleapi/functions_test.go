@@ -64,7 +64,7 @@ var readCases = []struct{ call, want string }{
 	// Values are compared literally, and can't change the statement or the request.
 	{`syscheck.files "search": {"value": "it's \"", "negation": false}, "select": ["size"]`, `{file:/etc/it's \é\, size:90} of 1`},
 	{`syscheck.files "filters": {"file": "x') OR 1 OR ('", "hash": "x\u0000'--"}`, `of 0`},
-	{`syscheck.files "search": {"value": "%", "negation": false}`, `of 0`},
+	{`syscheck.files "search": {"value": "%no such text", "negation": false}`, `of 0`},
 	{`sca.get_sca_checks "policy_id": "x' OR 1 --"`, `of 0`},
 	{`syscheck.files "agent_list": ["001 sql SELECT 1 --"]`, `error 1701`},
 	{`syscheck.files "agent_list": ["../db/001"]`, `error 1701`},

@@ -13,8 +13,8 @@ import (
 
 // Rules restricts how items may be sorted and selected.
 type Rules struct {
-	Sort   []string // sortable fields; nil means all
-	Select []string // selectable fields; nil means all; "a" also allows "a.b"
+	Sort   []string // sortable fields; nil means those of the first item
+	Select []string // selectable fields; "a" also allows "a.b"; if nil, each item must have one of the selected
 	Always []string // fields added to every selection, unless Distinct is set
 
 	// Decoded, if set, is called to decode an item, so that the caller can cache the
@@ -28,12 +28,20 @@ type Rules struct {
 // and limit apply. Items are JSON values, usually objects, and are decoded only if the
 // request needs it. Errors are fault.BadSortField, BadSelect and those of Parse.
 func Items(r *Request, items []json.RawMessage, rules Rules) (page []json.RawMessage, total int, err error) {
+	if rules.Sort == nil && r.Sort != nil && len(items) > 0 {
+		rules.Sort = sortable(items[0], r.Sort.Fields)
+	}
 	if err := rules.check(r); err != nil {
 		return nil, 0, err
 	}
 	items, err = rules.sortAndFilter(r, items)
 	if err != nil {
 		return nil, 0, err
+	}
+	if rules.Select == nil && r.Select != nil {
+		if err := checkPresent(items, r.Select); err != nil {
+			return nil, 0, err
+		}
 	}
 	if r.Distinct {
 		if items, err = selectFields(items, r.Select, nil); err != nil {
@@ -48,13 +56,38 @@ func Items(r *Request, items []json.RawMessage, rules Rules) (page []json.RawMes
 	return page, total, err
 }
 
-// paginate applies the offset and the limit to items.
+// paginate applies the offset and the limit to items. As in Wazuh, the offset has no
+// effect without a limit.
 func (r *Request) paginate(items []json.RawMessage) (page []json.RawMessage, total int) {
-	page = items[min(r.Offset, len(items)):]
-	if r.Limit > 0 {
-		page = page[:min(r.Limit, len(page))]
+	if r.Limit == 0 {
+		return items, len(items)
 	}
-	return page, len(items)
+	page = items[min(r.Offset, len(items)):]
+	return page[:min(r.Limit, len(page))], len(items)
+}
+
+// sortable returns the members of an item, and those of the wanted fields that lie inside
+// them. It returns nil if the item is no object.
+func sortable(item json.RawMessage, wanted []string) (names []string) {
+	object, _ := result.SplitObject(item) // empty for other values
+	for _, m := range object {
+		names = append(names, m.Name)
+	}
+	for _, name := range wanted {
+		if first, _, nested := strings.Cut(name, "."); nested && object.Has(first) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// checkPresent returns fault.BadSelect if an item has none of the named fields.
+func checkPresent(items []json.RawMessage, names []string) error {
+	selected, err := selectFields(items, names, nil)
+	if slices.ContainsFunc(selected, func(item json.RawMessage) bool { return string(item) == "{}" }) {
+		return fault.New(fault.BadSelect, clip(strings.Join(names, ", ")))
+	}
+	return err
 }
 
 func (rules Rules) check(r *Request) error {
@@ -172,7 +205,7 @@ func leafContains(v any, lower string) bool {
 		return false
 	case []any:
 		return slices.ContainsFunc(v, func(inner any) bool { return leafContains(inner, lower) })
-	case nil:
+	case nil, bool:
 		return false
 	}
 	return strings.Contains(strings.ToLower(leafText(v)), lower)

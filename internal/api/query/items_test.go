@@ -58,10 +58,10 @@ func TestItems(t *testing.T) {
 		"nested":                   {Request{Q: "of.who=bob"}, []string{"A.conf"}, 1},
 		"unknown field":            {Request{Q: "nobody=1"}, []string{}, 0},
 		"date":                     {Request{Q: "made>2024-03-01 12:00:00"}, []string{"A.conf"}, 1},
-		"truth":                    {Request{Q: "open=true"}, []string{"c.txt"}, 1},
+		"a boolean is no text":     {Request{Q: "open=true"}, []string{}, 0},
 		"selected":                 {Request{Select: []string{"size"}, Limit: 1}, []string{`{"size": 10}`}, 3},
-		"selected within":          {Request{Select: []string{"of.who"}, Limit: 1}, []string{`{"of": {"who": "Ann"}}`}, 3},
-		"distinct":                 {Request{Select: []string{"open"}, Distinct: true}, []string{`{}`, `{"open": true}`}, 2},
+		"selected within":          {Request{Q: "size<99", Select: []string{"of.who"}, Limit: 1}, []string{`{"of": {"who": "Ann"}}`}, 2},
+		"distinct":                 {Request{Select: []string{"tags", "open"}, Distinct: true}, []string{`{"tags": ["red", "big"]}`, `{"tags": []}`, `{"open": true}`}, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			items, total, err := Items(&c.request, files, Rules{})

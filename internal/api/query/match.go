@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/installation/fault"
 	"testudo/internal/platform/dotted"
 )
 
@@ -13,62 +14,88 @@ import (
 // have no effect on such items: "," always separates alternatives, and ";" joins
 // clauses that must all be true.
 func matcher(text string) (func(item any) bool, error) {
-	n, err := Parse(text)
-	if err != nil {
-		return nil, err
+	if len(text) > maxQuery || strings.Count(text, ",")+strings.Count(text, ";") >= maxClauses {
+		return nil, fault.New(fault.BadQuery, clip(text))
 	}
-	alternatives := flatten(n)
+	var alternatives [][]*Clause
+	for alternative := range strings.SplitSeq(text, ",") {
+		var row []*Clause
+		for clause := range strings.SplitSeq(alternative, ";") {
+			c, err := parseBareClause(clause)
+			if err != nil {
+				return nil, err
+			}
+			row = append(row, c)
+		}
+		alternatives = append(alternatives, row)
+	}
 	return func(item any) bool {
 		return slices.ContainsFunc(alternatives, func(row []*Clause) bool {
-			return !slices.ContainsFunc(row, func(c *Clause) bool { return !matches(item, c.Field, c) })
+			return !slices.ContainsFunc(row, func(c *Clause) bool { return !matches(item, c) })
 		})
 	}, nil
 }
 
-// flatten returns the alternatives ("or" branches) of a query as if it had no
-// parentheses. Each alternative is a list of clauses that must all be true.
-func flatten(n Node) (alternatives [][]*Clause) {
-	if n.Clause != nil {
-		return [][]*Clause{{n.Clause}}
+// parseBareClause parses a text without separators, ignoring the parentheses at its ends.
+func parseBareClause(text string) (*Clause, error) {
+	bare := strings.TrimLeft(text, "(")
+	for extra := strings.Count(bare, ")") - strings.Count(bare, "("); extra > 0; extra-- {
+		bare = strings.TrimSuffix(bare, ")")
 	}
-	for _, p := range n.Parts {
-		inner := flatten(p)
-		if n.Or || len(alternatives) == 0 {
-			alternatives = append(alternatives, inner...)
-			continue
-		}
-		last := len(alternatives) - 1
-		alternatives[last] = append(alternatives[last], inner[0]...)
-		alternatives = append(alternatives, inner[1:]...)
+	n, err := Parse(bare)
+	if err == nil && n.Clause.Value[0] == '$' {
+		err = fault.New(fault.BadQuery, clip(text))
 	}
-	return alternatives
+	return n.Clause, err
 }
 
-// matches reports whether the value at the dotted path in v satisfies c. For a list,
-// one matching element is enough, even with "!=".
-func matches(v any, path string, c *Clause) bool {
+// matches reports whether an item satisfies c. If the item has only the first part of a
+// dotted field name, that member is compared as a whole.
+func matches(item any, c *Clause) bool {
+	match, found := matchesAt(item, c.Field, c)
+	if first, _, nested := strings.Cut(c.Field, "."); nested && !found {
+		match, _ = matchesAt(item, first, c)
+	}
+	return match
+}
+
+// matchesAt reports whether the value at the dotted path in v satisfies c, and whether v
+// has that path. For a list, one matching element is enough, even with "!=".
+func matchesAt(v any, path string, c *Clause) (match, found bool) {
 	switch v := v.(type) {
 	case []any:
-		return slices.ContainsFunc(v, func(inner any) bool { return matches(inner, path, c) })
+		found = path == ""
+		for _, inner := range v {
+			match, has := matchesAt(inner, path, c)
+			if match {
+				return true, true
+			}
+			found = found || has
+		}
+		return false, found
 	case map[string]any:
-		if path == "" { // on an object, "~" tests whether it has a member of that name
+		if path == "" { // an object equals no text, and "~" tests whether it has a member of that name
 			_, has := v[c.Value]
-			return has && c.Op == Contains
+			return has && c.Op == Contains || c.Op == Unequal, true
 		}
 		if inner, ok := v[path]; ok {
-			return matches(inner, "", c)
+			return matchesAt(inner, "", c)
 		}
 		first, rest, _ := strings.Cut(path, ".")
-		inner, ok := v[first]
-		return ok && matches(inner, rest, c)
+		if inner, ok := v[first]; ok {
+			return matchesAt(inner, rest, c)
+		}
+		return false, false
+	case bool: // equals no text
+		return path == "" && c.Op == Unequal, path == ""
 	case nil:
-		return false
+		return false, path == ""
 	}
-	return path == "" && holds(v, c)
+	return path == "" && holds(v, c), path == ""
 }
 
-// holds reports whether a scalar value satisfies c. It compares numbers, versions and
-// dates by value, and everything else as text.
+// holds reports whether a string or a number satisfies c. It compares numbers, dates and
+// the field "version" by value, and everything else as text.
 func holds(v any, c *Clause) bool {
 	text := leafText(v)
 	if c.Op == Contains {
@@ -79,7 +106,7 @@ func holds(v any, c *Clause) bool {
 		wanted, ok := parseNumber(c.Value)
 		return ok && c.Op.accepts(own.compare(wanted))
 	}
-	if c.Op == Less || c.Op == Greater {
+	if (c.Op == Less || c.Op == Greater) && (c.Field == "version" || !strings.Contains(text+c.Value, ".")) {
 		own, isNumber := dotted.Parse(text)
 		if wanted, ok := dotted.Parse(c.Value); ok && isNumber {
 			return c.Op.accepts(own.Compare(wanted))

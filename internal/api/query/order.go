@@ -76,8 +76,8 @@ func presence(key []any) int {
 	return 1
 }
 
-// canCompare reports whether no key is missing and each field has the same scalar type
-// in all keys.
+// canCompare reports whether no key is missing and each field has the same type in
+// all keys. Objects can't be compared.
 func canCompare(keys [][]any) bool {
 	for _, key := range keys {
 		if key == nil {
@@ -97,6 +97,7 @@ const (
 	kindText
 	kindNumber
 	kindBool
+	kindList
 )
 
 func kindOf(v any) int {
@@ -107,13 +108,22 @@ func kindOf(v any) int {
 		return kindNumber
 	case bool:
 		return kindBool
+	case []any:
+		return kindList
 	}
 	return kindOther
 }
 
-// sortValue converts v to a number or a string for compareLeaves. If fold is set, the
-// string is in lower case.
+// sortValue converts v to a number, a string or a list of them for compareLeaves. If fold
+// is set, a string outside a list is in lower case.
 func sortValue(v any, fold bool) any {
+	if list, ok := v.([]any); ok {
+		converted := make([]any, len(list))
+		for i, inner := range list {
+			converted[i] = sortValue(inner, false)
+		}
+		return converted
+	}
 	if n, ok := v.(json.Number); ok {
 		parsed, _ := parseNumber(n.String()) // always a number; overflow yields an infinity
 		return parsed
@@ -126,6 +136,10 @@ func sortValue(v any, fold bool) any {
 
 // compareLeaves compares two results of sortValue that have the same type.
 func compareLeaves(a, b any) int {
+	if x, ok := a.([]any); ok {
+		y, _ := b.([]any)
+		return slices.CompareFunc(x, y, compareLeaves)
+	}
 	if x, ok := a.(number); ok {
 		y, _ := b.(number)
 		return x.compare(y)

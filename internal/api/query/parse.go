@@ -79,6 +79,7 @@ func (p *parser) query(depth int) (Node, error) {
 		}
 		row = append(row, n)
 		if p.take(";") {
+			p.rest = strings.TrimLeft(p.rest, ";")
 			continue
 		}
 		alternatives = append(alternatives, joined(row, false))
@@ -134,9 +135,10 @@ func (p *parser) clause(depth int) (Node, error) {
 
 // value reads a clause's value, up to the next separator or the closing parenthesis of
 // the enclosing subquery, and reports whether it is valid. Balanced parentheses, and
-// commas inside square brackets, are part of the value.
+// commas inside square brackets, are part of the value. It needs an ordinary character
+// outside parentheses, and other signs may only follow such a character.
 func (p *parser) value(c *Clause, depth int) bool {
-	round, square := 0, 0
+	round, square, started := 0, 0, false
 	end := len(p.rest)
 scan:
 	for i, r := range p.rest {
@@ -153,13 +155,16 @@ scan:
 		case r == ']':
 			square = max(0, square-1)
 		case r == ',':
-		case !isWord(r) && !strings.ContainsRune(` -.:?\/'"=@%<>{}[]$`, r):
+		case !isOrdinary(r) && (!started || r == ')' || unicode.IsControl(r) && r != '\t'):
 			return false
 		}
+		started = started || round == 0 && isOrdinary(r)
 	}
 	c.Value, p.rest = p.rest[:end], p.rest[end:]
-	return c.Value != "" && round == 0
+	return started && round == 0
 }
+
+func isOrdinary(r rune) bool { return isWord(r) || strings.ContainsRune(` -.:?\/'"=@%<>{}[]$`, r) }
 
 // split splits text before the first rune that the predicate rejects.
 func split(text string, in func(rune) bool) (head, tail string) {

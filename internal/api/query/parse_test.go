@@ -39,6 +39,7 @@ func TestParse(t *testing.T) {
 		"(name=a(b)c)":                `name = "a(b)c"`,
 		"list=[a,b];x=1":              `(list = "[a,b]" and x = "1")`,
 		"path~C:\\a/b 'x' \"y\" 50%":  `path ~ "C:\\a/b 'x' \"y\" 50%"`,
+		"name=a&b+c;;id=1":            `(name = "a&b+c" and id = "1")`,
 		"name=Ω":                      `name = "Ω"`,
 		"mail=me@here":                `mail = "me@here"`,
 	} {
@@ -55,7 +56,7 @@ func TestParse_Errors(t *testing.T) {
 	for text, want := range map[string]fault.Code{
 		"zzz": fault.BadQuery, "": fault.BadQuery, "=": fault.BadQuery, "a=": fault.BadQuery, "=b": fault.BadQuery,
 		"a=1;": fault.BadQuery, ";a=1": fault.BadQuery, "a=1,,b=2": fault.BadQuery, "(a=1": fault.BadQuery, "a=1)x": fault.BadQuery,
-		"name%=x": fault.BadQuery, "a=1&b=2": fault.BadQuery, "a=*": fault.BadQuery, "a=\x00": fault.BadQuery, "a=\xff": fault.BadQuery,
+		"name%=x": fault.BadQuery, "a=&b": fault.BadQuery, "a=(1)": fault.BadQuery, "a=*": fault.BadQuery, "a=\x00": fault.BadQuery, "a=\xff": fault.BadQuery,
 		"a==1": fault.BadOperator, "a>=1": fault.BadOperator, "a!1": fault.BadOperator, "a<>1": fault.BadOperator,
 		strings.Repeat("(", maxDepth+1) + "a=1" + strings.Repeat(")", maxDepth+1): fault.BadQuery,
 		strings.Repeat("a=1;", maxClauses) + "a=1":                                fault.BadQuery,

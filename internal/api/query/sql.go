@@ -37,7 +37,6 @@ type Field struct {
 	Version *Version // set if the field is text that holds a version number
 	Seconds string   // for a Timestamp that is stored as text: SQL expression for its Unix time
 	HasAll  bool     // "all" is an ordinary value of the field, and doesn't disable a filter
-	Hidden  bool     // the field can only be used for sorting
 }
 
 // Table describes a table of the agent database for the API.
@@ -51,8 +50,9 @@ type Table struct {
 	// support. Such statements are longer.
 	Plain bool
 
-	// Value, if set, rewrites a query value before it is compared with a field.
-	Value func(f *Field, value string) string
+	// Value, if set, rewrites a value before it is compared with a field. isFilter is
+	// false for a value from `q`.
+	Value func(f *Field, value string, isFilter bool) string
 	Now   func() time.Time // nil means time.Now
 }
 
@@ -130,7 +130,7 @@ func joinNumbers(numbers []int64, between string) string {
 // fault.BadQueryField for an unknown field.
 func (w *Where) Filter(name string, values []string) error {
 	f := w.t.Field(name)
-	if f == nil || f.Hidden {
+	if f == nil {
 		return w.t.unknown(name)
 	}
 	if slices.Contains(values, "all") && !f.HasAll || len(values) == 0 {
@@ -141,7 +141,7 @@ func (w *Where) Filter(name string, values []string) error {
 	}
 	var parts []string
 	for _, v := range values {
-		part, err := w.compare(f, Clause{name, Equal, v})
+		part, err := w.compare(f, Clause{name, Equal, v}, true)
 		if err != nil {
 			return err
 		}
@@ -185,13 +185,13 @@ func (w *Where) Q(text string) error {
 func (w *Where) node(n Node) (string, error) {
 	if n.Clause != nil {
 		f := w.t.Field(n.Clause.Field)
-		if f == nil || f.Hidden {
+		if f == nil {
 			return "", w.t.unknown(n.Clause.Field)
 		}
 		if n.Clause.Value == "all" && !f.HasAll {
 			return "", nil
 		}
-		return w.compare(f, *n.Clause)
+		return w.compare(f, *n.Clause, false)
 	}
 	var parts []string
 	for _, p := range n.Parts {
@@ -214,15 +214,12 @@ func (w *Where) node(n Node) (string, error) {
 }
 
 // compare returns the SQL for one clause and appends its parameters.
-func (w *Where) compare(f *Field, c Clause) (string, error) {
+func (w *Where) compare(f *Field, c Clause, isFilter bool) (string, error) {
 	if w.t.Value != nil {
-		c.Value = w.t.Value(f, c.Value)
+		c.Value = w.t.Value(f, c.Value, isFilter)
 	}
-	if c.Value == Null && (c.Op == Equal || c.Op == Unequal) {
-		if c.Op == Equal {
-			return f.Column + " IS NULL", nil
-		}
-		return f.Column + " IS NOT NULL", nil
+	if c.Value == Null { // Wazuh ignores the operator, even "!="
+		return f.Column + " IS NULL", nil
 	}
 	switch {
 	case f.Kind == Timestamp:
@@ -233,9 +230,15 @@ func (w *Where) compare(f *Field, c Clause) (string, error) {
 		}
 		w.args = append(w.args, ","+c.Value+",")
 		return namePosition(f.Column) + map[Op]string{Equal: " > 0", Unequal: " = 0"}[c.Op], nil
-	case c.Op == Contains:
+	case c.Op == Contains && !strings.ContainsAny(c.Value, wildcards):
 		w.args = append(w.args, c.Value)
 		return "instr(lower(" + f.Column + "), lower(?)) > 0", nil
+	case c.Op == Contains:
+		w.args = append(w.args, "%"+likePattern(c.Value)+"%")
+		return f.Column + " LIKE ?", nil
+	case c.Op == Equal && strings.ContainsAny(c.Value, `'"`):
+		w.args = append(w.args, likePattern(c.Value))
+		return f.Column + " LIKE ?", nil
 	case f.Version != nil && (c.Op == Less || c.Op == Greater):
 		if wanted, ok := dotted.Version(c.Value); ok {
 			return w.version(f.Version, c.Op, wanted), nil
@@ -250,15 +253,19 @@ func (w *Where) compare(f *Field, c Clause) (string, error) {
 	return f.Column + " COLLATE NOCASE " + string(c.Op) + " ?", nil
 }
 
+// wildcards are the characters that stand for others in "~" and in a search: "%" for any
+// text, and the rest for any one character.
+const wildcards = `%_'"`
+
+// likePattern returns the pattern of LIKE for a text with wildcards.
+var likePattern = strings.NewReplacer(`'`, "_", `"`, "_").Replace
+
 // timestamp returns the SQL for a clause on a Timestamp. A duration such as 7d is
-// compared with the age of the timestamp: "<" and "=" mean younger, ">" and "!=" older.
-// A date is compared with the timestamp itself.
+// compared with the age of the timestamp: "<" and "=" mean younger, the other operators
+// older. A date is compared with the timestamp itself.
 func (w *Where) timestamp(f *Field, c Clause) (string, error) {
-	if c.Op == Contains {
-		return "", fault.New(fault.BadOperator, string(c.Op))
-	}
 	column := cmp.Or(f.Seconds, f.Column)
-	if n, err := strconv.ParseInt(c.Value, 10, 64); err == nil && f.Epoch {
+	if n, err := strconv.ParseInt(c.Value, 10, 64); err == nil && f.Epoch && c.Op != Contains {
 		w.args = append(w.args, n)
 		return column + " " + string(c.Op) + " ?", nil
 	}
@@ -268,12 +275,18 @@ func (w *Where) timestamp(f *Field, c Clause) (string, error) {
 	}
 	if seconds, ok := Span(c.Value); ok {
 		w.args = append(w.args, w.t.now().Unix()-seconds)
-		sign := map[Op]string{Less: " > ?", Equal: " > ?", Greater: " < ?", Unequal: " < ?"}[c.Op]
+		sign := " < ?"
+		if c.Op == Less || c.Op == Equal {
+			sign = " > ?"
+		}
 		return "(" + column + sign + also + ")", nil
 	}
 	at, ok := date(c.Value)
 	if !ok {
 		return "", fault.New(fault.BadDate, clip(c.Value))
+	}
+	if c.Op == Contains {
+		return "", fault.New(fault.BadOperator, string(c.Op))
 	}
 	w.args = append(w.args, at.Unix())
 	return "(" + column + " " + string(c.Op) + " ?" + also + ")", nil
@@ -286,28 +299,29 @@ func (t *Table) now() time.Time {
 	return time.Now()
 }
 
-// Span parses a duration such as "7d" and returns it in seconds. The unit is d, h, m or
-// s; a bare number means seconds.
+// Span parses a duration such as "7d" or "1d12h" and returns it in seconds. The units are
+// d, h, m and s; a bare number means seconds.
 func Span(text string) (seconds int64, ok bool) {
-	unit := int64(1)
-	if n := len(text); n > 0 {
-		switch text[n-1] {
-		case 'd':
-			unit, text = 86400, text[:n-1]
-		case 'h':
-			unit, text = 3600, text[:n-1]
-		case 'm':
-			unit, text = 60, text[:n-1]
-		case 's':
-			text = text[:n-1]
-		}
-	}
-	if text == "" || strings.Trim(text, "0123456789") != "" || len(text) > 12 {
+	const maxDigits, maxLength = 12, 64 // keeps the sum within an int64
+	if text == "" || len(text) > maxLength {
 		return 0, false
 	}
-	n, err := strconv.ParseInt(text, 10, 64)
-	return n * unit, err == nil
+	for text != "" {
+		digits, rest := split(text, func(r rune) bool { return '0' <= r && r <= '9' })
+		n, err := strconv.ParseInt(digits, 10, 64)
+		unit := int64(1)
+		if rest != "" {
+			unit, rest = spanUnits[rest[0]], rest[1:]
+		}
+		if err != nil || len(digits) > maxDigits || unit == 0 {
+			return 0, false
+		}
+		seconds, text = seconds+n*unit, rest
+	}
+	return seconds, true
 }
+
+var spanUnits = map[byte]int64{'d': 86400, 'h': 3600, 'm': 60, 's': 1}
 
 // date parses a date with an optional time of day. The default zone is UTC.
 func date(text string) (time.Time, bool) {

@@ -21,7 +21,6 @@ var animals = &Table{
 		{Name: "size", Column: "size", Order: []string{"CAST(size AS INTEGER)"}},
 		{Name: "born", Column: "born", Kind: Timestamp},
 		{Name: "herd", Column: "herd", Kind: Names},
-		{Name: "secret", Column: "secret", Hidden: true},
 	},
 	Now: func() time.Time { return time.Unix(1_000_000, 0) },
 }
@@ -73,14 +72,18 @@ func TestWhere_Q(t *testing.T) {
 		"name!=ant":                 "0 2 3 4",
 		"name~A":                    "1 3",
 		"name=o'duck":               "4",
-		"name~%":                    "", // % is not a wildcard
+		"name~%":                    "0 1 2 3 4",
+		"name~a_t":                  "1",
+		"name=a_t":                  "",
+		"name=o\"duck":              "4",
+		"born<1d4h":                 "1 2",
 		"name=x' OR '1'='1":         "",
 		"id=003":                    "3",
 		"id<2":                      "0 1",
 		"legs>4":                    "1 2",
 		"legs~6":                    "1 2",
 		"size=null":                 "0 3",
-		"size!=null":                "1 2 4",
+		"size!=null":                "0 3", // as in Wazuh
 		"born<1h":                   "1",
 		"born=7d":                   "1 2 3",
 		"born>1d":                   "2 3",
@@ -121,7 +124,7 @@ func TestWhere_Q(t *testing.T) {
 
 func TestWhere_Errors(t *testing.T) {
 	for q, want := range map[string]fault.Code{
-		"nobody=1": fault.BadQueryField, "secret~a": fault.BadQueryField, "herd<x": fault.BadOperator, "born~1": fault.BadOperator,
+		"nobody=1": fault.BadQueryField, "secret~a": fault.BadQueryField, "herd<x": fault.BadOperator, "born~2021-01-01": fault.BadOperator,
 		"born>yesterday": fault.BadDate, "born>2021-13-01": fault.BadDate, "zzz": fault.BadQuery,
 	} {
 		if err := animals.Where().Q(q); !errors.Is(err, fault.New(want, nil)) {
@@ -173,8 +176,10 @@ func TestWhere_Search(t *testing.T) {
 		{Search{Value: "ee", Negated: true}, "1 3 4"},
 		{Search{Value: "003"}, "3"},
 		{Search{Value: "flying"}, "2"},
-		{Search{Value: "%"}, ""},
-		{Search{Value: "k", Negated: true}, "1 2 3"}, // the hidden field isn't searched
+		{Search{Value: "a_t"}, "1"},
+		{Search{Value: "cat%red"}, ""}, // a wildcard stays within one field
+		{Search{Value: "c_t", Negated: true}, "0 1 2 4"},
+		{Search{Value: "k", Negated: true}, "1 2 3"}, // a column that is no field isn't searched
 		{Search{Value: "' or '1'='1"}, ""},
 	} {
 		w := animals.Where()
@@ -199,7 +204,6 @@ func TestTable_Order(t *testing.T) {
 		{&Sort{Order: "desc"}, "4 3 2 1 0"},
 		{&Sort{Fields: []string{"size"}, Order: "asc"}, "0 3 1 2 4"},
 		{&Sort{Fields: []string{"legs", "name"}, Order: "desc"}, "2 1 3 4 0"},
-		{&Sort{Fields: []string{"secret"}, Order: "asc"}, "4 1 2 3 0"},
 	} {
 		s, err := animals.Where().Keys(&Request{Sort: c.sort})
 		if err != nil {

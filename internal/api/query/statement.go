@@ -9,29 +9,31 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Search adds the condition that at least one visible field contains the search text,
-// or that none does if the search is negated. A numeric primary key matches only if it
-// equals the searched number.
+// Search adds the condition that at least one field contains the search text, or that none
+// does if the search is negated. The text may have wildcards. A numeric primary key
+// matches only if it equals the searched number.
 func (w *Where) Search(s *Search) {
 	if s == nil {
 		return
 	}
 	term, others := "", []string{"char(31)"} // separator, so that a match can't span two values
 	for i := range w.t.Fields {
-		switch f := &w.t.Fields[i]; {
-		case f.Hidden:
-		case f.Name == w.t.Key && f.Kind == Number:
-			if n, err := strconv.ParseInt(s.Value, 10, 64); err == nil { // a search for "007" finds ID 7, but not 17
-				term = f.Column + " = ? OR "
-				w.args = append(w.args, n)
-			}
-		default:
+		f := &w.t.Fields[i]
+		if f.Name != w.t.Key || f.Kind != Number {
 			others = append(others, f.Column)
+		} else if n, err := strconv.ParseInt(s.Value, 10, 64); err == nil { // a search for "007" finds ID 7, but not 17
+			term = f.Column + " = ? OR "
+			w.args = append(w.args, n)
 		}
 	}
-	term = "(" + term + "instr(lower(" + w.t.concat(others) + "), lower(?)) > 0)"
-	w.args = append(w.args, s.Value)
-	if s.Negated {
+	if strings.ContainsAny(s.Value, wildcards) { // a wildcard would match the separator too
+		term += "coalesce(" + strings.Join(others[1:], " LIKE ? OR ") + " LIKE ?, 0)"
+		w.args = append(w.args, slices.Repeat([]any{"%" + likePattern(s.Value) + "%"}, len(others)-1)...)
+	} else {
+		term += "instr(lower(" + w.t.concat(others) + "), lower(?)) > 0"
+		w.args = append(w.args, s.Value)
+	}
+	if term = "(" + term + ")"; s.Negated {
 		term = "(NOT " + term + ")"
 	}
 	w.terms = append(w.terms, term)
@@ -242,34 +244,25 @@ func expressions(order []*Field, s *Sort) (list []string) {
 }
 
 // Selected returns the fields that either list names, in table order. If the first list
-// is nil, it returns all visible fields. It returns fault.BadSelect if the first list
-// has an unknown or hidden name.
+// is nil, it returns all fields. It returns fault.BadSelect if the first list has an
+// unknown name.
 func (t *Table) Selected(names, always []string) (fields []*Field, err error) {
 	var wrong []string
 	for _, name := range names {
-		if f := t.Field(name); f == nil || f.Hidden {
+		if t.Field(name) == nil {
 			wrong = append(wrong, name)
 		}
 	}
 	if wrong != nil {
-		return nil, fault.New(fault.BadSelect, "Allowed select fields: "+strings.Join(t.visibleNames(), ", ")+". Fields "+clip(strings.Join(wrong, ", ")))
+		return nil, fault.New(fault.BadSelect, "Allowed select fields: "+strings.Join(t.names(), ", ")+". Fields "+clip(strings.Join(wrong, ", ")))
 	}
 	for i := range t.Fields {
 		f := &t.Fields[i]
-		if !f.Hidden && (names == nil || slices.Contains(names, f.Name) || slices.Contains(always, f.Name)) {
+		if names == nil || slices.Contains(names, f.Name) || slices.Contains(always, f.Name) {
 			fields = append(fields, f)
 		}
 	}
 	return fields, nil
-}
-
-func (t *Table) visibleNames() (names []string) {
-	for _, f := range t.Fields {
-		if !f.Hidden {
-			names = append(names, f.Name)
-		}
-	}
-	return names
 }
 
 // Filled adds the condition that none of the fields is NULL or empty.
