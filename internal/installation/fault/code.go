@@ -151,8 +151,8 @@ func (c Code) Class() Class {
 	return ClassInternal
 }
 
-// Advice returns a short hint for the operator, or "". It is meant for logs and command
-// output, and is never sent to a peer.
+// Advice returns a short hint for the operator, or "". It is meant for logs, command
+// output and the "remediation" of the HTTP API, and is never sent to a peer.
 func (c Code) Advice() string {
 	d, _ := define(c)
 	return d.advice
