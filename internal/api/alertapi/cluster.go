@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// Fresh is how long a Cluster gives the same answer to the same question.
-	Fresh = 2 * time.Second
+	// fresh is how long a Cluster gives the same answer to the same question.
+	fresh = 2 * time.Second
 
 	// patience is how long a Cluster waits for another node.
 	patience = 4 * time.Second
@@ -54,9 +54,9 @@ type Cluster struct {
 func NewCluster(cfg ClusterConfig) *Cluster {
 	return &Cluster{
 		cfg:     cfg,
-		nodes:   cache[[]Node]{keep: Fresh, limit: 1},
-		results: cache[*Result]{keep: Fresh, limit: maxCachedResults},
-		alerts:  cache[*Alert]{keep: Fresh, limit: 8},
+		nodes:   cache[[]Node]{keep: fresh, limit: 1},
+		results: cache[*Result]{keep: fresh, limit: maxCachedResults},
+		alerts:  cache[*Alert]{keep: fresh, limit: 8},
 	}
 }
 
@@ -203,20 +203,16 @@ func call[T any](ctx context.Context, calls dapi.Caller, who User, r *dapi.Reque
 }
 
 // narrow keeps what p says about reading agents, and adds the permission that the master
-// requires for passing a request on to a node. A user needs none of his own for that,
-// because he may see his agents' alerts on whichever node they are.
+// requires for passing a request on to a node. Users don't need that one
+// themselves, because they may see their agents' alerts on whichever node they are.
 func narrow(p rbac.Permissions) (rbac.Permissions, error) {
 	all, err := result.SplitObject(p.JSON())
 	if err != nil {
 		return rbac.Permissions{}, err
 	}
-	mode := rbac.White
-	if p.Mode() == rbac.Black {
-		mode = rbac.Black
-	}
 	entries := all.Get(agentRead)
 	if entries == nil {
 		entries = json.RawMessage("{}")
 	}
-	return rbac.Parse(fmt.Appendf(nil, `{"rbac_mode":%q,"cluster:read":{"node:id:*":"allow"},%q:%s}`, mode, agentRead, entries))
+	return rbac.Parse(fmt.Appendf(nil, `{"rbac_mode":%q,"cluster:read":{"node:id:*":"allow"},%q:%s}`, p.Mode(), agentRead, entries))
 }

@@ -1,0 +1,144 @@
+package alertapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/installation/fault"
+)
+
+func TestMergesNodesByTime(t *testing.T) {
+	w := newWorld(t, Limits{}, "master", "worker")
+	w.nodes[0].raise(daysAgo(0), testAlert{name: "a", age: 4 * time.Hour}, testAlert{name: "c", age: 2 * time.Hour})
+	w.nodes[1].raise(daysAgo(0), testAlert{name: "b", age: 3 * time.Hour}, testAlert{name: "d", age: time.Hour})
+	r := w.find(admin, Filter{}, 3, "")
+	wantNames(t, r, "d c b")
+	if r.Counts.Total() != 4 || r.Rows[0].Node != "worker" || r.Rows[1].Node != "master" {
+		t.Errorf("got %+v", r)
+	}
+	w.nodes[1].raise(daysAgo(0), testAlert{name: "e"})
+	wantNames(t, w.find(admin, Filter{}, 3, r.Older), "a")
+}
+
+func TestPagesShowEveryAlertOnce(t *testing.T) {
+	w := newWorld(t, Limits{BlockBytes: 1024, Alerts: 12}, "a", "b", "c")
+	var want []string
+	for i, n := range w.nodes {
+		for day := range 2 {
+			alerts := numbered(fmt.Sprint(n.Name, day, "-"), 5+10*i, time.Duration(day)*time.Hour)
+			alerts[1], alerts[3] = alerts[3], alerts[1] // several goroutines of the analysis write to one file
+			n.raise(daysAgo(day), alerts...)
+			for _, a := range alerts {
+				want = append(want, a.name)
+			}
+		}
+		n.compress(daysAgo(1))
+	}
+	slices.Sort(want)
+	for _, rows := range []int{1, 7, 100} {
+		if got := slices.Sorted(slices.Values(w.allPages(Filter{}, rows))); !slices.Equal(got, want) {
+			t.Errorf("pages of %d rows show\n%v, want\n%v", rows, got, want)
+		}
+	}
+}
+
+func TestMissingNodesAreNamed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, Limits{}, "master", "away", "busy", "old", "slow")
+		w.nodes[0].raise(daysAgo(0), numbered("a", 3, 0)...)
+		w.nodes[1].Connected = false
+		w.nodes[2].failure = fault.New(fault.Unspecified, "no room")
+		w.nodes[3].Testudo = false
+		w.nodes[4].silent = true
+		r := w.find(admin, Filter{}, 2, "")
+		wantNames(t, r, "a2 a1")
+		for _, page := range []*Result{r, w.find(admin, Filter{}, 2, r.Older)} {
+			for i, want := range []string{"away: It isn’t connected", "busy: It answers", "old: It runs Wazuh", "slow: It doesn’t answer in time"} {
+				if len(page.Gaps) != 4 || !strings.HasPrefix(page.Gaps[i].Node+": "+page.Gaps[i].Reason, want) {
+					t.Fatalf("the gaps %+v lack %q", page.Gaps, want)
+				}
+			}
+		}
+		if _, err := w.Alert(t.Context(), admin, "away", daysAgo(0).at(0)); err == nil || errors.Is(err, ErrNoAlert) {
+			t.Errorf("an alert of an absent node gives %v", err)
+		}
+	})
+}
+
+func TestWorkerOfWazuhShowsItsOwnAlerts(t *testing.T) {
+	w := newWorld(t, Limits{}, "worker", "other")
+	w.cfg.WazuhMaster = func() bool { return true }
+	w.nodes[0].raise(daysAgo(0), testAlert{name: "own"})
+	r := w.find(admin, Filter{}, 10, "")
+	wantNames(t, r, "own")
+	if len(r.Gaps) != 1 || r.Gaps[0].Node != "" || w.searches != 1 {
+		t.Errorf("got the gaps %+v after %d searches", r.Gaps, w.searches)
+	}
+}
+
+func TestOpenPagesShareOneSearch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, Limits{}, "master")
+		ask := func(who User, want int) {
+			t.Helper()
+			var pages sync.WaitGroup
+			for range 200 {
+				pages.Go(func() {
+					if _, err := w.Search(t.Context(), who, Query{Span: time.Hour}, ""); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+			if pages.Wait(); w.searches != want {
+				t.Errorf("the node has searched %d times, want %d", w.searches, want)
+			}
+		}
+		ask(admin, 1)
+		ask(user(t, `{"rbac_mode":"black","rules:read":{"rule:file:*":"deny"}}`), 1)
+		ask(user(t, `{"rbac_mode":"black","agent:read":{"agent:id:001":"deny"}}`), 2)
+		time.Sleep(fresh)
+		ask(admin, 3)
+	})
+}
+
+func TestCallerWhoLeavesDoesNotFailOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := cache[int]{keep: time.Second, limit: 1}
+		ctx, leave := context.WithTimeout(t.Context(), time.Second)
+		defer leave()
+		go func() {
+			_, _ = c.get(ctx, "", func(ctx context.Context) (int, error) { <-ctx.Done(); return 1, nil })
+		}()
+		synctest.Wait()
+		if got, err := c.get(t.Context(), "", func(context.Context) (int, error) { return 2, nil }); got != 2 || err != nil {
+			t.Errorf("got %d, %v, want the second caller's own result", got, err)
+		}
+	})
+}
+
+func TestBadQueries(t *testing.T) {
+	w := newWorld(t, Limits{}, "master")
+	for name, q := range map[string]Query{
+		"no period":   {},
+		"many rows":   {Span: time.Hour, Rows: maxRows + 1},
+		"many bars":   {Span: time.Hour, Step: time.Second},
+		"long text":   {Span: time.Hour, Filter: Filter{Text: strings.Repeat("x", MaxText+1)}},
+		"many fields": {Span: time.Hour, Filter: Filter{Fields: make([]Condition, MaxFields+1)}},
+	} {
+		if _, err := w.Search(t.Context(), admin, q, ""); err == nil {
+			t.Errorf("%s: the query is accepted", name)
+		}
+	}
+	for _, cursor := range []string{"x", "20260514-0-1", "20260514-0--1~master", "../../etc-0-0~master"} {
+		if _, err := w.Search(t.Context(), admin, Query{Span: time.Hour}, cursor); !errors.Is(err, ErrCursor) {
+			t.Errorf("the cursor %q gives %v", cursor, err)
+		}
+	}
+}
