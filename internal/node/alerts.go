@@ -43,6 +43,6 @@ func (n *Node) alertNodes() []alertapi.Node {
 func (n *Node) clusterAlerts(calls dapi.Caller) *alertapi.Cluster {
 	return alertapi.NewCluster(alertapi.ClusterConfig{
 		Node: n.cfg.Cluster.NodeName, Calls: calls, Alone: !n.cfg.DistributedAPI,
-		WazuhMaster: func() bool { return n.worker != nil && n.worker.MasterIsWazuh() },
+		WazuhMaster: func() bool { return n.worker != nil && !n.worker.Connected().IsZero() && !n.api.testudoMaster() },
 	})
 }

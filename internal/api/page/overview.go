@@ -16,6 +16,7 @@ type overviewData struct {
 	MoreTasks int
 	Rows      []nodeRow
 	Agents    *agentTotals // nil if the user may see no agent, or the master doesn't tell
+	Alerts    *alertList   // the high ones; nil if the user may see none
 }
 
 // agentTotals counts the agents that a user may see.
@@ -38,6 +39,7 @@ func (h *Handler) overview(r *request) (content, error) {
 	if c.NoMaster == nil && !r.who.Stale {
 		data.Agents = h.agentTotals(r)
 	}
+	data.Alerts = h.highAlerts(r)
 	if a := data.Agents; a != nil && a.Total > 0 && data.Verdict.Tone == good {
 		data.Verdict.Text += " " + number(a.Active) + " of " + count(a.Total, "agent is", "agents are") + " connected."
 	}

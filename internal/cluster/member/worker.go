@@ -46,7 +46,6 @@ type Worker struct {
 	trouble   logging.Recurring
 	problem   status.Tracker
 	connected atomic.Int64 // start of the session in Unix nanoseconds; 0 if not connected
-	wazuh     atomic.Bool  // see MasterIsWazuh
 
 	masterLeft time.Time // when the master last closed a session; used only by Run
 }
@@ -77,10 +76,6 @@ func (w *Worker) Connected() time.Time {
 	}
 	return time.Time{}
 }
-
-// MasterIsWazuh reports whether the master of the current or last session has turned out
-// not to be a Testudo node.
-func (w *Worker) MasterIsWazuh() bool { return w.wazuh.Load() }
 
 // Run connects to the master, and reconnects whenever the session ends, until ctx ends.
 //
@@ -174,11 +169,7 @@ func (w *Worker) introduce(ctx context.Context, s *session.Session, try *attempt
 	if w.cfg.Plain {
 		return nil
 	}
-	if err := s.Introduce(ctx); err != nil {
-		return err
-	}
-	w.wazuh.Store(!s.PeerIsTestudo())
-	return nil
+	return s.Introduce(ctx)
 }
 
 // keepAlive sends periodic keep-alives and retries a failed one at once. It closes the
