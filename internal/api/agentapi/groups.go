@@ -94,6 +94,9 @@ func (a *API) listGroups(ctx context.Context, c *dapi.Call, args groupsArgs) (*r
 	if err != nil {
 		return nil, err
 	}
+	if !usesHashes(&req) {
+		sum = nil
+	}
 	items, err := a.groupItems(ctx, wanted, sum)
 	if err != nil {
 		return nil, err
@@ -101,6 +104,16 @@ func (a *API) listGroups(ctx context.Context, c *dapi.Call, args groupsArgs) (*r
 	fields := []string{"name", "count", "mergedSum", "configSum"}
 	r.Items, r.Total, err = query.Items(&req, items, query.Rules{Sort: fields, Select: fields, Always: fields[:1]})
 	return r, err
+}
+
+// usesHashes reports whether the answer to a request for groups may depend on the hashes
+// of their files.
+func usesHashes(req *query.Request) bool {
+	named := req.Q + strings.Join(req.Select, ",")
+	if req.Sort != nil {
+		named += strings.Join(req.Sort.Fields, ",")
+	}
+	return len(req.Select) == 0 || req.Search != nil || strings.Contains(named, "Sum")
 }
 
 // wantedGroups returns a predicate that selects the groups to list. If a group in named
@@ -131,7 +144,7 @@ func (a *API) wantedGroups(c *dapi.Call, named []string, r *result.Affected) (fu
 
 // groupItems returns the groups in the database for which wanted returns true, sorted
 // by name, each with its agent count and file hashes. A group without a directory has
-// no hashes.
+// no hashes. If sum is nil, no file is read and no group has hashes.
 func (a *API) groupItems(ctx context.Context, wanted func(name string) bool, sum sumFunc) ([]json.RawMessage, error) {
 	if a.cfg.Database == nil {
 		return nil, errNoDatabase
@@ -156,6 +169,9 @@ func (a *API) groupItems(ctx context.Context, wanted func(name string) bool, sum
 		item := appendText([]byte(`{"name":`), []byte(g.name))
 		item = fmt.Appendf(item, `,"count":%d`, g.agents)
 		for _, f := range []struct{ member, file string }{{"mergedSum", mergedFile}, {"configSum", confFile}} {
+			if sum == nil {
+				break
+			}
 			hash, err := a.fileHash(ctx, path.Join(sharedDir, g.name, f.file), sum)
 			if err != nil {
 				return nil, err
