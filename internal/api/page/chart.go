@@ -15,6 +15,7 @@ const sparkWidth, sparkHeight = 120, 24
 // spark is a small line chart of the events in the last hour: {{template "spark" .}}.
 type spark struct {
 	Path  string
+	Left  int    // where Path begins
 	Label string // the chart in words
 }
 
@@ -29,14 +30,15 @@ func newSpark(rates []float32, top float32) *spark {
 	top = max(top, high, 1)
 	const step = sparkWidth / survey.HistoryMinutes
 	y := func(rate float32) float32 { return sparkHeight - (sparkHeight-2)*rate/top }
-	x := sparkWidth - step*len(rates)
+	left := sparkWidth - step*len(rates)
+	x := left
 	var path strings.Builder
 	fmt.Fprintf(&path, "M%d %.1f", x, y(rates[0]))
 	for _, rate := range rates {
 		x += step
 		fmt.Fprintf(&path, "L%d %.1f", x, y(rate))
 	}
-	return &spark{path.String(), fmt.Sprintf("Last %s: %s to %s events a second",
+	return &spark{path.String(), left, fmt.Sprintf("Last %s: %s to %s events a second",
 		count(len(rates), "minute", "minutes"), rate(float64(low)), rate(float64(high)))}
 }
 

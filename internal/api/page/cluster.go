@@ -135,9 +135,10 @@ func (c *cluster) nodeState(n *survey.Node) state {
 // nodeRow is a node in a table.
 type nodeRow struct {
 	*survey.Node
-	Status state
-	Files  string // how its files compare with the master's
-	Chart  *spark // nil without a history of events
+	Status   state
+	Software string
+	Files    string // how its files compare with the master's
+	Chart    *spark // nil without a history of events
 }
 
 // Present reports whether the node is known to be running.
@@ -151,17 +152,19 @@ func (n nodeRow) Role() string {
 	return "Worker"
 }
 
-// Software returns the name and version of the node's program, or "" if unknown.
-func (n nodeRow) Software() string {
+// software returns the name and version of a node's program, as far as they are known.
+func (c *cluster) software(n *survey.Node) string {
 	switch {
 	case n.Vitals != nil:
 		return "Testudo " + n.Vitals.Version
 	case n.Testudo:
 		return "Testudo"
-	case n.Version == "":
+	case n.State != why.Well:
 		return ""
+	case c.Basic: // it may be Testudo, which gives Wazuh's version to its master
+		return n.Version
 	}
-	return "Protocol " + n.Version
+	return "Wazuh " + n.Version
 }
 
 // rows returns all nodes. Their charts have the same scale.
@@ -181,7 +184,7 @@ func (c *cluster) rows() []nodeRow {
 
 // row returns one node. top is the least upper end of its chart's scale.
 func (c *cluster) row(n *survey.Node, top float32) nodeRow {
-	row := nodeRow{Node: n, Status: c.nodeState(n)}
+	row := nodeRow{Node: n, Status: c.nodeState(n), Software: c.software(n)}
 	if v := n.Vitals; v != nil && v.Ruleset != nil {
 		row.Chart = newSpark(v.History, top)
 	}
@@ -192,8 +195,6 @@ func (c *cluster) row(n *survey.Node, top float32) nodeRow {
 		row.Files = "In step"
 	case !n.BehindSince.IsZero():
 		row.Files = duration(max(time.Since(n.BehindSince), 0)) + " behind"
-	case n.FilesBehind > 0:
-		row.Files = behindText(n)
 	}
 	return row
 }

@@ -17,7 +17,7 @@ import (
 type fileRow struct {
 	survey.File
 	Name    string
-	Kind    string // "Rules", "Decoders" or "List"; empty for a file of a group
+	Kind    string // "Rules", "Decoders", "List" or "Tests"; empty for a file of a group
 	Status  state
 	Comment string
 	Lacking []string // the connected nodes that have lacked it for too long

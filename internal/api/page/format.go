@@ -72,12 +72,17 @@ func roughly(d time.Duration) string {
 		n, unit = d/time.Minute, "min"
 	case d < 48*time.Hour:
 		n, unit = d/time.Hour, "h"
+	case n >= 2*365:
+		n, unit = n/365, "years"
 	}
 	return strconv.FormatInt(int64(n), 10) + "\u00a0" + unit
 }
 
-// duration is like roughly, but shows tenths below ten seconds.
+// duration is like roughly, but more exact below ten seconds.
 func duration(d time.Duration) string {
+	if d < time.Second {
+		return fmt.Sprintf("%d\u00a0ms", d.Milliseconds())
+	}
 	if d < 10*time.Second {
 		return fmt.Sprintf("%.1f\u00a0s", d.Seconds())
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -14,6 +15,8 @@ const (
 	groupsDir     = "etc/shared/"
 	groupsPerPage = 50
 )
+
+var groupNamePart = regexp.MustCompile(`^[\w.-]{0,255}$`)
 
 // groupsData is the data of the template "groups".
 type groupsData struct {
@@ -80,8 +83,11 @@ func (h *Handler) groups(r *request) (content, error) {
 // findGroups returns one page of the groups that the user may see.
 func (h *Handler) findGroups(r *request, search string, offset int) (groupPage, error) {
 	query := url.Values{"select": {"name,count"}, "sort": {"name"}, "limit": {strconv.Itoa(groupsPerPage)}, "offset": {strconv.Itoa(offset)}}
-	if search = strings.TrimLeft(search, "-"); search != "" { // to the API, a hyphen means "not"
-		query.Set("search", search)
+	if !groupNamePart.MatchString(search) {
+		return groupPage{}, nil
+	}
+	if search != "" {
+		query.Set("q", "name~"+search) // the parameter "search" would look at the files' hashes too
 	}
 	target := "/groups?" + query.Encode()
 	return h.groupPages.get(r.Context(), target+r.permissionsKey(), func(ctx context.Context) (found groupPage, err error) {

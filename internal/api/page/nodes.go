@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"time"
 
 	"testudo/internal/api/survey"
 	"testudo/internal/cluster/why"
@@ -89,8 +88,11 @@ func (h *Handler) node(r *request) (content, error) {
 		if t.Nodes = nil; t.Link != nil && t.Link.Path == nodePath(name) {
 			t.Link = nil
 		}
+		if t.Title+"." == data.Verdict.Title {
+			t.Title = "What to do"
+		}
 	}
-	if n.FilesBehind > 0 || !n.BehindSince.IsZero() {
+	if n.State == why.Gone || !n.BehindSince.IsZero() {
 		data.Behind, data.MoreBehind = h.filesBehind(r, name)
 	}
 	h.addLog(r, &data)
@@ -139,7 +141,7 @@ func syncRows(syncs []survey.Sync) []syncRow {
 		case s.Started.IsZero():
 			row.Result.Text = "None yet"
 		case !s.Ended.Before(s.Started):
-			row.Took, row.Result = duration(s.Ended.Sub(s.Started).Round(time.Millisecond)), state{good, "Done"}
+			row.Took, row.Result = duration(s.Ended.Sub(s.Started)), state{good, "Done"}
 		}
 		if s.Failing {
 			row.Result = state{bad, "Fails"}

@@ -63,7 +63,9 @@ func (h *Handler) rules(r *request) (content, error) {
 	for _, f := range files.List {
 		if kind := kindOf(f.Path); kind != nil && r.mayKnowFile(f.Path) && !strings.HasSuffix(f.Path, ".cdb") {
 			row := c.fileRow(f, strings.TrimPrefix(f.Path, kind.dir), files.Local)
-			row.Kind = kind.name
+			if row.Kind = kind.name; strings.HasSuffix(f.Path, ".ini") {
+				row.Kind = "Tests"
+			}
 			data.Files = append(data.Files, row)
 		}
 	}
@@ -96,7 +98,7 @@ func (c *cluster) addRulesets(data *rulesData) {
 		case set.Fault != nil:
 			row.Status, failing = state{warn, "Uses its last good ruleset"}, append(failing, n.Name)
 		default:
-			row.Status = state{good, "Uses its current files"}
+			row.Status = state{good, "Loaded without errors"}
 		}
 		data.Nodes = append(data.Nodes, row)
 	}

@@ -61,10 +61,10 @@ func (c *cluster) noMasterTasks() []task {
 	repair := task{Tone: bad, Title: "What to do", Steps: []step{
 		{Text: "Check that " + master + " runs. Start it if it doesn’t: no other node takes its place."},
 		{"If it runs, check the network from " + c.Here + " to " + outage.Address + ", and run this on both nodes:", "testudo doctor"},
-		{"To see the latest attempt to connect, run this on " + c.Here + ":", "testudo ctl why"},
+		{"To see how its attempts to connect end, run this on " + c.Here + ":", "testudo ctl why"},
 	}}
 	if outage.Reason != "" {
-		repair.Text = []string{"The latest attempt: " + sentence(outage.Reason) + " " + outage.Remedy}
+		repair.Text = []string{sentence(outage.Reason) + " " + outage.Remedy}
 	}
 	return []task{repair, {Tone: bad, Title: "Until the master is back", Text: []string{
 		"Still works: agents that have a key connect to " + c.Here + ", which analyses their events with the rules that it has.",
@@ -98,7 +98,7 @@ func (c *cluster) nodeTasks(n *survey.Node) (tasks []task) {
 		tasks = append(tasks, withFindings(task{Tone: warn, Title: "The master has trouble with " + n.Name, Link: details}, n.Findings))
 	}
 	if n.Vitals != nil {
-		tasks = append(tasks, c.ownTasks(n.Name, n.Vitals)...)
+		tasks = append(tasks, c.ownTasks(n)...)
 	}
 	return tasks
 }
@@ -127,14 +127,13 @@ func withFindings(t task, findings []why.Finding) task {
 }
 
 // ownTasks returns the problems that a node reports about itself.
-func (c *cluster) ownTasks(node string, v *survey.Vitals) (tasks []task) {
+func (c *cluster) ownTasks(n *survey.Node) (tasks []task) {
+	v := n.Vitals
 	for _, f := range v.Faults() {
 		tasks = append(tasks, c.faultTask(f, v))
 	}
 	for _, condition := range v.Conditions {
-		// A broken file has a task already.
-		inFile := condition.Name == "ruleset-broken" && v.Ruleset != nil && v.Ruleset.Fault != nil && v.Ruleset.Fault.Path != ""
-		if !inFile && survey.HeldFile(condition) == nil {
+		if !hasOtherTask(n, condition) {
 			tasks = append(tasks, conditionTask(condition))
 		}
 	}
@@ -153,9 +152,27 @@ func (c *cluster) ownTasks(node string, v *survey.Vitals) (tasks []task) {
 		})
 	}
 	for i := range tasks {
-		tasks[i].Nodes = []string{node}
+		tasks[i].Nodes = []string{n.Name}
 	}
 	return tasks
+}
+
+// hasOtherTask reports whether a task about a broken file, or about the node being
+// behind, covers one of the node's conditions.
+func hasOtherTask(n *survey.Node, c status.Condition) bool {
+	switch set := n.Vitals.Ruleset; c.Name {
+	case "ruleset-broken":
+		return set != nil && set.Fault != nil && set.Fault.Path != ""
+	case "files-not-applied":
+		return isBehind(n)
+	}
+	return survey.HeldFile(c) != nil
+}
+
+// conditionTitles has headings for conditions whose detail doesn't begin with one.
+var conditionTitles = map[string]string{
+	"shrink-held":       "The master holds back a deletion of files",
+	"files-not-applied": "Files from the master can’t be stored",
 }
 
 // faultTitle says which file has an error, and where.
@@ -217,8 +234,8 @@ func conditionTask(c status.Condition) task {
 		}
 	}
 	switch {
-	case c.Name == "shrink-held":
-		t.Title = "The master holds back a deletion of files"
+	case conditionTitles[c.Name] != "":
+		t.Title = conditionTitles[c.Name]
 	case len(clause) <= maxTitle && strings.Count(clause, " ") >= 3:
 		t.Title, t.Text = capitalise(clause), nil
 		if rest != "" {

@@ -8,7 +8,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/cluster/filestate"
 	"testudo/internal/cluster/nodeinfo"
 	"testudo/internal/cluster/why"
 )
@@ -126,7 +125,11 @@ func (s *Service) surveyWorkers(ctx context.Context) (*Cluster, error) {
 			n.addSnapshot(&w)
 		}
 	}
-	s.addAbsent(ctx, c)
+	for _, d := range s.cfg.Master.Absent() {
+		if c.Find(d.Name) == nil {
+			c.Nodes = append(c.Nodes, Node{Name: d.Name, Address: d.Address, Version: d.Version, State: why.Gone, Since: d.Ended})
+		}
+	}
 	for _, r := range s.cfg.Master.Reports() {
 		c.addReport(r, s.cfg.Node)
 	}
@@ -175,27 +178,6 @@ func (n *Node) addSnapshot(w *nodeinfo.Snapshot) {
 	n.Syncs[syncFiles].Failing = files.Problem.Exists()
 	n.Syncs[syncStates].Failing = w.Info.Problem.Exists()
 	n.Syncs[syncGroups].Failing = w.Groups.Problem.Exists()
-}
-
-// addAbsent adds the workers that have left, with the number of files that they lack.
-func (s *Service) addAbsent(ctx context.Context, c *Cluster) {
-	absent := s.cfg.Master.Absent()
-	if len(absent) == 0 {
-		return
-	}
-	counts, _ := s.cfg.States.Counts(ctx) // without them the number is unknown
-	for _, d := range absent {
-		if c.Find(d.Name) == nil {
-			c.Nodes = append(c.Nodes, Node{
-				Name: d.Name, Address: d.Address, Version: d.Version, State: why.Gone, Since: d.Ended,
-				FilesBehind: outOfStep(counts[d.Name]),
-			})
-		}
-	}
-}
-
-func outOfStep(counts map[filestate.State]int) int {
-	return counts[filestate.Pending] + counts[filestate.Failed] + counts[filestate.ToBeDeleted]
 }
 
 // addReport adds the problems in one of the master's reports.
@@ -261,7 +243,7 @@ func (s *Service) fromMaster(ctx context.Context) *Cluster {
 	}
 	health, err := s.cfg.Health(ctx)
 	if err != nil {
-		return s.withoutMaster(Outage{Address: link.MasterAddress(), Reason: "it is connected, but doesn't answer"})
+		return s.withoutMaster(Outage{Address: link.MasterAddress(), Reason: "the master is connected, but doesn't answer"})
 	}
 	c := fromHealth(health)
 	c.Basic = true

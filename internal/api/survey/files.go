@@ -164,11 +164,13 @@ func (s *Service) collect(ctx context.Context, q FileQuery, set *fileSet) error 
 		return err
 	}
 	for _, node := range slices.Sorted(maps.Keys(counts)) {
-		if outOfStep(counts[node]) == 0 || node != cmp.Or(q.Behind, node) {
+		differing := counts[node][filestate.Pending] + counts[node][filestate.Failed] + counts[node][filestate.ToBeDeleted]
+		if differing == 0 || node != cmp.Or(q.Behind, node) {
 			continue
 		}
 		err := s.walk(ctx, node, q.Prefixes, func(r filestate.Row) error {
-			if r.State == filestate.Synchronized {
+			// A worker doesn't lack a file that the master doesn't send.
+			if r.State == filestate.Synchronized || q.Behind != "" && strings.HasPrefix(r.Reason, "held back") {
 				return nil
 			}
 			f, err := set.add(r.File)

@@ -24,7 +24,8 @@ function relative(date) {
   const text = size < 60 ? `${size}\u00a0s`
     : size < 3600 ? `${Math.floor(size / 60)}\u00a0min`
     : size < 48 * 3600 ? `${Math.floor(size / 3600)}\u00a0h`
-    : `${Math.floor(size / 86400)}\u00a0days`;
+    : size < 730 * 86400 ? `${Math.floor(size / 86400)}\u00a0days`
+    : `${Math.floor(size / 86400 / 365)}\u00a0years`;
   return seconds < 0 ? `in ${text}` : `${text} ago`;
 }
 
