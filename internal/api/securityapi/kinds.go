@@ -11,7 +11,7 @@ import (
 type kind struct {
 	userdb.Kind
 	one, many string     // nouns for messages
-	nameField string     // besides "id", the only field by which a list can be sorted
+	fields    []string   // of an item; a list can be sorted by the first two
 	absent    fault.Code // for an id that doesn't exist
 	reserved  fault.Code // for an id that can't be deleted
 
@@ -20,10 +20,22 @@ type kind struct {
 }
 
 var (
-	users    = &kind{userdb.Users, "user", "users", "username", fault.UserAbsent, fault.UserReserved, userItem}
-	roles    = &kind{userdb.Roles, "role", "roles", "name", fault.RoleAbsent, fault.ReservedID, roleItem}
-	policies = &kind{userdb.Policies, "policy", "policies", "name", fault.PolicyAbsent, fault.ReservedID, policyItem}
-	rules    = &kind{userdb.Rules, "security rule", "security rules", "name", fault.SecurityRuleAbsent, fault.ReservedID, ruleItem}
+	users = &kind{
+		Kind: userdb.Users, one: "user", many: "users", fields: []string{"id", "username", "allow_run_as", "roles"},
+		absent: fault.UserAbsent, reserved: fault.UserReserved, item: userItem,
+	}
+	roles = &kind{
+		Kind: userdb.Roles, one: "role", many: "roles", fields: []string{"id", "name", "policies", "users", "rules"},
+		absent: fault.RoleAbsent, reserved: fault.ReservedID, item: roleItem,
+	}
+	policies = &kind{
+		Kind: userdb.Policies, one: "policy", many: "policies", fields: []string{"id", "name", "policy", "roles"},
+		absent: fault.PolicyAbsent, reserved: fault.ReservedID, item: policyItem,
+	}
+	rules = &kind{
+		Kind: userdb.Rules, one: "security rule", many: "security rules", fields: []string{"id", "name", "rule", "roles"},
+		absent: fault.SecurityRuleAbsent, reserved: fault.ReservedID, item: ruleItem,
+	}
 )
 
 // resource returns the resource type in policies, such as "user:id".

@@ -74,7 +74,11 @@ func (a *API) list(ctx context.Context, c *dapi.Call, k *kind, named idList, arg
 			return nil, err
 		}
 	}
-	r.Items, r.Total, err = query.Items(&request, r.Items, query.Rules{Sort: []string{"id", k.nameField}, Always: []string{"id"}})
+	allowed := query.Rules{Sort: k.fields[:2], Select: k.fields, Always: []string{"id"}}
+	if slices.ContainsFunc(request.Select, func(field string) bool { return slices.Contains(k.fields, field) }) {
+		allowed.Select = nil // Wazuh ignores unknown fields beside a known one
+	}
+	r.Items, r.Total, err = query.Items(&request, r.Items, allowed)
 	if err != nil {
 		return nil, err
 	}
