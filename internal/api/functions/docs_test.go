@@ -18,7 +18,7 @@ import (
 	"testudo/internal/api/securityapi"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/protocol/functions.md")
+var update = flag.Bool("update", false, "write the table of docs/protocol/functions.md")
 
 const page = "../../../docs/protocol/functions.md"
 
@@ -108,45 +108,35 @@ func presentTable(list []dapi.Function) string {
 	return b.String()
 }
 
-func absentTable(list []dapi.Function) string {
+func TestTable_HasAllOfWazuh(t *testing.T) {
 	there := map[string]bool{}
-	for _, f := range list {
+	for _, f := range fullRegistry(t).Functions() {
 		there[f.Key()] = true
 	}
-	var modules []string
-	for module := range wazuhFunctions {
-		modules = append(modules, module)
-	}
-	slices.Sort(modules)
-	var b strings.Builder
-	b.WriteString("| Module | Functions |\n|---|---|\n")
-	for _, module := range modules {
-		names := slices.DeleteFunc(strings.Fields(wazuhFunctions[module]), func(name string) bool { return there[module+"."+name] })
-		slices.Sort(names)
-		if len(names) > 0 {
-			fmt.Fprintf(&b, "| %s | %s |\n", module, strings.Join(names, ", "))
+	for module, names := range wazuhFunctions {
+		for name := range strings.FieldsSeq(names) {
+			if !there[module+"."+name] {
+				t.Errorf("%s.%s is missing", module, name)
+			}
 		}
 	}
-	return b.String()
 }
 
-// TestDocs checks that docs/protocol/functions.md lists the implemented and the missing
-// functions. With -update, it rewrites the tables.
+// TestDocs checks that docs/protocol/functions.md lists the functions. With -update, it
+// rewrites the table.
 func TestDocs(t *testing.T) {
 	list := fullRegistry(t).Functions()
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
 	}
-	now := string(text)
-	for mark, table := range map[string]string{"functions": presentTable(list), "absent": absentTable(list)} {
-		before, rest, ok := strings.Cut(now, "<!-- "+mark+" -->\n")
-		_, after, also := strings.Cut(rest, "<!-- end of "+mark+" -->")
-		if !ok || !also {
-			t.Fatalf("no place for the table of %s", mark)
-		}
-		now = before + "<!-- " + mark + " -->\n" + table + "<!-- end of " + mark + " -->" + after
+	const begin, end = "<!-- functions -->\n", "<!-- end of functions -->"
+	before, rest, hasBegin := strings.Cut(string(text), begin)
+	_, after, hasEnd := strings.Cut(rest, end)
+	if !hasBegin || !hasEnd {
+		t.Fatalf("%s lacks the markers %q and %q", page, begin, end)
 	}
+	now := before + begin + presentTable(list) + end + after
 	if now == string(text) {
 		return
 	}
