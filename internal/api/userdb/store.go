@@ -32,6 +32,9 @@ const (
 
 	// lockTimeout bounds one operation, which may wait for another process's lock.
 	lockTimeout = 30 * time.Second
+	// readTimeout is below the timeout of a request, so that a lock that another process
+	// never releases is reported as such.
+	readTimeout = 5 * time.Second
 )
 
 // Config configures a Store.
@@ -89,6 +92,8 @@ func (s *Store) Read(ctx context.Context) (snapshot *Snapshot, err error) {
 		if err := s.open(ctx); err != nil {
 			return err
 		}
+		ctx, cancel := context.WithTimeoutCause(ctx, readTimeout, sqlitedb.ErrBusy)
+		defer cancel()
 		return s.db.WriteWithoutTx(ctx, func(c *sqlitedb.Conn) error {
 			if changed, err := s.changed(c); err != nil {
 				return err
@@ -204,7 +209,7 @@ func Remedy(code fault.Code) string {
 	case fault.DatabaseRights:
 		return "Restore " + File + " from a backup, or move it away to start again with the default users."
 	default:
-		return "Check that the node's account may write to " + Dir + ", and that the disk isn't full."
+		return "Check that the node's account may write to " + Dir + ", that the disk isn't full, and that no other program locks rbac.db."
 	}
 }
 
