@@ -27,7 +27,7 @@ func CheckUnused(dir string) error {
 	for _, f := range files {
 		known[f.path] = f.path != config.ConfPath
 	}
-	for _, d := range layout() {
+	for _, d := range append(layout(), apiLayout()...) {
 		known[d.path] = true
 	}
 	for _, d := range layout() {
