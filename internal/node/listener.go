@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,7 +60,7 @@ func (n *Node) addListener(o Options) (err error) {
 	groups := n.groupsOfNewAgents(files)
 	l.handler = control.New(control.Config{
 		Store: n.agentStore(), Files: files, Groups: groups, Events: n.events(), Counts: &l.counts, Answer: requests.Answer,
-		Node: n.cfg.Cluster.NodeName, Host: host, Version: n.cfg.Testudo.Version, Worker: n.cfg.Cluster.Role == config.Worker,
+		Node: n.cfg.Cluster.NodeName, Host: cmp.Or(o.Host, host), Version: n.cfg.Testudo.Version, Worker: n.cfg.Cluster.Role == config.Worker,
 		AllowHigher: n.cfg.Remote.Secure.HigherVersions, Log: n.log,
 	})
 	requests.Attach(l.listener)

@@ -85,7 +85,7 @@ func (c *Cluster) newNode(name, dir string) *Node {
 	}
 	spec := home.Spec{
 		Role: string(config.Worker), Name: name, Cluster: ClusterName, Key: clusterKey, Master: loopback, Port: c.port, Bind: loopback,
-		Metrics: "off", EnrolPort: freeport.New(c.t), EnrolBind: loopback, AgentPort: agentPort, AgentBind: loopback,
+		Metrics: "off", EnrolPort: freeport.New(c.t), EnrolBind: loopback, AgentPort: agentPort, AgentBind: loopback, APIPort: apiPort,
 	}
 	if name == MasterName {
 		spec.Role = string(config.Master)

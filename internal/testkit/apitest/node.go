@@ -62,7 +62,7 @@ func (n *Node) serve(ctx context.Context, cfg *config.Config, built chan<- error
 		n.configure(cfg)
 		run, stop := context.WithCancel(ctx)
 		o := node.Options{Config: cfg, Log: log, Metrics: node.NewRegistry(n.Name, string(cfg.Cluster.Role)), UID: -1, GID: -1}
-		cfg = nil
+		o.Host, cfg = hostName(n.Name), nil
 		o.Restart = func(next *config.Config, _ []config.Problem) {
 			cfg = next
 			stop()
@@ -84,12 +84,17 @@ func (n *Node) serve(ctx context.Context, cfg *config.Config, built chan<- error
 	}
 }
 
-// configure shortens the intervals of the cluster, so that tests needn't wait for them.
+// hostName returns the name of a node's pretended machine.
+func hostName(node string) string { return "wazuh-" + node }
+
+// configure gives Admin its known password, and shortens the intervals of the cluster so
+// that tests needn't wait for them.
 func (n *Node) configure(c *config.Config) {
 	const soon = 50 * time.Millisecond
 	worker, master := &c.Intervals.Worker, &c.Intervals.Master
 	worker.ConnectionRetry, worker.SyncAgentInfo, worker.SyncIntegrity = soon, soon, time.Second
 	master.AgentGroupStartDelay, master.SyncAgentGroups = soon, time.Second
+	c.Testudo.Users.DefaultPasswords = true
 	if change := n.cluster.options.Configure; change != nil {
 		change(n, c)
 	}

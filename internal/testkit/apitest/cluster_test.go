@@ -1,0 +1,23 @@
+package apitest
+
+import (
+	"net/http"
+	"testing"
+)
+
+// A token from a worker is good on every node, also on one that has restarted.
+func TestStart(t *testing.T) {
+	c := Start(t, Options{})
+	token := c.Nodes[1].Admin().Token
+	c.Nodes[2].Stop()
+	c.Nodes[2].Start()
+	c.WaitReady()
+	for _, n := range c.Nodes {
+		client := n.Client()
+		client.Token = token
+		items := Items[struct{ Node string }](client.Must(http.MethodGet, "/cluster/local/info", ""))
+		if len(items) != 1 || items[0].Node != n.Name {
+			t.Errorf("%s answered %v", n.Name, items)
+		}
+	}
+}
