@@ -14,6 +14,6 @@ func (n *Node) newPage(tokens page.Auth, operations page.Operations, calls dapi.
 	return page.New(page.Config{
 		Node: cluster.NodeName, Cluster: cluster.Name, Version: buildinfo.Version(), Secret: cluster.Key.Reveal(),
 		Survey: n.api.survey,
-		Auth:   tokens, API: operations, Calls: calls, Alerts: n.clusterAlerts(calls), Audit: trail, Log: n.log,
+		Auth:   tokens, API: operations, Alerts: n.clusterAlerts(calls), Audit: trail, Log: n.log,
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/api/moduleapi"
 	"testudo/internal/api/rulesetapi"
 	"testudo/internal/api/securityapi"
+	"testudo/internal/api/survey"
 )
 
 var update = flag.Bool("update", false, "write the table of docs/protocol/functions.md")
@@ -64,7 +65,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 	agents := agentapi.New(agentapi.Config{})
 	registry, err := dapi.NewRegistry(Table(Deps{Parts: []Part{
 		agents, agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}), managerapi.New(managerapi.Config{}), rulesetapi.New(rulesetapi.Config{}),
-		auth.New(auth.Config{}),
+		auth.New(auth.Config{}), survey.New(survey.Config{}),
 		moduleapi.New(moduleapi.Config{}), moduleapi.NoScanner{}, mitreapi.New(mitreapi.Config{}), securityapi.New(nil, nil),
 	}})...)
 	if err != nil {

@@ -13,7 +13,6 @@ import (
 	"testudo/internal/api/alertapi"
 	"testudo/internal/api/audit"
 	"testudo/internal/api/auth"
-	"testudo/internal/api/dapi"
 	"testudo/internal/api/survey"
 	"testudo/internal/platform/logging"
 )
@@ -52,7 +51,6 @@ type Config struct {
 	Survey Survey
 	Auth   Auth
 	API    Operations
-	Calls  dapi.Caller // runs functions that the HTTP API doesn't have
 	Alerts *alertapi.Cluster
 	Audit  *audit.Log // may be nil
 	Log    *slog.Logger
