@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"strings"
+	"time"
 
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
@@ -37,6 +39,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.enrolment()
 		c.ruleset()
 		c.notifications()
+		c.httpAPI(time.Now())
 		c.otherFiles()
 		c.agentFiles()
 		if !c.running {
@@ -96,10 +99,13 @@ func newStartCheck(cfg *config.Config) *startCheck {
 }
 
 // add records a problem. Its location is the configuration line that defines the
-// setting. If there is no such line, the location is file, or ossec.conf if file is
-// empty.
+// setting. If there is no such line, the location is file, or the setting's own
+// file if file is empty.
 func (c *startCheck) add(severity config.Severity, setting, file, text string) {
 	p := config.Problem{Severity: severity, Path: setting, Text: text}
+	if file == "" && strings.HasPrefix(setting, "api.") {
+		file = config.APIConfPath
+	}
 	if p.File, p.Line = c.cfg.Source(setting); p.Line == 0 {
 		p.File = certificate.Path(c.cfg.Home, cmp.Or(file, c.cfg.ConfFile, config.ConfPath))
 	}

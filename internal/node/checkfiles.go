@@ -206,7 +206,7 @@ func (c *startCheck) database(ctx context.Context) {
 // otherFiles warns about files that the node doesn't need to start, but that some
 // requests need.
 func (c *startCheck) otherFiles() {
-	if _, err := config.ReadAPIConf(c.cfg.Home); err != nil {
+	if err := c.cfg.APIError; err != nil && !c.cfg.Runs(config.APIService) { // otherwise config.Load has reported it
 		c.add(config.SeverityWarning, "api", config.APIConfPath, "requests to change the configuration will fail: "+err.Error())
 	}
 	if program := c.cfg.Testudo.Executor.Program; program != "" {

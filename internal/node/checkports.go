@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"syscall"
 
+	"testudo/internal/api/httpapi"
 	"testudo/internal/installation/config"
 )
 
@@ -23,7 +24,13 @@ type wantedPort struct {
 	service  string // setting that leaves this port to another daemon if set to "external"; may be empty
 }
 
-const metricsSetting = "metrics.address"
+const (
+	metricsSetting = "metrics.address"
+	apiSetting     = "api.port"
+)
+
+// optionalPorts maps the setting of each port that a node can start without to its name.
+var optionalPorts = map[string]string{metricsSetting: "metrics", apiSetting: "the API"}
 
 // wantedPorts returns the ports of a node in the order in which it opens them.
 func wantedPorts(cfg *config.Config) (ports []wantedPort) {
@@ -56,6 +63,9 @@ func wantedPorts(cfg *config.Config) (ports []wantedPort) {
 			addRemote("remote.syslog", &cfg.Remote.Syslog[i])
 		}
 	}
+	if cfg.ServesAPI() {
+		add(apiSetting, config.APIService.Setting(), "tcp", httpapi.Network(cfg.API.Host) == "tcp", cfg.API.Address())
+	}
 	if address := cfg.Testudo.Metrics.Address; address != "" {
 		add(metricsSetting, "", "tcp", true, address)
 	}
@@ -64,7 +74,7 @@ func wantedPorts(cfg *config.Config) (ports []wantedPort) {
 
 // addressSettings maps the name of a port setting to the name of the matching
 // listen-address setting. Settings that hold both aren't listed.
-var addressSettings = map[string]string{"cluster.port": "cluster.bind_addr", "auth.port": "enrolment.address"}
+var addressSettings = map[string]string{"cluster.port": "cluster.bind_addr", "auth.port": "enrolment.address", apiSetting: "api.host"}
 
 // ports tries to open each port that the node needs. It doesn't report a port that is
 // in use by the node itself.
@@ -72,8 +82,8 @@ func (c *startCheck) ports(ctx context.Context) {
 	ports := wantedPorts(c.cfg)
 	for i, p := range ports {
 		severity, name := config.SeverityError, p.address+" ("+p.protocol+")"
-		if p.setting == metricsSetting {
-			severity, name = config.SeverityWarning, "the node starts without metrics: "+name
+		if part, ok := optionalPorts[p.setting]; ok {
+			severity, name = config.SeverityWarning, "the node starts without "+part+": "+name
 		}
 		if other := slices.IndexFunc(ports[:i], p.overlaps); other >= 0 {
 			c.add(severity, p.setting, "", name+" is also the port of "+ports[other].setting+"; change one of the two")

@@ -17,8 +17,8 @@ import (
 
 // Paths of the access logs, relative to the node's home directory.
 const (
-	plainLog = "logs/api.log"
-	jsonLog  = "logs/api.json"
+	PlainLog = "logs/api.log"
+	JSONLog  = "logs/api.json"
 )
 
 const timeLayout = "2006/01/02 15:04:05"
@@ -51,8 +51,8 @@ func openAccessLog(cfg *Config) (*accessLog, error) {
 		})
 	}
 	var err error
-	if l.plain, err = open("plain", plainLog); err == nil {
-		l.json, err = open("json", jsonLog)
+	if l.plain, err = open("plain", PlainLog); err == nil {
+		l.json, err = open("json", JSONLog)
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("access log: %w", err), l.close())

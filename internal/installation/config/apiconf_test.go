@@ -2,6 +2,8 @@ package config
 
 import (
 	"encoding/json"
+	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -35,18 +37,85 @@ func TestReadAPIConf(t *testing.T) {
 }
 
 func TestReadAPIConf_Refused(t *testing.T) {
-	for name, text := range map[string]string{
-		"an unknown key":  "hots: x\n",
-		"another type":    "port: [1]\n",
-		"no YAML":         "host: [\n",
-		"text for a bool": "drop_privileges: perhaps\n",
-		"too large":       "# " + strings.Repeat("x", maxFileBytes),
+	for text, want := range map[string]string{
+		"hots: x":                           ":1: hots: unknown key; did you mean host?",
+		"host: x\nuse_ca: yes":              ":2: use_ca: unknown key; did you mean https.use_ca?",
+		"port: [1]":                         ":1: port: must be a whole number",
+		"port: 70000":                       ":1: port: 70000 is not between 1 and 65535",
+		"host: [":                           ":1: ",
+		"host: a/b":                         "is not an IP address or a host name",
+		"drop_privileges: perhaps":          "must be true or false",
+		"max_upload_size: -1":               "is not between",
+		"https: {key: ../../../etc/shadow}": "is not a plain file name",
+		"https: {ssl_protocol: sslv3}":      `is not one of "TLS", "TLSv1"`,
+		"logs: {format: xml}":               "is not one of",
+		"logs: {max_size: {size: 1G}}":      "is not a size",
+		"cors: {allow_headers: {a: b}}":     "must be a string or a list of strings",
+		"logs: {max_size: {enabled: yes, size: 1023K}}":                          "is less than 1M",
+		"upload_configuration: {remote_commands: {localfile: {exceptions: ls}}}": "must be a list of strings",
+		"# " + strings.Repeat("x", maxFileBytes):                                 "larger than",
+	} {
+		if _, err := ReadAPIConf(homeWithAPI(t, text)); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%.80q: got %v, want %s", text, err, want)
+		}
+	}
+}
+
+// Wazuh looks for the TLS files in lower case, but an operator expects the name as written.
+func TestReadAPIConf_CapitalsInFileNames(t *testing.T) {
+	conf, err := ReadAPIConf(writeHome(t, map[string]string{
+		APIConfPath:           "https: {cert: My.crt, key: My.key}",
+		APITLSDir + "/My.crt": "x", APITLSDir + "/My.key": "x", APITLSDir + "/my.key": "x",
+	}))
+	if err != nil || filepath.Base(conf.HTTPS.Certificate) != "My.crt" || filepath.Base(conf.HTTPS.Key) != "my.key" {
+		t.Errorf("%+v, %v", conf.HTTPS, err)
+	}
+}
+
+func TestLoad_API(t *testing.T) {
+	const apid = "bin/wazuh-apid"
+	for name, test := range map[string]struct {
+		files      map[string]string
+		asClusterd bool
+		serves     bool
+		problem    string
+	}{
+		"no api.yaml":          {},
+		"api.yaml":             {files: map[string]string{APIConfPath: "#"}, serves: true},
+		"Wazuh's API is there": {files: map[string]string{APIConfPath: "hots: x", apid: "x"}},
+		"as wazuh-clusterd":    {files: map[string]string{APIConfPath: "#"}, asClusterd: true},
+		"embedded":             {files: map[string]string{SettingsPath: "services: {api: embedded}", apid: "x"}, serves: true},
+		"external":             {files: map[string]string{SettingsPath: "services: {api: external}", APIConfPath: "#"}},
+		"a mistake":            {files: map[string]string{APIConfPath: "\nhots: x"}, problem: "api.yaml:2: warning: hots: the API stays off: unknown key"},
+		"an obsolete option":   {files: map[string]string{APIConfPath: "logs: {path: x}"}, serves: true, problem: "warning: logs.path: this option is obsolete"},
+		"the cache":            {files: map[string]string{APIConfPath: "cache: {time: 5}"}, serves: true, problem: "info: cache.time: the API needs no cache"},
+		"plain HTTP":           {files: map[string]string{APIConfPath: "https: {enabled: no}"}, serves: true, problem: "warning: https.enabled: passwords and tokens"},
+		"plain on loopback":    {files: map[string]string{APIConfPath: "host: '::1'\nhttps: {enabled: no}"}, serves: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if conf, err := ReadAPIConf(homeWithAPI(t, text)); err == nil {
-				t.Errorf("got %+v, want an error", conf)
+			files := map[string]string{ConfPath: ""}
+			maps.Copy(files, test.files)
+			home := writeHome(t, files)
+			c, problems := Load(LoadOptions{Home: home, AsClusterd: test.asClusterd})
+			got := lines(home, problems)
+			if c.ServesAPI() != test.serves || !strings.Contains(got, test.problem) || (got == "") != (test.problem == "") {
+				t.Errorf("serves the API: %t; problems: %s", c.ServesAPI(), got)
 			}
 		})
+	}
+}
+
+// The node's own account must not be able to make the node stay root.
+func TestStaysRoot(t *testing.T) {
+	home := writeHome(t, map[string]string{ConfPath: "", APIConfPath: "drop_privileges: no"})
+	for mode, want := range map[os.FileMode]bool{0o640: os.Geteuid() == 0, 0o660: false} {
+		if err := os.Chmod(filepath.Join(home, APIConfPath), mode); err != nil {
+			t.Fatal(err)
+		}
+		c, problems := Load(LoadOptions{Home: home})
+		if c.StaysRoot() != want || (len(problems) == 0) != want {
+			t.Errorf("mode %o: %t, %v", mode, c.StaysRoot(), problems)
+		}
 	}
 }
 

@@ -107,8 +107,7 @@ func (c *Config) readAPIFile() []Problem {
 		}
 		return r.problems
 	}
-	owner, ok := info.Sys().(*syscall.Stat_t)
-	c.API.onlyRootWrites = ok && owner.Uid == 0 && info.Mode()&0o022 == 0
+	c.API.onlyRootWrites = onlyRootWrites(r.file, info)
 	switch root, err := parseYAML(data); {
 	case err != nil:
 		r.malformed(err)
@@ -130,6 +129,14 @@ func (c *Config) readAPIFile() []Problem {
 		r.errorf(line, "logs.max_size.size", "%s is less than 1M", size.Size)
 	}
 	return r.problems
+}
+
+// onlyRootWrites reports whether only root can have written the file that was read from
+// path. A symbolic link doesn't count, because another user may have chosen its target.
+func onlyRootWrites(path string, read fs.FileInfo) bool {
+	owner, ok := read.Sys().(*syscall.Stat_t)
+	named, err := os.Lstat(path)
+	return ok && owner.Uid == 0 && read.Mode()&0o022 == 0 && err == nil && os.SameFile(read, named)
 }
 
 // resolveTLSFiles turns the names of the TLS files into paths. Wazuh looks for each name

@@ -78,6 +78,7 @@ var checks = []struct {
 	{"sockets", (*exam).sockets, true},
 	{"ports", (*exam).ports, true},
 	{"enrolment", (*exam).enrolment, true},
+	{"api", (*exam).api, true},
 	{"agents", (*exam).agents, true},
 	{"content", (*exam).content, false},
 	{"analysis", (*exam).analysis, true},

@@ -17,7 +17,7 @@ import (
 // to the name of the doctor's check on the same subject.
 var checkOfSetting = map[string]string{
 	"cluster": "ports", "metrics": "ports", "auth": "enrolment", "enrolment": "enrolment", "remote": "agents",
-	"ruleset": "analysis", "files": "files", "sockets": "sockets", "databases": "databases", "content": "content",
+	"ruleset": "analysis", "files": "files", "sockets": "sockets", "databases": "databases", "content": "content", "api": "api",
 }
 
 // start adds the problems that `testudo node -t` finds, so that the two commands never

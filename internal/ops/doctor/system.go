@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"testudo/internal/api/httpapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/buildinfo"
@@ -49,6 +50,9 @@ func (x *exam) limits(context.Context) {
 	}
 	if x.cfg.EnrolmentEmbedded() && x.cfg.Auth.RemoteEnrollment {
 		need += set.Enrolment.Connections
+	}
+	if x.cfg.ServesAPI() {
+		need += httpapi.DefaultLimits().Connections
 	}
 	have, of := x.openFiles()
 	switch {

@@ -1,0 +1,269 @@
+package httpapi
+
+import (
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+const upload = "PUT /manager/configuration"
+
+// unsized hides the length of a body, so that a client sends it in chunks.
+func unsized(size int) io.Reader { return io.MultiReader(strings.NewReader(strings.Repeat("x", size))) }
+
+func TestBodySize(t *testing.T) {
+	f := start(t, "max_upload_size: 200000", nil)
+	for proto, change := range protocols {
+		t.Run(proto, func(t *testing.T) {
+			c := f.client(change)
+			for _, size := range []int{1, smallBody, smallBody + 1, 200000} {
+				want := "with " + strconv.Itoa(size) + " bytes"
+				c.do(upload, strings.NewReader(strings.Repeat("x", size)), asAnn).want(t, 200, want)
+				c.do(upload, unsized(size), asAnn).want(t, 200, want)
+			}
+			c.do(upload, unsized(200001), asAnn).want(t, 413, "Request Entity Too Large")
+			c.do("PUT /nothing", strings.NewReader(strings.Repeat("x", 200001))).want(t, 413, "")
+		})
+	}
+}
+
+// Many clients send the whole body before they read the answer.
+func TestRefusedBodyIsDiscarded(t *testing.T) {
+	f := start(t, plainHTTP, nil)
+	conn := f.dial(head(upload, asAnn, "Content-Length: 12000000") + strings.Repeat("x", 12000000))
+	if got := statusOn(t, conn); got != http.StatusRequestEntityTooLarge {
+		t.Errorf("status %d", got)
+	}
+}
+
+func TestBodiesInMemory(t *testing.T) {
+	f := start(t, plainHTTP+"max_upload_size: 1000", func(c *Config) { c.Limits.BodyBytes = 2000 })
+	begin := func(header string) net.Conn { return f.dial(head(upload, header, "Content-Length: 1000")) }
+	reserved := func(size int64) {
+		f.wait("the memory is reserved", func() bool { return f.Status().BodyBytes == size })
+	}
+	if got := statusOn(t, begin("Authorization: Bearer forged")); got != 401 || f.Status().BodyBytes != 0 {
+		t.Errorf("a stranger got %d before sending the body; %+v", got, f.Status())
+	}
+	first := begin(asAnn)
+	reserved(1000)
+	if got := statusOn(t, begin(asAnn)); got != 429 {
+		t.Errorf("beyond a user's half: %d", got)
+	}
+	begin(asBob)
+	reserved(2000)
+	if got := statusOn(t, begin("Authorization: Bearer good-eve")); got != 429 {
+		t.Errorf("beyond the total: %d", got)
+	}
+	must(t, first.Close())
+	reserved(1000)
+}
+
+const moment = 50 * time.Millisecond
+
+func TestSlowBody(t *testing.T) {
+	f := start(t, "", func(c *Config) { c.Limits.StallTime = moment })
+	for proto, change := range protocols {
+		t.Run(proto, func(t *testing.T) {
+			body, never := io.Pipe()
+			var sending sync.WaitGroup
+			defer sending.Wait()
+			defer never.Close()
+			sending.Go(func() { // a byte at a time, always before the stall time is over
+				for tick := time.Tick(moment / 10); ; <-tick {
+					if _, err := never.Write([]byte("x")); err != nil {
+						return
+					}
+				}
+			})
+			begin := time.Now()
+			// On a busy machine the answer itself may miss its deadline.
+			if r := f.client(change).do(upload, body, asAnn); r.err == nil && r.status != http.StatusRequestTimeout || time.Since(begin) >= patience {
+				t.Errorf("got %+v", r)
+			}
+			f.wait("the memory is free", func() bool { return f.Status().BodyBytes == 0 })
+		})
+	}
+}
+
+func TestDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limits := Limits{StallTime: 15 * time.Second, MinRate: 1000}
+		start := time.Now().Add(-10 * time.Second)
+		for done, want := range map[int64]time.Duration{0: 5 * time.Second, 4000: 9 * time.Second, 1 << 30: 15 * time.Second} {
+			if got := time.Until(limits.deadline(start, done)); got != want {
+				t.Errorf("after %d bytes in 10 s: %s are left, want %s", done, got, want)
+			}
+		}
+	})
+}
+
+func TestSlowReader(t *testing.T) {
+	f := start(t, "", func(c *Config) { c.Limits.StallTime = moment })
+	for proto, change := range protocols {
+		t.Run(proto, func(t *testing.T) {
+			response, err := f.client(change).open("GET /agents?large", nil, asAnn)
+			if err != nil {
+				return // on a busy machine even the headers may miss the deadline
+			}
+			defer response.Body.Close()
+			f.wait("the answer is given up", func() bool { return f.Status().Requests == 0 })
+			if n, err := io.Copy(io.Discard, response.Body); err == nil || n >= largeAnswer {
+				t.Errorf("read %d bytes, and then %v", n, err)
+			}
+		})
+	}
+}
+
+func TestHeaderLimits(t *testing.T) {
+	f := start(t, plainHTTP, nil)
+	if got := statusOn(t, f.dial(head("GET /agents", "X-Long: "+strings.Repeat("x", 40<<10)))); got != http.StatusRequestHeaderFieldsTooLarge {
+		t.Errorf("long headers: %d", got)
+	}
+	for _, settings := range []string{plainHTTP, ""} { // slow headers, and a slow handshake
+		f = start(t, settings, func(c *Config) { c.Limits.HeaderTime = moment })
+		if _, err := io.ReadAll(f.dial("\x16\x03")); errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("%q: the connection stays open", settings)
+		}
+	}
+}
+
+func TestManyClients(t *testing.T) {
+	const clients = 1100
+	f := start(t, plainHTTP+"access: {max_request_per_minute: 0}", nil)
+	if f.conns.limit < 2*clients {
+		t.Skip("the limit of open files is too low")
+	}
+	conns := make([]net.Conn, clients)
+	for i := range conns {
+		conns[i] = f.dial(head("GET /agents", asAnn))
+	}
+	for _, conn := range conns {
+		if got := statusOn(t, conn); got != http.StatusOK {
+			t.Fatalf("status %d", got)
+		}
+	}
+	if got := f.Status().Connections; got != clients {
+		t.Errorf("%d connections are open", got)
+	}
+}
+
+func TestConnectionLimit(t *testing.T) {
+	f := start(t, plainHTTP, func(c *Config) { c.Limits.Connections = 3 })
+	operator := f.dial(head("GET /agents", asAnn))
+	statusOn(t, operator)
+	silent := []net.Conn{f.dial(""), f.dial("GET /age"), f.dial(""), f.dial("")}
+	if statusOn(t, silent[0]) != 0 || statusOn(t, silent[1]) != 0 {
+		t.Error("the oldest strangers weren't evicted")
+	}
+	hold := head("GET /agents?hold", asAnn)
+	_, err := io.WriteString(operator, hold)
+	must(t, err)
+	<-f.held
+	for range 2 {
+		f.dial(hold)
+		<-f.held
+	}
+	if got := statusOn(t, f.dial("")); got != 0 {
+		t.Errorf("all connections are busy, but a new one got %d", got)
+	}
+	close(f.release)
+	if got := statusOn(t, operator); got != http.StatusOK {
+		t.Errorf("the operator got %d", got)
+	}
+}
+
+// fakeConn is a connection from an address.
+type fakeConn struct {
+	net.Conn
+	from   string
+	closed bool
+}
+
+func (c *fakeConn) RemoteAddr() net.Addr {
+	return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(c.from))
+}
+
+func (c *fakeConn) Close() error {
+	c.closed = true
+	return nil
+}
+
+func TestFloodEvictsItsOwnConnections(t *testing.T) {
+	table := newConnections(2*fairShare, nil)
+	newcomer := &fakeConn{from: "192.0.2.1:1"}
+	table.add(newcomer)
+	for i := range 10 * fairShare {
+		table.add(&fakeConn{from: "[2001:db8::" + strconv.Itoa(i) + "]:1"})
+	}
+	if newcomer.closed || table.table.Len() != 2*fairShare {
+		t.Errorf("the newcomer was evicted: %t; %d connections", newcomer.closed, table.table.Len())
+	}
+}
+
+func TestStreamLimit(t *testing.T) {
+	f := start(t, "", func(c *Config) { c.Limits.Streams = 2 })
+	c := f.client(nil)
+	c.do("GET /agents", nil, asAnn).want(t, 200, "")
+	var calls sync.WaitGroup
+	for range 3 {
+		calls.Go(func() { c.do("GET /agents?hold", nil, asAnn).want(t, 200, "") })
+		<-f.held
+	}
+	if got := f.Status().Connections; got != 2 {
+		t.Errorf("three streams took %d connections", got)
+	}
+	close(f.release)
+	calls.Wait()
+}
+
+// A stranger opens streams and reads no answer.
+func TestRequestLimit(t *testing.T) {
+	f := start(t, "", func(c *Config) { c.Limits.Requests = 2 })
+	c := f.client(func(t *http.Transport) { t.HTTP2 = &http.HTTP2Config{MaxReceiveBufferPerStream: 1} })
+	for i := range 3 {
+		response, err := c.open("GET /agents", nil)
+		if (err != nil) != (i == 2) {
+			t.Fatalf("request %d: %v", i+1, err)
+		}
+		if err == nil {
+			t.Cleanup(func() { _ = response.Body.Close() })
+		}
+	}
+	f.wait("the requests have ended", func() bool { return f.Status().Requests == 0 })
+}
+
+func TestCounter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCounter[int](2, 10)
+		take := func(after time.Duration, wantExcess int, wantWait time.Duration) {
+			t.Helper()
+			time.Sleep(after)
+			if excess, wait := c.take(0); excess != wantExcess || wait != wantWait {
+				t.Errorf("got %d and %s, want %d and %s", excess, wait, wantExcess, wantWait)
+			}
+		}
+		take(0, 0, time.Minute)
+		take(0, 0, time.Minute)
+		take(59*time.Second, 1, time.Second)
+		take(time.Second, 0, time.Minute)
+		for client := range 100 {
+			if excess, _ := c.take(client + 1); excess != 0 || len(c.windows) > 10 {
+				t.Fatalf("client %d: excess %d, %d windows", client, excess, len(c.windows))
+			}
+		}
+		time.Sleep(time.Minute)
+		if c.take(-1); len(c.windows) != 1 {
+			t.Errorf("%d windows are left after a minute", len(c.windows))
+		}
+	})
+}

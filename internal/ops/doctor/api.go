@@ -1,0 +1,33 @@
+package doctor
+
+import (
+	"context"
+	"os"
+	"time"
+
+	"testudo/internal/installation/certificate"
+	"testudo/internal/installation/config"
+)
+
+// api checks the port and the certificate of the HTTP API. exam.start adds the problems
+// of its TLS files, and exam.configuration those of api.yaml.
+func (x *exam) api(ctx context.Context) {
+	if x.cfg.Cluster.Disabled || x.cfg.Runs(config.APIService) && x.cfg.APIError != nil {
+		return
+	}
+	if !x.cfg.Runs(config.APIService) {
+		x.fine("This node doesn't serve the HTTP API.")
+		return
+	}
+	settings := &x.cfg.API
+	x.port(ctx, "API", settings.Address(), Warning, "Stop the other program, or set another port in "+config.APIConfPath+".")
+	if !settings.HTTPS.Enabled {
+		return
+	}
+	if info, err := certificate.ReadInfo("", settings.HTTPS.Certificate); err == nil {
+		x.fine("The API's certificate is valid until %s, fingerprint %s.", info.NotAfter.UTC().Format(time.DateOnly), info.Fingerprint)
+	}
+	if key, err := os.Stat(settings.HTTPS.Key); err == nil && key.Mode().Perm()&0o004 != 0 {
+		x.warn("chmod o-r "+settings.HTTPS.Key+".", "Any user can read the private key of the API.")
+	}
+}
