@@ -23,6 +23,6 @@ COPY --from=build --chown=10001:10001 /volume/ /var/
 USER 10001:10001
 ENV PATH=/usr/bin
 VOLUME /var/ossec
-EXPOSE 1514 1515 1516
+EXPOSE 1514 1515 1516 55000
 ENTRYPOINT ["testudo"]
 CMD ["node"]

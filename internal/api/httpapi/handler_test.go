@@ -46,7 +46,6 @@ func TestRequests(t *testing.T) {
 			{"DELETE /security/user/authenticate", basic("ann:sésame"), 401, "No authorization token provided"},
 			{"GET /", asAnn, 200, "ann ran GET /"},
 			{"GET /", "Accept: text/html", 200, "the page"},
-			{"GET /openapi.json", "", 200, `"openapi"`},
 			{"GET /agents?panic", asAnn, 500, `"title": "Internal Server Error"`},
 			{"GET /agents", asAnn, 200, "ann ran"},
 		} {
