@@ -32,6 +32,11 @@ func (r *Runner) render(res result.Result, pretty bool) (*Answer, error) {
 
 // renderObject returns an answer with the members of body, followed by "error": 0.
 func renderObject(body result.Object, pretty bool) *Answer {
+	return renderMembers(body, noneFailed, pretty)
+}
+
+// renderMembers is like renderObject, with code as the value of "error".
+func renderMembers(body result.Object, code int, pretty bool) *Answer {
 	size := 0
 	for _, m := range body {
 		size += len(m.Name) + len(m.Value)
@@ -45,7 +50,7 @@ func renderObject(body result.Object, pretty bool) *Answer {
 				p.print([]byte(","))
 			}
 		}
-		p.print([]byte(`"error": 0}`))
+		p.print(fmt.Appendf(nil, `"error": %d}`, code))
 	})
 }
 

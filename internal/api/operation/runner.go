@@ -131,6 +131,9 @@ func (r *Runner) run(ctx context.Context, q *request) (*Answer, error) {
 	if special := specials[q.op.String()]; special != nil {
 		return special(r, ctx, q)
 	}
+	if q.params.flag("wait_for_sync") {
+		return r.runAndWait(ctx, q)
+	}
 	return r.answer(q, r.call(ctx, q, &q.op.Calls[0], nil))
 }
 
