@@ -1,0 +1,63 @@
+package page_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"testudo/internal/testkit/apitest"
+)
+
+// TestPage_OnARealCluster follows a cluster from a broken rule to the loss of its master,
+// through the page of a worker.
+func TestPage_OnARealCluster(t *testing.T) {
+	t.Parallel()
+	c := apitest.Start(t, apitest.Options{})
+	master, worker, other := c.Master(), c.Nodes[1], c.Nodes[2]
+	v := newVisitor(t, worker.URL, worker.Client().HTTP)
+	await := func(v *visitor, view, text string) (last shown) {
+		t.Helper()
+		c.Wait(view+" says "+text, func() bool {
+			last = v.get(view)
+			return strings.Contains(last.text(), text)
+		})
+		return last
+	}
+
+	master.Write("etc/rules/mine.xml", "<group name=\"mine,\">\n<rule id=\"100999\" level=\"3\">\n<descripton>x</descripton>\n</rule>\n</group>\n")
+	c.Wait("the master holds the file back", func() bool { return strings.Contains(master.Log(), "A broken file is held back") })
+	other.Stop()
+	admin := master.Admin()
+	c.Wait("the master misses worker2", func() bool { return !strings.Contains(string(admin.Get("/cluster/nodes").Body), "worker2") })
+
+	v.signIn(apitest.Admin, "wrong", "").expect(401, "don’t match")
+	signedIn := v.signIn(apitest.Admin, apitest.AdminPassword, "").expect(303)
+	cookie, err := http.ParseSetCookie(signedIn.header.Get("Set-Cookie"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	v.get("/agents").expect(401) // the API doesn't accept the cookie,
+	api := worker.Client()
+	if api.Token = cookie.Value; api.Get("/agents").Status != 401 {
+		t.Error("the cookie's value is a token")
+	}
+	intruder := newVisitor(t, worker.URL, api.HTTP)
+	intruder.header.Set("Cookie", cookie.Name+"="+admin.Token)
+	intruder.get("/").expectRedirect("/page/signin") // nor the page a token
+
+	onMaster := newVisitor(t, master.URL, master.Client().HTTP)
+	onMaster.client.Jar = v.client.Jar // as behind a load balancer
+	for _, v := range []*visitor{v, onMaster} {
+		await(v, "/", "worker2 is down.").expect(200, "mine.xml has an error in line 3", "worker2 Worker Down", "Never connected")
+		v.get("/page/nodes/worker1").expect(200, "Testudo", "Free disk", "Check of files", "Latest warnings and errors", "!can’t be read")
+		v.get("/page/nodes/worker2").expect(200, "testudo ctl forget worker2", "What the master logged", "!can’t be read")
+		v.get("/page/rules").expect(200, "3 <descripton>x</descripton>Invalid option 'descripton'", "local_rules.xml", "worker1 Loaded")
+		v.get("/page/groups?q=defa").expect(200, "default no agents agent.conf")
+	}
+
+	master.Stop()
+	await(v, "/", "worker1 can’t reach the master.").expect(200, "master-node Master Unreachable")
+	await(v, "/page/rules", "This page needs the master").expect(503)
+	intruder.header.Del("Cookie")
+	intruder.signIn(apitest.Admin, apitest.AdminPassword, "").expect(503, "worker1 can’t reach the master")
+}
