@@ -8502,7 +8502,7 @@ components:
         id:
           description: Their IDs or names, as strings or numbers.
           type: array
-          items: {nullable: true}
+          items: {}
 
     Problem:
       description: Why a request failed as a whole.

@@ -1,0 +1,12 @@
+overlay: 1.0.0
+info: {title: The contract as the Go client sees it, version: "1"}
+actions:
+  - description: The methods decode JSON, so they have no use for indented or raw answers.
+    target: $.paths.*.*.parameters[?(@['$ref'] == '#/components/parameters/pretty' || @['$ref'] == '#/components/parameters/raw')]
+    remove: true
+  - description: Choices are plain strings, instead of a type for each parameter of each operation.
+    target: $..enum
+    remove: true
+  - description: A member whose default is true needs a pointer, so that false can be sent.
+    target: $.components.schemas..properties[?(@.default == true)]
+    update: {x-go-type-skip-optional-pointer: false}
