@@ -47,6 +47,8 @@ func (h *Handler) explain(err error) *problem {
 	case f.Code == fault.NotConnected:
 		return &problem{http.StatusServiceUnavailable, h.cfg.Node + " can’t reach the master.",
 			"This page needs the master, and returns when it is back. The overview shows what " + h.cfg.Node + " knows."}
+	case f.Code == fault.APITimeout:
+		return &problem{http.StatusServiceUnavailable, "A node didn’t answer in time.", "The overview shows which nodes answer."}
 	case f.Code == fault.PermissionDenied:
 		return &problem{http.StatusForbidden, "You don’t have the permission for this.", "Ask an administrator for a role that allows it. " + f.Error()}
 	case f.Class == fault.ClassNotFound:
