@@ -206,9 +206,9 @@ func (s *Server) checkLimits(c *call) *operation.Answer {
 			return c.tooMany(fault.New(fault.TooManyEvents, detail), excess, wait)
 		}
 	}
-	if s.cfg.Auth.Blocked(c.conn.address) {
+	if c.who.User == "" && s.cfg.Auth.Blocked(c.conn.address) { // a guesser may share an operator's address
 		s.access.message(slog.LevelWarn, "IP blocked due to exceeded number of logins attempts: "+c.conn.address.String())
-		return operation.Problem(fault.New(fault.LoginsBlocked, nil))
+		return s.audited(c, operation.Problem(fault.New(fault.LoginsBlocked, nil)))
 	}
 	if c.r.ContentLength > s.maxBody() {
 		return s.tooLarge(c.r.ContentLength)

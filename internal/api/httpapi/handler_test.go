@@ -115,7 +115,8 @@ func TestRefusalsAreAudited(t *testing.T) {
 	c.do("GET /agents?password=x", nil).want(t, 401, "")
 	c.do("POST /groups", strings.NewReader("12345"), asAnn).want(t, 413, "size 4 exceeded, actual body size 5")
 	f.auth.blocked.Store(true)
-	c.do("GET /groups", nil, asAnn).want(t, 403, `"error": 6000`)
+	c.do("GET /groups", nil).want(t, 403, `"error": 6000`)
+	c.do("GET /groups", nil, asAnn).want(t, 200, "")
 	c.do("GET /groups", nil, asAnn).want(t, 429, "")
 	for _, want := range []string{
 		`"address":"127.0.0.1","action":"GET /agents","status":401}`,
