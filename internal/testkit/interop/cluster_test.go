@@ -21,11 +21,12 @@ const key = "0123456789abcdefGHIJKLMNOPQRSTUV"
 // plan describes a test cluster: which implementation each node runs, and which
 // services.
 type plan struct {
-	master  impl
-	workers []impl
-	dbMode  dbMode // by default each node uses its own implementation's database
-	enrols  bool   // agents enrol at all nodes
-	listens bool   // agents connect to all nodes
+	master    impl
+	workers   []impl
+	dbMode    dbMode // by default each node uses its own implementation's database
+	enrols    bool   // agents enrol at all nodes
+	listens   bool   // agents connect to all nodes
+	servesAPI bool   // Testudo nodes serve the HTTP API
 }
 
 // Common combinations of Testudo ("ours") and Wazuh ("theirs"). "xUnderY" is an x
@@ -82,6 +83,7 @@ type cluster struct {
 	dbMode    dbMode
 	enrols    bool
 	listens   bool
+	servesAPI bool
 	master    *node
 	workers   []*node
 	made      []*node // every node created, for cleanup
@@ -118,7 +120,7 @@ func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &cluster{t: t, reference: needReference(t), program: executable, dir: dir, port: freePort(t), settings: fastIntervals(), dbMode: p.dbMode, enrols: p.enrols, listens: p.listens}
+	c := &cluster{t: t, reference: needReference(t), program: executable, dir: dir, port: freePort(t), settings: fastIntervals(), dbMode: p.dbMode, enrols: p.enrols, listens: p.listens, servesAPI: p.servesAPI}
 	t.Cleanup(c.close)
 	c.explain(incompleteRuleset()...)
 	for _, f := range change {
@@ -173,6 +175,10 @@ func (c *cluster) makeOurs(n *node) error {
 	if c.listens {
 		n.agentPort = freePort(c.t)
 		spec.AgentPort, spec.AgentBind = n.agentPort, "127.0.0.1"
+	}
+	if c.servesAPI {
+		n.apiPort = freePort(c.t)
+		spec.APIPort = n.apiPort
 	}
 	if _, err := home.Init(n.home, spec, false); err != nil {
 		return err

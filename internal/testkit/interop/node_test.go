@@ -44,6 +44,7 @@ type node struct {
 	enrolPort    int    // 0 if enrolment is off
 	stopAuthd    func() // stops wazuh-authd
 	agentPort    int    // 0 if the agent listener is off
+	apiPort      int    // 0 if the HTTP API is off
 	stopListener func() // stops Wazuh's listener and analysis daemons
 
 	process  *process
