@@ -1,0 +1,73 @@
+package auth_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"testudo/internal/testkit/apitest"
+)
+
+const (
+	me     = "/security/users/me"
+	login  = "/security/user/authenticate"
+	secret = "Sesame-1"
+)
+
+// TestCluster follows tokens through real nodes, over HTTPS.
+func TestCluster(t *testing.T) {
+	c := apitest.Start(t, apitest.Options{Prepare: func(n *apitest.Node) {
+		n.Replace(apitest.APISettings, "max_login_attempts: 10000", "max_login_attempts: 1")
+	}})
+	master, worker1, worker2 := c.Nodes[0], c.Nodes[1], c.Nodes[2]
+	get := func(n *apitest.Node, token string) apitest.Answer {
+		client := n.Client()
+		client.Token = token
+		return client.Get(me)
+	}
+	admin := worker2.Admin()
+	admin.Must("POST", "/security/users", `{"username": "alice", "password": "`+secret+`"}`)
+
+	alice := worker1.Client()
+	for name, revoke := range map[string]func(){
+		"logout":     func() { alice.Must("DELETE", login, "") },
+		"revoke all": func() { worker1.Admin().Must("PUT", "/security/user/revoke", "") },
+	} {
+		alice.Login("alice", secret)
+		for _, n := range c.Nodes {
+			if a := get(n, alice.Token); a.Status != http.StatusOK {
+				t.Fatalf("%s refuses a token from worker1: %s", n.Name, a.Body)
+			}
+		}
+		revoke()
+		for _, n := range []*apitest.Node{worker1, master} {
+			if a := get(n, alice.Token); a.Status != http.StatusUnauthorized {
+				t.Errorf("after %s, %s answers %d", name, n.Name, a.Status)
+			}
+		}
+		c.Wait("worker2 refuses the token after "+name, func() bool { return get(worker2, alice.Token).Status == http.StatusUnauthorized })
+	}
+
+	alice.Login("alice", secret)
+	guesser := worker1.Client()
+	for _, want := range []int{http.StatusUnauthorized, http.StatusForbidden} {
+		r := guesser.NewRequest("POST", login, "")
+		r.SetBasicAuth("alice", "wrong")
+		if a := guesser.Send(r); a.Status != want {
+			t.Errorf("a guess gets %d, want %d: %s", a.Status, want, a.Body)
+		}
+	}
+	alice.Must("GET", me, "") // from the guesser's address
+
+	master.Stop()
+	c.Wait("worker1 misses its master", func() bool { return strings.Contains(string(alice.Get(me).Body), "3023") })
+	master.Start()
+	c.WaitReady()
+	c.Wait("the token is good again", func() bool { return alice.Get(me).Status == http.StatusOK })
+
+	for _, n := range c.Nodes {
+		if logs := n.Log() + n.Read("logs/api-audit.log"); strings.Contains(logs, secret) || strings.Contains(logs, alice.Token) {
+			t.Errorf("%s has logged a secret", n.Name)
+		}
+	}
+}
