@@ -42,8 +42,9 @@ func hashName(name []byte) uint64 {
 
 func appendLower(dst, text []byte) []byte {
 	dst = append(dst, text...)
-	for i := len(dst) - len(text); i < len(dst); i++ {
-		dst[i] = fold.Lower[dst[i]]
+	added := dst[len(dst)-len(text):]
+	for i, c := range added {
+		added[i] = fold.Lower[c]
 	}
 	return dst
 }
@@ -133,6 +134,7 @@ func walk(in *jsontext.Scanner[[]byte], path []byte, depth int, f func(path, val
 }
 
 // hints lists the fields from which a row's hint is made, the most telling one first.
+// A value that the description has already is passed over.
 var hints = []struct{ field, prefix string }{
 	{"syscheck.path", ""}, {"data.url", ""}, {"data.srcip", "from "}, {"data.dstuser", "user "}, {"full_log", ""},
 }
@@ -149,7 +151,7 @@ func readRow(line []byte, e entry, at Position) Row {
 			row.AgentName = shorten(value, maxDescription)
 		}
 		for i, h := range hints[:best] {
-			if h.field == string(path) && len(value) > 0 {
+			if h.field == string(path) && !strings.Contains(row.Description, string(value)) {
 				best, row.Hint = i, h.prefix+shorten(value, maxHint)
 			}
 		}

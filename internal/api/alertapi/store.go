@@ -48,7 +48,11 @@ type Store struct {
 	cfg     StoreConfig
 	visible cache[func(agent.ID) bool]
 
-	turn     chan struct{} // holds a token while the fields below are in use
+	// textTurn lets only one search for a text or a field wait for turn. These are slow,
+	// and many of them must not hold up the other searches.
+	textTurn mutex
+
+	turn     mutex // guards the fields below
 	blocks   map[blockID]*block
 	searches uint64
 	idle     *time.Timer // frees the blocks; nil before the first search
@@ -59,21 +63,24 @@ func NewStore(cfg StoreConfig) *Store {
 	l := &cfg.Limits
 	l.BlockBytes, l.ReadBytes, l.Alerts = cmp.Or(l.BlockBytes, 8<<20), cmp.Or(l.ReadBytes, 64<<20), cmp.Or(l.Alerts, 300_000)
 	return &Store{
-		cfg: cfg, turn: make(chan struct{}, 1), blocks: map[blockID]*block{},
+		cfg: cfg, turn: make(mutex, 1), textTurn: make(mutex, 1), blocks: map[blockID]*block{},
 		visible: cache[func(agent.ID) bool]{keep: 10 * time.Second, limit: 32},
 	}
 }
 
-func (s *Store) lock(ctx context.Context) error {
+// mutex is a lock for which a caller can stop waiting. It needs a buffer of one.
+type mutex chan struct{}
+
+func (m mutex) lock(ctx context.Context) error {
 	select {
-	case s.turn <- struct{}{}:
+	case m <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-func (s *Store) unlock() { <-s.turn }
+func (m mutex) unlock() { <-m }
 
 // visibleTo is Agents.Visible, which takes a while with many agents, with a cache.
 func (s *Store) visibleTo(ctx context.Context, p rbac.Permissions, group string) (func(agent.ID) bool, error) {
@@ -88,14 +95,27 @@ func (s *Store) search(ctx context.Context, p rbac.Permissions, r *request) (*re
 	if err != nil {
 		return nil, err
 	}
-	if err := s.lock(ctx); err != nil {
+	answer, err := s.run(ctx, newSearch(s, r, visible))
+	if err != nil {
 		return nil, err
 	}
-	s.searches++
-	answer := newSearch(s, r, visible).run()
-	s.trim()
-	s.unlock()
 	return answer, s.addGroups(ctx, answer.Rows)
+}
+
+func (s *Store) run(ctx context.Context, search *search) (*reply, error) {
+	if search.matcher != nil {
+		if err := s.textTurn.lock(ctx); err != nil {
+			return nil, err
+		}
+		defer s.textTurn.unlock()
+	}
+	if err := s.turn.lock(ctx); err != nil {
+		return nil, err
+	}
+	defer s.turn.unlock()
+	s.searches++
+	defer s.trim()
+	return search.run(), nil
 }
 
 // block returns the up-to-date index of the part of f that begins at start.
@@ -128,7 +148,7 @@ func (s *Store) trim() {
 	}
 	s.idle = time.AfterFunc(idleTime, func() {
 		s.turn <- struct{}{}
-		defer s.unlock()
+		defer s.turn.unlock()
 		clear(s.blocks)
 		s.visible.clear()
 	})
@@ -156,14 +176,12 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at Position) (*Al
 	if err != nil {
 		return nil, err
 	}
-	if err := s.lock(ctx); err != nil {
-		return nil, err
-	}
-	a, err := s.read(at)
-	s.unlock()
+	a, err := s.read(ctx, at)
 	switch {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, io.EOF):
 		return nil, nil
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
 	case err != nil:
 		return nil, fault.New(fault.Unspecified, cantRead(at.file(), err))
 	case a == nil || visible != nil && !visible(a.Agent):
@@ -177,7 +195,11 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at Position) (*Al
 
 // read returns the alert whose line starts at a position, or nil. An offset inside a line
 // must not count: a log's own JSON could pose as the alert of another agent.
-func (s *Store) read(at Position) (*Alert, error) {
+func (s *Store) read(ctx context.Context, at Position) (*Alert, error) {
+	if err := s.turn.lock(ctx); err != nil {
+		return nil, err
+	}
+	defer s.turn.unlock()
 	f, err := openFile(s.cfg.Dir, at.file())
 	if err != nil {
 		return nil, err
