@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"testudo/internal/api/agentapi"
+	"testudo/internal/api/alertapi"
 	"testudo/internal/api/auth"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/managerapi"
@@ -65,7 +66,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 	agents := agentapi.New(agentapi.Config{})
 	registry, err := dapi.NewRegistry(Table(Deps{Parts: []Part{
 		agents, agentapi.NewChanges(agentapi.ChangeConfig{Reader: agents}), managerapi.New(managerapi.Config{}), rulesetapi.New(rulesetapi.Config{}),
-		auth.New(auth.Config{}), survey.New(survey.Config{}),
+		auth.New(auth.Config{}), survey.New(survey.Config{}), alertapi.Functions{},
 		moduleapi.New(moduleapi.Config{}), moduleapi.NoScanner{}, mitreapi.New(mitreapi.Config{}), securityapi.New(nil, nil),
 	}})...)
 	if err != nil {

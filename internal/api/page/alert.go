@@ -20,7 +20,8 @@ type alertPage struct {
 	AgentPath string
 	Source    string // the address that the event came from, if the decoder found one
 
-	// An update by the script needs none of these, and leaves them nil.
+	// An update by the script has only the list, and leaves the fields below nil.
+	IsUpdate                    bool
 	Rule                        *ruleFacts // also nil if the rule is gone or the user may not read it
 	OfRule, FromSource, OfAgent *alertList
 }
@@ -48,13 +49,13 @@ func (h *Handler) alert(r *request) (content, error) {
 	for i, row := range list.Rows {
 		list.Rows[i].Current = row.Node == node && row.Position == at
 	}
-	page := &alertPage{List: list, Alert: a, Row: alertRow{Row: &a.Row}, AgentPath: agentPath(a.Agent)}
+	page := &alertPage{List: list, Alert: a, Row: alertRow{Row: &a.Row}, AgentPath: agentPath(a.Agent), IsUpdate: r.isUpdate()}
 	for _, f := range a.Fields {
 		if f.Name == "data.srcip" && len(f.Value) <= alertapi.MaxText {
 			page.Source = f.Value
 		}
 	}
-	if !r.isUpdate() {
+	if !page.IsUpdate {
 		err = h.addRelated(r, page)
 	}
 	return content{template: "alert", title: page.Row.Title(), data: page}, err

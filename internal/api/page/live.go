@@ -1,6 +1,8 @@
 package page
 
 import (
+	"bytes"
+	"context"
 	"net/http"
 	"sync"
 	"time"
@@ -32,6 +34,29 @@ var (
 // a view may leave out the data of the others.
 func (r *request) isUpdate() bool {
 	return r.Method == http.MethodGet && r.Header.Get(updateHeader) != ""
+}
+
+// serveSharedUpdate answers all open pages that have the same address and permissions
+// with the same HTML, because rendering a long table costs more than finding its rows.
+// That HTML has neither a user's name nor a CSRF token.
+func (h *Handler) serveSharedUpdate(w http.ResponseWriter, r *request, v view) {
+	page, err := h.updates.get(r.Context(), r.permissionsKey()+r.URL.RequestURI(), func(ctx context.Context) ([]byte, error) {
+		first := &request{Request: r.WithContext(ctx), who: r.who}
+		c, err := v.serve(first)
+		if err != nil {
+			return nil, err
+		}
+		anonymous := h.frame(first, v, c)
+		anonymous.User = ""
+		var page bytes.Buffer
+		err = templates()[c.template].ExecuteTemplate(&page, "layout", anonymous)
+		return page.Bytes(), err
+	})
+	if err != nil {
+		h.showProblem(w, r, v, err)
+		return
+	}
+	writeHTML(w, http.StatusOK, page)
 }
 
 // requestLimit bounds the requests of signed-in users, which don't count against the API's

@@ -72,11 +72,13 @@ type Handler struct {
 
 	groupChoices shared[[]string]
 	agentChoices shared[[]agentItem]
+	updates      shared[[]byte]
 }
 
 // New returns a Handler for the requests that [Wants] accepts.
 func New(cfg Config) *Handler {
 	h := &Handler{cfg: cfg, mux: http.NewServeMux(), cookies: newCookieCipher(cfg.Secret)}
+	h.updates.keep = time.Second      // the script sets its clock by an update
 	h.agentChoices.keep = time.Minute // finding them reads every agent
 	h.mux.HandleFunc("GET "+prefix+"static/{file}", serveStatic)
 	h.mux.Handle("GET "+prefix+"{$}", http.RedirectHandler("/", http.StatusSeeOther))
@@ -116,6 +118,9 @@ type view struct {
 	// withoutMaster makes the view accept a user whose token can't be checked at present
 	// because the master is unreachable; see [auth.Service.LastKnown].
 	withoutMaster bool
+	// sharesUpdates lets users with the same permissions share the view's rendered updates.
+	// The view must not redirect, or have a form that posts in a part marked data-live.
+	sharesUpdates bool
 	// serve returns the content. An error is shown as a page of its own; see explain.
 	serve func(*request) (content, error)
 }
@@ -144,6 +149,10 @@ func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) 
 	}
 	if err := h.limit.admit(r.who.User, r.isUpdate()); err != nil {
 		h.showProblem(w, r, v, err)
+		return
+	}
+	if v.sharesUpdates && r.isUpdate() {
+		h.serveSharedUpdate(w, r, v)
 		return
 	}
 	c, err := v.serve(r)

@@ -59,17 +59,21 @@ const (
 )
 
 func (h *Handler) render(w http.ResponseWriter, r *request, v view, status int, c content) {
+	h.execute(w, status, c.template, "layout", h.frame(r, v, c))
+}
+
+func (h *Handler) frame(r *request, v view, c content) frame {
 	var badge *state
 	if c.template != "overview" {
 		badge = h.badge(r)
 	}
-	h.execute(w, status, c.template, "layout", frame{
+	return frame{
 		Data: c.data, CSRF: r.session.CSRF,
 		Title: strings.TrimSuffix(c.title, "."), View: c.template, Section: v.section, Path: r.URL.Path, Still: c.still,
 		Now:  time.Now().UTC().Format(time.RFC3339),
 		User: r.who.User, Node: h.cfg.Node, Cluster: h.cfg.Cluster, Version: h.cfg.Version,
 		Navigation: navigation, Badge: badge,
-	})
+	}
 }
 
 // execute answers with the template "name" of a view's file. It renders into a buffer,
@@ -81,10 +85,14 @@ func (h *Handler) execute(w http.ResponseWriter, status int, file, name string, 
 		http.Error(w, "This page can't be shown. The node's log has the reason.", http.StatusInternalServerError)
 		return
 	}
+	writeHTML(w, status, page.Bytes())
+}
+
+func writeHTML(w http.ResponseWriter, status int, page []byte) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.Header().Set("Content-Length", strconv.Itoa(page.Len()))
+	w.Header().Set("Content-Length", strconv.Itoa(len(page)))
 	w.WriteHeader(status)
-	_, _ = page.WriteTo(w) // fails only if the browser has gone away
+	_, _ = w.Write(page) // fails only if the browser has gone away
 }
 
 // staticVersion returns a digest of the static files. It is part of their addresses, so

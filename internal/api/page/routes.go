@@ -10,8 +10,8 @@ func (h *Handler) views() []view {
 		{pattern: "GET /page/rules", section: "Rules", serve: h.rules},
 		{pattern: "POST /page/signout/everywhere", serve: h.signOutEverywhere},
 
-		{pattern: "GET /page/alerts", section: "Alerts", serve: h.alerts},
-		{pattern: "GET /page/alerts/{node}/{position}", section: "Alerts", serve: h.alert},
+		{pattern: "GET /page/alerts", section: "Alerts", sharesUpdates: true, serve: h.alerts},
+		{pattern: "GET /page/alerts/{node}/{position}", section: "Alerts", sharesUpdates: true, serve: h.alert},
 		{pattern: "GET /page/agents", section: "Agents", serve: h.agents},
 		{pattern: "GET /page/agents/{id}", section: "Agents", serve: h.agent},
 		{pattern: "POST /page/agents/{id}/restart", section: "Agents", serve: h.restartAgent},
