@@ -1,0 +1,179 @@
+package browser
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/testkit/apitest"
+)
+
+const (
+	updateInterval = 5 * time.Second // of the page's script
+	measureFor     = 2 * updateInterval
+
+	// nodeVariable makes BenchmarkOpenPages run the node instead of the pages.
+	nodeVariable = "TESTUDO_BENCH_NODE"
+)
+
+// nodeProcess describes a node that runs in a process of its own, so that the work of
+// its clients isn't counted.
+type nodeProcess struct {
+	PID                            int
+	URL, AgentAddress, Certificate string
+}
+
+// serveNode runs in the child. It describes the node on descriptor 3, and stops when its
+// input ends.
+func serveNode(b *testing.B) {
+	n := apitest.Start(b, apitest.Options{Alone: true, Prepare: withAgents(2)}).Master()
+	description := nodeProcess{os.Getpid(), n.URL, n.AgentAddress, n.Read("api/configuration/ssl/server.crt")}
+	check(b, json.NewEncoder(os.NewFile(3, "parent")).Encode(description))
+	_, err := io.Copy(io.Discard, os.Stdin)
+	check(b, err)
+}
+
+func startNodeProcess(b *testing.B) (n nodeProcess) {
+	fromChild, toParent, err := os.Pipe()
+	check(b, err)
+	defer fromChild.Close()
+	child := exec.CommandContext(context.WithoutCancel(b.Context()), os.Args[0], "-test.run=^$", "-test.bench=^BenchmarkOpenPages$", "-test.benchtime=1x")
+	child.Env, child.ExtraFiles = append(os.Environ(), nodeVariable+"=1"), []*os.File{toParent}
+	input, err := child.StdinPipe()
+	check(b, err)
+	check(b, child.Start())
+	b.Cleanup(func() {
+		check(b, input.Close())
+		check(b, child.Wait())
+	})
+	check(b, toParent.Close())
+	check(b, json.NewDecoder(fromChild).Decode(&n))
+	return n
+}
+
+// BenchmarkOpenPages measures the processor time and the memory of a node while alerts
+// arrive, without and with 200 open lists of alerts. Each page has a connection of its own.
+// In the runs "filters" and "texts" no two pages have the same address, so they share no
+// answers. Run it with -benchtime=1x.
+func BenchmarkOpenPages(b *testing.B) {
+	if os.Getenv(nodeVariable) != "" {
+		serveNode(b)
+		return
+	}
+	for _, rate := range []int{0, 100, 2000} {
+		b.Run(fmt.Sprintf("alerts=%d", rate), func(b *testing.B) {
+			n := startNodeProcess(b)
+			web := connect(b, 1, n.AgentAddress)
+			raise := func(count int) {
+				for i := range count {
+					web.raise("medium", fmt.Sprintf("Request %d for a blocked page", i), "198.51.100.7")
+				}
+			}
+			raise(1000)
+			repeat(b, 0, 50*time.Millisecond, func() { raise(rate / 20) })
+			b.Run("pages=0", func(b *testing.B) { measure(b, n, 0, nil) })
+			b.Run("pages=200", func(b *testing.B) { measure(b, n, 200, func(int) string { return "/page/alerts" }) })
+			b.Run("filters=200", func(b *testing.B) {
+				times, rules, agents := []string{"1h", "24h", "7d"}, []string{"", "100101"}, []string{"", "1", "001", "web-01"}
+				measure(b, n, 200, func(i int) string {
+					return fmt.Sprintf("/page/alerts?time=%s&rule=%s&agent=%s&level=%d", times[i%3], rules[i/3%2], agents[i/6%4], i/24)
+				})
+			})
+			b.Run("texts=200", func(b *testing.B) {
+				measure(b, n, 200, func(i int) string { return fmt.Sprintf("/page/alerts?q=request+%d", i) })
+			})
+		})
+	}
+}
+
+// repeat calls f after the delay, and then at every interval until the benchmark ends.
+func repeat(b *testing.B, delay, interval time.Duration, f func()) {
+	var running sync.WaitGroup
+	b.Cleanup(running.Wait)
+	ctx := b.Context()
+	running.Go(func() {
+		for next := time.Now().Add(delay); ; next = next.Add(interval) {
+			if lifecycle.Sleep(ctx, time.Until(next)); ctx.Err() != nil {
+				return
+			}
+			f()
+		}
+	})
+}
+
+func measure(b *testing.B, n nodeProcess, pages int, path func(page int) string) {
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(n.Certificate))
+	newTransport := func() *http.Transport {
+		t := &http.Transport{ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: "localhost", MinVersion: tls.VersionTLS12}}
+		b.Cleanup(t.CloseIdleConnections)
+		return t
+	}
+	session := signIn(b, n.URL, newTransport(), apitest.Admin, apitest.AdminPassword).client.Jar
+	var updates, failures atomic.Int64
+	for i := range pages {
+		v := &visitor{b, n.URL, &http.Client{Jar: session, Transport: newTransport()}}
+		repeat(b, updateInterval*time.Duration(i)/time.Duration(pages), updateInterval, func() {
+			page, err := v.update(b.Context(), path(i))
+			if b.Context().Err() != nil {
+				return
+			}
+			if updates.Add(1); err != nil || !strings.Contains(page.html, `id="summary"`) || strings.Contains(page.html, "are missing") {
+				failures.Add(1)
+			}
+		})
+	}
+	lifecycle.Sleep(b.Context(), updateInterval) // every page has connected
+	updates.Store(0)
+	failures.Store(0)
+	before, err := fleet.UsageOf(n.PID)
+	check(b, err)
+	lifecycle.Sleep(b.Context(), measureFor)
+	after, err := fleet.UsageOf(n.PID)
+	check(b, err)
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(100*float64(after.CPU-before.CPU)/float64(measureFor), "%cpu")
+	b.ReportMetric(float64(after.RSS)/(1<<20), "MiB")
+	b.ReportMetric(float64(updates.Load())/measureFor.Seconds(), "updates/s")
+	b.ReportMetric(float64(failures.Load()), "failures")
+}
+
+// BenchmarkAgents measures the views of a node with 100,000 agents.
+func BenchmarkAgents(b *testing.B) {
+	c := apitest.Start(b, apitest.Options{Alone: true, Prepare: withAgents(100_000), Configure: func(_ *apitest.Node, c *config.Config) {
+		c.Testudo.AgentDB.SQLWrites = true
+	}})
+	query(b, c.Master(), "global sql UPDATE agent SET connection_status = 'active', node_name = 'w' || (id % 20), version = 'Wazuh v4.7.5', "+
+		"ip = '10.0.' || (id / 250 % 250) || '.' || (id % 250), last_keepalive = 1790000000 + id % 997, `group` = 'default', os_name = 'Debian GNU/Linux', "+
+		"os_uname = printf('%100s', name), config_sum = printf('%32s', id), merged_sum = printf('%32s', id) WHERE id > 0")
+	admin := visit(b, c.Master(), apitest.Admin, apitest.AdminPassword)
+	for _, path := range []string{"", "?page=2500", "?q=desk-4711", "?q=10.0.7.", "?q=dsek-4711", "?sort=-name", "?sort=seen", "?node=w7&state=active", "/4711"} {
+		b.Run("agents"+path, func(b *testing.B) {
+			admin.get("/page/agents") // fills the lists of the form
+			before, err := fleet.UsageOf(os.Getpid())
+			check(b, err)
+			for b.Loop() {
+				if page := admin.get("/page/agents" + path); page.status != http.StatusOK {
+					b.Fatal(page.text())
+				}
+			}
+			after, err := fleet.UsageOf(os.Getpid())
+			check(b, err)
+			b.ReportMetric(float64(after.CPU-before.CPU)/1e6/float64(b.N), "cpu-ms/op")
+		})
+	}
+}

@@ -1,0 +1,8 @@
+// Package browser has only tests. They use the operators' page of a real cluster, as a
+// person would.
+//
+// TestBrowser needs Chromium, as "chromium" on the PATH or in $TESTUDO_CHROMIUM, and is
+// skipped without it. It saves screenshots in the directory $TESTUDO_SCREENSHOTS, if that
+// is set. TestViews needs no browser. The benchmarks measure a node with many open pages
+// and with many agents.
+package browser

@@ -1,0 +1,235 @@
+package browser
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"html"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"testudo/internal/agents/agentline"
+	"testudo/internal/agents/wdb"
+	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/apitest"
+)
+
+// hostile would run, or load from another host, if a page didn't escape it.
+const hostile = `</pre></a>"><script>window.pwned=1</script><img src=//other.invalid/x onerror="window.pwned=1">`
+
+const rules = `<group name="shop,">
+  <rule id="100100" level="3"><decoded_as>json</decoded_as><field name="shop">^low$</field><description>$(what)</description></rule>
+  <rule id="100101" level="8"><decoded_as>json</decoded_as><field name="shop">^medium$</field><description>$(what)</description></rule>
+  <rule id="100102" level="12"><decoded_as>json</decoded_as><field name="shop">^high$</field><description>$(what)</description></rule>
+</group>
+`
+
+func check(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// keyOf returns the key of an agent: web-01, db-01, and then desk-003 and so on.
+func keyOf(id agent.ID) agent.Key {
+	name, ok := map[agent.ID]string{1: "web-01", 2: "db-01"}[id]
+	if !ok {
+		name = "desk-" + id.String()
+	}
+	return agent.Key{ID: id, Text: id.String(), Name: name, Address: "any", Secret: agent.NewSecret(fmt.Sprintf("%064x", int(id)))}
+}
+
+// withAgents returns a function that gives a node the test's rules and the keys of count agents.
+func withAgents(count agent.ID) func(*apitest.Node) {
+	return func(n *apitest.Node) {
+		var keys strings.Builder
+		for id := range count {
+			keys.WriteString(strings.TrimSpace(keyOf(id+1).Line()) + "\n")
+		}
+		n.Write("etc/client.keys", keys.String())
+		n.Write("etc/rules/local_rules.xml", rules)
+	}
+}
+
+// sender is a connected agent.
+type sender struct {
+	*agentline.Agent
+	commands chan string
+}
+
+func connect(t testing.TB, id agent.ID, address string) sender {
+	t.Helper()
+	s := sender{commands: make(chan string, 100)}
+	var err error
+	s.Agent, err = agentline.New(agentline.Config{
+		Key: keyOf(id), Servers: []agentline.Server{{Address: address}},
+		NotifyTime: time.Second, RetryInterval: 50 * time.Millisecond, LeaveTime: 100 * time.Millisecond,
+		Command: func(text string) {
+			select {
+			case s.commands <- text:
+			default:
+			}
+		},
+	})
+	check(t, err)
+	var running sync.WaitGroup
+	running.Go(func() { s.Run(t.Context()) })
+	t.Cleanup(running.Wait)
+	return s
+}
+
+// raise sends an event that raises an alert with the description what. level is "low",
+// "medium" or "high".
+func (s sender) raise(level, what, source string) {
+	var event strings.Builder
+	encoder := json.NewEncoder(&event)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(map[string]string{"shop": level, "what": what, "srcip": source}) // strings can always be encoded
+	s.Offer([]byte("1:/var/log/shop.json:" + strings.TrimSpace(event.String())))
+}
+
+// site is a cluster with 45 agents. web-01, of the group web, reports to worker1. db-01, of
+// the group database, reports to the master. Together they have raised 64 alerts of level 7
+// and up.
+type site struct {
+	*apitest.Cluster
+	web, db sender
+}
+
+func startSite(t *testing.T) *site {
+	s := &site{Cluster: apitest.Start(t, apitest.Options{Prepare: withAgents(45)})}
+	api := s.Master().Admin()
+	for group, id := range map[string]string{"web": "001", "database": "002"} {
+		api.Must(http.MethodPost, "/groups", `{"group_id":"`+group+`"}`)
+		s.Wait("an agent can join "+group, func() bool {
+			return len(apitest.Items[string](api.Do(http.MethodPut, "/agents/"+id+"/group/"+group+"?force_single_group=true", ""))) == 1
+		})
+	}
+	s.web, s.db = connect(t, 1, s.Nodes[1].AgentAddress), connect(t, 2, s.Master().AgentAddress)
+	for i := range 60 {
+		s.web.raise("medium", fmt.Sprintf("Request %d for a blocked page", i), fmt.Sprintf("198.51.100.%d", i%5))
+	}
+	s.web.raise("low", "Customer signed in", "198.51.100.1")
+	s.web.raise("medium", "Failed sign-in as root", "203.0.113.77")
+	s.web.raise("medium", hostile+strings.Repeat("W", 200), "203.0.113.77")
+	s.waitForAlert(s.Nodes[1], "WWWW")
+	s.db.raise("medium", "20 failed sign-ins from one address", "203.0.113.77")
+	s.db.raise("high", "Successful sign-in after many failed ones", "203.0.113.77")
+	s.waitForAlert(s.Master(), "Successful sign-in")
+	s.Wait("both agents are connected", func() bool {
+		return len(apitest.Items[struct{}](api.Get("/agents?status=active&agents_list=001,002"))) == 2
+	})
+	s.Wait("worker1 knows the group of web-01", func() bool {
+		return strings.Contains(query(t, s.Nodes[1], "global sql SELECT `group` FROM agent WHERE id = 1"), `"web"`)
+	})
+	return s
+}
+
+func (s *site) waitForAlert(n *apitest.Node, text string) {
+	s.Wait(n.Name+" has the alert "+text, func() bool { return strings.Contains(n.Read("logs/alerts/alerts.json"), text) })
+}
+
+// visitor uses the page without a browser.
+type visitor struct {
+	t      testing.TB
+	url    string
+	client *http.Client
+}
+
+// view is a page that a visitor has loaded.
+type view struct {
+	status int
+	html   string
+}
+
+var (
+	tags      = regexp.MustCompile(`<[^>]*>`)
+	csrfField = regexp.MustCompile(`name="csrf" value="([^"]*)"`)
+)
+
+// text returns the words of the page's main part.
+func (v view) text() string {
+	_, main, _ := strings.Cut(v.html, "<main")
+	return strings.Join(strings.Fields(html.UnescapeString(tags.ReplaceAllString(main, ""))), " ")
+}
+
+// link returns the address of the first link whose text starts with text, or "".
+func (v view) link(text string) string {
+	if m := regexp.MustCompile(`href="([^"]*)"[^>]*>` + regexp.QuoteMeta(text)).FindStringSubmatch(v.html); m != nil {
+		return html.UnescapeString(m[1])
+	}
+	return ""
+}
+
+func signIn(t testing.TB, address string, transport http.RoundTripper, user, password string) *visitor {
+	t.Helper()
+	jar, err := cookiejar.New(nil)
+	check(t, err)
+	v := &visitor{t, address, &http.Client{Jar: jar, Transport: transport}}
+	if page := v.post(v.get("/page/signin"), "/page/signin", url.Values{"name": {user}, "password": {password}, "next": {"/page/agents/000"}}); !strings.Contains(page.html, "Sign out") {
+		t.Fatalf("%s can't sign in: %s", user, page.text())
+	}
+	return v
+}
+
+func visit(t testing.TB, n *apitest.Node, user, password string) *visitor {
+	t.Helper()
+	return signIn(t, n.URL, n.Client().HTTP.Transport, user, password)
+}
+
+func (v *visitor) send(ctx context.Context, method, path, body string, header http.Header) (view, error) {
+	r, err := http.NewRequestWithContext(ctx, method, v.url+path, strings.NewReader(body))
+	if err != nil {
+		return view{}, err
+	}
+	r.Header = header
+	r.Header.Set("Accept", "text/html")
+	answer, err := v.client.Do(r)
+	if err != nil {
+		return view{}, err
+	}
+	defer answer.Body.Close()
+	page, err := io.ReadAll(answer.Body)
+	return view{answer.StatusCode, string(page)}, err
+}
+
+func (v *visitor) get(path string) view {
+	v.t.Helper()
+	page, err := v.send(v.t.Context(), http.MethodGet, path, "", http.Header{})
+	check(v.t, err)
+	return page
+}
+
+// update asks for a page as its script does.
+func (v *visitor) update(ctx context.Context, path string) (view, error) {
+	return v.send(ctx, http.MethodGet, path, "", http.Header{"Testudo-Update": {"1"}})
+}
+
+// post sends a form with the CSRF token of the page from.
+func (v *visitor) post(from view, path string, form url.Values) view {
+	v.t.Helper()
+	if token := csrfField.FindStringSubmatch(from.html); token != nil {
+		form.Set("csrf", token[1])
+	}
+	page, err := v.send(v.t.Context(), http.MethodPost, path, form.Encode(), http.Header{"Content-Type": {"application/x-www-form-urlencoded"}})
+	check(v.t, err)
+	return page
+}
+
+// query sends a command to a node's agent database.
+func query(t testing.TB, n *apitest.Node, command string) string {
+	t.Helper()
+	db := wdb.Dial(n.Path(wdb.SocketPath), wdb.ClientOptions{})
+	defer db.Close()
+	answer, err := db.Query(t.Context(), command)
+	check(t, err)
+	return answer
+}

@@ -1,0 +1,195 @@
+package browser
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/chromedp"
+
+	"testudo/internal/lab/poll"
+	"testudo/internal/testkit/shortdir"
+)
+
+// patience bounds every step. It is long because the machine may be busy.
+const patience = time.Minute
+
+// tab is the one tab of a browser. Its methods end the test if they fail.
+type tab struct {
+	t   *testing.T // the running subtest
+	ctx context.Context
+	url string // of the node
+
+	mu         sync.Mutex
+	complaints []string // errors in the console, and requests to other hosts
+}
+
+// findChromium returns the path of the browser, or skips the test.
+func findChromium(t *testing.T) string {
+	path, err := exec.LookPath(cmp.Or(os.Getenv("TESTUDO_CHROMIUM"), "chromium"))
+	if err != nil {
+		t.Skip("needs Chromium: install the package chromium, or set TESTUDO_CHROMIUM")
+	}
+	return path
+}
+
+func openTab(t *testing.T, chromium, url string) *tab {
+	dir := shortdir.New(t) // Chromium puts a socket there
+	options := append(slices.Clone(chromedp.DefaultExecAllocatorOptions[:]),
+		chromedp.ExecPath(chromium), chromedp.UserDataDir(filepath.Join(dir, "profile")), chromedp.Env("HOME="+dir, "TMPDIR="+dir),
+		chromedp.DisableGPU, chromedp.IgnoreCertErrors, chromedp.Flag("no-sandbox", os.Geteuid() == 0),
+		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true), chromedp.Flag("no-proxy-server", true),
+		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"),
+	)
+	ctx, stop := chromedp.NewExecAllocator(context.WithoutCancel(t.Context()), options...)
+	t.Cleanup(stop)
+	ctx, closeTab := chromedp.NewContext(ctx)
+	t.Cleanup(func() {
+		limited, cancel := context.WithTimeout(ctx, 10*time.Second)
+		defer cancel()
+		_ = chromedp.Cancel(limited) // if the browser doesn't close, stop kills it
+		closeTab()
+	})
+	b := &tab{t: t, ctx: ctx, url: url}
+	check(t, chromedp.Listen(ctx, b.observe))
+	return b
+}
+
+func (b *tab) observe(event any) {
+	complaint := ""
+	switch e := event.(type) {
+	case *network.EventRequestWillBeSent:
+		if !strings.HasPrefix(e.Request.URL, b.url+"/") && !strings.HasPrefix(e.Request.URL, "data:") {
+			complaint = "request to " + e.Request.URL
+		}
+	case *runtime.EventExceptionThrown:
+		complaint = fmt.Sprint("exception: ", e.ExceptionDetails.Text, e.ExceptionDetails.Exception)
+	case *runtime.EventConsoleAPICalled:
+		complaint = fmt.Sprint("console.", e.Type)
+	case *log.EventEntryAdded:
+		if e.Entry.Level == "error" {
+			complaint = e.Entry.Text + " " + e.Entry.URL
+		}
+	}
+	if complaint != "" {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.complaints = append(b.complaints, complaint)
+	}
+}
+
+// step runs a subtest in a wide, light window. The subtest fails if the browser complains
+// about anything that doesn't contain one of the tolerated texts.
+func (b *tab) step(name string, f func(), tolerated ...string) {
+	parent := b.t
+	defer func() { b.t = parent }()
+	parent.Run(name, func(t *testing.T) {
+		b.t = t
+		b.resize(1280)
+		b.setScheme("light")
+		f()
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		for _, complaint := range b.complaints {
+			if !slices.ContainsFunc(tolerated, func(text string) bool { return strings.Contains(complaint, text) }) {
+				t.Errorf("the browser complains: %s", complaint)
+			}
+		}
+		b.complaints = nil
+	})
+}
+
+func run[T any](b *tab, action chromedp.Action[T]) T {
+	b.t.Helper()
+	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	defer cancel()
+	result, err := chromedp.Run(ctx, action)
+	check(b.t, err)
+	return result
+}
+
+// command sends a command of the DevTools protocol.
+func command[P, R any](b *tab, c cdp.Command[P, R], params P) {
+	b.t.Helper()
+	run(b, chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
+		_, err := cdp.Call(ctx, t, c, params)
+		return err
+	}))
+}
+
+func (b *tab) resize(width int64) { run(b, chromedp.EmulateViewport(width, 800)) }
+
+func (b *tab) setScheme(scheme string) {
+	command(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
+}
+
+func (b *tab) open(path string) {
+	b.t.Helper()
+	run(b, chromedp.Navigate(b.url+path))
+}
+
+func (b *tab) press(keys string) {
+	b.t.Helper()
+	run(b, chromedp.KeyEvent(keys))
+}
+
+// evaluate returns the value of a JavaScript expression, as text.
+func (b *tab) evaluate(expression string) string {
+	b.t.Helper()
+	return run(b, chromedp.Evaluate[string]("String("+expression+")"))
+}
+
+// until waits until the page has loaded and a JavaScript expression is true. The page may
+// change meanwhile.
+func (b *tab) until(expression string) {
+	b.t.Helper()
+	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	defer cancel()
+	err := poll.UntilTrue(ctx, 10*time.Millisecond, func() bool {
+		ok, err := chromedp.Run(ctx, chromedp.Evaluate[bool]("document.readyState === 'complete' && Boolean("+expression+")"))
+		return err == nil && ok
+	})
+	if err != nil {
+		b.t.Fatalf("%s never holds on %s: %.1000s", expression, b.evaluate("location.href"), b.evaluate("document.body.innerText"))
+	}
+}
+
+// sees waits until an element shows a text.
+func (b *tab) sees(selector, text string) {
+	b.t.Helper()
+	b.until(fmt.Sprintf("document.querySelector(%q).checkVisibility() && document.querySelector(%[1]q).innerText.includes(%q)", selector, text))
+}
+
+// click clicks the middle of an element's first line with the mouse.
+func (b *tab) click(selector string) {
+	b.t.Helper()
+	at := run(b, chromedp.Evaluate[[2]float64](fmt.Sprintf(`{
+		const element = document.querySelector(%q);
+		element.scrollIntoView({ block: 'nearest' });
+		const box = element.getClientRects()[0];
+		[box.x + box.width / 2, box.y + box.height / 2];
+	}`, selector)))
+	run(b, chromedp.MouseClickXY(at[0], at[1]))
+}
+
+// photograph saves a screenshot if $TESTUDO_SCREENSHOTS names a directory.
+func (b *tab) photograph(name string) {
+	b.t.Helper()
+	if dir := os.Getenv("TESTUDO_SCREENSHOTS"); dir != "" {
+		check(b.t, os.MkdirAll(dir, 0o750))
+		check(b.t, os.WriteFile(filepath.Join(dir, name+".png"), run(b, chromedp.FullScreenshot(100)), 0o600))
+	}
+}
