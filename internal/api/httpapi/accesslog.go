@@ -76,13 +76,17 @@ func (l *accessLog) close() (err error) {
 	return err
 }
 
-// message logs a text, at most once a minute.
+// message logs a short text, at most once a minute.
 func (l *accessLog) message(level slog.Level, text string) {
-	if level < l.level {
-		return
-	}
 	if excess, _ := l.repeats.take(text); excess == 0 {
-		l.write(level, "informative", func(b []byte) []byte { return append(b, text...) }, func(b []byte) []byte { return jsontext.AppendASCII(b, text) })
+		l.text(level, text)
+	}
+}
+
+func (l *accessLog) text(level slog.Level, text string) {
+	if level >= l.level {
+		l.write(level, "informative",
+			func(b []byte) []byte { return append(b, text...) }, func(b []byte) []byte { return jsontext.AppendASCII(b, text) })
 	}
 }
 
@@ -92,7 +96,7 @@ func (l *accessLog) request(c *call, took time.Duration) {
 		return
 	}
 	if l.level <= logging.LevelDebug2 {
-		l.message(logging.LevelDebug2, "Receiving headers "+string(appendHeaders(nil, c.r.Header)))
+		l.text(logging.LevelDebug2, "Receiving headers "+string(appendHeaders(nil, c.r.Header)))
 	}
 	user := logging.Cut(cmp.Or(c.who.User, c.claimed, "unknown_user"))
 	address, uri := c.conn.address.String(), logging.Cut(c.r.Method+" "+c.r.URL.Path)

@@ -13,11 +13,13 @@ import (
 )
 
 const (
-	// largestBody bounds a body if max_upload_size is 0.
+	// largestBody bounds a body whatever max_upload_size says.
 	largestBody = 256 << 20
 	// smallBody is how much of a body of unknown length is read before memory for the
 	// largest body is reserved.
 	smallBody = 64 << 10
+	// largestForm bounds a body for the page, which reads it before it knows the sender.
+	largestForm = 64 << 10
 )
 
 var errNoMemory = errors.New("too many bytes of bodies in memory")
@@ -65,7 +67,7 @@ func (b *pacedBody) setDeadline(t time.Time) {
 // maxBody returns the size of the largest accepted body.
 func (s *Server) maxBody() int64 {
 	if size := s.cfg.Settings.MaxUploadSize; size > 0 {
-		return size
+		return min(size, largestBody)
 	}
 	return largestBody
 }

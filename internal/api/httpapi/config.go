@@ -52,7 +52,7 @@ type Limits struct {
 	Connections int // open connections; at the limit a new one replaces an idle one
 	Streams     int // requests at once on an HTTP/2 connection
 	// Requests is the number of running requests above which a connection that has shown
-	// no valid credentials may have only one.
+	// no valid credentials may have only one. For the others it is four times that.
 	Requests    int
 	Clients     int // users, and addresses, whose requests per minute are counted
 	HeaderBytes int // request line and headers

@@ -24,8 +24,8 @@ const (
 	fairShare = 16
 )
 
-// connections is the table of open connections. A connection is busy only while it runs a
-// request of a known user, so strangers can't hold a place.
+// connections is the table of open connections. A connection is busy only while it runs an
+// operation, so refused and unfinished requests can't hold a place.
 type connections struct {
 	limit   int
 	table   admit.Conns[*connection]
@@ -63,8 +63,8 @@ func (t *connections) add(raw net.Conn) *connection {
 	return c
 }
 
-// evict chooses the idle connection to give up. Connections that have shown no valid
-// credentials go first, and among them those of an address that has many.
+// evict chooses the idle connection to give up. Connections of an address that has many go
+// first, and then those that have shown no valid credentials.
 func (t *connections) evict() (*connection, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -72,6 +72,7 @@ func (t *connections) evict() (*connection, bool) {
 		func(c *connection, _ time.Time) bool {
 			return !c.trusted.Load() && t.byPeer[peerOf(c.address)] > fairShare
 		},
+		func(c *connection, _ time.Time) bool { return t.byPeer[peerOf(c.address)] > max(t.limit/2, fairShare) },
 		func(c *connection, _ time.Time) bool { return !c.trusted.Load() },
 		nil,
 	} {
@@ -115,16 +116,15 @@ type connection struct {
 	running atomic.Int32 // all of its running requests
 	closing sync.Once
 
-	mu    sync.Mutex
-	known int // running requests with valid credentials
+	mu         sync.Mutex
+	operations int // running ones
 }
 
 // begin protects c from eviction until the matching call of end.
 func (c *connection) begin() {
-	c.trusted.Store(true)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.known++; c.known == 1 {
+	if c.operations++; c.operations == 1 {
 		c.table.table.MarkBusy(c)
 	}
 }
@@ -132,7 +132,7 @@ func (c *connection) begin() {
 func (c *connection) end() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.known--; c.known == 0 {
+	if c.operations--; c.operations == 0 {
 		c.table.table.MarkIdle(c)
 	}
 }

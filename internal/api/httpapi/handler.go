@@ -33,9 +33,10 @@ type call struct {
 	body   []byte
 	free   func() // stops counting body; nil if it isn't counted
 
-	who     auth.Identity // has a User once the credentials are accepted
-	claimed string        // the user name of a login, right or wrong
-	level   slog.Level    // of the line in the access log
+	who      auth.Identity // has a User once the credentials are accepted
+	claimed  string        // the user name of a login, right or wrong
+	admitted bool          // the operation has been started
+	level    slog.Level    // of the line in the access log
 }
 
 var errNoToken = errors.New("no token")
@@ -48,7 +49,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	c := &call{r: r, w: newWriter(w, &s.cfg.Limits), conn: connectionOf(r.Context()), start: time.Now()}
 	all, own := s.running.Add(1), c.conn.running.Add(1)
 	defer s.finish(c)
-	if all > int64(s.cfg.Limits.Requests) && own > 1 && !c.conn.trusted.Load() {
+	if own > 1 && all > s.maxRunning(c.conn) {
 		s.cfg.Metrics.Inc(droppedConnections, "overloaded")
 		_ = c.conn.Close() // an answer would hold memory until the client reads it
 		return
@@ -69,13 +70,21 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// maxRunning returns the number of running requests above which conn may have only one.
+func (s *Server) maxRunning(conn *connection) int64 {
+	if conn.trusted.Load() {
+		return 4 * int64(s.cfg.Limits.Requests)
+	}
+	return int64(s.cfg.Limits.Requests)
+}
+
 // delegate passes a request to the page or the reference. These requests don't count
 // against the limit per minute, because an open page polls.
 func (s *Server) delegate(c *call, h http.Handler) {
 	c.level = slog.LevelDebug
 	r := c.r.WithContext(c.r.Context()) // a copy: net/http needs the original's body
 	if c.source != nil {
-		r.Body = http.MaxBytesReader(c.w, c.source, s.maxBody())
+		r.Body = http.MaxBytesReader(c.w, c.source, largestForm)
 	}
 	h.ServeHTTP(c.w, r)
 	c.w.flush()
@@ -116,6 +125,8 @@ func (s *Server) answer(c *call) *operation.Answer {
 	if refusal := s.readBody(c); refusal != nil {
 		return refusal
 	}
+	c.conn.begin()
+	c.admitted = true
 	ctx := r.Context()
 	if r.Method != http.MethodGet {
 		ctx = s.life // a change is completed even if its client goes away
@@ -184,7 +195,7 @@ func fromLatin1(text string) string {
 
 func (c *call) accept(who auth.Identity) {
 	c.who = who
-	c.conn.begin()
+	c.conn.trusted.Store(true)
 }
 
 // checkLimits counts the request, and returns a refusal if there are too many, if its
@@ -270,7 +281,7 @@ func (s *Server) finish(c *call) {
 	if c.free != nil {
 		c.free()
 	}
-	if c.who.User != "" {
+	if c.admitted {
 		c.conn.end()
 	}
 	c.conn.running.Add(-1)

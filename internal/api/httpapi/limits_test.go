@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -34,6 +35,15 @@ func TestBodySize(t *testing.T) {
 			c.do("PUT /nothing", strings.NewReader(strings.Repeat("x", 200001))).want(t, 413, "")
 		})
 	}
+}
+
+func TestFormSize(t *testing.T) {
+	count := func(w http.ResponseWriter, r *http.Request) {
+		n, err := io.Copy(io.Discard, r.Body)
+		fmt.Fprint(w, n, " ", err)
+	}
+	f := start(t, plainHTTP, func(c *Config) { c.Page = http.HandlerFunc(count) })
+	f.client(nil).do("POST /page/signin", unsized(largestForm+1)).want(t, 200, "65536 http: request body too large")
 }
 
 // Many clients send the whole body before they read the answer.
@@ -182,6 +192,13 @@ func TestConnectionLimit(t *testing.T) {
 	}
 }
 
+func TestUnfinishedBodyHoldsNoPlace(t *testing.T) {
+	f := start(t, plainHTTP, func(c *Config) { c.Limits.Connections = 1 })
+	f.dial(head(upload, asBob, "Content-Length: 10"))
+	f.wait("the body is awaited", func() bool { return f.Status().BodyBytes > 0 })
+	f.client(nil).do("GET /agents", nil, asAnn).want(t, 200, "")
+}
+
 // fakeConn is a connection from an address.
 type fakeConn struct {
 	net.Conn
@@ -199,14 +216,16 @@ func (c *fakeConn) Close() error {
 }
 
 func TestFloodEvictsItsOwnConnections(t *testing.T) {
-	table := newConnections(2*fairShare, nil)
-	newcomer := &fakeConn{from: "192.0.2.1:1"}
-	table.add(newcomer)
-	for i := range 10 * fairShare {
-		table.add(&fakeConn{from: "[2001:db8::" + strconv.Itoa(i) + "]:1"})
-	}
-	if newcomer.closed || table.table.Len() != 2*fairShare {
-		t.Errorf("the newcomer was evicted: %t; %d connections", newcomer.closed, table.table.Len())
+	for _, hasCredentials := range []bool{false, true} {
+		table := newConnections(2*fairShare, nil)
+		newcomer := &fakeConn{from: "192.0.2.1:1"}
+		table.add(newcomer)
+		for i := range 10 * fairShare {
+			table.add(&fakeConn{from: "[2001:db8::" + strconv.Itoa(i) + "]:1"}).trusted.Store(hasCredentials)
+		}
+		if newcomer.closed || table.table.Len() != 2*fairShare {
+			t.Errorf("the newcomer was evicted: %t; %d connections", newcomer.closed, table.table.Len())
+		}
 	}
 }
 

@@ -45,7 +45,7 @@ func (s *Server) send(c *call, a *operation.Answer) {
 	if _, err := a.WriteTo(c.w); err != nil {
 		return // the client is gone or too slow; net/http drops the incomplete answer
 	}
-	if unread || c.who.User == "" {
+	if !c.admitted {
 		c.w.flush()
 	}
 	if unread {

@@ -88,6 +88,8 @@ func TestLoad_API(t *testing.T) {
 		"external":             {files: map[string]string{SettingsPath: "services: {api: external}", APIConfPath: "#"}},
 		"a mistake":            {files: map[string]string{APIConfPath: "\nhots: x"}, problem: "api.yaml:2: warning: hots: the API stays off: unknown key"},
 		"an obsolete option":   {files: map[string]string{APIConfPath: "logs: {path: x}"}, serves: true, problem: "warning: logs.path: this option is obsolete"},
+		"an unknown level":     {files: map[string]string{APIConfPath: "logs: {level: warn}"}, serves: true, problem: "it counts as info"},
+		"no time":              {files: map[string]string{APIConfPath: "intervals: {request_timeout: 0}"}, serves: true, problem: "times out"},
 		"the cache":            {files: map[string]string{APIConfPath: "cache: {time: 5}"}, serves: true, problem: "info: cache.time: the API needs no cache"},
 		"plain HTTP":           {files: map[string]string{APIConfPath: "https: {enabled: no}"}, serves: true, problem: "warning: https.enabled: passwords and tokens"},
 		"plain on loopback":    {files: map[string]string{APIConfPath: "host: '::1'\nhttps: {enabled: no}"}, serves: true},

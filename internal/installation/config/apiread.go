@@ -79,6 +79,12 @@ func (c *Config) apiRelations() (problems []Problem) {
 			note(SeverityInfo, path, "the API needs no cache of answers: it reads a rule file again only when the file has changed")
 		}
 	}
+	if err := oneOfAnyCase("debug2", "debug", "info", "warning", "error", "critical")(c.API.Logs.Level); err != nil {
+		note(SeverityWarning, "logs.level", err.Error()+"; it counts as info")
+	}
+	if c.API.Intervals.RequestTimeout == 0 {
+		note(SeverityWarning, "intervals.request_timeout", "every operation without wait_for_complete=true times out; 0 doesn't mean unlimited")
+	}
 	if !c.API.DropRights && !c.StaysRoot() {
 		note(SeverityWarning, "drop_privileges", "the node leaves root all the same, because other users can change this file; give it to root with mode 0640")
 	}
