@@ -137,6 +137,16 @@ func (c *connection) end() {
 	}
 }
 
+// Write closes the connection if it fails. Otherwise TLS would wait five more seconds to
+// say goodbye to a client that doesn't read, while the handler still holds its answer.
+func (c *connection) Write(p []byte) (int, error) {
+	n, err := c.Conn.Write(p)
+	if err != nil {
+		_ = c.Close() // err says more
+	}
+	return n, err
+}
+
 // Close closes the connection and frees its place.
 func (c *connection) Close() error {
 	c.closing.Do(func() {
