@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
 	"testudo/internal/node"
 	"testudo/internal/platform/status"
 )
@@ -43,12 +44,21 @@ func (n *Node) Start() {
 	if err := config.Error(problems); err != nil {
 		t.Fatalf("%s: %v", n.Name, err)
 	}
+	lock, err := home.Lock(n.Home) // tells the node's checks that the sockets are its own
+	if err != nil {
+		t.Fatal(err)
+	}
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context())) // the node outlives later clean-ups
 	n.mu.Lock()
 	n.stop = stop
 	n.mu.Unlock()
 	built := make(chan error, 1)
-	n.running.Go(func() { n.serve(ctx, cfg, built) })
+	n.running.Go(func() {
+		n.serve(ctx, cfg, built)
+		if err := lock.Release(); err != nil {
+			t.Error(err)
+		}
+	})
 	if err := <-built; err != nil {
 		t.Fatalf("%s: %v", n.Name, err)
 	}

@@ -216,6 +216,11 @@ func (c *cluster) makeTheirs(n *node) error {
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("mkhome: %w: %s", err, output)
 	}
+	// An installation has this program. Without it, a Testudo node in the home would serve
+	// the API with the default api.yaml, on all addresses.
+	if err := os.WriteFile(filepath.Join(n.home, "bin/wazuh-apid"), nil, 0o640); err != nil {
+		return err
+	}
 	if c.enrols {
 		return n.addAuth()
 	}
