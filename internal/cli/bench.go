@@ -15,6 +15,7 @@ type benchCmd struct {
 	Integrity benchIntegrityCmd `cmd:"" help:"Measure file synchronisation from the master to its workers."`
 	Agents    benchAgentsCmd    `cmd:"" help:"Measure agent databases, and the sync of states and groups."`
 	DAPI      benchDAPICmd      `cmd:"" name:"dapi" help:"Measure the local sockets and the distributed API."`
+	API       benchAPICmd       `cmd:"" name:"api" help:"Measure the HTTP API over TLS."`
 	Events    benchEventsCmd    `cmd:"" help:"Measure how fast the analysis turns events into alerts."`
 	Enroll    benchEnrollCmd    `cmd:"" help:"Measure enrolment at the master and through a worker."`
 	Line      benchLineCmd      `cmd:"" name:"agents-line" help:"Measure the whole path from connected agents to alerts. Also measure the cost of idle agents."`

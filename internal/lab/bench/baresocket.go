@@ -133,7 +133,7 @@ func (b *dapiBench) measureBareSocket(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, p.stop()) }()
 	for _, clients := range b.o.Clients {
 		b.o.Progress(fmt.Sprintf("the socket alone, %d clients", clients))
-		r, err := b.repeat(ctx, clients, func() error { return askBare(ctx, p.path) })
+		r, err := b.meter.repeat(ctx, clients, b.o.Time, func() error { return askBare(ctx, p.path) })
 		if err != nil {
 			return fmt.Errorf("measure the socket alone: %w", err)
 		}

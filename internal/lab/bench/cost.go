@@ -1,10 +1,13 @@
 package bench
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"syscall"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/lab/fleet"
 	"testudo/internal/platform/screen"
@@ -50,6 +53,39 @@ func (m cpuMeter) measure(work func() error) (CPUCost, error) {
 	return after.plus(-1, before), err
 }
 
+// repeat runs call once to warm up. It then measures it while the given number of
+// clients repeat it concurrently for the duration d.
+func (m cpuMeter) repeat(ctx context.Context, clients int, d time.Duration, call func() error) (CallReport, error) {
+	if err := call(); err != nil {
+		return CallReport{}, err
+	}
+	var took latencies
+	var elapsed time.Duration
+	cost, err := m.measure(func() error {
+		limited, cancel := context.WithTimeout(ctx, d)
+		defer cancel()
+		began := time.Now()
+		var g errgroup.Group
+		for range clients {
+			g.Go(func() error {
+				for limited.Err() == nil {
+					sent := time.Now()
+					if err := call(); err != nil {
+						return err
+					}
+					took.add(time.Since(sent))
+				}
+				return nil
+			})
+		}
+		err := g.Wait()
+		elapsed = time.Since(began)
+		return err
+	})
+	calls := len(took.s)
+	return CallReport{Clients: clients, MS: took.figure(), PerSecond: float64(calls) / elapsed.Seconds(), CPU: cost.per(calls)}, err
+}
+
 func (m cpuMeter) read() (CPUCost, error) {
 	own, ownErr := ownCPU()
 	master, masterErr := cpuOf(m.master)
@@ -76,6 +112,17 @@ func ownCPU() (float64, error) {
 }
 
 func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
+
+// resetPeaks resets the nodes' peak memory, and returns what the master and the largest
+// worker use at present.
+func resetPeaks(f *fleet.Fleet) (master, worker int64, err error) {
+	for _, n := range f.Nodes() {
+		if err := n.ResetPeak(); err != nil {
+			return 0, 0, err
+		}
+	}
+	return peaksOf(f)
+}
 
 // cells formats the costs for a table. An unknown cost gives an empty cell.
 func (c CPUCost) cells() []string {

@@ -160,7 +160,7 @@ func (b *dapiBench) calls(ctx context.Context, where, socket string) error {
 
 // measure measures one kind of call, with a new connection for every request.
 func (b *dapiBench) measure(ctx context.Context, where, socket string, call localCall, clients int) (CallReport, error) {
-	r, err := b.repeat(ctx, clients, func() error {
+	r, err := b.meter.repeat(ctx, clients, b.o.Time, func() error {
 		_, err := localsock.Ask(ctx, socket, localsock.ClientOptions{}, call.command, []byte(call.payload))
 		return err
 	})
@@ -169,39 +169,6 @@ func (b *dapiBench) measure(ctx context.Context, where, socket string, call loca
 	}
 	r.Where, r.Call = where, call.name
 	return r, nil
-}
-
-// repeat runs call once to warm up. It then measures it while the given number of
-// clients repeat it concurrently for DAPIOptions.Time.
-func (b *dapiBench) repeat(ctx context.Context, clients int, call func() error) (CallReport, error) {
-	if err := call(); err != nil {
-		return CallReport{}, err
-	}
-	var took latencies
-	var elapsed time.Duration
-	cost, err := b.meter.measure(func() error {
-		limited, cancel := context.WithTimeout(ctx, b.o.Time)
-		defer cancel()
-		began := time.Now()
-		var g errgroup.Group
-		for range clients {
-			g.Go(func() error {
-				for limited.Err() == nil {
-					sent := time.Now()
-					if err := call(); err != nil {
-						return err
-					}
-					took.add(time.Since(sent))
-				}
-				return nil
-			})
-		}
-		err := g.Wait()
-		elapsed = time.Since(began)
-		return err
-	})
-	calls := len(took.s)
-	return CallReport{Clients: clients, MS: took.figure(), PerSecond: float64(calls) / elapsed.Seconds(), CPU: cost.per(calls)}, err
 }
 
 // frozenCalls is the number of calls left waiting for the stopped worker.
@@ -249,13 +216,8 @@ func (b *dapiBench) large(ctx context.Context, f *fleet.Fleet) error {
 	b.o.Progress(fmt.Sprintf("one answer of %d agents", b.o.Many))
 	master, worker := f.Master(), f.Workers()[0]
 	r := &LargeReport{}
-	for _, n := range f.Nodes() {
-		if err := n.ResetPeak(); err != nil {
-			return err
-		}
-	}
 	var err error
-	if r.MasterBase, r.WorkerBase, err = peaksOf(f); err != nil {
+	if r.MasterBase, r.WorkerBase, err = resetPeaks(f); err != nil {
 		return err
 	}
 	call := masterRequest("wazuh.agent", "get_agents", fmt.Sprintf(`{"limit": %d}`, b.o.Many), "")

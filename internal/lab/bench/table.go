@@ -128,6 +128,24 @@ func (r *DAPIReport) Table(width int) string {
 	return text
 }
 
+// Table formats the report as text tables.
+func (r *APIReport) Table(width int) string {
+	title := "over TLS with keep-alive"
+	if r.Agents > 0 {
+		title += fmt.Sprintf("; %d agents", r.Agents)
+	}
+	text := callTable(title, r.Calls, width)
+	if p := r.Paging; p != nil {
+		text += "\n" + screen.Table(tableColumns(1, fmt.Sprintf("%d clients page through all agents at a worker", p.Clients), ""), [][]string{
+			{"pages", fmt.Sprint(p.Pages)},
+			{"time", fmt.Sprintf("%.2fs", p.Seconds)},
+			{"memory of the master, before and peak", screen.Size(p.MasterBase) + ", " + screen.Size(p.MasterPeak)},
+			{"memory of a worker, before and peak", screen.Size(p.WorkerBase) + ", " + screen.Size(p.WorkerPeak)},
+		}, width)
+	}
+	return text
+}
+
 func callTable(title string, calls []CallReport, width int) string {
 	columns := append(tableColumns(2, title, "where", "clients", "a second", "median", "p99"), costColumns()...)
 	rows := make([][]string, 0, len(calls))

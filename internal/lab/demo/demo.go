@@ -4,7 +4,8 @@
 //   - Simulated agents report, move between workers and change groups.
 //   - An agent enrols at one worker and connects to another.
 //   - A brute-force attack on that agent raises an alert, and an API call restarts it.
-//   - Its worker is killed; the agent fails over, and the demo counts lost events.
+//   - A token from one worker's HTTP API is good at another.
+//   - The agent's worker is killed; the agent fails over, and the demo counts lost events.
 //
 // Afterwards the cluster keeps running for the user to experiment with.
 package demo
@@ -58,6 +59,7 @@ type Result struct {
 	Enrolled  *Enrolled          `json:"enrolled"`    // the agent that enrolled at the first worker
 	Alert     *Alert             `json:"alert"`       // the brute-force alert on the last worker
 	Call      *Call              `json:"call"`        // the API call that restarted the agent
+	Web       *Web               `json:"web"`         // the page and the HTTP API
 	Failover  *Failover          `json:"failover"`    // what happened to the agent's events when its worker was killed
 	Assigned  map[string]float64 `json:"assigned_ms"` // time until each worker knew of a group assigned on the master
 	Returned  float64            `json:"returned_ms"` // time from restarting the killed worker until it had caught up
@@ -93,7 +95,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 		}
 	}()
 	s.fleet, err = fleet.New(ctx, fleet.Options{
-		Workers: o.Workers, Keep: o.Keep, Program: o.Program, Prepare: prepare, ClusterJSON: clusterJSON,
+		Workers: o.Workers, Keep: o.Keep, Program: o.Program, API: true, Prepare: prepare, ClusterJSON: clusterJSON,
 	})
 	if err != nil {
 		return result, fmt.Errorf("make the cluster: %w", err)
@@ -150,6 +152,7 @@ func (s *show) perform(ctx context.Context) error {
 		{"let it connect", s.connect},
 		{"raise an alert", s.attack},
 		{"ask any node", s.call},
+		{"use the HTTP API", s.useAPI},
 		{"kill a worker and start it again", s.killAndReturn},
 		{"compare all nodes", s.compare},
 	}

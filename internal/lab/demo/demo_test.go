@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"os/exec"
 	"regexp"
 	"strconv"
 	"strings"
@@ -179,6 +180,7 @@ func TestDemo_KeepsRunning(t *testing.T) {
 	shown, wait := start(ctx, t, demo.Options{Keep: true})
 	found := shown.wait(t, `kill -9  (\d+) `)
 	shown.wait(t, "Ctrl-C stops the cluster")
+	runCurl(t, shown.wait(t, `password \S+\n.*?(curl -K .*)\n`)[1])
 	pid, err := strconv.Atoi(found[1])
 	if err != nil {
 		t.Fatal(err)
@@ -196,6 +198,20 @@ func TestDemo_KeepsRunning(t *testing.T) {
 	if _, err := os.Stat(r.Homes + "/master/etc/ossec.conf"); err != nil {
 		t.Errorf("the homes weren't kept: %v", err)
 	}
+}
+
+// runCurl runs the command that the demo suggests for the API.
+func runCurl(t *testing.T, command string) {
+	t.Run("the curl line", func(t *testing.T) {
+		if _, err := exec.LookPath("curl"); err != nil {
+			t.Skip("curl isn't installed")
+		}
+		shell := exec.CommandContext(t.Context(), "sh", "-c", command)
+		shell.Env = append(os.Environ(), "no_proxy=*")
+		if out, err := shell.CombinedOutput(); err != nil || !strings.Contains(string(out), `"name": "worker2"`) {
+			t.Errorf("%s: %v\n%s", command, err, out)
+		}
+	})
 }
 
 func TestDemo_NodesThatCannotStart(t *testing.T) {

@@ -34,6 +34,7 @@ func (s *show) hints() {
 	s.out.Linef("  tail -f  %s", filepath.Join(worker.Home, simulate.AlertPath))
 	s.out.Linef("  %s simulate fleet --enroll 127.0.0.1:%d --servers 127.0.0.1:%d --alerts --check %s", s.o.Command, worker.EnrolPort, worker.AgentPort, worker.Home)
 	s.out.Linef("  curl http://%s/metrics", master.Metrics)
+	s.showWeb()
 	s.out.Linef("Ctrl-C stops the cluster.\n")
 }
 

@@ -51,6 +51,7 @@ type Fleet struct {
 	temporary bool
 	program   string
 	nodes     []*Node
+	password  string          // of APIUser
 	life      context.Context // all node processes stop when this context ends
 	end       context.CancelFunc
 }
@@ -76,7 +77,10 @@ func New(ctx context.Context, o Options) (f *Fleet, err error) {
 		}
 		f.temporary = true
 	}
-	return f, f.makeHomes(ctx)
+	if err := f.makeHomes(ctx); err != nil || !o.API {
+		return f, err
+	}
+	return f, f.createUsers(ctx)
 }
 
 // maxTempDir is the maximum length of the temporary directory's path. With a longer
