@@ -150,7 +150,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["active-response:command"]
       x-errors: [1010, 4000, 6002]
-      x-item-errors: [1012, 1013, 1014, 1101, 1105, 1116, 1117, 1118, 1121, 1123, 1307, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1650, 1652, 1701, 1703, 1707, 1724, 1735, 1750, 2003, 2004, 2005, 2006, 2007, 2009, 3004, 3006, 4000]
+      x-item-errors: [1012, 1013, 1014, 1101, 1116, 1117, 1118, 1121, 1307, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1650, 1652, 1701, 1703, 1707, 1724, 1735, 1750, 2003, 2004, 2005, 2006, 2007, 2009, 3004, 3006, 4000]
       x-calls:
         - function: wazuh.active_response.run_command
           type: distributed_master
@@ -212,7 +212,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:delete"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 1726, 1757, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 1726, 1757, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 1703, 1731, 4000]
       x-calls:
         - function: wazuh.agent.delete_agents
@@ -271,7 +271,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
-      x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.agent.get_agents
@@ -344,7 +344,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
-      x-errors: [1013, 1101, 1116, 1117, 1118, 1121, 1123, 1128, 1307, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 1735, 1740, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1101, 1116, 1117, 1118, 1121, 1128, 1307, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 1735, 1740, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
         - function: wazuh.agent.get_agent_config
           type: distributed_master
@@ -377,7 +377,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:modify_group", "group:modify_assignments"]
       x-errors: [1701, 1703, 4000]
-      x-item-errors: [1013, 1014, 1105, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1710, 1722, 1724, 1734, 1745, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-item-errors: [1013, 1014, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1710, 1722, 1724, 1734, 1745, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
         - function: wazuh.agent.remove_agent_from_groups
           type: local_master
@@ -408,7 +408,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [4000]
-      x-item-errors: [1013, 1014, 1105, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-item-errors: [1013, 1014, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
         - function: wazuh.agent.get_agents_sync_group
           type: local_master
@@ -438,7 +438,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:modify_group", "group:modify_assignments"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1710, 1722, 1724, 1734, 1745, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1710, 1722, 1724, 1734, 1745, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
         - function: wazuh.agent.remove_agent_from_group
           type: local_master
@@ -500,7 +500,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [4000]
-      x-item-errors: [1013, 1014, 1105, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-item-errors: [1013, 1014, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
         - function: wazuh.agent.get_agents_keys
           type: local_master
@@ -527,7 +527,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:restart"]
-      x-errors: [1010, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1010, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1012, 1014, 1701, 1703, 1707, 4000]
       x-calls:
         - function: wazuh.agent.restart_agents
@@ -559,8 +559,8 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
-      x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
-      x-item-errors: [1014, 1105, 1121, 1701, 1703, 1707, 4000]
+      x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-item-errors: [1014, 1121, 1701, 1703, 1707, 4000]
       x-calls:
         - function: wazuh.stats.get_daemons_stats_agents
           type: distributed_master
@@ -594,7 +594,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
       x-errors: [4000]
-      x-item-errors: [1013, 1014, 1015, 1105, 1117, 1118, 1121, 1123, 1307, 1310, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 1735, 2003, 2004, 2005, 2006, 2007, 2009]
+      x-item-errors: [1013, 1014, 1015, 1117, 1118, 1121, 1307, 1310, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 1735, 2003, 2004, 2005, 2006, 2007, 2009]
       x-calls:
         - function: wazuh.stats.get_agents_component_stats_json
           type: distributed_master
@@ -650,7 +650,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:upgrade"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 1811, 1823, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 1811, 1823, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 1703, 1707, 1731, 1819, 1820, 1821, 1822, 4000]
       x-calls:
         - function: wazuh.agent.upgrade_agents
@@ -709,7 +709,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:upgrade"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 1811, 1823, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 1811, 1823, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 1703, 1707, 1731, 1819, 1820, 1821, 1822, 4000]
       x-calls:
         - function: wazuh.agent.upgrade_agents
@@ -754,7 +754,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:upgrade"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 1811, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 1811, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 1703, 1707, 1731, 1813, 4000]
       x-calls:
         - function: wazuh.agent.get_upgrade_result
@@ -787,7 +787,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:modify_group", "group:modify_assignments"]
       x-errors: [1710, 4000]
-      x-item-errors: [1013, 1014, 1105, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1710, 1722, 1724, 1734, 1745, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-item-errors: [1013, 1014, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1710, 1722, 1724, 1734, 1745, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
         - function: wazuh.agent.remove_agents_from_group
           type: local_master
@@ -848,7 +848,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:restart"]
-      x-errors: [1010, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1710, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1010, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1710, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1012, 1014, 1701, 1703, 1707, 4000]
       x-calls:
         - function: wazuh.agent.get_agents_in_group
@@ -924,7 +924,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["group:read"]
-      x-errors: [1123, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1723, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1723, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1710, 4000]
       x-calls:
         - function: wazuh.agent.get_agent_groups
@@ -1003,7 +1003,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read", "group:read"]
-      x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1710, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1710, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.agent.get_agents_in_group
@@ -1082,7 +1082,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["group:update_config"]
-      x-errors: [1016, 1111, 1112, 1113, 1114, 1115, 1710, 1743, 2006, 2007, 4000, 6002]
+      x-errors: [1111, 1112, 1113, 1114, 1115, 1710, 1743, 2006, 2007, 4000, 6002]
       x-calls:
         - function: wazuh.agent.upload_group_file
           type: local_master
@@ -1293,7 +1293,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
-      x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.agent.get_agents
@@ -1326,7 +1326,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read", "agent:restart"]
-      x-errors: [1010, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 3013, 4000]
+      x-errors: [1010, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 3013, 4000]
       x-item-errors: [1012, 1014, 1701, 1703, 1707, 1730, 4000]
       x-calls:
         - function: wazuh.agent.restart_agents_by_node
@@ -1361,7 +1361,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
         - function: wazuh.agent.get_outdated_agents
           type: local_master
@@ -1394,7 +1394,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:reconnect"]
       x-errors: [1010, 4000]
-      x-item-errors: [1012, 1013, 1014, 1105, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1707, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-item-errors: [1012, 1013, 1014, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1707, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
         - function: wazuh.agent.reconnect_agents
           type: distributed_master
@@ -1421,7 +1421,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:restart"]
-      x-errors: [1010, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1010, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1012, 1014, 1701, 1703, 1707, 4000]
       x-calls:
         - function: wazuh.agent.restart_agents
@@ -1459,7 +1459,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
-      x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
         - function: wazuh.agent.get_distinct_agents
           type: local_master
@@ -1490,7 +1490,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
-      x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
         - function: wazuh.agent.get_agents_summary_os
           type: local_master
@@ -1515,7 +1515,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read"]
-      x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
         - function: wazuh.agent.get_agents_summary_status
           type: local_master
@@ -1553,7 +1553,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["ciscat:read"]
-      x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.ciscat.get_ciscat_results
@@ -1946,7 +1946,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:read"]
       x-errors: [3013, 4000]
-      x-item-errors: [1014, 1105, 1121, 1730, 4000]
+      x-item-errors: [1014, 1121, 1730, 4000]
       x-calls:
         - function: wazuh.stats.get_daemons_stats
           type: distributed_master
@@ -2384,7 +2384,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["lists:update", "lists:delete"]
-      x-errors: [1005, 1016, 1912, 4000, 6002]
+      x-errors: [1005, 1912, 4000, 6002]
       x-item-errors: [1006, 1019, 1112, 1800, 1805, 1905, 4000]
       x-calls:
         - function: wazuh.cdb_list.upload_list_file
@@ -2666,7 +2666,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["manager:read"]
       x-errors: [4000]
-      x-item-errors: [1014, 1105, 1121]
+      x-item-errors: [1014, 1121]
       x-calls:
         - function: wazuh.stats.get_daemons_stats
           type: local_any
@@ -3037,7 +3037,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["mitre:read"]
-      x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
         - function: wazuh.mitre.mitre_metadata
           type: local_any
@@ -3301,7 +3301,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rootcheck:run"]
-      x-errors: [1010, 1012, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1010, 1012, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1014, 1701, 1707, 4000]
       x-calls:
         - function: wazuh.rootcheck.run
@@ -3345,7 +3345,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rootcheck:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [4000]
       x-calls:
         - function: wazuh.rootcheck.get_rootcheck_agent
@@ -3408,7 +3408,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rootcheck:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [4000]
       x-calls:
         - function: wazuh.rootcheck.get_last_scan
@@ -3482,7 +3482,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rules:read"]
-      x-errors: [1101, 1102, 1103, 1106, 1113, 1200, 1201, 1202, 1203, 1207, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
+      x-errors: [1101, 1102, 1103, 1106, 1113, 1202, 1203, 1207, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [1208, 4000]
       x-calls:
         - function: wazuh.rule.get_rules
@@ -3533,7 +3533,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rules:read"]
-      x-errors: [1101, 1102, 1103, 1106, 1113, 1200, 1201, 1202, 1203, 1207, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
+      x-errors: [1101, 1102, 1103, 1106, 1113, 1202, 1203, 1207, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [1208, 4000]
       x-calls:
         - function: wazuh.rule.get_groups
@@ -3574,7 +3574,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rules:read"]
-      x-errors: [1101, 1102, 1103, 1106, 1113, 1200, 1201, 1202, 1203, 1207, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
+      x-errors: [1101, 1102, 1103, 1106, 1113, 1202, 1203, 1207, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [1205, 1208, 4000]
       x-calls:
         - function: wazuh.rule.get_requirement
@@ -3618,7 +3618,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rules:read"]
-      x-errors: [1101, 1102, 1103, 1106, 1200, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
+      x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [4000]
       x-calls:
         - function: wazuh.rule.get_rules_files
@@ -3660,7 +3660,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rules:read"]
-      x-errors: [1101, 1102, 1103, 1106, 1200, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
+      x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [1413, 1414, 1415, 4000]
       x-calls:
         - function: wazuh.rule.get_rule_file
@@ -3699,7 +3699,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["rules:update", "rules:delete"]
-      x-errors: [1005, 1016, 1912, 4000, 6002]
+      x-errors: [1005, 1912, 4000, 6002]
       x-item-errors: [1006, 1019, 1101, 1102, 1103, 1106, 1112, 1113, 1124, 1127, 1129, 1905, 1906, 1907, 4000]
       x-calls:
         - function: wazuh.rule.upload_rule_file
@@ -3772,7 +3772,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["sca:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.sca.get_sca_list
@@ -3867,7 +3867,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["sca:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.sca.get_sca_checks
@@ -3905,7 +3905,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscheck:run"]
-      x-errors: [1010, 1012, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1010, 1012, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1014, 1701, 1707, 4000]
       x-calls:
         - function: wazuh.syscheck.run
@@ -3979,7 +3979,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscheck:read"]
-      x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [4000]
       x-calls:
         - function: wazuh.syscheck.files
@@ -4016,7 +4016,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscheck:clear"]
-      x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1015, 1701, 1760, 2003, 2004, 2006, 4000]
       x-calls:
         - function: wazuh.syscheck.clear
@@ -4044,7 +4044,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscheck:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [4000]
       x-calls:
         - function: wazuh.syscheck.last_scan
@@ -4086,7 +4086,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["decoders:read"]
-      x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1500, 1501, 1502, 1724, 4000]
+      x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1501, 1502, 1724, 4000]
       x-item-errors: [1504, 4000]
       x-calls:
         - function: wazuh.decoder.get_decoders
@@ -4136,7 +4136,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["decoders:read"]
-      x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1500, 1724, 4000]
+      x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [4000]
       x-calls:
         - function: wazuh.decoder.get_decoders_files
@@ -4178,7 +4178,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["decoders:read"]
-      x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1500, 1724, 4000]
+      x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1724, 4000]
       x-item-errors: [1501, 1502, 1503, 4000]
       x-calls:
         - function: wazuh.decoder.get_decoder_file
@@ -4217,7 +4217,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["decoders:update", "decoders:delete"]
-      x-errors: [1005, 1016, 1912, 4000, 6002]
+      x-errors: [1005, 1912, 4000, 6002]
       x-item-errors: [1006, 1019, 1101, 1102, 1103, 1106, 1112, 1113, 1124, 1127, 1129, 1905, 1906, 1907, 4000]
       x-calls:
         - function: wazuh.decoder.upload_decoder_file
@@ -4279,7 +4279,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["decoders:read"]
-      x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1500, 1501, 1502, 1724, 4000]
+      x-errors: [1101, 1102, 1103, 1106, 1202, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1501, 1502, 1724, 4000]
       x-item-errors: [1504, 4000]
       x-calls:
         - function: wazuh.decoder.get_decoders
@@ -4345,7 +4345,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscheck:clear"]
-      x-errors: [1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1015, 1701, 1760, 2003, 2004, 2006, 4000]
       x-calls:
         - function: wazuh.syscheck.clear
@@ -4389,7 +4389,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["ciscat:read"]
-      x-errors: [1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.ciscat.get_ciscat_results
@@ -4457,7 +4457,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -4506,7 +4506,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -4566,7 +4566,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -4615,7 +4615,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -4671,7 +4671,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -4720,7 +4720,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -4773,7 +4773,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -4832,7 +4832,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -4876,7 +4876,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-experimental: true
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1122, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1122, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -4913,7 +4913,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -4950,7 +4950,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -4999,7 +4999,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -5059,7 +5059,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -5107,7 +5107,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -5145,7 +5145,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -5186,7 +5186,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -5238,7 +5238,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -5296,7 +5296,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["syscollector:read"]
-      x-errors: [1013, 1121, 1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 4000]
       x-calls:
         - function: wazuh.syscollector.get_item_agent
@@ -5684,7 +5684,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:delete"]
       x-errors: [4000]
-      x-item-errors: [4000, 4025, 5001, 5004, 5008]
+      x-item-errors: [4000, 5001, 5004, 5008]
       x-calls:
         - function: wazuh.security.remove_users
           type: local_master
@@ -5829,7 +5829,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:delete"]
       x-errors: [4000]
-      x-item-errors: [4000, 4002, 4008, 4025]
+      x-item-errors: [4000, 4002, 4008]
       x-calls:
         - function: wazuh.security.remove_roles
           type: local_master
@@ -5971,7 +5971,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:delete"]
       x-errors: [4000]
-      x-item-errors: [4000, 4008, 4022, 4025]
+      x-item-errors: [4000, 4008, 4022]
       x-calls:
         - function: wazuh.security.remove_rules
           type: local_master
@@ -6120,7 +6120,7 @@ paths:
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["security:delete"]
       x-errors: [4000]
-      x-item-errors: [4000, 4007, 4008, 4025]
+      x-item-errors: [4000, 4007, 4008]
       x-calls:
         - function: wazuh.security.remove_policies
           type: local_master
@@ -6375,7 +6375,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["agent:read", "group:read"]
-      x-errors: [1123, 1400, 1401, 1402, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1723, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1400, 1401, 1402, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1723, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-item-errors: [1701, 1710, 4000]
       x-calls:
         - function: wazuh.agent.get_full_overview
@@ -6519,7 +6519,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["task:status"]
-      x-errors: [1123, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
+      x-errors: [1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
         - function: wazuh.task.get_task_status
           type: local_master

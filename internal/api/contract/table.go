@@ -2,123 +2,6 @@
 
 package contract
 
-var param_adapter = Param{Name: "adapter", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_address = Param{Name: "address", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_agent_group = Param{Name: "group", In: "query", Schema: Schema{Type: "string", Format: "group_names"}}
-var param_agent_id = Param{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}}
-var param_agent_name = Param{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_agent_status = Param{Name: "status", In: "query", Schema: Schema{Type: "array", MinItems: 1, Items: &Schema{Type: "string", Enum: []string{"active", "pending", "never_connected", "disconnected"}}}}
-var param_agent_version = Param{Name: "version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_agents_list = Param{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}}
-var param_agents_list_required = Param{Name: "agents_list", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all", MinLength: 3}}}
-var param_architecture = Param{Name: "architecture", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_benchmark = Param{Name: "benchmark", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_broadcast = Param{Name: "broadcast", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_component = Param{Name: "component", In: "path", Required: true, Schema: Schema{Type: "string", Enum: []string{"agent", "agentless", "analysis", "auth", "com", "csyslog", "integrator", "logcollector", "mail", "monitor", "request", "syscheck", "wazuh-db", "wmodules"}}}
-var param_configuration = Param{Name: "configuration", In: "path", Required: true, Schema: Schema{Type: "string", Enum: []string{"client", "buffer", "labels", "internal", "agentless", "global", "active_response", "alerts", "command", "rules", "decoders", "auth", "logging", "reports", "active-response", "cluster", "csyslog", "integration", "localfile", "socket", "remote", "syscheck", "rootcheck", "wdb", "wmodules", "rule_test"}}}
-var param_daemons_list = Param{Name: "daemons_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Enum: []string{"wazuh-analysisd", "wazuh-remoted", "wazuh-db"}}}}
-var param_date = Param{Name: "date", In: "query", Schema: Schema{Type: "string", Format: "date"}}
-var param_description = Param{Name: "description", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric_symbols"}}
-var param_dhcp = Param{Name: "dhcp", In: "query", Schema: Schema{Type: "string", Enum: []string{"enabled", "disabled", "unknown", "BOOTP"}}}
-var param_directory = Param{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}}
-var param_distinct = Param{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}}
-var param_egroup = Param{Name: "egroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_error = Param{Name: "error", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_euser = Param{Name: "euser", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_fail = Param{Name: "fail", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_fgroup = Param{Name: "fgroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_field = Param{Name: "field", In: "query", Schema: Schema{Type: "string", Format: "names"}}
-var param_file_name = Param{Name: "file_name", In: "path", Required: true, Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_file_status = Param{Name: "status", In: "query", Schema: Schema{Type: "string", Enum: []string{"enabled", "disabled", "all"}, MinItems: 1}}
-var param_filenames = Param{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "alphanumeric"}}}
-var param_force_single_group = Param{Name: "force_single_group", In: "query", Schema: Schema{Type: "boolean"}}
-var param_format = Param{Name: "format", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_gateway = Param{Name: "gateway", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_group_id = Param{Name: "group_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "group_names"}}
-var param_group_id_in_query = Param{Name: "group_id", In: "query", Required: true, Schema: Schema{Type: "string", Format: "group_names"}}
-var param_groups_list = Param{Name: "groups_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "group_names"}}}
-var param_hash_algorithm = Param{Name: "hash", In: "query", Schema: Schema{Type: "string", Enum: []string{"md5", "sha1", "sha224", "sha256", "sha384", "sha512", "blake2b", "blake2s", "sha3_224", "sha3_256", "sha3_384", "sha3_512"}}}
-var param_hotfix = Param{Name: "hotfix", In: "query", Schema: Schema{Type: "string"}}
-var param_iface = Param{Name: "iface", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_interface_name = Param{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_interface_state = Param{Name: "state", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_ip = Param{Name: "ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_limit = Param{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}}
-var param_list_filename = Param{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "cdb_filename_path"}}
-var param_local_ip = Param{Name: "local.ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_local_port = Param{Name: "local.port", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
-var param_log_level = Param{Name: "level", In: "query", Schema: Schema{Type: "string", Enum: []string{"critical", "debug", "debug2", "error", "info", "warning"}}}
-var param_log_limit = Param{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 500}}}
-var param_manager = Param{Name: "manager", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_mtu = Param{Name: "mtu", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_netmask = Param{Name: "netmask", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_nlwp = Param{Name: "nlwp", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
-var param_node_id = Param{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}}
-var param_node_name = Param{Name: "node_name", In: "query", Schema: Schema{Type: "string", Format: "names"}}
-var param_nodes_list = Param{Name: "nodes_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}}
-var param_notchecked = Param{Name: "notchecked", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_offset = Param{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}}
-var param_os_name = Param{Name: "os.name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_os_platform = Param{Name: "os.platform", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_os_version = Param{Name: "os.version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_overwrite = Param{Name: "overwrite", In: "query", Schema: Schema{Type: "boolean", Default: "false"}}
-var param_package_name = Param{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_package_version = Param{Name: "version", In: "query", Schema: Schema{Type: "string"}}
-var param_parser = Param{Name: "type", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Enum: []string{"conf", "rootkit_files", "rootkit_trojans", "rcl"}}}}
-var param_pass = Param{Name: "pass", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_pci_dss = Param{Name: "pci_dss", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_pgrp = Param{Name: "pgrp", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
-var param_pid = Param{Name: "pid", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
-var param_policy_ids_or_all = Param{Name: "policy_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}}
-var param_port_process = Param{Name: "process", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_port_state = Param{Name: "state", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_position = Param{Name: "position", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_ppid = Param{Name: "ppid", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
-var param_pretty = Param{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}}
-var param_priority = Param{Name: "priority", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
-var param_process_name = Param{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_process_state = Param{Name: "state", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_profile = Param{Name: "profile", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_proto = Param{Name: "proto", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_protocol = Param{Name: "protocol", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_q = Param{Name: "q", In: "query", Schema: Schema{Type: "string"}}
-var param_raw = Param{Name: "raw", In: "query", Schema: Schema{Type: "boolean"}}
-var param_raw_token = Param{Name: "raw", In: "query", Schema: Schema{Type: "boolean"}}
-var param_references = Param{Name: "references", In: "query", Schema: Schema{Type: "string"}}
-var param_registerIP = Param{Name: "registerIP", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_relative_dirname = Param{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}}
-var param_remote_ip = Param{Name: "remote.ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_rgroup = Param{Name: "rgroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_role_id = Param{Name: "role_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}}
-var param_role_ids_or_all = Param{Name: "role_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}}
-var param_route_type = Param{Name: "type", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_rule_ids_or_all = Param{Name: "rule_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}}
-var param_ruser = Param{Name: "ruser", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_rx_bytes = Param{Name: "rx.bytes", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_rx_dropped = Param{Name: "rx.dropped", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_rx_errors = Param{Name: "rx.errors", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_rx_packets = Param{Name: "rx.packets", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_score = Param{Name: "score", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_search = Param{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}}
-var param_section = Param{Name: "section", In: "query", Schema: Schema{Type: "string", Enum: []string{"active-response", "agentless", "alerts", "auth", "client", "client_buffer", "cluster", "command", "database_output", "email_alerts", "global", "integration", "labels", "localfile", "logging", "remote", "reports", "rootcheck", "ruleset", "sca", "socket", "syscheck", "syslog_output", "aws-s3", "azure-logs", "cis-cat", "docker-listener", "open-scap", "osquery", "syscollector", "vulnerability-detector"}}}
-var param_select = Param{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}}
-var param_sgroup = Param{Name: "sgroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_sort = Param{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}}
-var param_suser = Param{Name: "suser", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_tag = Param{Name: "tag", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}}
-var param_tx_bytes = Param{Name: "tx.bytes", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_tx_dropped = Param{Name: "tx.dropped", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_tx_errors = Param{Name: "tx.errors", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_tx_packets = Param{Name: "tx.packets", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}}
-var param_tx_queue = Param{Name: "tx_queue", In: "query", Schema: Schema{Type: "string", Format: "numbers"}}
-var param_unknown = Param{Name: "unknown", In: "query", Schema: Schema{Type: "integer"}}
-var param_user_id = Param{Name: "user_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}}
-var param_vendor = Param{Name: "vendor", In: "query", Schema: Schema{Type: "string"}}
-var param_wait_for_complete = Param{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}}
-var param_wait_for_sync = Param{Name: "wait_for_sync", In: "query", Schema: Schema{Type: "boolean", Default: "false"}}
-var param_xml_filename = Param{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "xml_filename_path"}}
-var param_xml_filenames = Param{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "xml_filename"}}}
-
 var operations = []*Operation{
 	{
 		ID:     "getInfo",
@@ -126,7 +9,7 @@ var operations = []*Operation{
 		Path:   "/",
 		Tag:    "API Info",
 		Params: []Param{
-			param_pretty,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 	},
 	{
@@ -135,9 +18,9 @@ var operations = []*Operation{
 		Path:   "/active-response",
 		Tag:    "Active-response",
 		Params: []Param{
-			param_agents_list,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "arguments", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
@@ -164,23 +47,23 @@ var operations = []*Operation{
 		Path:   "/agents",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list_required,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all", MinLength: 3}}},
 			{Name: "purge", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "status", In: "query", Required: true, Schema: Schema{Type: "array", MinItems: 1, Items: &Schema{Type: "string", Enum: []string{"all", "active", "pending", "never_connected", "disconnected"}}}},
 			{Name: "older_than", In: "query", Schema: Schema{Type: "string", Format: "timeframe", Default: "\"7d\""}},
-			param_q,
-			param_os_platform,
-			param_os_version,
-			param_os_name,
-			param_manager,
-			param_agent_version,
-			param_agent_group,
-			param_node_name,
-			param_agent_name,
-			param_ip,
-			param_registerIP,
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "os.platform", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "os.version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "os.name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "manager", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "group", In: "query", Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "node_name", In: "query", Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "registerIP", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "delete_agents", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -211,29 +94,29 @@ var operations = []*Operation{
 		Path:   "/agents",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
-			param_offset,
-			param_limit,
-			param_select,
-			param_sort,
-			param_search,
-			param_agent_status,
-			param_q,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "status", In: "query", Schema: Schema{Type: "array", MinItems: 1, Items: &Schema{Type: "string", Enum: []string{"active", "pending", "never_connected", "disconnected"}}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
 			{Name: "older_than", In: "query", Schema: Schema{Type: "string", Format: "timeframe"}},
-			param_os_platform,
-			param_os_version,
-			param_os_name,
-			param_manager,
-			param_agent_version,
-			param_agent_group,
-			param_node_name,
-			param_agent_name,
-			param_ip,
-			param_registerIP,
+			{Name: "os.platform", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "os.version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "os.name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "manager", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "group", In: "query", Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "node_name", In: "query", Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "registerIP", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "group_config_status", In: "query", Schema: Schema{Type: "string", Enum: []string{"synced", "not synced"}}},
-			param_distinct,
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_agents", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -270,8 +153,8 @@ var operations = []*Operation{
 		Path:   "/agents",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "name", Required: true, Schema: Schema{Type: "string", Format: "names"}},
@@ -293,11 +176,11 @@ var operations = []*Operation{
 		Path:   "/agents/{agent_id}/config/{component}/{configuration}",
 		Tag:    "Agents",
 		Params: []Param{
-			param_agent_id,
-			param_component,
-			param_configuration,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "component", In: "path", Required: true, Schema: Schema{Type: "string", Enum: []string{"agent", "agentless", "analysis", "auth", "com", "csyslog", "integrator", "logcollector", "mail", "monitor", "request", "syscheck", "wazuh-db", "wmodules"}}},
+			{Name: "configuration", In: "path", Required: true, Schema: Schema{Type: "string", Enum: []string{"client", "buffer", "labels", "internal", "agentless", "global", "active_response", "alerts", "command", "rules", "decoders", "auth", "logging", "reports", "active-response", "cluster", "csyslog", "integration", "localfile", "socket", "remote", "syscheck", "rootcheck", "wdb", "wmodules", "rule_test"}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_agent_config", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -314,10 +197,10 @@ var operations = []*Operation{
 		Path:   "/agents/{agent_id}/group",
 		Tag:    "Agents",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_groups_list,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "groups_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "group_names"}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "remove_agent_from_groups", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -333,9 +216,9 @@ var operations = []*Operation{
 		Path:   "/agents/{agent_id}/group/is_sync",
 		Tag:    "Agents",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_agents_sync_group", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -351,10 +234,10 @@ var operations = []*Operation{
 		Path:   "/agents/{agent_id}/group/{group_id}",
 		Tag:    "Agents",
 		Params: []Param{
-			param_agent_id,
-			param_group_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "group_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "remove_agent_from_group", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -370,11 +253,11 @@ var operations = []*Operation{
 		Path:   "/agents/{agent_id}/group/{group_id}",
 		Tag:    "Agents",
 		Params: []Param{
-			param_agent_id,
-			param_group_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_force_single_group,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "group_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "force_single_group", In: "query", Schema: Schema{Type: "boolean"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "assign_agents_to_group", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -391,9 +274,9 @@ var operations = []*Operation{
 		Path:   "/agents/{agent_id}/key",
 		Tag:    "Agents",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_agents_keys", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -408,9 +291,9 @@ var operations = []*Operation{
 		Path:   "/agents/{agent_id}/restart",
 		Tag:    "Agents",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "restart_agents", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -425,9 +308,9 @@ var operations = []*Operation{
 		Path:   "/agents/{agent_id}/daemons/stats",
 		Tag:    "Agents",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "daemons_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Enum: []string{"wazuh-analysisd", "wazuh-remoted"}}}},
 		},
 		Calls: []Call{
@@ -444,10 +327,10 @@ var operations = []*Operation{
 		Path:   "/agents/{agent_id}/stats/{component}",
 		Tag:    "Agents",
 		Params: []Param{
-			param_agent_id,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
 			{Name: "component", In: "path", Required: true, Schema: Schema{Type: "string", Enum: []string{"logcollector", "agent"}}},
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.stats", Function: "get_agents_component_stats_json", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -463,24 +346,24 @@ var operations = []*Operation{
 		Path:   "/agents/upgrade",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list_required,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all", MinLength: 3}}},
 			{Name: "wpk_repo", In: "query", Schema: Schema{Type: "string", Format: "path"}},
 			{Name: "upgrade_version", In: "query", Schema: Schema{Type: "string", Format: "wazuh_version"}},
 			{Name: "use_http", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "force", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
-			param_q,
-			param_os_platform,
-			param_os_version,
-			param_os_name,
-			param_manager,
-			param_agent_version,
-			param_agent_group,
-			param_node_name,
-			param_agent_name,
-			param_ip,
-			param_registerIP,
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "os.platform", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "os.version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "os.name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "manager", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "group", In: "query", Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "node_name", In: "query", Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "registerIP", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "upgrade_agents", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -512,22 +395,22 @@ var operations = []*Operation{
 		Path:   "/agents/upgrade_custom",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list_required,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all", MinLength: 3}}},
 			{Name: "file_path", In: "query", Required: true, Schema: Schema{Type: "string", Format: "wpk_path"}},
 			{Name: "installer", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
-			param_q,
-			param_os_platform,
-			param_os_version,
-			param_os_name,
-			param_manager,
-			param_agent_version,
-			param_agent_group,
-			param_node_name,
-			param_agent_name,
-			param_ip,
-			param_registerIP,
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "os.platform", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "os.version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "os.name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "manager", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "group", In: "query", Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "node_name", In: "query", Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "registerIP", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "upgrade_agents", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -557,20 +440,20 @@ var operations = []*Operation{
 		Path:   "/agents/upgrade_result",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
-			param_q,
-			param_os_platform,
-			param_os_version,
-			param_os_name,
-			param_manager,
-			param_agent_version,
-			param_agent_group,
-			param_node_name,
-			param_agent_name,
-			param_ip,
-			param_registerIP,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "os.platform", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "os.version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "os.name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "manager", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "group", In: "query", Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "node_name", In: "query", Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "registerIP", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_upgrade_result", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -598,10 +481,10 @@ var operations = []*Operation{
 		Path:   "/agents/group",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list_required,
-			param_group_id_in_query,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all", MinLength: 3}}},
+			{Name: "group_id", In: "query", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "remove_agents_from_group", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -617,11 +500,11 @@ var operations = []*Operation{
 		Path:   "/agents/group",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
-			param_group_id_in_query,
-			param_force_single_group,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "group_id", In: "query", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "force_single_group", In: "query", Schema: Schema{Type: "boolean"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "assign_agents_to_group", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -638,9 +521,9 @@ var operations = []*Operation{
 		Path:   "/agents/group/{group_id}/restart",
 		Tag:    "Agents",
 		Params: []Param{
-			param_group_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "group_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_agents_in_group", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -660,10 +543,10 @@ var operations = []*Operation{
 		Path:   "/groups",
 		Tag:    "Groups",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "groups_list", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "group_names_or_all", MinLength: 1}}},
-			param_wait_for_sync,
+			{Name: "wait_for_sync", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "delete_groups", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -678,17 +561,17 @@ var operations = []*Operation{
 		Path:   "/groups",
 		Tag:    "Groups",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_groups_list,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_hash_algorithm,
-			param_q,
-			param_select,
-			param_distinct,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "groups_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "group_names"}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "hash", In: "query", Schema: Schema{Type: "string", Enum: []string{"md5", "sha1", "sha224", "sha256", "sha384", "sha512", "blake2b", "blake2s", "sha3_224", "sha3_256", "sha3_384", "sha3_512"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_agent_groups", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -713,9 +596,9 @@ var operations = []*Operation{
 		Path:   "/groups",
 		Tag:    "Groups",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_wait_for_sync,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_sync", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "group_id", Required: true, Schema: Schema{Type: "string", Format: "group_names", MaxLength: 128}},
@@ -733,17 +616,17 @@ var operations = []*Operation{
 		Path:   "/groups/{group_id}/agents",
 		Tag:    "Groups",
 		Params: []Param{
-			param_group_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_select,
-			param_sort,
-			param_search,
-			param_agent_status,
-			param_q,
-			param_distinct,
+			{Name: "group_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "status", In: "query", Schema: Schema{Type: "array", MinItems: 1, Items: &Schema{Type: "string", Enum: []string{"active", "pending", "never_connected", "disconnected"}}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_agents_in_group", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -768,11 +651,11 @@ var operations = []*Operation{
 		Path:   "/groups/{group_id}/configuration",
 		Tag:    "Groups",
 		Params: []Param{
-			param_group_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
+			{Name: "group_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_agent_conf", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -789,10 +672,10 @@ var operations = []*Operation{
 		Path:   "/groups/{group_id}/configuration",
 		Tag:    "Groups",
 		Params: []Param{
-			param_group_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_wait_for_sync,
+			{Name: "group_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_sync", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{Required: true, ContentType: "application/xml", Schema: Schema{Type: "string"}},
 		Calls: []Call{
@@ -809,17 +692,17 @@ var operations = []*Operation{
 		Path:   "/groups/{group_id}/files",
 		Tag:    "Groups",
 		Params: []Param{
-			param_group_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_hash_algorithm,
-			param_q,
-			param_select,
-			param_distinct,
+			{Name: "group_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "hash", In: "query", Schema: Schema{Type: "string", Enum: []string{"md5", "sha1", "sha224", "sha256", "sha384", "sha512", "blake2b", "blake2s", "sha3_224", "sha3_256", "sha3_384", "sha3_512"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_group_files", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -844,11 +727,11 @@ var operations = []*Operation{
 		Path:   "/groups/{group_id}/files/{file_name}/json",
 		Tag:    "Groups",
 		Params: []Param{
-			param_group_id,
-			param_file_name,
-			param_pretty,
-			param_wait_for_complete,
-			param_parser,
+			{Name: "group_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "file_name", In: "path", Required: true, Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "type", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Enum: []string{"conf", "rootkit_files", "rootkit_trojans", "rcl"}}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_file_conf", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -866,11 +749,11 @@ var operations = []*Operation{
 		Path:   "/groups/{group_id}/files/{file_name}/xml",
 		Tag:    "Groups",
 		Params: []Param{
-			param_group_id,
-			param_file_name,
-			param_pretty,
-			param_wait_for_complete,
-			param_parser,
+			{Name: "group_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "file_name", In: "path", Required: true, Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "type", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Enum: []string{"conf", "rootkit_files", "rootkit_trojans", "rcl"}}}},
 		},
 		RawType: "application/xml",
 		Calls: []Call{
@@ -889,8 +772,8 @@ var operations = []*Operation{
 		Path:   "/agents/insert",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "id", Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
@@ -925,8 +808,8 @@ var operations = []*Operation{
 		Path:   "/agents/insert/quick",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "agent_name", In: "query", Required: true, Schema: Schema{Type: "string", Format: "names", MaxLength: 128}},
 		},
 		Calls: []Call{
@@ -942,14 +825,14 @@ var operations = []*Operation{
 		Path:   "/agents/no_group",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_select,
-			param_sort,
-			param_search,
-			param_q,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_agents", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -969,9 +852,9 @@ var operations = []*Operation{
 		Path:   "/agents/node/{node_id}/restart",
 		Tag:    "Agents",
 		Params: []Param{
-			param_node_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "restart_agents_by_node", RequestType: "distributed_master", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -987,13 +870,13 @@ var operations = []*Operation{
 		Path:   "/agents/outdated",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_q,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_outdated_agents", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -1012,9 +895,9 @@ var operations = []*Operation{
 		Path:   "/agents/reconnect",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "reconnect_agents", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -1029,9 +912,9 @@ var operations = []*Operation{
 		Path:   "/agents/restart",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "restart_agents", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -1046,14 +929,14 @@ var operations = []*Operation{
 		Path:   "/agents/stats/distinct",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "fields", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_q,
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_distinct_agents", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -1073,8 +956,8 @@ var operations = []*Operation{
 		Path:   "/agents/summary/os",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_agents_summary_os", RequestType: "local_master", PermissionsSent: true},
@@ -1087,8 +970,8 @@ var operations = []*Operation{
 		Path:   "/agents/summary/status",
 		Tag:    "Agents",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_agents_summary_status", RequestType: "local_master", PermissionsSent: true},
@@ -1101,23 +984,23 @@ var operations = []*Operation{
 		Path:   "/ciscat/{agent_id}/results",
 		Tag:    "Ciscat",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_benchmark,
-			param_profile,
-			param_pass,
-			param_fail,
-			param_error,
-			param_notchecked,
-			param_unknown,
-			param_score,
-			param_q,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "benchmark", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "profile", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "pass", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "fail", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "error", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "notchecked", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "unknown", In: "query", Schema: Schema{Type: "integer"}},
+			{Name: "score", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.ciscat", Function: "get_ciscat_results", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -1148,8 +1031,8 @@ var operations = []*Operation{
 		Path:   "/cluster/local/info",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.cluster", Function: "get_node_wrapper", RequestType: "local_any", NodeList: true, PermissionsSent: true},
@@ -1162,17 +1045,17 @@ var operations = []*Operation{
 		Path:   "/cluster/nodes",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
 			{Name: "type", In: "query", Schema: Schema{Type: "string", Enum: []string{"worker", "master"}}},
-			param_nodes_list,
-			param_q,
-			param_distinct,
+			{Name: "nodes_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.cluster", Function: "get_nodes_info", RequestType: "local_master", IsAsync: true, NodeList: true, ClusterClient: "lc", PermissionsSent: true, Arguments: []Argument{
@@ -1195,9 +1078,9 @@ var operations = []*Operation{
 		Path:   "/cluster/healthcheck",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_nodes_list,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "nodes_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.cluster", Function: "get_health_nodes", RequestType: "local_master", IsAsync: true, NodeList: true, ClusterClient: "lc", PermissionsSent: true, Arguments: []Argument{
@@ -1212,9 +1095,9 @@ var operations = []*Operation{
 		Path:   "/cluster/ruleset/synchronization",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_nodes_list,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "nodes_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.core.cluster.control", Function: "get_node_ruleset_integrity", RequestType: "local_master", IsAsync: true, ClusterClient: "lc"},
@@ -1231,8 +1114,8 @@ var operations = []*Operation{
 		Path:   "/cluster/status",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.cluster", Function: "get_status_json", RequestType: "local_master", PermissionsSent: true},
@@ -1245,8 +1128,8 @@ var operations = []*Operation{
 		Path:   "/cluster/local/config",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.cluster", Function: "read_config_wrapper", RequestType: "local_any", NodeList: true, PermissionsSent: true},
@@ -1259,9 +1142,9 @@ var operations = []*Operation{
 		Path:   "/cluster/api/config",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_nodes_list,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "nodes_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "get_api_config", RequestType: "distributed_master", Broadcast: "all-nodes", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1276,9 +1159,9 @@ var operations = []*Operation{
 		Path:   "/cluster/{node_id}/status",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_node_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "get_status", RequestType: "distributed_master", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1293,9 +1176,9 @@ var operations = []*Operation{
 		Path:   "/cluster/{node_id}/info",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_node_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "get_basic_info", RequestType: "distributed_master", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1310,12 +1193,12 @@ var operations = []*Operation{
 		Path:   "/cluster/{node_id}/configuration",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_node_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_raw,
-			param_section,
-			param_field,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "raw", In: "query", Schema: Schema{Type: "boolean"}},
+			{Name: "section", In: "query", Schema: Schema{Type: "string", Enum: []string{"active-response", "agentless", "alerts", "auth", "client", "client_buffer", "cluster", "command", "database_output", "email_alerts", "global", "integration", "labels", "localfile", "logging", "remote", "reports", "rootcheck", "ruleset", "sca", "socket", "syscheck", "syslog_output", "aws-s3", "azure-logs", "cis-cat", "docker-listener", "open-scap", "osquery", "syscollector", "vulnerability-detector"}}},
+			{Name: "field", In: "query", Schema: Schema{Type: "string", Format: "names"}},
 		},
 		RawType: "application/xml",
 		Calls: []Call{
@@ -1334,9 +1217,9 @@ var operations = []*Operation{
 		Path:   "/cluster/{node_id}/configuration",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_node_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{Required: true, ContentType: "application/octet-stream", Schema: Schema{Type: "string"}},
 		Calls: []Call{
@@ -1353,10 +1236,10 @@ var operations = []*Operation{
 		Path:   "/cluster/{node_id}/daemons/stats",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_node_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_daemons_list,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "daemons_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Enum: []string{"wazuh-analysisd", "wazuh-remoted", "wazuh-db"}}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.stats", Function: "get_daemons_stats", RequestType: "distributed_master", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1372,10 +1255,10 @@ var operations = []*Operation{
 		Path:   "/cluster/{node_id}/stats",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_node_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_date,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "date", In: "query", Schema: Schema{Type: "string", Format: "date"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.stats", Function: "totals", RequestType: "distributed_master", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1391,9 +1274,9 @@ var operations = []*Operation{
 		Path:   "/cluster/{node_id}/stats/hourly",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_node_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.stats", Function: "hourly", RequestType: "distributed_master", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1408,9 +1291,9 @@ var operations = []*Operation{
 		Path:   "/cluster/{node_id}/stats/weekly",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_node_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.stats", Function: "weekly", RequestType: "distributed_master", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1425,9 +1308,9 @@ var operations = []*Operation{
 		Path:   "/cluster/{node_id}/stats/analysisd",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_node_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.stats", Function: "deprecated_get_daemons_stats", RequestType: "distributed_master", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1444,9 +1327,9 @@ var operations = []*Operation{
 		Path:   "/cluster/{node_id}/stats/remoted",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_node_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.stats", Function: "deprecated_get_daemons_stats", RequestType: "distributed_master", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1463,18 +1346,18 @@ var operations = []*Operation{
 		Path:   "/cluster/{node_id}/logs",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_node_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_log_limit,
-			param_sort,
-			param_search,
-			param_tag,
-			param_log_level,
-			param_q,
-			param_select,
-			param_distinct,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 500}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "tag", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "level", In: "query", Schema: Schema{Type: "string", Enum: []string{"critical", "debug", "debug2", "error", "info", "warning"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "ossec_log", RequestType: "distributed_master", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1500,9 +1383,9 @@ var operations = []*Operation{
 		Path:   "/cluster/{node_id}/logs/summary",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_node_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "ossec_log_summary", RequestType: "distributed_master", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1517,9 +1400,9 @@ var operations = []*Operation{
 		Path:   "/cluster/restart",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_nodes_list,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "nodes_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "restart", RequestType: "distributed_master", Broadcast: "all-nodes", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1534,9 +1417,9 @@ var operations = []*Operation{
 		Path:   "/cluster/configuration/validation",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_nodes_list,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "nodes_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "validation", RequestType: "distributed_master", Broadcast: "all-nodes", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1551,11 +1434,11 @@ var operations = []*Operation{
 		Path:   "/cluster/{node_id}/configuration/{component}/{configuration}",
 		Tag:    "Cluster",
 		Params: []Param{
-			param_node_id,
-			param_component,
-			param_configuration,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "node_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "names"}},
+			{Name: "component", In: "path", Required: true, Schema: Schema{Type: "string", Enum: []string{"agent", "agentless", "analysis", "auth", "com", "csyslog", "integrator", "logcollector", "mail", "monitor", "request", "syscheck", "wazuh-db", "wmodules"}}},
+			{Name: "configuration", In: "path", Required: true, Schema: Schema{Type: "string", Enum: []string{"client", "buffer", "labels", "internal", "agentless", "global", "active_response", "alerts", "command", "rules", "decoders", "auth", "logging", "reports", "active-response", "cluster", "csyslog", "integration", "localfile", "socket", "remote", "syscheck", "rootcheck", "wdb", "wmodules", "rule_test"}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "get_config", RequestType: "distributed_master", NodeList: true, PermissionsSent: true, Arguments: []Argument{
@@ -1572,17 +1455,17 @@ var operations = []*Operation{
 		Path:   "/lists",
 		Tag:    "Lists",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_select,
-			param_sort,
-			param_search,
-			param_relative_dirname,
-			param_filenames,
-			param_q,
-			param_distinct,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},
+			{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "alphanumeric"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.cdb_list", Function: "get_lists", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -1607,10 +1490,10 @@ var operations = []*Operation{
 		Path:   "/lists/files/{filename}",
 		Tag:    "Lists",
 		Params: []Param{
-			param_list_filename,
-			param_pretty,
-			param_wait_for_complete,
-			param_raw,
+			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "cdb_filename_path"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "raw", In: "query", Schema: Schema{Type: "boolean"}},
 		},
 		RawType: "text/plain",
 		Calls: []Call{
@@ -1627,11 +1510,11 @@ var operations = []*Operation{
 		Path:   "/lists/files/{filename}",
 		Tag:    "Lists",
 		Params: []Param{
-			param_list_filename,
-			param_pretty,
-			param_wait_for_complete,
-			param_overwrite,
-			param_wait_for_sync,
+			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "cdb_filename_path"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "overwrite", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_sync", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{Required: true, ContentType: "application/octet-stream", Schema: Schema{Type: "string"}},
 		Calls: []Call{
@@ -1649,10 +1532,10 @@ var operations = []*Operation{
 		Path:   "/lists/files/{filename}",
 		Tag:    "Lists",
 		Params: []Param{
-			param_list_filename,
-			param_pretty,
-			param_wait_for_complete,
-			param_wait_for_sync,
+			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "cdb_filename_path"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_sync", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.cdb_list", Function: "delete_list_file", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -1667,14 +1550,14 @@ var operations = []*Operation{
 		Path:   "/lists/files",
 		Tag:    "Lists",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_relative_dirname,
-			param_filenames,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},
+			{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "alphanumeric"}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.cdb_list", Function: "get_path_lists", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -1697,8 +1580,8 @@ var operations = []*Operation{
 		Path:   "/logtest",
 		Tag:    "Logtest",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{Required: true, ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "token", Schema: Schema{Type: "string"}},
@@ -1723,8 +1606,8 @@ var operations = []*Operation{
 		Tag:    "Logtest",
 		Params: []Param{
 			{Name: "token", In: "path", Required: true, Schema: Schema{Type: "string", Format: "alphanumeric"}},
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.logtest", Function: "end_logtest_session", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -1739,8 +1622,8 @@ var operations = []*Operation{
 		Path:   "/manager/status",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "get_status", RequestType: "local_any", PermissionsSent: true},
@@ -1753,8 +1636,8 @@ var operations = []*Operation{
 		Path:   "/manager/info",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "get_basic_info", RequestType: "local_any", PermissionsSent: true},
@@ -1767,11 +1650,11 @@ var operations = []*Operation{
 		Path:   "/manager/configuration",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_raw,
-			param_section,
-			param_field,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "raw", In: "query", Schema: Schema{Type: "boolean"}},
+			{Name: "section", In: "query", Schema: Schema{Type: "string", Enum: []string{"active-response", "agentless", "alerts", "auth", "client", "client_buffer", "cluster", "command", "database_output", "email_alerts", "global", "integration", "labels", "localfile", "logging", "remote", "reports", "rootcheck", "ruleset", "sca", "socket", "syscheck", "syslog_output", "aws-s3", "azure-logs", "cis-cat", "docker-listener", "open-scap", "osquery", "syscollector", "vulnerability-detector"}}},
+			{Name: "field", In: "query", Schema: Schema{Type: "string", Format: "names"}},
 			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		RawType: "application/xml",
@@ -1791,8 +1674,8 @@ var operations = []*Operation{
 		Path:   "/manager/configuration",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{Required: true, ContentType: "application/octet-stream", Schema: Schema{Type: "string"}},
 		Calls: []Call{
@@ -1808,9 +1691,9 @@ var operations = []*Operation{
 		Path:   "/manager/daemons/stats",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_daemons_list,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "daemons_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Enum: []string{"wazuh-analysisd", "wazuh-remoted", "wazuh-db"}}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.stats", Function: "get_daemons_stats", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -1825,9 +1708,9 @@ var operations = []*Operation{
 		Path:   "/manager/stats",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_date,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "date", In: "query", Schema: Schema{Type: "string", Format: "date"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.stats", Function: "totals", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -1842,8 +1725,8 @@ var operations = []*Operation{
 		Path:   "/manager/stats/hourly",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.stats", Function: "hourly", RequestType: "local_any", PermissionsSent: true},
@@ -1856,8 +1739,8 @@ var operations = []*Operation{
 		Path:   "/manager/stats/weekly",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.stats", Function: "weekly", RequestType: "local_any", PermissionsSent: true},
@@ -1870,8 +1753,8 @@ var operations = []*Operation{
 		Path:   "/manager/stats/analysisd",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.stats", Function: "deprecated_get_daemons_stats", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -1887,8 +1770,8 @@ var operations = []*Operation{
 		Path:   "/manager/stats/remoted",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.stats", Function: "deprecated_get_daemons_stats", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -1904,17 +1787,17 @@ var operations = []*Operation{
 		Path:   "/manager/logs",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_log_limit,
-			param_sort,
-			param_search,
-			param_tag,
-			param_log_level,
-			param_q,
-			param_select,
-			param_distinct,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 500}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "tag", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "level", In: "query", Schema: Schema{Type: "string", Enum: []string{"critical", "debug", "debug2", "error", "info", "warning"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "ossec_log", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -1939,8 +1822,8 @@ var operations = []*Operation{
 		Path:   "/manager/logs/summary",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "ossec_log_summary", RequestType: "local_any", PermissionsSent: true},
@@ -1953,8 +1836,8 @@ var operations = []*Operation{
 		Path:   "/manager/api/config",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "get_api_config", RequestType: "local_any", PermissionsSent: true},
@@ -1967,8 +1850,8 @@ var operations = []*Operation{
 		Path:   "/manager/restart",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "restart", RequestType: "local_any", PermissionsSent: true},
@@ -1981,8 +1864,8 @@ var operations = []*Operation{
 		Path:   "/manager/configuration/validation",
 		Tag:    "Manager",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "validation", RequestType: "local_any", PermissionsSent: true},
@@ -1995,10 +1878,10 @@ var operations = []*Operation{
 		Path:   "/manager/configuration/{component}/{configuration}",
 		Tag:    "Manager",
 		Params: []Param{
-			param_component,
-			param_configuration,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "component", In: "path", Required: true, Schema: Schema{Type: "string", Enum: []string{"agent", "agentless", "analysis", "auth", "com", "csyslog", "integrator", "logcollector", "mail", "monitor", "request", "syscheck", "wazuh-db", "wmodules"}}},
+			{Name: "configuration", In: "path", Required: true, Schema: Schema{Type: "string", Enum: []string{"client", "buffer", "labels", "internal", "agentless", "global", "active_response", "alerts", "command", "rules", "decoders", "auth", "logging", "reports", "active-response", "cluster", "csyslog", "integration", "localfile", "socket", "remote", "syscheck", "rootcheck", "wdb", "wmodules", "rule_test"}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.manager", Function: "get_config", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2015,15 +1898,15 @@ var operations = []*Operation{
 		Tag:    "MITRE",
 		Params: []Param{
 			{Name: "group_ids", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_q,
-			param_distinct,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.mitre", Function: "mitre_groups", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2049,8 +1932,8 @@ var operations = []*Operation{
 		Path:   "/mitre/metadata",
 		Tag:    "MITRE",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.mitre", Function: "mitre_metadata", RequestType: "local_any", PermissionsSent: true},
@@ -2064,15 +1947,15 @@ var operations = []*Operation{
 		Tag:    "MITRE",
 		Params: []Param{
 			{Name: "mitigation_ids", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_q,
-			param_distinct,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.mitre", Function: "mitre_mitigations", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2099,14 +1982,14 @@ var operations = []*Operation{
 		Tag:    "MITRE",
 		Params: []Param{
 			{Name: "reference_ids", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_q,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.mitre", Function: "mitre_references", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2132,15 +2015,15 @@ var operations = []*Operation{
 		Tag:    "MITRE",
 		Params: []Param{
 			{Name: "software_ids", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_q,
-			param_distinct,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.mitre", Function: "mitre_software", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2167,15 +2050,15 @@ var operations = []*Operation{
 		Tag:    "MITRE",
 		Params: []Param{
 			{Name: "tactic_ids", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_q,
-			param_distinct,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.mitre", Function: "mitre_tactics", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2202,15 +2085,15 @@ var operations = []*Operation{
 		Tag:    "MITRE",
 		Params: []Param{
 			{Name: "technique_ids", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_q,
-			param_distinct,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.mitre", Function: "mitre_techniques", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2236,9 +2119,9 @@ var operations = []*Operation{
 		Path:   "/rootcheck",
 		Tag:    "Rootcheck",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.rootcheck", Function: "run", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -2253,18 +2136,18 @@ var operations = []*Operation{
 		Path:   "/rootcheck/{agent_id}",
 		Tag:    "Rootcheck",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_q,
-			param_distinct,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "status", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
-			param_pci_dss,
+			{Name: "pci_dss", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "cis", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 		},
 		Calls: []Call{
@@ -2292,9 +2175,9 @@ var operations = []*Operation{
 		Path:   "/rootcheck/{agent_id}",
 		Tag:    "Rootcheck",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.rootcheck", Function: "clear", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -2309,9 +2192,9 @@ var operations = []*Operation{
 		Path:   "/rootcheck/{agent_id}/last_scan",
 		Tag:    "Rootcheck",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.rootcheck", Function: "get_last_scan", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -2327,27 +2210,27 @@ var operations = []*Operation{
 		Tag:    "Rules",
 		Params: []Param{
 			{Name: "rule_ids", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "integer", Minimum: Bound{true, 1}}}},
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_select,
-			param_sort,
-			param_search,
-			param_q,
-			param_file_status,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "status", In: "query", Schema: Schema{Type: "string", Enum: []string{"enabled", "disabled", "all"}, MinItems: 1}},
 			{Name: "group", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "level", In: "query", Schema: Schema{Type: "string", Format: "range"}},
-			param_filenames,
-			param_relative_dirname,
-			param_pci_dss,
+			{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "alphanumeric"}}},
+			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},
+			{Name: "pci_dss", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "gdpr", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "gpg13", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "hipaa", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "nist-800-53", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "tsc", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "mitre", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
-			param_distinct,
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.rule", Function: "get_rules", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2383,12 +2266,12 @@ var operations = []*Operation{
 		Path:   "/rules/groups",
 		Tag:    "Rules",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.rule", Function: "get_groups", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2409,12 +2292,12 @@ var operations = []*Operation{
 		Tag:    "Rules",
 		Params: []Param{
 			{Name: "requirement", In: "path", Required: true, Schema: Schema{Type: "string", Enum: []string{"pci_dss", "gdpr", "hipaa", "nist-800-53", "gpg13", "tsc", "mitre"}}},
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.rule", Function: "get_requirement", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2435,18 +2318,18 @@ var operations = []*Operation{
 		Path:   "/rules/files",
 		Tag:    "Rules",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_relative_dirname,
-			param_xml_filenames,
-			param_file_status,
-			param_q,
-			param_select,
-			param_distinct,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},
+			{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "xml_filename"}}},
+			{Name: "status", In: "query", Schema: Schema{Type: "string", Enum: []string{"enabled", "disabled", "all"}, MinItems: 1}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.rule", Function: "get_rules_files", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2472,11 +2355,11 @@ var operations = []*Operation{
 		Path:   "/rules/files/{filename}",
 		Tag:    "Rules",
 		Params: []Param{
-			param_xml_filename,
-			param_pretty,
-			param_wait_for_complete,
-			param_raw,
-			param_directory,
+			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "xml_filename_path"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "raw", In: "query", Schema: Schema{Type: "boolean"}},
+			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},
 		},
 		RawType: "application/xml",
 		Calls: []Call{
@@ -2494,12 +2377,12 @@ var operations = []*Operation{
 		Path:   "/rules/files/{filename}",
 		Tag:    "Rules",
 		Params: []Param{
-			param_xml_filename,
-			param_pretty,
-			param_wait_for_complete,
-			param_overwrite,
-			param_directory,
-			param_wait_for_sync,
+			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "xml_filename_path"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "overwrite", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},
+			{Name: "wait_for_sync", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{Required: true, ContentType: "application/octet-stream", Schema: Schema{Type: "string"}},
 		Calls: []Call{
@@ -2518,11 +2401,11 @@ var operations = []*Operation{
 		Path:   "/rules/files/{filename}",
 		Tag:    "Rules",
 		Params: []Param{
-			param_xml_filename,
-			param_pretty,
-			param_wait_for_complete,
-			param_directory,
-			param_wait_for_sync,
+			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "xml_filename_path"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},
+			{Name: "wait_for_sync", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.rule", Function: "delete_rule_file", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -2538,19 +2421,19 @@ var operations = []*Operation{
 		Path:   "/sca/{agent_id}",
 		Tag:    "SCA",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "name", In: "query", Schema: Schema{Type: "string"}},
-			param_description,
-			param_references,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_q,
-			param_distinct,
+			{Name: "description", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric_symbols"}},
+			{Name: "references", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.sca", Function: "get_sca_list", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -2577,12 +2460,12 @@ var operations = []*Operation{
 		Path:   "/sca/{agent_id}/checks/{policy_id}",
 		Tag:    "SCA",
 		Params: []Param{
-			param_agent_id,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
 			{Name: "policy_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "alphanumeric"}},
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "title", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric_symbols"}},
-			param_description,
+			{Name: "description", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric_symbols"}},
 			{Name: "rationale", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric_symbols"}},
 			{Name: "remediation", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric_symbols"}},
 			{Name: "command", In: "query", Schema: Schema{Type: "string"}},
@@ -2591,16 +2474,16 @@ var operations = []*Operation{
 			{Name: "process", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "directory", In: "query", Schema: Schema{Type: "string"}},
 			{Name: "registry", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
-			param_references,
+			{Name: "references", In: "query", Schema: Schema{Type: "string"}},
 			{Name: "result", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "condition", In: "query", Schema: Schema{Type: "string"}},
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_q,
-			param_distinct,
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.sca", Function: "get_sca_checks", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -2638,9 +2521,9 @@ var operations = []*Operation{
 		Path:   "/syscheck",
 		Tag:    "Syscheck",
 		Params: []Param{
-			param_agents_list,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscheck", Function: "run", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -2655,14 +2538,14 @@ var operations = []*Operation{
 		Path:   "/syscheck/{agent_id}",
 		Tag:    "Syscheck",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
 			{Name: "file", In: "query", Schema: Schema{Type: "string"}},
 			{Name: "arch", In: "query", Schema: Schema{Type: "string", Enum: []string{"[x32]", "[x64]"}}},
 			{Name: "value.name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
@@ -2673,8 +2556,8 @@ var operations = []*Operation{
 			{Name: "sha1", In: "query", Schema: Schema{Type: "string", Format: "hash"}},
 			{Name: "sha256", In: "query", Schema: Schema{Type: "string", Format: "hash"}},
 			{Name: "hash", In: "query", Schema: Schema{Type: "string", Format: "hash"}},
-			param_distinct,
-			param_q,
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscheck", Function: "files", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -2708,9 +2591,9 @@ var operations = []*Operation{
 		Path:   "/syscheck/{agent_id}",
 		Tag:    "Syscheck",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscheck", Function: "clear", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -2725,9 +2608,9 @@ var operations = []*Operation{
 		Path:   "/syscheck/{agent_id}/last_scan",
 		Tag:    "Syscheck",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscheck", Function: "last_scan", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -2743,18 +2626,18 @@ var operations = []*Operation{
 		Tag:    "Decoders",
 		Params: []Param{
 			{Name: "decoder_names", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_select,
-			param_sort,
-			param_search,
-			param_q,
-			param_filenames,
-			param_relative_dirname,
-			param_file_status,
-			param_distinct,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "alphanumeric"}}},
+			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},
+			{Name: "status", In: "query", Schema: Schema{Type: "string", Enum: []string{"enabled", "disabled", "all"}, MinItems: 1}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.decoder", Function: "get_decoders", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2781,18 +2664,18 @@ var operations = []*Operation{
 		Path:   "/decoders/files",
 		Tag:    "Decoders",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_xml_filenames,
-			param_relative_dirname,
-			param_file_status,
-			param_q,
-			param_select,
-			param_distinct,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "xml_filename"}}},
+			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},
+			{Name: "status", In: "query", Schema: Schema{Type: "string", Enum: []string{"enabled", "disabled", "all"}, MinItems: 1}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.decoder", Function: "get_decoders_files", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2818,11 +2701,11 @@ var operations = []*Operation{
 		Path:   "/decoders/files/{filename}",
 		Tag:    "Decoders",
 		Params: []Param{
-			param_xml_filename,
-			param_pretty,
-			param_wait_for_complete,
-			param_raw,
-			param_directory,
+			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "xml_filename_path"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "raw", In: "query", Schema: Schema{Type: "boolean"}},
+			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},
 		},
 		RawType: "application/xml",
 		Calls: []Call{
@@ -2840,12 +2723,12 @@ var operations = []*Operation{
 		Path:   "/decoders/files/{filename}",
 		Tag:    "Decoders",
 		Params: []Param{
-			param_xml_filename,
-			param_pretty,
-			param_wait_for_complete,
-			param_overwrite,
-			param_directory,
-			param_wait_for_sync,
+			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "xml_filename_path"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "overwrite", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},
+			{Name: "wait_for_sync", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{Required: true, ContentType: "application/octet-stream", Schema: Schema{Type: "string"}},
 		Calls: []Call{
@@ -2864,11 +2747,11 @@ var operations = []*Operation{
 		Path:   "/decoders/files/{filename}",
 		Tag:    "Decoders",
 		Params: []Param{
-			param_xml_filename,
-			param_pretty,
-			param_wait_for_complete,
-			param_directory,
-			param_wait_for_sync,
+			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "xml_filename_path"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},
+			{Name: "wait_for_sync", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.decoder", Function: "delete_decoder_file", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -2884,13 +2767,13 @@ var operations = []*Operation{
 		Path:   "/decoders/parents",
 		Tag:    "Decoders",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_select,
-			param_sort,
-			param_search,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.decoder", Function: "get_decoders", RequestType: "local_any", PermissionsSent: true, Arguments: []Argument{
@@ -2912,9 +2795,9 @@ var operations = []*Operation{
 		Path:   "/experimental/rootcheck",
 		Tag:    "Experimental",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list_required,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all", MinLength: 3}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.rootcheck", Function: "clear", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -2930,9 +2813,9 @@ var operations = []*Operation{
 		Path:   "/experimental/syscheck",
 		Tag:    "Experimental",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list_required,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all", MinLength: 3}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscheck", Function: "clear", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -2948,22 +2831,22 @@ var operations = []*Operation{
 		Path:   "/experimental/ciscat/results",
 		Tag:    "Experimental",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_benchmark,
-			param_profile,
-			param_pass,
-			param_fail,
-			param_error,
-			param_notchecked,
-			param_unknown,
-			param_score,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "benchmark", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "profile", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "pass", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "fail", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "error", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "notchecked", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "unknown", In: "query", Schema: Schema{Type: "integer"}},
+			{Name: "score", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.ciscat", Function: "get_ciscat_results", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -2994,14 +2877,14 @@ var operations = []*Operation{
 		Path:   "/experimental/syscollector/hardware",
 		Tag:    "Experimental",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
 			{Name: "ram.free", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
 			{Name: "ram.total", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
 			{Name: "cpu.cores", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 1}}},
@@ -3037,18 +2920,18 @@ var operations = []*Operation{
 		Path:   "/experimental/syscollector/netaddr",
 		Tag:    "Experimental",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_proto,
-			param_address,
-			param_broadcast,
-			param_netmask,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "proto", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "address", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "broadcast", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "netmask", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -3076,27 +2959,27 @@ var operations = []*Operation{
 		Path:   "/experimental/syscollector/netiface",
 		Tag:    "Experimental",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_interface_name,
-			param_adapter,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "adapter", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "type", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
-			param_interface_state,
-			param_mtu,
-			param_tx_packets,
-			param_rx_packets,
-			param_tx_bytes,
-			param_rx_bytes,
-			param_tx_errors,
-			param_rx_errors,
-			param_tx_dropped,
-			param_rx_dropped,
+			{Name: "state", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "mtu", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "tx.packets", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "rx.packets", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "tx.bytes", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "rx.bytes", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "tx.errors", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "rx.errors", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "tx.dropped", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "rx.dropped", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -3133,18 +3016,18 @@ var operations = []*Operation{
 		Path:   "/experimental/syscollector/netproto",
 		Tag:    "Experimental",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_iface,
-			param_route_type,
-			param_gateway,
-			param_dhcp,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "iface", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "type", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "gateway", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "dhcp", In: "query", Schema: Schema{Type: "string", Enum: []string{"enabled", "disabled", "unknown", "BOOTP"}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -3172,17 +3055,17 @@ var operations = []*Operation{
 		Path:   "/experimental/syscollector/os",
 		Tag:    "Experimental",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_os_name,
-			param_architecture,
-			param_os_version,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "os.name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "architecture", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "os.version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "release", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 		},
@@ -3213,19 +3096,19 @@ var operations = []*Operation{
 		Path:   "/experimental/syscollector/packages",
 		Tag:    "Experimental",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_vendor,
-			param_package_name,
-			param_architecture,
-			param_format,
-			param_package_version,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "vendor", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "architecture", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "format", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "version", In: "query", Schema: Schema{Type: "string"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -3254,22 +3137,22 @@ var operations = []*Operation{
 		Path:   "/experimental/syscollector/ports",
 		Tag:    "Experimental",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_pid,
-			param_protocol,
-			param_local_ip,
-			param_local_port,
-			param_remote_ip,
-			param_tx_queue,
-			param_port_state,
-			param_port_process,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "pid", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "protocol", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "local.ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "local.port", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "remote.ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "tx_queue", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "state", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "process", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -3301,28 +3184,28 @@ var operations = []*Operation{
 		Path:   "/experimental/syscollector/processes",
 		Tag:    "Experimental",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_pid,
-			param_process_state,
-			param_ppid,
-			param_egroup,
-			param_euser,
-			param_fgroup,
-			param_process_name,
-			param_nlwp,
-			param_pgrp,
-			param_priority,
-			param_rgroup,
-			param_ruser,
-			param_sgroup,
-			param_suser,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "pid", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "state", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "ppid", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "egroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "euser", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "fgroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "nlwp", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "pgrp", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "priority", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "rgroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "ruser", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "sgroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "suser", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -3360,15 +3243,15 @@ var operations = []*Operation{
 		Path:   "/experimental/syscollector/hotfixes",
 		Tag:    "Experimental",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_agents_list,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_hotfix,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "hotfix", In: "query", Schema: Schema{Type: "string"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", Broadcast: "all-agents", PermissionsSent: true, Arguments: []Argument{
@@ -3393,10 +3276,10 @@ var operations = []*Operation{
 		Path:   "/syscollector/{agent_id}/hardware",
 		Tag:    "Syscollector",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_select,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -3413,17 +3296,17 @@ var operations = []*Operation{
 		Path:   "/syscollector/{agent_id}/hotfixes",
 		Tag:    "Syscollector",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_hotfix,
-			param_q,
-			param_distinct,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "hotfix", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -3449,21 +3332,21 @@ var operations = []*Operation{
 		Path:   "/syscollector/{agent_id}/netaddr",
 		Tag:    "Syscollector",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_iface,
-			param_proto,
-			param_address,
-			param_broadcast,
-			param_netmask,
-			param_q,
-			param_distinct,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "iface", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "proto", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "address", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "broadcast", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "netmask", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -3493,29 +3376,29 @@ var operations = []*Operation{
 		Path:   "/syscollector/{agent_id}/netiface",
 		Tag:    "Syscollector",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_interface_name,
-			param_adapter,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "adapter", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "type", In: "query", Schema: Schema{Type: "string"}},
-			param_interface_state,
-			param_mtu,
-			param_tx_packets,
-			param_rx_packets,
-			param_tx_bytes,
-			param_rx_bytes,
-			param_tx_errors,
-			param_rx_errors,
-			param_tx_dropped,
-			param_rx_dropped,
-			param_q,
-			param_distinct,
+			{Name: "state", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "mtu", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "tx.packets", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "rx.packets", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "tx.bytes", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "rx.bytes", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "tx.errors", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "rx.errors", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "tx.dropped", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "rx.dropped", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -3553,20 +3436,20 @@ var operations = []*Operation{
 		Path:   "/syscollector/{agent_id}/netproto",
 		Tag:    "Syscollector",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_iface,
-			param_route_type,
-			param_gateway,
-			param_dhcp,
-			param_q,
-			param_distinct,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "iface", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "type", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "gateway", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "dhcp", In: "query", Schema: Schema{Type: "string", Enum: []string{"enabled", "disabled", "unknown", "BOOTP"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -3595,10 +3478,10 @@ var operations = []*Operation{
 		Path:   "/syscollector/{agent_id}/os",
 		Tag:    "Syscollector",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_select,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -3615,21 +3498,21 @@ var operations = []*Operation{
 		Path:   "/syscollector/{agent_id}/packages",
 		Tag:    "Syscollector",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_vendor,
-			param_package_name,
-			param_architecture,
-			param_format,
-			param_package_version,
-			param_q,
-			param_distinct,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "vendor", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "architecture", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "format", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "version", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -3659,24 +3542,24 @@ var operations = []*Operation{
 		Path:   "/syscollector/{agent_id}/ports",
 		Tag:    "Syscollector",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_pid,
-			param_protocol,
-			param_local_ip,
-			param_local_port,
-			param_remote_ip,
-			param_tx_queue,
-			param_port_state,
-			param_port_process,
-			param_q,
-			param_distinct,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "pid", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "protocol", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "local.ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "local.port", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "remote.ip", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "tx_queue", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "state", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "process", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -3709,30 +3592,30 @@ var operations = []*Operation{
 		Path:   "/syscollector/{agent_id}/processes",
 		Tag:    "Syscollector",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_pid,
-			param_process_state,
-			param_ppid,
-			param_egroup,
-			param_euser,
-			param_fgroup,
-			param_process_name,
-			param_nlwp,
-			param_pgrp,
-			param_priority,
-			param_rgroup,
-			param_ruser,
-			param_sgroup,
-			param_suser,
-			param_q,
-			param_distinct,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "pid", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "state", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "ppid", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "egroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "euser", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "fgroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "nlwp", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "pgrp", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "priority", In: "query", Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "rgroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "ruser", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "sgroup", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "suser", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.syscollector", Function: "get_item_agent", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -3772,7 +3655,7 @@ var operations = []*Operation{
 		Tag:         "Security",
 		Credentials: Basic,
 		Params: []Param{
-			param_raw_token,
+			{Name: "raw", In: "query", Schema: Schema{Type: "boolean"}},
 		},
 		RawType: "text/plain",
 		Calls: []Call{
@@ -3788,7 +3671,7 @@ var operations = []*Operation{
 		Tag:         "Security",
 		Credentials: Basic,
 		Params: []Param{
-			param_raw_token,
+			{Name: "raw", In: "query", Schema: Schema{Type: "boolean"}},
 		},
 		RawType: "text/plain",
 		Calls: []Call{
@@ -3814,7 +3697,7 @@ var operations = []*Operation{
 		Tag:         "Security",
 		Credentials: Basic,
 		Params: []Param{
-			param_raw_token,
+			{Name: "raw", In: "query", Schema: Schema{Type: "boolean"}},
 		},
 		Body:    &Body{ContentType: "application/json", FreeForm: true, Schema: Schema{Type: "object"}},
 		RawType: "text/plain",
@@ -3831,8 +3714,8 @@ var operations = []*Operation{
 		Path:   "/security/users/me",
 		Tag:    "Security",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "get_user_me", RequestType: "local_master", PermissionsSent: true, UserSent: true, Arguments: []Argument{
@@ -3846,7 +3729,7 @@ var operations = []*Operation{
 		Path:   "/security/users/me/policies",
 		Tag:    "Security",
 		Params: []Param{
-			param_pretty,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 	},
 	{
@@ -3864,10 +3747,10 @@ var operations = []*Operation{
 		Path:   "/security/users/{user_id}/run_as",
 		Tag:    "Security",
 		Params: []Param{
-			param_user_id,
+			{Name: "user_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}},
 			{Name: "allow_run_as", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "edit_run_as", RequestType: "local_master", PermissionsSent: true, UserSent: true, Arguments: []Argument{
@@ -3884,7 +3767,7 @@ var operations = []*Operation{
 		Tag:    "Security",
 		Params: []Param{
 			{Name: "endpoint", In: "query", Schema: Schema{Type: "string"}},
-			param_pretty,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "get_rbac_actions", RequestType: "local_any", TimeLimit: "never", Arguments: []Argument{
@@ -3899,7 +3782,7 @@ var operations = []*Operation{
 		Tag:    "Security",
 		Params: []Param{
 			{Name: "resource", In: "query", Schema: Schema{Type: "string", Enum: []string{"*:*", "agent:group", "agent:id", "group:id", "node:id", "decoder:file", "list:file", "rule:file", "policy:id", "role:id", "user:id"}}},
-			param_pretty,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "get_rbac_resources", RequestType: "local_any", TimeLimit: "never", Arguments: []Argument{
@@ -3914,15 +3797,15 @@ var operations = []*Operation{
 		Tag:    "Security",
 		Params: []Param{
 			{Name: "user_ids", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers"}}},
-			param_limit,
-			param_offset,
-			param_pretty,
-			param_search,
-			param_select,
-			param_sort,
-			param_wait_for_complete,
-			param_q,
-			param_distinct,
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "get_users", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -3946,8 +3829,8 @@ var operations = []*Operation{
 		Path:   "/security/users",
 		Tag:    "Security",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "username", Required: true, Schema: Schema{Type: "string", Format: "names", MinLength: 4, MaxLength: 64}},
@@ -3968,8 +3851,8 @@ var operations = []*Operation{
 		Tag:    "Security",
 		Params: []Param{
 			{Name: "user_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}},
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "remove_users", RequestType: "local_master", PermissionsSent: true, UserSent: true, Arguments: []Argument{
@@ -3984,9 +3867,9 @@ var operations = []*Operation{
 		Path:   "/security/users/{user_id}",
 		Tag:    "Security",
 		Params: []Param{
-			param_user_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "user_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "password", Schema: Schema{Type: "string", Format: "password"}},
@@ -4007,15 +3890,15 @@ var operations = []*Operation{
 		Tag:    "Security",
 		Params: []Param{
 			{Name: "role_ids", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers"}}},
-			param_limit,
-			param_offset,
-			param_pretty,
-			param_search,
-			param_select,
-			param_sort,
-			param_wait_for_complete,
-			param_q,
-			param_distinct,
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "get_roles", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4039,8 +3922,8 @@ var operations = []*Operation{
 		Path:   "/security/roles",
 		Tag:    "Security",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "name", Required: true, Schema: Schema{Type: "string", Format: "names", MaxLength: 64}},
@@ -4058,9 +3941,9 @@ var operations = []*Operation{
 		Path:   "/security/roles",
 		Tag:    "Security",
 		Params: []Param{
-			param_role_ids_or_all,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "role_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "remove_roles", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4075,9 +3958,9 @@ var operations = []*Operation{
 		Path:   "/security/roles/{role_id}",
 		Tag:    "Security",
 		Params: []Param{
-			param_role_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "role_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "name", Schema: Schema{Type: "string", Format: "names", MaxLength: 64}},
@@ -4097,15 +3980,15 @@ var operations = []*Operation{
 		Tag:    "Security",
 		Params: []Param{
 			{Name: "rule_ids", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers"}}},
-			param_limit,
-			param_offset,
-			param_pretty,
-			param_search,
-			param_select,
-			param_sort,
-			param_wait_for_complete,
-			param_q,
-			param_distinct,
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "get_rules", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4129,8 +4012,8 @@ var operations = []*Operation{
 		Path:   "/security/rules",
 		Tag:    "Security",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "name", Required: true, Schema: Schema{Type: "string", Format: "names", MaxLength: 64}},
@@ -4150,9 +4033,9 @@ var operations = []*Operation{
 		Path:   "/security/rules",
 		Tag:    "Security",
 		Params: []Param{
-			param_rule_ids_or_all,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "rule_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "remove_rules", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4168,8 +4051,8 @@ var operations = []*Operation{
 		Tag:    "Security",
 		Params: []Param{
 			{Name: "rule_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}},
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "name", Schema: Schema{Type: "string", Format: "names", MaxLength: 64}},
@@ -4191,15 +4074,15 @@ var operations = []*Operation{
 		Tag:    "Security",
 		Params: []Param{
 			{Name: "policy_ids", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers"}}},
-			param_limit,
-			param_offset,
-			param_pretty,
-			param_search,
-			param_select,
-			param_sort,
-			param_wait_for_complete,
-			param_q,
-			param_distinct,
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "get_policies", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4223,8 +4106,8 @@ var operations = []*Operation{
 		Path:   "/security/policies",
 		Tag:    "Security",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "name", Required: true, Schema: Schema{Type: "string", Format: "names", MaxLength: 64}},
@@ -4248,9 +4131,9 @@ var operations = []*Operation{
 		Path:   "/security/policies",
 		Tag:    "Security",
 		Params: []Param{
-			param_policy_ids_or_all,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "policy_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "remove_policies", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4266,8 +4149,8 @@ var operations = []*Operation{
 		Tag:    "Security",
 		Params: []Param{
 			{Name: "policy_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}},
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "name", Schema: Schema{Type: "string", Format: "names", MaxLength: 64}},
@@ -4292,11 +4175,11 @@ var operations = []*Operation{
 		Path:   "/security/users/{user_id}/roles",
 		Tag:    "Security",
 		Params: []Param{
-			param_user_id,
-			param_role_ids_or_all,
-			param_position,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "user_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "role_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}},
+			{Name: "position", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "set_user_role", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4313,10 +4196,10 @@ var operations = []*Operation{
 		Path:   "/security/users/{user_id}/roles",
 		Tag:    "Security",
 		Params: []Param{
-			param_user_id,
-			param_role_ids_or_all,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "user_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "role_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "remove_user_role", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4332,11 +4215,11 @@ var operations = []*Operation{
 		Path:   "/security/roles/{role_id}/policies",
 		Tag:    "Security",
 		Params: []Param{
-			param_role_id,
+			{Name: "role_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}},
 			{Name: "policy_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers"}}},
-			param_position,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "position", In: "query", Schema: Schema{Type: "integer", Minimum: Bound{true, 0}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "set_role_policy", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4353,10 +4236,10 @@ var operations = []*Operation{
 		Path:   "/security/roles/{role_id}/policies",
 		Tag:    "Security",
 		Params: []Param{
-			param_role_id,
-			param_policy_ids_or_all,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "role_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "policy_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "remove_role_policy", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4372,10 +4255,10 @@ var operations = []*Operation{
 		Path:   "/security/roles/{role_id}/rules",
 		Tag:    "Security",
 		Params: []Param{
-			param_role_id,
+			{Name: "role_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}},
 			{Name: "rule_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers"}}},
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "set_role_rule", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4395,10 +4278,10 @@ var operations = []*Operation{
 		Path:   "/security/roles/{role_id}/rules",
 		Tag:    "Security",
 		Params: []Param{
-			param_role_id,
-			param_rule_ids_or_all,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "role_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers"}},
+			{Name: "rule_ids", In: "query", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers_or_all"}}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "remove_role_rule", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4414,8 +4297,8 @@ var operations = []*Operation{
 		Path:   "/overview/agents",
 		Tag:    "Overview",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.agent", Function: "get_full_overview", RequestType: "local_master", PermissionsSent: true},
@@ -4428,8 +4311,8 @@ var operations = []*Operation{
 		Path:   "/security/config",
 		Tag:    "Security",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "get_security_config", RequestType: "local_master", PermissionsSent: true},
@@ -4442,8 +4325,8 @@ var operations = []*Operation{
 		Path:   "/security/config",
 		Tag:    "Security",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", MinProperties: 1, Members: []Member{
 			{Name: "auth_token_exp_timeout", Schema: Schema{Type: "integer", Minimum: Bound{true, 30}}},
@@ -4463,8 +4346,8 @@ var operations = []*Operation{
 		Path:   "/security/config",
 		Tag:    "Security",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.security", Function: "update_security_config", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
@@ -4480,15 +4363,15 @@ var operations = []*Operation{
 		Path:   "/tasks/status",
 		Tag:    "Tasks",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_q,
-			param_search,
-			param_select,
-			param_sort,
-			param_agents_list,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "agents_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers", MinLength: 3}}},
 			{Name: "tasks_list", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "numbers"}}},
 			{Name: "command", In: "query", Schema: Schema{Type: "string"}},
 			{Name: "node", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
@@ -4521,8 +4404,8 @@ var operations = []*Operation{
 		Path:   "/vulnerability",
 		Tag:    "Vulnerability",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.vulnerability", Function: "run_vulnerability_scan", RequestType: "distributed_master", NodeList: true, DeniedNodesRemoved: true, PermissionsSent: true, Arguments: []Argument{
@@ -4539,17 +4422,17 @@ var operations = []*Operation{
 		Path:   "/vulnerability/{agent_id}",
 		Tag:    "Vulnerability",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
-			param_offset,
-			param_limit,
-			param_sort,
-			param_search,
-			param_select,
-			param_q,
-			param_distinct,
-			param_architecture,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
+			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
+			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
+			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "distinct", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "architecture", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "cve", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "name", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric"}},
 			{Name: "version", In: "query", Schema: Schema{Type: "string", Format: "alphanumeric_symbols"}},
@@ -4588,9 +4471,9 @@ var operations = []*Operation{
 		Path:   "/vulnerability/{agent_id}/last_scan",
 		Tag:    "Vulnerability",
 		Params: []Param{
-			param_agent_id,
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.vulnerability", Function: "last_scan", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -4607,11 +4490,11 @@ var operations = []*Operation{
 		Path:   "/vulnerability/{agent_id}/summary/{field}",
 		Tag:    "Vulnerability",
 		Params: []Param{
-			param_agent_id,
+			{Name: "agent_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "numbers", MinLength: 3}},
 			{Name: "field", In: "path", Required: true, Schema: Schema{Type: "string", Enum: []string{"cve", "name", "version", "architecture", "detection_time", "severity", "cvss2_score", "cvss3_score", "external_references", "type", "status", "condition", "title", "published", "updated"}}},
-			param_pretty,
-			param_wait_for_complete,
-			param_limit,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
 		},
 		Calls: []Call{
 			{Module: "wazuh.vulnerability", Function: "get_inventory_summary", RequestType: "distributed_master", PermissionsSent: true, Arguments: []Argument{
@@ -4630,8 +4513,8 @@ var operations = []*Operation{
 		Path:   "/events",
 		Tag:    "Events",
 		Params: []Param{
-			param_pretty,
-			param_wait_for_complete,
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 		},
 		Body: &Body{ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
 			{Name: "events", Required: true, Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},

@@ -45,9 +45,6 @@ func generate(document []byte) ([]byte, error) {
 
 	var out strings.Builder
 	out.WriteString("// Code generated from api/openapi.yaml by \"go generate\". DO NOT EDIT.\n\npackage contract\n\n")
-	for name, param := range entries(get(get(g.root, "components"), "parameters")) {
-		fmt.Fprintf(&out, "var param_%s = Param%s\n", name, g.param(param))
-	}
 	fmt.Fprintf(&out, "\nvar operations = []*Operation%s\n", block(operations))
 	fmt.Fprintf(&out, "\nvar actions = []Action%s\n", block(actions))
 	fmt.Fprintf(&out, "\nvar resources = []Resource%s\n", block(resources))
@@ -72,11 +69,8 @@ func (g *generator) operation(method, template string, n *yaml.Node) string {
 	}
 	var params, calls []string
 	for _, param := range items(get(n, "parameters")) {
-		if g.resolve(param) != param {
-			params = append(params, "param_"+path.Base(text(param, "$ref")))
-		} else {
-			params = append(params, g.param(param))
-		}
+		// Shared parameters are repeated: variables would be copied at every process start.
+		params = append(params, g.param(g.resolve(param)))
 	}
 	l.slice("Params", "Param", params)
 	l.code("Body", g.body(get(n, "requestBody")))
