@@ -221,3 +221,14 @@ func (s *Store) Size() int {
 	defer s.roster.mu.RUnlock()
 	return len(s.roster.records)
 }
+
+// IDAt returns the id of the agent at an index in the list of all agents, which is sorted
+// by id and starts with the manager. It answers from memory.
+func (s *Store) IDAt(index int) (id agent.ID, ok bool) {
+	s.roster.mu.RLock()
+	defer s.roster.mu.RUnlock()
+	if index < 0 || index >= len(s.roster.records) {
+		return 0, false
+	}
+	return s.roster.records[index].id, true
+}

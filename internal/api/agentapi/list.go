@@ -71,6 +71,22 @@ func (a *API) list(ctx context.Context, c *dapi.Call, args agentsArgs, l listing
 	if req.Distinct {
 		w.Filled(fields)
 	}
+	if s := req.Sort; s != nil && s.Order == "asc" && slices.Equal(s.Fields, []string{"id"}) && !req.Distinct {
+		req.Sort = nil // the default order
+	}
+	if index, ok := a.cfg.Database.(indexed); ok && w.Plain(&req) && !p.isEmpty() {
+		if first, ok := index.IDAt(req.Offset); ok {
+			// Start at the page's first agent. With OFFSET, SQLite would step through all
+			// earlier rows (BenchmarkAgents/offset_9000).
+			w.And("id >= ?", int64(first))
+			req.Offset, r.Total = 0, index.Size()
+			s, err := w.Rows(&req, fields)
+			if err == nil {
+				r.Items, err = a.rowReader().encode(ctx, s, newRowWriter(fields).append)
+			}
+			return r, err
+		}
+	}
 	r.Items, r.Total, err = a.rowReader().page(ctx, table, w, &req, fields, newRowWriter(fields).append, p.isEmpty())
 	return r, err
 }
@@ -228,9 +244,6 @@ func (d rowReader) total(ctx context.Context, w *query.Where, req *query.Request
 		return req.Offset + got, nil
 	}
 	if !req.Distinct {
-		if n, ok := d.source.(sized); ok && w.Empty() { // without a filter, use the known size; count(*) costs as much as reading 100 rows
-			return n.Size(), nil
-		}
 		fields = nil
 	}
 	return d.count(ctx, w.Count(fields))
