@@ -72,6 +72,15 @@ func TestHeaders(t *testing.T) {
 	}
 }
 
+func TestReferenceNeedsNoToken(t *testing.T) {
+	c := start(t, plainHTTP+"access: {max_request_per_minute: 1}", nil).client(nil)
+	for _, path := range []string{"/ui", "/ui/", "/openapi.yaml", "/openapi.json"} {
+		if r := c.do("GET "+path, nil); r.err != nil || strings.Contains(r.header.Get("Content-Type"), "problem") {
+			t.Errorf("%s went to the API: %d %s (%v)", path, r.status, r.body, r.err)
+		}
+	}
+}
+
 func TestRequestsPerMinute(t *testing.T) {
 	f := start(t, plainHTTP+"access: {max_request_per_minute: 3}", nil)
 	c := f.client(nil)
