@@ -48,6 +48,8 @@ func TestMain_Sections(t *testing.T) {
 		{"label whose value is an attribute", `<labels><label key="a" value="q">v</label></labels>`, `{"labels":[{"label":[{"value":"q","key":"a"}]}]}`},
 		{"query of markup", `<localfile><query><QueryList><Query Id="0">*[(Level&lt;=3)]</Query> tail</QueryList></query></localfile>`,
 			`{"localfile":[{"query":"<QueryList><Query Id=\"0\">*[(Level&lt;=3)]</Query> tail</QueryList>"}]}`},
+		{"query of escaped markup", "<localfile><query>\n  \\<QueryList>\n    \\<Query Id=\"0\">*[(Level&lt;=3)]\\</Query>\n  \\</QueryList>\n </query></localfile>",
+			`{"localfile":[{"query":"<QueryList><Query Id=\"0\">*[(Level&lt;=3)]</Query></QueryList>"}]}`},
 		{"query of text", `<localfile><query>a &amp; b & c > d &gt; e < f &quot;</query></localfile>`,
 			`{"localfile":[{"query":"a &amp; b &amp; c &gt; d &gt; e &lt; f \""}]}`},
 		{"query elsewhere", `<global><query>x<sel>y</sel></query></global>`, `{"global":{"query":{"sel":"y"}}}`},

@@ -1,6 +1,7 @@
 package ossecjson
 
 import (
+	"regexp"
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
@@ -89,12 +90,18 @@ func label(_ *budget, into *object, option *ossecxml.Element) {
 // unparsed.
 func query(_ *budget, into *object, option *ossecxml.Element) {
 	switch {
-	case len(option.Children) > 0:
-		into.set(option.Name, option.Inner)
+	case len(option.Children) > 0, strings.Contains(option.Inner, `\</`):
+		into.set(option.Name, indentation.ReplaceAllString(bracketUnescaper.Replace(option.Inner), ""))
 	case option.Text != "":
-		into.set(option.Name, xmlEscaper.Replace(option.Text))
+		into.set(option.Name, indentation.ReplaceAllString(xmlEscaper.Replace(option.Text), ""))
 	}
 }
+
+// bracketUnescaper removes the backslashes that hide a query's markup from the agent's
+// parser.
+var bracketUnescaper = strings.NewReplacer(`\<`, "<", `\>`, ">")
+
+var indentation = regexp.MustCompile(`\n +`)
 
 // xmlEscaper escapes &, < and >, which Wazuh's configuration files allow unescaped but
 // XML doesn't. The parser leaves "&lt;" and "&gt;" as written, so they aren't escaped
