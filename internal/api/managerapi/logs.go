@@ -127,16 +127,30 @@ func (a *API) logSummary(ctx context.Context, c *dapi.Call, _ noArgs) (result.Re
 	})
 }
 
-// logLines returns the last lines of the log, skipping lines that don't parse. Errors:
-// fault.NoLogFile and the errors of queryActiveConfig.
+// logLines returns the last lines of Wazuh's log and of the node's own, oldest first.
+// Errors: fault.NoLogFile and the errors of queryActiveConfig.
 func (a *API) logLines(ctx context.Context) ([]logLine, error) {
 	name, parse, err := a.logFile(ctx)
 	if err != nil {
 		return nil, err
 	}
+	lines, err := a.readLog(name, parse)
+	own, ownErr := a.readLog(ownLog, parseOwnLine)
+	if err != nil && (ownErr != nil || !isMissing(err)) {
+		return nil, fault.Wrap(fault.NoLogFile, nil, err)
+	}
+	if len(own) > 0 {
+		lines = append(lines, own...)
+		slices.SortStableFunc(lines, func(a, b logLine) int { return cmp.Compare(a.Time, b.Time) })
+	}
+	return lines, nil
+}
+
+// readLog returns the last lines of a file, skipping lines that don't parse.
+func (a *API) readLog(name string, parse func([]byte, *time.Location) (logLine, bool)) ([]logLine, error) {
 	raw, err := lastLines(a.path(name))
 	if err != nil {
-		return nil, fault.Wrap(fault.NoLogFile, nil, err)
+		return nil, err
 	}
 	zone := a.cfg.Now().Location()
 	lines := make([]logLine, 0, len(raw))
