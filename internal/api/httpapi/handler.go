@@ -109,6 +109,8 @@ func (s *Server) answer(c *call) *operation.Answer {
 		return redirect(r)
 	case errors.Is(routeErr, contract.ErrNoMethod):
 		return operation.Refusal(http.StatusMethodNotAllowed, "405: Method Not Allowed")
+	case routeErr != nil && strings.Contains(strings.ToUpper(r.URL.RawPath), "%2F"):
+		return operation.Refusal(http.StatusBadRequest, "A name in the path can't contain a slash")
 	case routeErr != nil:
 		return notFound()
 	case login:

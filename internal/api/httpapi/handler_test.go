@@ -28,6 +28,7 @@ func TestRequests(t *testing.T) {
 			{"GET /%61gents/%3001/key", asAnn, 200, "agent_id:001"},
 			{"GET /agents", "Authorization: bEARER good-ann", 200, "ann ran"},
 			{"GET /Agents", asAnn, 404, `{"title": "Not Found", "detail": "404: Not Found"}` + "\n"},
+			{"GET /lists/files/..%2F..%2Fa", asAnn, 400, "can't contain a slash"},
 			{"GET /nothing", "", 404, "404: Not Found"},
 			{"GET //example.org/x", "", 404, "404: Not Found"},
 			{"PATCH /agents", "", 405, `{"title": "Method Not Allowed", "detail": "405: Method Not Allowed"}`},
