@@ -1,5 +1,7 @@
 package config
 
+import "math"
+
 // analysisFields returns the scalar options of <global>, <alerts> and <rule_test> that
 // concern the analysis. List options have their own readers.
 func analysisFields() []field {
@@ -27,8 +29,8 @@ func analysisFields() []field {
 		number("global.host_information", 0, 255, func(a *Analysis) any { return &a.Reported.HostInformation }),
 		flag("global.prelude_output", func(a *Analysis) any { return &a.Reported.PreludeOutput }),
 		flag("global.zeromq_output", func(a *Analysis) any { return &a.Reported.ZeroMQOutput }),
-		number("alerts.log_alert_level", 0, 255, func(a *Analysis) any { return &a.LogAlertLevel }),
-		number("alerts.email_alert_level", 0, 255, func(a *Analysis) any { return &a.EmailAlertLevel }),
+		number("alerts.log_alert_level", 0, math.MaxInt32, func(a *Analysis) any { return &a.LogAlertLevel }),
+		number("alerts.email_alert_level", 0, math.MaxInt32, func(a *Analysis) any { return &a.EmailAlertLevel }),
 		flag("rule_test.enabled", func(a *Analysis) any { return &a.RuleTest.Enabled }),
 		number(ruleTestThreads, 0, 65534, func(a *Analysis) any { return &a.RuleTest.Threads }),
 		number(ruleTestSessions, 1, 65534, func(a *Analysis) any { return &a.RuleTest.MaxSessions }),
