@@ -73,7 +73,7 @@ func (x *Changes) ensureRow(ctx context.Context, db Memberships, name string) {
 }
 
 type deleteGroupsArgs struct {
-	Groups nameList `json:"group_list" required:"true"`
+	Groups nameList `json:"group_list"` // the API leaves it out for "all"
 }
 
 // deleteGroups implements delete_groups. It removes each directory and then its

@@ -42,7 +42,7 @@ type listing struct {
 
 // list returns the page of agents that args requests.
 func (a *API) list(ctx context.Context, c *dapi.Call, args agentsArgs, l listing) (result.Result, error) {
-	req, err := args.Request(defaultLimit)
+	req, err := args.TableRequest(defaultLimit)
 	if err != nil {
 		return nil, err
 	}

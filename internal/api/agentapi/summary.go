@@ -124,7 +124,7 @@ func (a *API) distinct(ctx context.Context, c *dapi.Call, args distinctArgs) (re
 	}
 	r := agentMessages()
 	p.addFailures(r)
-	req, err := args.Request(defaultLimit)
+	req, err := args.TableRequest(defaultLimit)
 	if err != nil {
 		return nil, err
 	}

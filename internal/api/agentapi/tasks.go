@@ -49,7 +49,7 @@ func (a *API) tasks(ctx context.Context, c *dapi.Call, args tasksArgs) (result.R
 	if a.cfg.Tasks == nil {
 		return nil, errNoTasks
 	}
-	req, err := args.Request(defaultLimit)
+	req, err := args.TableRequest(defaultLimit)
 	if err != nil {
 		return nil, err
 	}

@@ -38,7 +38,7 @@ type listing struct {
 
 // newListing validates the arguments. Its errors are those of package query.
 func (a *API) newListing(v *view, args *listArgs) (*listing, error) {
-	request, err := args.Request(defaultLimit)
+	request, err := args.TableRequest(defaultLimit)
 	if err != nil {
 		return nil, err
 	}

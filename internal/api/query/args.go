@@ -9,6 +9,7 @@ package query
 
 import (
 	"encoding/json"
+	"math"
 	"strconv"
 	"strings"
 
@@ -71,7 +72,7 @@ type Request struct {
 // include a limit, it uses the given one, where 0 means unlimited.
 //
 // The errors are fault.BadOffset, BadLimit, LimitTooHigh, LimitZero and BadSortOrder.
-// An offset that overflows int64 gives fault.DatabaseRefused.
+// An offset that overflows int64 lies behind all items.
 func (a *Args) Request(limit int) (Request, error) {
 	r := Request{Limit: limit, Sort: a.Sort, Search: a.Search, Select: a.Select, Distinct: a.Distinct, Q: a.Q}
 	if len(r.Select) == 0 {
@@ -101,16 +102,23 @@ func (a *Args) Request(limit int) (Request, error) {
 	return r, nil
 }
 
+// TableRequest is like Request, for rows of a database. As in Wazuh, an offset that
+// overflows int64 gives fault.DatabaseRefused.
+func (a *Args) TableRequest(limit int) (Request, error) {
+	r, err := a.Request(limit)
+	if err == nil && r.Offset == math.MaxInt {
+		return Request{}, fault.New(fault.DatabaseRefused, "offset "+clip(a.Offset.String()))
+	}
+	return r, err
+}
+
 func (r *Request) page(a Page) error {
 	if a.Offset != nil {
 		n, err := strconv.ParseInt(a.Offset.String(), 10, 64)
-		switch {
-		case outOfRange(err):
-			return fault.New(fault.DatabaseRefused, "offset "+clip(a.Offset.String()))
-		case err != nil || n < 0:
+		if err != nil && !outOfRange(err) || n < 0 {
 			return fault.New(fault.BadOffset, nil)
 		}
-		r.Offset = int(n)
+		r.Offset = int(min(n, math.MaxInt))
 	}
 	if a.Limit == nil {
 		return nil

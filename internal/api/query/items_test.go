@@ -130,7 +130,7 @@ func TestArgs_Request(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &a); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := a.Request(500); !errors.Is(err, fault.New(want, nil)) {
+		if _, err := a.TableRequest(500); !errors.Is(err, fault.New(want, nil)) {
 			t.Errorf("%s: %v, want error %d", text, err, want)
 		}
 	}
