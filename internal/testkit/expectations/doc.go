@@ -1,0 +1,11 @@
+// Package expectations plays the requests that clients of Wazuh 4.7.5 rely on against a
+// cluster of real nodes, and checks each answer against the expectation and the contract.
+// It has only tests.
+//
+// The lines come from shared/spec/api-expectations.jsonl, or from the file that the
+// environment variable TESTUDO_EXPECTATIONS names. The lines of each source file run in
+// order on a new apitest.Fixture. With -v, the test prints how many lines of each tag pass:
+//
+//	go test -v ./internal/testkit/expectations
+//	go test ./internal/testkit/expectations -run Expectations/agent_GET -patience 1s
+package expectations

@@ -1,0 +1,108 @@
+package expectations
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"text/tabwriter"
+
+	"testudo/internal/testkit/recording"
+)
+
+// TestExpectations checks that every line passes or is listed in knownFailures.
+func TestExpectations(t *testing.T) {
+	t.Parallel()
+	path := os.Getenv("TESTUDO_EXPECTATIONS")
+	if path == "" {
+		path = recording.Path(t, "spec/api-expectations.jsonl")
+	}
+	modules := readModules(t, path)
+	all, listed := 0, 0
+	for _, m := range modules {
+		for _, l := range m.lines {
+			if all++; knownFailure(l) != "" {
+				listed++
+			}
+		}
+	}
+	if listed*100 > all*3 {
+		t.Errorf("%d of %d lines are listed as failing; at most 3 in 100 may be", listed, all)
+	}
+	playAll(t, modules)
+}
+
+// TestOwnLines plays lines that were written from the specification, mostly for changes of
+// agents and groups. They need no shared data.
+func TestOwnLines(t *testing.T) {
+	t.Parallel()
+	playAll(t, readModules(t, "testdata/own.jsonl"))
+}
+
+// playAll plays each module on a new cluster, and logs the table of results.
+func playAll(t *testing.T, modules []*module) {
+	results := &table{rows: map[string]*row{}}
+	t.Cleanup(func() { t.Log(results) })
+	for _, m := range modules {
+		t.Run(m.name, func(t *testing.T) {
+			t.Parallel()
+			p := newPlayer(t, m.fixtureOptions(t))
+			for _, l := range m.lines {
+				reason := knownFailure(l)
+				err := p.play(l, reason != "")
+				results.add(l.tag(), err == nil, reason != "")
+				switch {
+				case reason == "" && err != nil:
+					t.Errorf("%s: %v", l.ID, err)
+				case reason != "" && err == nil:
+					t.Errorf("%s passes; remove it from knownFailures", l.ID)
+				case reason != "":
+					t.Logf("%s fails as listed: %s", l.ID, reason)
+				}
+			}
+		})
+	}
+}
+
+// table counts the lines that have been played, by tag.
+type table struct {
+	mu   sync.Mutex
+	rows map[string]*row
+}
+
+type row struct{ passed, listed, failed int }
+
+const total = "all"
+
+func (t *table) add(tag string, passed, listed bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, name := range []string{tag, total} {
+		if t.rows[name] == nil {
+			t.rows[name] = new(row)
+		}
+		switch r := t.rows[name]; {
+		case passed:
+			r.passed++
+		case listed:
+			r.listed++
+		default:
+			r.failed++
+		}
+	}
+}
+
+func (t *table) String() string {
+	var text strings.Builder
+	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	fmt.Fprint(w, "\nTag\tLines\tPassed\tListed\tFailed\n")
+	for _, tag := range slices.Sorted(maps.Keys(t.rows)) { // tags start with capitals, so the total comes last
+		r := t.rows[tag]
+		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\n", tag, r.passed+r.listed+r.failed, r.passed, r.listed, r.failed)
+	}
+	w.Flush()
+	return text.String()
+}

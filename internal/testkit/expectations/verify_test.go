@@ -1,0 +1,265 @@
+package expectations
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// check is one call of a named check on an answer.
+type check struct {
+	*player
+	line *line
+	args map[string]any
+	raw  string // the answer's body
+	body any    // the decoded body; nil unless it is JSON
+}
+
+// checks are the functions that lines name in "verify".
+var checks = map[string]func(*check) error{
+	"sort_response":                 (*check).sorted,
+	"select_key_affected_items":     (*check).onlySelected,
+	"distinct_key":                  (*check).distinct,
+	"expected_value":                (*check).expectedValue,
+	"count_elements":                (*check).count,
+	"validate_search":               (*check).search,
+	"validate_key_not_in_response":  (*check).keyAbsent,
+	"validate_data_dict_field":      (*check).memberTypes,
+	"validate_group_configuration":  (*check).groupConfiguration,
+	"validate_restart_by_node":      (*check).restartedByNode,
+	"validate_restart_by_node_rbac": (*check).restartedByNode,
+	"validate_auth_context":         (*check).tokenRoles,
+	"healthcheck_agent_restart":     func(c *check) error { c.settle(c.line, c.body); return nil },
+	"token_raw_format":              (*check).rawToken,
+	"save_token_raw_format":         func(c *check) error { c.variables["login_token"] = c.raw; return nil },
+	"response_is_different":         (*check).different,
+	"save_response_data":            func(c *check) error { return c.save("response_data", "json:data", c.body) },
+}
+
+// arg returns the argument whose name contains part. The specification doesn't name the
+// arguments of every check.
+func (c *check) arg(part string) any {
+	for _, name := range slices.Sorted(maps.Keys(c.args)) {
+		if strings.Contains(name, part) {
+			return c.args[name]
+		}
+	}
+	c.t.Fatalf("%s: no argument's name has %q: %v", c.line.ID, part, c.args)
+	return nil
+}
+
+func (c *check) items() []any {
+	items, ok := find(c.body, "data.affected_items")
+	if !ok {
+		c.t.Fatalf("%s: the answer has no items: %.300s", c.line.ID, c.raw)
+	}
+	return asList(items)
+}
+
+// compareValues orders missing values first, numbers by value and text in lower case.
+func compareValues(a, b any) int {
+	x, xIsNumber := a.(json.Number)
+	y, yIsNumber := b.(json.Number)
+	if xIsNumber && yIsNumber {
+		first, _ := x.Float64()
+		second, _ := y.Float64()
+		return cmp.Compare(first, second)
+	}
+	text := func(v any) (joined string) {
+		for _, item := range asList(v) {
+			if item != nil {
+				joined += "\x00" + strings.ToLower(fmt.Sprint(item))
+			}
+		}
+		return joined
+	}
+	return cmp.Compare(text(a), text(b))
+}
+
+func (c *check) sorted() error {
+	keys, _ := c.args["key"].(string)
+	items := c.items()
+	for i := 1; i < len(items); i++ {
+		order := 0
+		if keys == "" { // a list of texts, in which letter case counts
+			order = cmp.Compare(fmt.Sprint(items[i-1]), fmt.Sprint(items[i]))
+		}
+		for key := range strings.SplitSeq(keys, ",") {
+			before, _ := find(items[i-1], key)
+			after, _ := find(items[i], key)
+			order = cmp.Or(order, compareValues(before, after))
+		}
+		if order != 0 && order < 0 == (c.args["reverse"] == true) {
+			return fmt.Errorf("%s comes before %s", brief(items[i-1]), brief(items[i]))
+		}
+	}
+	return nil
+}
+
+func (c *check) onlySelected() error {
+	selected := append(strings.Split(fmt.Sprint(c.arg("select_key")), ","), "id", "agent_id", "file", "task_id", "policy_id")
+	var walk func(path string, v any) error
+	walk = func(path string, v any) error {
+		if slices.Contains(selected, path) {
+			return nil
+		}
+		object, ok := v.(map[string]any)
+		if !ok || path != "" && !slices.ContainsFunc(selected, func(key string) bool { return strings.HasPrefix(key, path+".") }) {
+			return fmt.Errorf("an item has %q", path)
+		}
+		for name, member := range object {
+			if err := walk(strings.TrimPrefix(path+"."+name, "."), member); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return c.eachItem(func(item any) error { return walk("", item) })
+}
+
+func (c *check) eachItem(f func(item any) error) error {
+	for _, item := range c.items() {
+		if err := f(item); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *check) distinct() error {
+	seen := map[string]bool{}
+	return c.eachItem(func(item any) error {
+		text, err := json.Marshal(item)
+		if seen[string(text)] {
+			return fmt.Errorf("%s is there twice", brief(item))
+		}
+		seen[string(text)] = true
+		return err
+	})
+}
+
+func (c *check) expectedValue() error {
+	if len(c.items()) == 0 && c.args["empty_response_possible"] != true {
+		return errors.New("there are no items")
+	}
+	var allowed []string
+	for _, v := range asList(c.arg("expected_values")) {
+		allowed = append(allowed, strings.Split(fmt.Sprint(v), ",")...)
+	}
+	return c.eachItem(func(item any) error {
+		v, _ := find(item, fmt.Sprint(c.arg("key")))
+		if !slices.ContainsFunc(asList(v), func(v any) bool { return slices.Contains(allowed, fmt.Sprint(v)) }) {
+			return fmt.Errorf("an item has %s", brief(v))
+		}
+		return nil
+	})
+}
+
+func (c *check) count() error {
+	return match("the number of items", json.Number(fmt.Sprint(c.arg(""))), json.Number(fmt.Sprint(len(c.items()))))
+}
+
+func (c *check) search() error {
+	return c.eachItem(func(item any) error {
+		if !strings.Contains(strings.ToLower(fmt.Sprint(item)), strings.ToLower(fmt.Sprint(c.arg("")))) {
+			return fmt.Errorf("%s lacks the text", brief(item))
+		}
+		return nil
+	})
+}
+
+func (c *check) keyAbsent() error {
+	return c.eachItem(func(item any) error {
+		if _, ok := find(item, fmt.Sprint(c.arg("key"))); ok {
+			return fmt.Errorf("%s has the key", brief(item))
+		}
+		return nil
+	})
+}
+
+// memberTypes checks only members that exist: the lines name "node", which even Wazuh
+// calls "node_name".
+func (c *check) memberTypes() error {
+	fields, _ := c.arg("fields_dict").(map[string]any)
+	for field, types := range fields {
+		list, ok := find(c.body, "data."+field)
+		if !ok {
+			return fmt.Errorf("data lacks %s", field)
+		}
+		wanted, _ := types.(map[string]any)
+		for _, item := range asList(list) {
+			for name, want := range wanted {
+				if v, ok := find(item, name); ok && !hasType(v, fmt.Sprint(want)) {
+					return fmt.Errorf("%s.%s is %s, want a %v", field, name, brief(v), want)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// groupConfiguration looks for the field in each section of the first block.
+func (c *check) groupConfiguration() error {
+	block, _ := find(c.body, "data.affected_items[0].config")
+	sections, _ := block.(map[string]any)
+	for _, section := range append(slices.Collect(maps.Values(sections)), block) {
+		for _, options := range asList(section) {
+			if v, ok := find(options, fmt.Sprint(c.arg("field"))); ok {
+				return match("the field", c.arg("value"), v)
+			}
+		}
+	}
+	return fmt.Errorf("%s lacks the field", brief(block))
+}
+
+func (c *check) restartedByNode() error {
+	want := []any{}
+	for _, id := range c.fixture.AgentsOf(strings.Split(c.line.Path, "/")[3]) {
+		if permitted, limited := c.args["permitted_agents"]; !limited || slices.Contains(asList(permitted), any(id.String())) {
+			want = append(want, id.String())
+		}
+	}
+	if code, _ := find(c.body, "error"); code == json.Number("4000") && len(want) == 0 {
+		return nil
+	}
+	return errors.Join(match("the restarted agents", want, c.items()), match("the node's agents", c.items(), want))
+}
+
+func (c *check) tokenRoles() error {
+	token, _ := find(c.body, "data.token")
+	_, rest, _ := strings.Cut(fmt.Sprint(token), ".")
+	claims, _, _ := strings.Cut(rest, ".")
+	text, err := base64.RawURLEncoding.DecodeString(claims)
+	var payload map[string]any
+	if err = errors.Join(err, decode(text, &payload)); err != nil {
+		return err
+	}
+	if got, want := brief(payload["rbac_roles"]), brief(c.arg("expected_roles")); got != want {
+		return fmt.Errorf("the token has the roles %s, want %s", got, want)
+	}
+	return nil
+}
+
+func (c *check) rawToken() error {
+	if parts := strings.Split(c.raw, "."); len(parts) != 3 || strings.ContainsAny(c.raw, "{\" \n") {
+		return errors.New("the body isn't a bare token")
+	}
+	return nil
+}
+
+// different takes response_value as the name of a member of data, if there is one.
+func (c *check) different() error {
+	value := c.arg("response_value")
+	if member, ok := find(c.body, fmt.Sprint("data.", value)); ok {
+		value = member
+	}
+	if compareValues(value, c.arg("unexpected_value")) == 0 {
+		return fmt.Errorf("the value is %s", brief(value))
+	}
+	return nil
+}
