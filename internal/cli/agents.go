@@ -9,11 +9,13 @@ import (
 
 	"testudo/internal/agents/nodedb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/ops/remote"
 )
 
 // agentsListCmd implements "testudo agents list".
 type agentsListCmd struct {
 	homeFlag
+	remoteFlags
 	State   []string      `placeholder:"STATE" values:"active,disconnected,pending,never_connected" help:"Only agents in these states: active, disconnected, pending, never_connected."`
 	Group   string        `placeholder:"GROUP" help:"Only agents of this group."`
 	Node    []string      `placeholder:"NODE" help:"Only agents that report to these nodes."`
@@ -39,6 +41,8 @@ func (c *agentsListCmd) Validate() error {
 	switch {
 	case slices.ContainsFunc(c.State, func(state string) bool { return !slices.Contains(nodedb.Statuses(), state) }):
 		return fmt.Errorf("--state must be one of %s", strings.Join(nodedb.Statuses(), ", "))
+	case c.isRemote() && (c.Keys || c.Removed):
+		return errors.New("--keys and --removed read a local file, so they don't work with --url")
 	case c.Limit < 0:
 		return errors.New("--limit must not be negative")
 	case c.Every < minRefresh:
@@ -81,21 +85,38 @@ func fullVersion(version string) string {
 
 // Run prints the matching agents, or their counts.
 func (c *agentsListCmd) Run(e *env) error {
+	if c.isRemote() {
+		return c.withCluster(e, c.homeFlag, func(cluster remote.Cluster) error {
+			// Log in first: --watch would repeat a wrong password until the address is blocked.
+			if _, err := cluster.API.Token(e.ctx); err != nil {
+				return err
+			}
+			return c.show(e, c.URL, func(*env) (*nodedb.Reader, error) {
+				agents, err := cluster.MasterAgents(e.ctx)
+				return nodedb.FromList(agents), err
+			})
+		})
+	}
 	dir, err := c.locate("")
 	if err != nil {
 		return err
 	}
-	v := &agentView{filter: c.filter(), counts: c.Count, filtered: c.filtered(), home: dir}
 	c.warnUnknownNames(e, dir)
+	return c.show(e, dir, func(e *env) (*nodedb.Reader, error) { return c.open(e, dir) })
+}
+
+// show prints the agents that open provides. source is the node's home or URL.
+func (c *agentsListCmd) show(e *env, source string, open func(*env) (*nodedb.Reader, error)) error {
+	v := &agentView{filter: c.filter(), counts: c.Count, filtered: c.filtered(), home: source}
 	if c.Watch {
-		return c.watch(e, dir, v)
+		return c.watch(e, open, v)
 	}
-	reader, err := c.open(e, dir)
+	reader, err := open(e)
 	if err != nil {
 		return err
 	}
 	defer reader.Close()
-	warnIfIncomplete(e, dir, reader)
+	warnIfIncomplete(e, source, reader)
 	switch {
 	case c.Count && c.JSON:
 		counts, err := reader.Counts(e.ctx)

@@ -29,11 +29,11 @@ type agentSnapshot struct {
 
 // watch refreshes the counts and the agent list until a signal arrives, then returns
 // nil. It keeps running while the node restarts.
-func (c *agentsListCmd) watch(e *env, dir string, v *agentView) error {
+func (c *agentsListCmd) watch(e *env, open func(*env) (*nodedb.Reader, error), v *agentView) error {
 	v.filter.Limit = min(cmp.Or(v.filter.Limit, watchRows), watchRows) // --limit 0 ("all") is capped at watchRows too
 	quiet := *e
 	quiet.err = io.Discard // warnings would repeat and garble the display
-	reader := &reopeningReader{open: func() (*nodedb.Reader, error) { return c.open(&quiet, dir) }}
+	reader := &reopeningReader{open: func() (*nodedb.Reader, error) { return open(&quiet) }}
 	defer reader.close()
 	fetch := func() agentSnapshot { return v.snapshot(e.ctx, reader) }
 	return refreshLoop(e, c.Every, 0, fetch, func(out *screen.Screen, p agentSnapshot) error {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"testudo/internal/cluster/nodeinfo"
 	"testudo/internal/installation/fault"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/ops/remote"
 	"testudo/internal/platform/screen"
 )
 
@@ -78,24 +80,60 @@ func withRemedy(err error, dir string) error {
 	return err
 }
 
-type ctlNodesCmd struct {
+// clusterReader is what a local socket and the HTTP API both tell about a cluster.
+type clusterReader interface {
+	Nodes(ctx context.Context, names []string) ([]nodeinfo.Node, error)
+	Health(ctx context.Context, names []string) (nodeinfo.Health, error)
+	Agents(ctx context.Context, nodes, states []string) ([]ctl.Agent, error)
+}
+
+// clusterFlags are the flags of commands that query a local or a remote node.
+type clusterFlags struct {
 	nodeFlags
+	remoteFlags
+}
+
+// read calls query with the node that the flags select, and adds advice to its error.
+// names are the nodes that the user named.
+func (f *clusterFlags) read(e *env, names []string, query func(clusterReader) error) error {
+	if f.isRemote() {
+		return f.withCluster(e, f.homeFlag, func(cluster remote.Cluster) error { return query(cluster) })
+	}
+	client, dir, err := f.client()
+	if err != nil {
+		return err
+	}
+	if err := query(client); err != nil {
+		return withNodeSuggestion(e.ctx, withRemedy(err, dir), dir, names...)
+	}
+	return nil
+}
+
+// warnIfAllListed warns about lost nodes if a list of nodes is meant to be complete. The
+// HTTP API doesn't report them.
+func warnIfAllListed(e *env, r clusterReader, names []string) {
+	if client, local := r.(*ctl.Client); local && len(names) == 0 {
+		warnLostNodes(e, client)
+	}
+}
+
+type ctlNodesCmd struct {
+	clusterFlags
 	Names []string `arg:"" optional:"" name:"node" help:"Only these nodes."`
 }
 
 // Run lists the connected nodes.
 func (c *ctlNodesCmd) Run(e *env) error {
-	client, dir, err := c.client()
-	if err != nil {
+	var nodes []nodeinfo.Node
+	err := c.read(e, c.Names, func(r clusterReader) (err error) {
+		if nodes, err = r.Nodes(e.ctx, c.Names); err == nil {
+			warnIfAllListed(e, r, c.Names)
+		}
 		return err
-	}
-	nodes, err := client.Nodes(e.ctx, c.Names)
-	if err == nil && len(c.Names) == 0 {
-		warnLostNodes(e, client)
-	}
+	})
 	switch {
 	case err != nil:
-		return withNodeSuggestion(e.ctx, withRemedy(err, dir), dir, c.Names...)
+		return err
 	case c.JSON:
 		return writeJSON(e.out, map[string]any{"nodes": orEmpty(nodes)})
 	}
@@ -112,21 +150,21 @@ func orEmpty[T any](list []T) []T {
 }
 
 type ctlAgentsCmd struct {
-	nodeFlags
+	clusterFlags
 	Node  []string `placeholder:"NODE" help:"Only agents that report to this node. Repeatable."`
 	State []string `placeholder:"STATE" help:"Only agents in this state. Repeatable."`
 }
 
 // Run lists the agents of the whole cluster.
 func (c *ctlAgentsCmd) Run(e *env) error {
-	client, dir, err := c.client()
-	if err != nil {
+	var agents []ctl.Agent
+	err := c.read(e, nil, func(r clusterReader) (err error) {
+		agents, err = r.Agents(e.ctx, c.Node, c.State)
 		return err
-	}
-	agents, err := client.Agents(e.ctx, c.Node, c.State)
+	})
 	switch {
 	case err != nil:
-		return withRemedy(err, dir)
+		return err
 	case c.JSON:
 		return writeJSON(e.out, map[string]any{"agents": orEmpty(agents)})
 	}
@@ -134,27 +172,27 @@ func (c *ctlAgentsCmd) Run(e *env) error {
 }
 
 type ctlHealthCmd struct {
-	nodeFlags
+	clusterFlags
 	More  bool     `help:"Show all details of each node."`
 	Names []string `arg:"" optional:"" name:"node" help:"Only these nodes."`
 }
 
 // Run prints the health of the connected nodes.
 func (c *ctlHealthCmd) Run(e *env) error {
-	client, dir, err := c.client()
-	if err != nil {
-		return err
-	}
-	h, err := client.Health(e.ctx, c.Names)
-	if err == nil && len(c.Names) == 0 {
-		warnLostNodes(e, client)
-	}
-	if err == nil && len(h.Nodes) < len(c.Names) {
-		err = missingNodeError(h, c.Names)
-	}
+	var h nodeinfo.Health
+	err := c.read(e, c.Names, func(r clusterReader) (err error) {
+		if h, err = r.Health(e.ctx, c.Names); err != nil {
+			return err
+		}
+		warnIfAllListed(e, r, c.Names)
+		if len(h.Nodes) < len(c.Names) {
+			return missingNodeError(h, c.Names)
+		}
+		return nil
+	})
 	switch {
 	case err != nil:
-		return withNodeSuggestion(e.ctx, withRemedy(err, dir), dir, c.Names...)
+		return err
 	case c.JSON:
 		return writeJSON(e.out, json.RawMessage(h.AppendJSON(nil)))
 	case c.More:

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/ops/remote"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/screen"
 )
@@ -39,6 +40,7 @@ var errNotMaster = errors.New("groups belong to the master")
 // groupsListCmd implements "testudo groups list".
 type groupsListCmd struct {
 	homeFlag
+	remoteFlags
 	JSON bool `name:"json" help:"Write JSON."`
 }
 
@@ -46,11 +48,14 @@ type groupsListCmd struct {
 type groupReport struct {
 	Name   string `json:"name"`
 	Agents *int   `json:"agents"` // nil if the agent database is unavailable
-	Files  int    `json:"files"`  // excluding merged.mg
+	Files  *int   `json:"files"`  // excluding merged.mg; nil if they weren't counted
 }
 
 // Run lists the groups with their agent and file counts.
 func (c *groupsListCmd) Run(e *env) error {
+	if c.isRemote() {
+		return c.withCluster(e, c.homeFlag, func(cluster remote.Cluster) error { return c.listRemote(e, cluster) })
+	}
 	dir, err := c.locate("")
 	if err != nil {
 		return err
@@ -65,24 +70,30 @@ func (c *groupsListCmd) Run(e *env) error {
 		}
 		fmt.Fprintf(e.err, "testudo: can't count the agents in each group: %s\n", oneLine(err.Error()))
 	}
+	return c.print(e, list, fmt.Sprintf("No groups in %s.\n", filepath.Join(dir, sharedDir)))
+}
+
+// print prints the groups, or the text ifEmpty.
+func (c *groupsListCmd) print(e *env, list []groupReport, ifEmpty string) error {
 	if c.JSON {
 		return writeJSON(e.out, map[string]any{"groups": orEmpty(list)})
 	}
+	number := func(n *int) string {
+		if n == nil {
+			return "?"
+		}
+		return strconv.Itoa(*n)
+	}
 	rows := make([][]string, 0, len(list))
 	for _, g := range list {
-		agents := "?"
-		if g.Agents != nil {
-			agents = strconv.Itoa(*g.Agents)
-		}
-		rows = append(rows, []string{g.Name, agents, strconv.Itoa(g.Files)})
+		rows = append(rows, []string{g.Name, number(g.Agents), number(g.Files)})
 	}
 	columns := []screen.Column{{Title: "group"}, {Title: "agents", Right: true}, {Title: "files", Right: true}}
 	text := screen.Table(columns, rows, screen.New(e.out).Width())
 	if len(list) == 0 {
-		text = fmt.Sprintf("No groups in %s.\n", filepath.Join(dir, sharedDir))
+		text = ifEmpty
 	}
-	_, err = fmt.Fprint(e.out, text)
-	return err
+	return e.print(text)
 }
 
 // listGroups lists the agent groups of the node in dir and counts their files.
@@ -102,7 +113,7 @@ func listGroups(dir string) ([]groupReport, error) {
 		if err != nil {
 			return nil, fmt.Errorf("count the files of group %s: %w", name, err)
 		}
-		list = append(list, groupReport{Name: name, Files: files})
+		list = append(list, groupReport{Name: name, Files: &files})
 	}
 	return list, nil
 }
@@ -147,6 +158,7 @@ func members(ctx context.Context, reader *nodedb.Reader, group string) (int, err
 // changeFlags are the arguments shared by "groups create" and "groups remove".
 type changeFlags struct {
 	homeFlag
+	remoteFlags
 	Name string `arg:"" placeholder:"GROUP" help:"Name of the group: letters, digits, '.', '_' and '-'."`
 	JSON bool   `name:"json" help:"Write JSON."`
 }
@@ -182,6 +194,9 @@ func (c *groupsCreateCmd) Validate() error {
 
 // Run creates the group's directory.
 func (c *groupsCreateCmd) Run(e *env) error {
+	if c.isRemote() {
+		return c.withCluster(e, c.homeFlag, func(cluster remote.Cluster) error { return c.createRemote(e, cluster) })
+	}
 	dir, root, err := c.open()
 	if err != nil {
 		return err
@@ -215,6 +230,9 @@ func (c *groupsRemoveCmd) Validate() error {
 
 // Run removes the group and prints how many agents were in it.
 func (c *groupsRemoveCmd) Run(e *env) error {
+	if c.isRemote() {
+		return c.withCluster(e, c.homeFlag, func(cluster remote.Cluster) error { return c.removeRemote(e, cluster) })
+	}
 	dir, root, err := c.open()
 	if err != nil {
 		return err
@@ -237,13 +255,17 @@ func (c *groupsRemoveCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
+	return c.print(e, was[0].Agents)
+}
+
+// print reports the removal. agents is the number of the group's members, or nil.
+func (c *groupsRemoveCmd) print(e *env, agents *int) error {
 	if c.JSON {
-		return writeJSON(e.out, map[string]any{"removed": c.Name, "agents": was[0].Agents})
+		return writeJSON(e.out, map[string]any{"removed": c.Name, "agents": agents})
 	}
 	text := fmt.Sprintf("Removed group %s.", c.Name)
-	if was[0].Agents != nil {
-		text += fmt.Sprintf(" Agents removed from it: %d.", *was[0].Agents)
+	if agents != nil {
+		text += fmt.Sprintf(" Agents removed from it: %d.", *agents)
 	}
-	_, err = fmt.Fprintln(e.out, text)
-	return err
+	return e.print(text + "\n")
 }

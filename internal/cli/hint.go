@@ -52,7 +52,7 @@ func (e *env) completeHints(run *kong.Context) {
 		e.hints.home = escapeArg(dir)
 	}
 	e.err = hintWriter{e.err, e.hints.completer(false)}
-	if run.Selected().Name != "logtest" { // logtest prints arbitrary log lines, which must not be rewritten
+	if name := run.Selected().Name; name != "logtest" && name != "call" { // these print log lines and files, which must not be rewritten
 		e.out = hintWriter{e.out, e.hints.completer(value("--json") == true)}
 	}
 }

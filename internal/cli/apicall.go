@@ -1,0 +1,179 @@
+package cli
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"strings"
+
+	"testudo/api/client"
+	"testudo/internal/api/contract"
+	"testudo/internal/installation/config"
+	"testudo/internal/ops/remote"
+)
+
+// apiFlags select the API of a node: the one at --url, or else that of the home.
+type apiFlags struct {
+	homeFlag
+	remoteFlags
+}
+
+// withAPI connects and runs a command.
+func (f *apiFlags) withAPI(e *env, run func(*client.Client) error) error {
+	target, h := f.remoteFlags, f.homeFlag
+	if target.URL == "" {
+		if err := f.fillFromHome(&target); err != nil {
+			return err
+		}
+		h = homeFlag{}
+	}
+	return target.withCluster(e, h, func(cluster remote.Cluster) error { return run(cluster.API) })
+}
+
+// fillFromHome sets the URL from the home's api.yaml. Unless the flags say what to trust,
+// it pins the home's certificate, which needn't name the loopback address.
+func (f *apiFlags) fillFromHome(target *remoteFlags) error {
+	dir, err := f.locate("")
+	if err != nil {
+		return fmt.Errorf("%w; for a node on another machine, use --url", err)
+	}
+	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // only api.yaml matters
+	if cfg.APIError != nil {
+		return cfg.APIError
+	}
+	target.URL = cfg.API.URL()
+	if !cfg.API.HTTPS.Enabled || target.CA != "" || target.Fingerprint != "" {
+		return nil
+	}
+	text, err := os.ReadFile(cfg.API.HTTPS.Certificate)
+	if err != nil {
+		return fmt.Errorf("read the certificate of the node's API: %w", err)
+	}
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == "CERTIFICATE" {
+			target.Fingerprint = fmt.Sprintf("%x", sha256.Sum256(block.Bytes))
+			return nil
+		}
+	}
+	return fmt.Errorf("%s has no PEM certificate", cfg.API.HTTPS.Certificate)
+}
+
+// apiTokenCmd implements "testudo api token".
+type apiTokenCmd struct{ apiFlags }
+
+// Run logs in and prints the token.
+func (c *apiTokenCmd) Run(e *env) error {
+	return c.withAPI(e, func(api *client.Client) error {
+		token, err := api.Token(e.ctx)
+		if err != nil {
+			return err
+		}
+		return e.print(printable(token) + "\n")
+	})
+}
+
+// apiCallCmd implements "testudo api call".
+type apiCallCmd struct {
+	apiFlags
+	Method string   `arg:"" values:"GET,PUT,POST,DELETE" help:"GET, PUT, POST or DELETE."`
+	Path   string   `arg:"" help:"Path of the operation, such as /agents/001/key."`
+	Params []string `arg:"" optional:"" name:"name=value" sep:"none" help:"Parameters of the query. They need no escaping."`
+	Body   string   `placeholder:"FILE" help:"Send this file as the body; - is standard input."`
+}
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*apiCallCmd) Help() string {
+	return "Without --url, it calls the node of the home. The node lists all operations at /ui. The exit code is 1 if the request or one of its items fails."
+}
+
+// Run sends the request and prints the answer.
+func (c *apiCallCmd) Run(e *env) error {
+	op, target, err := c.target()
+	if err != nil {
+		return usageError{text: err.Error()}
+	}
+	body, contentType, err := c.body(op)
+	if err != nil {
+		return err
+	}
+	return c.withAPI(e, func(api *client.Client) error {
+		answer, err := api.Do(e.ctx, op.Method, target, contentType, body)
+		if err != nil {
+			return err
+		}
+		var envelope struct {
+			client.Envelope
+			Data json.RawMessage `json:"data"`
+		}
+		if !bytes.HasPrefix(answer, []byte("{")) || json.Unmarshal(answer, &envelope) != nil {
+			_, err = e.out.Write(answer) // a file, byte for byte
+			return err
+		}
+		var indented bytes.Buffer
+		_ = json.Indent(&indented, bytes.TrimSpace(answer), "", "  ") // it has just been decoded
+		if err := e.print(indented.String() + "\n"); err != nil {
+			return err
+		}
+		var totals client.Totals
+		_ = json.Unmarshal(envelope.Data, &totals) // data of another shape has no failed items
+		return client.Failure(totals.FailedItems)
+	})
+}
+
+// target returns the operation, and the escaped path with its query.
+func (c *apiCallCmd) target() (*contract.Operation, string, error) {
+	path, rawQuery, _ := strings.Cut(c.Path, "?")
+	path, err := url.PathUnescape("/" + strings.TrimPrefix(path, "/"))
+	if err != nil {
+		return nil, "", err
+	}
+	op, _, err := contract.Match(strings.ToUpper(c.Method), path)
+	switch {
+	case errors.Is(err, contract.ErrNoMethod):
+		return nil, "", fmt.Errorf("%s takes %s, not %s", path, strings.Join(contract.Methods(path), ", "), c.Method)
+	case err != nil:
+		return nil, "", fmt.Errorf("the API has no path %s; a node lists its operations at /ui", path)
+	case op.Credentials == contract.Basic:
+		return nil, "", errors.New("this command logs in by itself; 'testudo api token' prints a token")
+	}
+	query, err := url.ParseQuery(strings.ReplaceAll(rawQuery, ";", "%3B"))
+	if err != nil {
+		return nil, "", err
+	}
+	for _, param := range c.Params {
+		name, value, ok := strings.Cut(param, "=")
+		if !ok || value == "" { // the API takes an empty list for "all"
+			return nil, "", fmt.Errorf("the parameter %q needs the form NAME=VALUE, with a value", param)
+		}
+		query.Add(name, value)
+	}
+	return op, (&url.URL{Path: path, RawQuery: query.Encode()}).RequestURI(), nil
+}
+
+// body returns the request's body and the content type that the operation expects.
+func (c *apiCallCmd) body(op *contract.Operation) (body []byte, contentType string, err error) {
+	switch {
+	case op.Body == nil && c.Body == "":
+		return nil, "", nil
+	case op.Body == nil:
+		return nil, "", usageError{text: op.String() + " takes no body"}
+	case c.Body == "":
+		return nil, "", usageError{text: op.String() + " needs a body: use --body FILE"}
+	case c.Body == "-" && c.PasswordFile == "-":
+		return nil, "", usageError{text: "--body and --password-file can't both read standard input"}
+	case c.Body == "-":
+		body, err = io.ReadAll(os.Stdin)
+	default:
+		body, err = os.ReadFile(c.Body)
+	}
+	if err != nil {
+		return nil, "", fmt.Errorf("read the body: %w", err)
+	}
+	return body, op.Body.ContentType, nil
+}

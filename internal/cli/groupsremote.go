@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"fmt"
+
+	"testudo/internal/ops/remote"
+)
+
+// maxCountedGroups is the largest list of remote groups whose files are counted. Each
+// group takes a request, and the API allows 300 a minute by default.
+const maxCountedGroups = 100
+
+// listRemote lists the groups that the API's user may read.
+func (c *groupsListCmd) listRemote(e *env, cluster remote.Cluster) error {
+	groups, err := cluster.Groups(e.ctx, nil)
+	if err != nil {
+		return err
+	}
+	list := make([]groupReport, len(groups))
+	for i, g := range groups {
+		list[i] = groupReport{Name: g.Name, Agents: &g.Count}
+		if len(groups) > maxCountedGroups {
+			continue
+		}
+		files, err := cluster.CountFiles(e.ctx, g.Name)
+		if err != nil {
+			return fmt.Errorf("count the files of group %s: %w", g.Name, err)
+		}
+		list[i].Files = &files
+	}
+	return c.print(e, list, "No groups.\n")
+}
+
+// createRemote creates the group through the API.
+func (c *groupsCreateCmd) createRemote(e *env, cluster remote.Cluster) error {
+	if err := cluster.CreateGroup(e.ctx, c.Name); err != nil {
+		return err
+	}
+	if c.JSON {
+		return writeJSON(e.out, map[string]any{"created": c.Name})
+	}
+	return e.print(fmt.Sprintf("Created group %s; its files are in %s/%[1]s on the master.\n", c.Name, sharedDir))
+}
+
+// removeRemote removes the group through the API.
+func (c *groupsRemoveCmd) removeRemote(e *env, cluster remote.Cluster) error {
+	// The count is only informational, and the user may lack the permission for it. Log in
+	// first, so that a wrong password counts as only one failure.
+	if _, err := cluster.API.Token(e.ctx); err != nil {
+		return err
+	}
+	var agents *int
+	if was, err := cluster.Groups(e.ctx, []string{c.Name}); err == nil && len(was) == 1 {
+		agents = &was[0].Count
+	}
+	if err := cluster.RemoveGroup(e.ctx, c.Name); err != nil {
+		return err
+	}
+	return c.print(e, agents)
+}

@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"cmp"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"golang.org/x/term"
+
+	"testudo/api/client"
+	"testudo/internal/api/userdb"
+	"testudo/internal/ops/remote"
+)
+
+// passwordVariable is the environment variable with the password of the API's user.
+const passwordVariable = "TESTUDO_PASSWORD" //nolint:gosec // a name, not a password
+
+// remoteFlags select a node by the URL of its HTTP API, instead of by its home.
+type remoteFlags struct {
+	URL          string `name:"url" placeholder:"URL" group:"Through the HTTP API:" help:"Address of a node's API, such as https://NODE:55000."`
+	User         string `placeholder:"NAME" group:"Through the HTTP API:" help:"User of the API. Default: wazuh."`
+	PasswordFile string `placeholder:"FILE" group:"Through the HTTP API:" help:"Read the user's password from this file; - is standard input. Default: $$TESTUDO_PASSWORD, else ask."`
+	CA           string `name:"ca" placeholder:"FILE" group:"Through the HTTP API:" xor:"trust" help:"Trust the certificates in this PEM file, such as a copy of the node's server.crt."`
+	Fingerprint  string `placeholder:"SHA256" group:"Through the HTTP API:" xor:"trust" help:"Trust only the certificate with this fingerprint."`
+}
+
+// isRemote reports whether any of the flags is set.
+func (f *remoteFlags) isRemote() bool { return *f != remoteFlags{} }
+
+// connect returns the cluster behind --url. The caller must close its API. It may ask
+// for the password, but sends no request yet.
+func (f *remoteFlags) connect(e *env, h homeFlag) (remote.Cluster, error) {
+	switch {
+	case f.URL == "":
+		return remote.Cluster{}, usageError{text: "--user, --password-file, --ca and --fingerprint need --url"}
+	case h.Home != "":
+		return remote.Cluster{}, usageError{text: "--home and --url can't be used together"}
+	}
+	cfg := client.Config{URL: f.URL, User: cmp.Or(f.User, userdb.DefaultUsers[0]), CAFile: f.CA, Fingerprint: f.Fingerprint}
+	_, err := client.New(cfg) // report wrong flags before asking for the password
+	if err == nil {
+		cfg.Password, err = f.password(e, cfg.User)
+	}
+	if err != nil {
+		return remote.Cluster{}, err
+	}
+	api, err := client.New(cfg)
+	return remote.Cluster{API: api}, err
+}
+
+func (f *remoteFlags) password(e *env, user string) (string, error) {
+	switch {
+	case f.PasswordFile != "":
+		secret, err := readSecret(f.PasswordFile, "password")
+		return secret.Reveal(), err
+	case os.Getenv(passwordVariable) != "":
+		return os.Getenv(passwordVariable), nil
+	case term.IsTerminal(int(os.Stdin.Fd())):
+		return e.askSecret("Password of " + printable(user) + ": ")
+	}
+	return "", fmt.Errorf("the API needs the password of %s: use --password-file or set %s", user, passwordVariable)
+}
+
+// withCluster connects, runs a command, and adds advice to its error.
+func (f *remoteFlags) withCluster(e *env, h homeFlag, run func(remote.Cluster) error) error {
+	cluster, err := f.connect(e, h)
+	if err != nil {
+		return err
+	}
+	defer cluster.API.Close()
+	return withAPIRemedy(run(cluster))
+}
+
+// withAPIRemedy appends advice to an error of the API's client. err may be nil.
+func withAPIRemedy(err error) error {
+	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
+		return fmt.Errorf("%w; give a copy of the node's api/configuration/ssl/server.crt with --ca, or its SHA-256 digest with --fingerprint", err)
+	}
+	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Remediation != "" {
+		// The advice is about the other machine, so its commands must not get our --home.
+		return fmt.Errorf("%w. %s", err, strings.ReplaceAll(refusal.Remediation, "'", `"`))
+	}
+	return err
+}
