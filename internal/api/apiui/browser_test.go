@@ -1,0 +1,54 @@
+package apiui_test
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"testudo/internal/testkit/apitest"
+)
+
+// TestTryIt uses the forms in a browser, under the node's content security policy.
+func TestTryIt(t *testing.T) {
+	chromium, err := exec.LookPath("chromium")
+	if err != nil || testing.Short() {
+		t.Skip("needs the program chromium, and no -short")
+	}
+	node := apitest.Start(t, apitest.Options{Alone: true}).Master()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	ctx, stop := chromedp.NewExecAllocator(ctx, append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.ExecPath(chromium), chromedp.IgnoreCertErrors, chromedp.DisableGPU, chromedp.WSURLReadTimeout(time.Minute),
+		chromedp.Flag("no-sandbox", os.Geteuid() == 0), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true),
+	)...)
+	defer stop()
+	ctx, closeTab := chromedp.NewContext(ctx)
+	defer closeTab()
+
+	// Only the first request logs in; the others use the tab's token.
+	for _, step := range []struct {
+		operation string
+		inputs    map[string]string
+		want      string
+	}{
+		{"createGroup", map[string]string{"#user": apitest.Admin, "#password": apitest.AdminPassword, "#body": `{"group_id": "web"}`}, `"error": 0`},
+		{"listGroupFiles", map[string]string{"[data-name=group_id]": "web", "[data-name=q]": "filename~agent;filename~conf"}, `"total_affected_items": 1`},
+		{"getGroupConfig", map[string]string{"[data-name=group_id]": "nothing"}, `"error": 1710`},
+	} {
+		actions := []chromedp.Action{chromedp.Navigate(node.URL + "/ui/" + step.operation), chromedp.Click("#try summary", chromedp.ByQuery)}
+		for input, value := range step.inputs {
+			actions = append(actions, chromedp.SetValue(input, value, chromedp.ByQuery))
+		}
+		var answer string
+		actions = append(actions, chromedp.Click("#send", chromedp.ByQuery),
+			chromedp.WaitVisible("#answer", chromedp.ByQuery), chromedp.Text("#answer", &answer, chromedp.ByQuery))
+		if err := chromedp.Run(ctx, actions...); err != nil || !strings.Contains(answer, step.want) {
+			t.Fatalf("%s: got %s, %v; want %s", step.operation, answer, err, step.want)
+		}
+	}
+}
