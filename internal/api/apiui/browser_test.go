@@ -30,24 +30,27 @@ func TestTryIt(t *testing.T) {
 	ctx, closeTab := chromedp.NewContext(ctx)
 	defer closeTab()
 
+	type inputs = map[chromedp.CSS]string
 	// Only the first request logs in; the others use the tab's token.
 	for _, step := range []struct {
 		operation string
-		inputs    map[string]string
+		inputs    inputs
 		want      string
 	}{
-		{"createGroup", map[string]string{"#user": apitest.Admin, "#password": apitest.AdminPassword, "#body": `{"group_id": "web"}`}, `"error": 0`},
-		{"listGroupFiles", map[string]string{"[data-name=group_id]": "web", "[data-name=q]": "filename~agent;filename~conf"}, `"total_affected_items": 1`},
-		{"getGroupConfig", map[string]string{"[data-name=group_id]": "nothing"}, `"error": 1710`},
+		{"createGroup", inputs{"#user": apitest.Admin, "#password": apitest.AdminPassword, "#body": `{"group_id": "web"}`}, `"error": 0`},
+		{"listGroupFiles", inputs{"[data-name=group_id]": "web", "[data-name=q]": "filename~agent;filename~conf"}, `"total_affected_items": 1`},
+		{"getGroupConfig", inputs{"[data-name=group_id]": "nothing"}, `"error": 1710`},
 	} {
-		actions := []chromedp.Action{chromedp.Navigate(node.URL + "/ui/" + step.operation), chromedp.Click("#try summary", chromedp.ByQuery)}
+		actions := make([]chromedp.Action[chromedp.Void], 0, len(step.inputs)+4)
+		actions = append(actions, chromedp.Navigate(node.URL+"/ui/"+step.operation), chromedp.Click(chromedp.CSS("#try summary")))
 		for input, value := range step.inputs {
-			actions = append(actions, chromedp.SetValue(input, value, chromedp.ByQuery))
+			actions = append(actions, chromedp.SetValue(input, value))
 		}
-		var answer string
-		actions = append(actions, chromedp.Click("#send", chromedp.ByQuery),
-			chromedp.WaitVisible("#answer", chromedp.ByQuery), chromedp.Text("#answer", &answer, chromedp.ByQuery))
-		if err := chromedp.Run(ctx, actions...); err != nil || !strings.Contains(answer, step.want) {
+		actions = append(actions, chromedp.Click(chromedp.CSS("#send")), chromedp.WaitVisible(chromedp.CSS("#answer")))
+		if err := chromedp.Do(ctx, actions...); err != nil {
+			t.Fatalf("%s: %v", step.operation, err)
+		}
+		if answer, err := chromedp.Run(ctx, chromedp.Text(chromedp.CSS("#answer"))); err != nil || !strings.Contains(answer, step.want) {
 			t.Fatalf("%s: got %s, %v; want %s", step.operation, answer, err, step.want)
 		}
 	}
