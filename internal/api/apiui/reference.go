@@ -88,11 +88,17 @@ func newOperation(table *contract.Operation, n node) *operation {
 		Errors:          errorsOf(n.get("x-errors")), ItemErrors: errorsOf(n.get("x-item-errors")),
 	}
 	words := slices.Concat([]string{op.ID, op.String(), op.Tag, op.Summary, op.Description}, op.Actions)
+	var general []field // almost every operation has these, so they come last
 	for _, p := range n.get("parameters").items() {
 		f := newField(p.get("name").text(), p.get("schema"))
 		f.Description, f.Required = p.get("description").text(), p.get("required").text() == "true"
-		op.Parameters = append(op.Parameters, f)
+		if f.Name == "pretty" || f.Name == "wait_for_complete" {
+			general = append(general, f)
+		} else {
+			op.Parameters = append(op.Parameters, f)
+		}
 	}
+	op.Parameters = append(op.Parameters, general...)
 	for status, response := range n.get("responses").entries() {
 		op.Responses = append(op.Responses, outcome{status, response.resolve().get("description").text()})
 	}
