@@ -16,28 +16,40 @@ import (
 // contract can express.
 var adjustments = map[string]func(b *binder, args *result.Object) error{
 	"wazuh.agent.add_agent":                    completeNewAgent,
-	"wazuh.agent.delete_agents":                encloseQuery,
+	"wazuh.agent.delete_agents":                guardAgentQuery,
 	"wazuh.agent.get_agent_config":             checkConfiguration,
-	"wazuh.agent.get_agents":                   encloseQuery,
-	"wazuh.agent.get_distinct_agents":          encloseQuery,
-	"wazuh.agent.get_outdated_agents":          encloseQuery,
-	"wazuh.agent.get_upgrade_result":           encloseQuery,
-	"wazuh.agent.upgrade_agents":               encloseQuery,
+	"wazuh.agent.get_agents":                   guardAgentQuery,
+	"wazuh.agent.get_agents_in_group":          guardAgentQuery,
+	"wazuh.agent.get_distinct_agents":          guardAgentQuery,
+	"wazuh.agent.get_outdated_agents":          guardAgentQuery,
+	"wazuh.agent.get_upgrade_result":           guardAgentQuery,
+	"wazuh.agent.upgrade_agents":               guardAgentQuery,
 	"wazuh.event.send_event_to_analysisd":      checkEventCount,
 	"wazuh.manager.get_config":                 checkConfiguration,
 	"wazuh.rootcheck.get_rootcheck_agent":      addAnyStatus,
 	"wazuh.security.update_security_config":    addDefaultSettings,
 	"wazuh.stats.deprecated_get_daemons_stats": addHome,
-	"wazuh.syscollector.get_item_agent":        addInventoryFilters,
 }
 
-// encloseQuery keeps an "or" in the query from escaping the filters and the user's
-// permissions on a Wazuh master, which joins them without parentheses.
-func encloseQuery(_ *binder, args *result.Object) error {
-	if !args.Has("q") {
+// keyField is the field in which a Wazuh master shows an agent's key.
+const keyField = "internal_key"
+
+// guardAgentQuery works around two defects of a Wazuh master: it lets clients query the
+// agents' keys, and it lets an "or" escape the filters and the user's permissions. A
+// Testudo master has neither.
+func guardAgentQuery(b *binder, args *result.Object) error {
+	q := unquote(args.Get("q"))
+	switch {
+	case strings.Contains(q, keyField):
+		return fault.New(fault.BadQueryField, keyField)
+	case strings.Contains(b.params.text("sort"), keyField):
+		return fault.New(fault.BadSortField, keyField)
+	case strings.Contains(string(b.params["fields"]), keyField):
+		return fault.New(fault.BadSelect, keyField)
+	case q == "":
 		return nil
 	}
-	q, err := enclose(unquote(args.Get("q")))
+	q, err := enclose(q)
 	set(args, "q", quote(q))
 	return err
 }
@@ -166,23 +178,5 @@ func addDefaultSettings(b *binder, args *result.Object) error {
 // addHome makes the path of a daemon's state file absolute, as a Wazuh node needs it.
 func addHome(b *binder, args *result.Object) error {
 	set(args, "filename", quote(filepath.Join("/", b.home, unquote(args.Get("filename")))))
-	return nil
-}
-
-// notFilters lists the query parameters of the inventory operations that name no field.
-var notFilters = []string{"pretty", "wait_for_complete", "agents_list", "offset", "limit", "select", "sort", "search", "q", "distinct"}
-
-// addInventoryFilters passes each parameter that names a field as a filter. Wazuh accepts
-// some of them and then ignores them.
-func addInventoryFilters(b *binder, args *result.Object) error {
-	var filters result.Object
-	for i := range b.op.Params {
-		if p := &b.op.Params[i]; p.In == contract.InQuery && !slices.Contains(notFilters, p.Name) {
-			set(&filters, p.Name, b.params[p.Name])
-		}
-	}
-	if args.Has("filters") {
-		set(args, "filters", filters.JSON())
-	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,6 +16,7 @@ import (
 // specials run the operations that aren't a single call of a function.
 var specials = map[string]func(*Runner, context.Context, *request) (*Answer, error){
 	"GET /":                                   (*Runner).info,
+	"GET /agents/stats/distinct":              (*Runner).distinctAgents,
 	"PUT /agents/group/{group_id}/restart":    (*Runner).restartGroup,
 	"GET /cluster/ruleset/synchronization":    (*Runner).compareRulesets,
 	"GET /security/user/authenticate":         (*Runner).logIn,
@@ -42,6 +44,21 @@ func (r *Runner) info(_ context.Context, q *request) (*Answer, error) {
 		{Name: "timestamp", Value: quote(time.Now().UTC().Format(time.RFC3339))},
 	}
 	return renderObject(result.Object{{Name: "data", Value: data.JSON()}}, q.params.flag("pretty")), nil
+}
+
+// distinctAgents removes the agents' keys from the answer of a Wazuh master.
+func (r *Runner) distinctAgents(ctx context.Context, q *request) (*Answer, error) {
+	found := r.call(ctx, q, &q.op.Calls[0], nil)
+	if list, ok := found.Result.(*result.Affected); ok {
+		for i, item := range list.Items {
+			if bytes.Contains(item, []byte(keyField)) {
+				members, _ := result.SplitObject(item) // empty if the item is no object
+				set(&members, keyField, nil)
+				list.Items[i] = members.JSON()
+			}
+		}
+	}
+	return r.answer(q, found)
 }
 
 // restartGroup lists the members of a group, and then restarts them.
