@@ -59,6 +59,23 @@ func TestCall_RefusesTypeMarkers(t *testing.T) {
 	})
 }
 
+func TestCheckArgs_AcceptsOnlyAPlainDate(t *testing.T) {
+	for args, want := range map[string]bool{
+		`{"date": {"__wazuh_datetime__": "2024-01-02"}}`:                     true,
+		`{"date": {"__wazuh_datetime__": "2024-01-02", "__callable__": {}}}`: false,
+		`{"date": {"__wazuh_datetime__": {"__callable__": {}}}}`:             false,
+		`{"rule": {"__wazuh_datetime__": "2024-01-02"}}`:                     false,
+	} {
+		object, err := result.SplitObject([]byte(args))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := checkArgs(object, 1<<10); (err == nil) != want {
+			t.Errorf("%s: %v", args, err)
+		}
+	}
+}
+
 func TestCall_WithoutPermissionsHasNone(t *testing.T) {
 	forBothPeers(t, func(t *testing.T, plain bool) {
 		w := newWorld(t, nil)

@@ -50,9 +50,9 @@ func (a *Answer) WriteTo(w io.Writer) (int64, error) {
 		n, err := w.Write(a.body)
 		return int64(n), err
 	}
-	p := printer{pretty: a.pretty, w: w, buf: make([]byte, 0, pieceSize+1<<10)}
+	p := printer{pretty: a.pretty, w: w, buf: make([]byte, 0, pieceSize+pieceSize/8)}
 	a.large(&p)
-	p.flush()
+	p.drain(p.buf)
 	return p.written, p.err
 }
 

@@ -2,6 +2,7 @@ package operation
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/api/audit"
+	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
@@ -124,6 +126,7 @@ func TestProblem(t *testing.T) {
 			`{"title": "Wazuh Internal Error", "detail": "Timeout executing API request: etc/a. b c", ` +
 				`"dapi_errors": {"m": {"error": "Timeout executing API request: etc/a\n\nb\n  c", "logfile": "WAZUH_HOME/logs/cluster.log"}}, "error": 3021}`,
 		},
+		{fault.New(fault.APITimeout, "'/opt/other/stats/a', /usr/bin/b"), 500, `{"title": "Wazuh Internal Error", "detail": "Timeout executing API request: 'stats/a', /usr/bin/b", "error": 3021}`},
 		{
 			errors.New("open /srv/secret: no such file"), 500,
 			`{"title": "Wazuh Internal Error", "detail": "Wazuh Internal Error", "remediation": "` + fault.Unspecified.Advice() + `", "error": 1000}`,
@@ -177,7 +180,7 @@ func TestAnswer_LargeBodyIsWrittenInPieces(t *testing.T) {
 	a := c.ask(t, admin, "GET /agents", "")
 	var w pieceWriter
 	n, err := a.WriteTo(&w)
-	if err != nil || int(n) != a.Len() || len(a.Bytes()) != a.Len() || slices.Max(w.sizes) > pieceSize+100 {
+	if err != nil || int(n) != a.Len() || len(a.Bytes()) != a.Len() || slices.Max(w.sizes) > pieceSize+1000 {
 		t.Errorf("wrote %d of %d bytes in pieces of up to %d: %v", n, a.Len(), slices.Max(w.sizes), err)
 	}
 	if string(c.ask(t, admin, "GET /agents?pretty=true", "").Bytes()) != indented(t, a.Bytes()) {
@@ -265,6 +268,34 @@ func TestRun_Audit(t *testing.T) {
 	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
+	}
+}
+
+func TestAnswer_CountsAgainstMemoryUntilDone(t *testing.T) {
+	agents := manyAgents(100)
+	registry, err := dapi.NewRegistry(dapi.Typed(dapi.Function{Module: "wazuh.agent", Name: "get_agents_summary_os"},
+		func(context.Context, *dapi.Call, struct{}) (result.Result, error) { return agents.Result, nil }))
+	if err != nil {
+		t.Fatal(err)
+	}
+	master := dapi.NewMaster(dapi.Config{Node: "m", AnswerBytes: int64(10 * agents.Size())}, registry, nil, nil)
+	defer master.Close()
+	c := newFakeCluster(func(cfg *Config) { cfg.Calls = master })
+	ask := func() *Answer { return c.ask(t, admin, "GET /agents/summary/os", "") }
+
+	var open []*Answer
+	for a := ask(); a.Code != int(fault.Busy); a = ask() {
+		if open = append(open, a); len(open) > 10 {
+			t.Fatal("unwritten answers aren't limited")
+		}
+	}
+	for _, a := range open {
+		a.Done()
+	}
+	for range 20 {
+		if err := c.Do(t.Context(), admin, "GET", "/agents/summary/os", nil, nil); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 

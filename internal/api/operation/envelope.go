@@ -126,13 +126,13 @@ func isDigits(s string) bool { return s != "" && strings.Trim(s, "0123456789") =
 // appendFailure appends one entry of "failed_items".
 func (r *Runner) appendFailure(b []byte, f result.Failure) []byte {
 	b = fmt.Appendf(b, `{"error": {"code": %d, "message": `, f.Err.Code)
-	b = jsontext.AppendUTF8(b, r.paths.Replace(message(f.Err)))
+	b = jsontext.AppendUTF8(b, r.paths.cut(message(f.Err)))
 	b = append(appendRemedy(b, f.Err, r.paths), `}, "id": `...)
 	b = jsontext.AppendArray(b, f.IDs, func(b []byte, id result.ID) []byte {
 		if id.IsNumber() {
 			return append(b, id.String()...)
 		}
-		return jsontext.AppendUTF8(b, r.paths.Replace(id.String()))
+		return jsontext.AppendUTF8(b, r.paths.cut(id.String()))
 	})
 	return append(b, '}')
 }

@@ -1,8 +1,8 @@
 package operation
 
 import (
-	"bytes"
 	"io"
+	"time"
 
 	"testudo/internal/platform/jsontext"
 )
@@ -30,37 +30,30 @@ func (p *printer) print(text []byte) {
 		p.indent(text)
 		return
 	}
-	from := 0 // text[from:i] is right as it is, and not copied yet
-	for i := 0; i < len(text); {
+	buf, from := p.buf, 0 // text[from:i] is right as it is, and not copied yet
+	for i := 0; i < len(text); i++ {
 		switch text[i] {
 		case '"':
-			i += stringLen(text[i:])
+			i += stringLen(text[i:]) - 1
 		case ',', ':':
-			if i++; i < len(text) && text[i] == ' ' {
+			if i+1 < len(text) && text[i+1] == ' ' {
 				i++
-				continue
+			} else {
+				buf, from = append(append(buf, text[from:i+1]...), ' '), i+1
 			}
-			p.write(text[from:i])
-			p.buf, from = append(p.buf, ' '), i
+			if len(buf)+i-from >= pieceSize {
+				buf, from = p.drain(append(buf, text[from:i+1]...)), i+1
+			}
 		case ' ', '\t', '\r', '\n':
-			p.write(text[from:i])
-			i++
-			from = i
+			buf, from = append(buf, text[from:i]...), i+1
 		case '{':
-			stamp, n := timestamp(text[i:])
-			if n == 0 {
-				i++
-				continue
+			if stamp, n := timestamp(text[i:]); n > 0 {
+				buf, from = appendTimestamp(append(buf, text[from:i]...), stamp), i+n
+				i = from - 1
 			}
-			p.write(text[from:i])
-			p.writeTimestamp(stamp)
-			i += n
-			from = i
-		default:
-			i++
 		}
 	}
-	p.write(text[from:])
+	p.buf = append(buf, text[from:]...)
 }
 
 // indent is print for pretty output.
@@ -82,20 +75,21 @@ func (p *printer) indent(text []byte) {
 		}
 		p.opened = false
 		if stamp, size := timestamp(text); size > 0 {
-			p.writeTimestamp(stamp)
-			n = size
+			p.buf, n = appendTimestamp(p.buf, stamp), size
 			continue
 		}
 		if c == '"' {
 			n = stringLen(text)
 		}
-		p.write(text[:n])
+		p.buf = append(p.buf, text[:n]...)
 		switch c {
 		case '{', '[':
 			p.depth++
 			p.opened = true
 		case ',':
-			p.newLine()
+			if p.newLine(); len(p.buf) >= pieceSize {
+				p.buf = p.drain(p.buf)
+			}
 		case ':':
 			p.buf = append(p.buf, ' ')
 		}
@@ -109,53 +103,39 @@ func (p *printer) newLine() {
 	}
 }
 
-// write adds text to the output unchanged.
-func (p *printer) write(text []byte) {
-	if p.w == nil || len(p.buf)+len(text) <= pieceSize {
-		p.buf = append(p.buf, text...)
-		return
+// drain writes buf to p.w and returns it emptied. Without a writer it returns buf as it is.
+func (p *printer) drain(buf []byte) []byte {
+	if p.w == nil {
+		return buf
 	}
-	p.flush()
-	if len(text) > pieceSize {
-		p.send(text)
-		return
-	}
-	p.buf = append(p.buf, text...)
-}
-
-// flush writes the collected output to p.w.
-func (p *printer) flush() {
-	p.send(p.buf)
-	p.buf = p.buf[:0]
-}
-
-func (p *printer) send(text []byte) {
-	if p.err == nil && len(text) > 0 {
+	if p.err == nil {
 		var n int
-		n, p.err = p.w.Write(text)
+		n, p.err = p.w.Write(buf)
 		p.written += int64(n)
 	}
+	return buf[:0]
 }
 
-// writeTimestamp writes a time in ISO 8601 as a string. A time without a zone is in UTC.
-func (p *printer) writeTimestamp(stamp []byte) {
-	p.buf = append(append(p.buf, '"'), stamp...)
-	if _, clock, ok := bytes.Cut(stamp, []byte("T")); ok && !bytes.ContainsAny(clock, "+-Z") {
-		p.buf = append(p.buf, 'Z')
+// appendTimestamp appends a time in ISO 8601 as a string. A time without a zone is in UTC.
+func appendTimestamp(buf, stamp []byte) []byte {
+	const zoneSize = len("+00:00")
+	buf = append(append(buf, '"'), stamp...)
+	if n := len(stamp); n > len(time.DateOnly) && stamp[n-zoneSize] != '+' && stamp[n-zoneSize] != '-' && stamp[n-1] != 'Z' {
+		buf = append(buf, 'Z')
 	}
-	p.buf = append(p.buf, '"')
+	return append(buf, '"')
 }
 
 // stringLen returns the length of the JSON string at the start of text, with its quotes.
 func stringLen(text []byte) int {
-	for i := 1; i < len(text); {
-		switch i += jsontext.PlainPrefix(text[i:]); {
-		case i == len(text):
-		case text[i] == '"':
+	for i := 1; i < len(text); i++ {
+		if i += jsontext.PlainPrefix(text[i:]); i == len(text) {
+			break
+		}
+		switch text[i] {
+		case '"':
 			return i + 1
-		case text[i] == '\\':
-			i += 2
-		default:
+		case '\\':
 			i++
 		}
 	}

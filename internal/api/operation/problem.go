@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -32,9 +33,9 @@ func Refusal(status int, detail string) *Answer {
 
 // Problem returns the error answer for err. An error that isn't a *fault.Error becomes
 // error 1000 without its text, which may hold details that a client must not see.
-func Problem(err error) *Answer { return problem(err, newPathCutter("")) }
+func Problem(err error) *Answer { return problem(err, pathCutter{}) }
 
-func problem(err error, paths *strings.Replacer) *Answer {
+func problem(err error, paths pathCutter) *Answer {
 	if r, ok := errors.AsType[*refusal](err); ok {
 		e := &fault.Error{Class: fault.ClassBadRequest, Title: r.title, Extra: r.detail, Err: r}
 		return &Answer{Status: r.status, ContentType: typeProblem, body: append(problemHead(r.title, r.detail), "}\n"...), err: e}
@@ -45,10 +46,10 @@ func problem(err error, paths *strings.Replacer) *Answer {
 	}
 	if extra, ok := e.Extra.(string); ok { // Do returns the error itself
 		relative := *e
-		relative.Extra = paths.Replace(extra)
+		relative.Extra = paths.cut(extra)
 		e = &relative
 	}
-	b := problemHead(e.Heading(), paths.Replace(message(e)))
+	b := problemHead(e.Heading(), paths.cut(message(e)))
 	b = appendRemedy(b, e, paths)
 	if len(e.NodeErrors) > 0 {
 		b = appendNodeErrors(append(b, `, "dapi_errors": `...), e.NodeErrors, paths)
@@ -77,17 +78,17 @@ func message(e *fault.Error) string {
 }
 
 // appendRemedy appends the member "remediation" if there is advice for the error.
-func appendRemedy(b []byte, e *fault.Error, paths *strings.Replacer) []byte {
+func appendRemedy(b []byte, e *fault.Error, paths pathCutter) []byte {
 	extra, _ := e.Remedy.(string)
 	text := strings.TrimSpace(e.Code.Advice() + " " + extra)
 	if text == "" {
 		return b
 	}
-	return jsontext.AppendUTF8(append(b, `, "remediation": `...), paths.Replace(text))
+	return jsontext.AppendUTF8(append(b, `, "remediation": `...), paths.cut(text))
 }
 
 // appendNodeErrors appends the value of "dapi_errors": the error of each node.
-func appendNodeErrors(b []byte, nodes map[string]any, paths *strings.Replacer) []byte {
+func appendNodeErrors(b []byte, nodes map[string]any, paths pathCutter) []byte {
 	b = append(b, '{')
 	for i, node := range slices.Sorted(maps.Keys(nodes)) {
 		if i > 0 {
@@ -96,7 +97,7 @@ func appendNodeErrors(b []byte, nodes map[string]any, paths *strings.Replacer) [
 		entry, _ := nodes[node].(map[string]any)
 		text, _ := entry["error"].(string)
 		b = jsontext.AppendUTF8(b, node)
-		b = jsontext.AppendUTF8(append(b, `: {"error": `...), paths.Replace(text))
+		b = jsontext.AppendUTF8(append(b, `: {"error": `...), paths.cut(text))
 		if file, ok := entry["logfile"].(string); ok {
 			b = jsontext.AppendUTF8(append(b, `, "logfile": `...), file)
 		}
@@ -125,14 +126,21 @@ func statusOf(e *fault.Error) int {
 	return http.StatusInternalServerError
 }
 
-// usualHome is the home directory of a Wazuh node, whose errors hold absolute paths.
-const usualHome = "/var/ossec"
+// pathCutter makes the paths in a text relative to the home directory of their node.
+type pathCutter struct {
+	home string // of this node; may be empty
+}
 
-// newPathCutter returns a replacer that makes the paths in a text relative to the home
-// directory of this node or of a Wazuh node.
-func newPathCutter(home string) *strings.Replacer {
-	if home = strings.TrimRight(home, "/"); home == "" {
-		return strings.NewReplacer(usualHome+"/", "")
+// otherHome matches the start of a path in the home directory of another node: below
+// Wazuh's usual home, or below any directory that has one of a home's directories.
+var otherHome = regexp.MustCompile(`(^|[\s'"(])(?:/var/ossec/|/[^\s'"]+?/((?:etc|logs|queue|ruleset|stats|var/run)/))`)
+
+func (c pathCutter) cut(text string) string {
+	if !strings.Contains(text, "/") {
+		return text
 	}
-	return strings.NewReplacer(home+"/", "", usualHome+"/", "")
+	if home := strings.TrimRight(c.home, "/"); home != "" {
+		text = strings.ReplaceAll(text, home+"/", "")
+	}
+	return otherHome.ReplaceAllString(text, "$1$2")
 }

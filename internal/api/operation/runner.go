@@ -50,7 +50,7 @@ type Config struct {
 // Runner runs operations. It is safe for concurrent use.
 type Runner struct {
 	cfg      Config
-	paths    *strings.Replacer // makes the paths in error texts relative
+	paths    pathCutter
 	failures logging.Refusals
 }
 
@@ -59,7 +59,7 @@ func New(cfg Config) *Runner {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Runner{cfg: cfg, paths: newPathCutter(cfg.Home)}
+	return &Runner{cfg: cfg, paths: pathCutter{cfg.Home}}
 }
 
 // Input is the part of an HTTP request that an operation reads.

@@ -77,7 +77,7 @@ func (r *Runner) await(ctx context.Context, q *request, paths []string) []functi
 	_ = request.Args.Set("paths", paths) // encoding strings can't fail
 	answer := r.send(ctx, request)
 	if answer.err != nil {
-		return unknown(r.paths.Replace(message(fault.From(answer.err))))
+		return unknown(r.paths.cut(message(fault.From(answer.err))))
 	}
 	defer answer.Done()
 	list, ok := answer.Result.(*result.Affected)
