@@ -134,10 +134,29 @@ func (h *Handler) agents(r *request) (content, error) {
 
 // findAgents fills in p.Agents and p.Total. It leaves out agent 000.
 func (h *Handler) findAgents(r *request, p *agentsPage) error {
-	query := url.Values{
-		"select": {"name,status,lastKeepAlive,group_config_status,group,node_name,ip,version"},
-		"limit":  {strconv.Itoa(agentsPerPage)}, "offset": {strconv.Itoa((p.Page - 1) * agentsPerPage)},
+	// Without a condition or an order, the API reads only one page instead of every agent.
+	// Agent 000 is then the first item, and can be skipped.
+	query, skipped := url.Values{}, 1
+	if p.IsFiltered() || p.order() != "id" || !r.who.Permissions.AllowsAll(agentRead, "agent:id") {
+		var err error
+		if query, err = p.apiQuery(); query == nil {
+			return err
+		}
+		skipped = 0
 	}
+	query.Set("select", "name,status,lastKeepAlive,group_config_status,group,node_name,ip,version")
+	query.Set("limit", strconv.Itoa(agentsPerPage))
+	query.Set("offset", strconv.Itoa((p.Page-1)*agentsPerPage+skipped))
+	var found affected[agentItem]
+	err := h.get(r, "/agents?"+query.Encode(), &found)
+	p.Agents, p.Total = found.Data.Items, max(found.Data.Total-skipped, 0)
+	return err
+}
+
+// apiQuery translates the filters and the order for GET /agents. It returns nil if no
+// agent can match.
+func (p *agentsPage) apiQuery() (url.Values, error) {
+	query := url.Values{}
 	for own, name := range map[string]string{"state": "status", "group": "group", "node": "node_name", "version": "version"} {
 		if value := p.Query.Get(own); value != "" {
 			query.Set(name, value)
@@ -156,25 +175,22 @@ func (h *Handler) findAgents(r *request, p *agentsPage) error {
 	case "behind":
 		q += ";group_config_status!=synced;status!=never_connected"
 	default:
-		return badFilter("The configuration must be synced or behind.")
+		return nil, badFilter("The configuration must be synced or behind.")
 	}
 	if text := p.Text(); text != "" {
 		if !searchable.MatchString(text) {
-			return nil
+			return nil, nil
 		}
 		q += ";(" + containing(text) + ")"
 	}
 	query.Set("q", q)
-	var found affected[agentItem]
-	err := h.get(r, "/agents?"+query.Encode(), &found)
-	p.Agents, p.Total = found.Data.Items, found.Data.Total
-	return err
+	return query, nil
 }
 
 // containing returns a query for agents that have text in their name or address, or as their ID.
 func containing(text string) string {
-	if text == "all" { // the query language drops a clause with this value
-		return "name~aLL"
+	if text == "all" { // the query language drops a clause with this value; case doesn't matter
+		return "name~ALL"
 	}
 	q := "name~" + text
 	if strings.Trim(text, "0123456789abcdefABCDEF.:/") == "" {

@@ -1,6 +1,7 @@
 package browser
 
 import (
+	"bufio"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -10,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -35,16 +37,19 @@ const (
 type nodeProcess struct {
 	PID                            int
 	URL, AgentAddress, Certificate string
+
+	input io.Writer
 }
 
-// serveNode runs in the child. It describes the node on descriptor 3, and stops when its
-// input ends.
+// serveNode runs in the child. It describes the node on descriptor 3, frees unused memory
+// for each line of its input, and stops when the input ends.
 func serveNode(b *testing.B) {
 	n := apitest.Start(b, apitest.Options{Alone: true, Prepare: withAgents(2)}).Master()
-	description := nodeProcess{os.Getpid(), n.URL, n.AgentAddress, n.Read("api/configuration/ssl/server.crt")}
+	description := nodeProcess{os.Getpid(), n.URL, n.AgentAddress, n.Read("api/configuration/ssl/server.crt"), nil}
 	check(b, json.NewEncoder(os.NewFile(3, "parent")).Encode(description))
-	_, err := io.Copy(io.Discard, os.Stdin)
-	check(b, err)
+	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
+		debug.FreeOSMemory()
+	}
 }
 
 func startNodeProcess(b *testing.B) (n nodeProcess) {
@@ -62,6 +67,7 @@ func startNodeProcess(b *testing.B) (n nodeProcess) {
 	})
 	check(b, toParent.Close())
 	check(b, json.NewDecoder(fromChild).Decode(&n))
+	n.input = input
 	return n
 }
 
@@ -124,6 +130,8 @@ func measure(b *testing.B, n nodeProcess, pages int, path func(page int) string)
 		return t
 	}
 	session := signIn(b, n.URL, newTransport(), apitest.Admin, apitest.AdminPassword).client.Jar
+	_, err := io.WriteString(n.input, "\n") // checking the password has taken more memory than the pages will
+	check(b, err)
 	var updates, failures atomic.Int64
 	for i := range pages {
 		v := &visitor{b, n.URL, &http.Client{Jar: session, Transport: newTransport()}}
@@ -133,7 +141,9 @@ func measure(b *testing.B, n nodeProcess, pages int, path func(page int) string)
 				return
 			}
 			if updates.Add(1); err != nil || !strings.Contains(page.html, `id="summary"`) || strings.Contains(page.html, "are missing") {
-				failures.Add(1)
+				if failures.Add(1) == 1 {
+					b.Logf("an update has failed: %v %.300s", err, page.text())
+				}
 			}
 		})
 	}
