@@ -47,9 +47,9 @@ func (h *Handler) alert(r *request) (content, error) {
 		return content{}, &problem{http.StatusServiceUnavailable, "This alert is on " + node + ", which can’t show it at present.", err.Error()}
 	}
 	for i, row := range list.Rows {
-		list.Rows[i].Current = row.Node == node && row.Position == at
+		list.Rows[i].Current = row.shows(a)
 	}
-	page := &alertPage{List: list, Alert: a, Row: alertRow{Row: &a.Row}, AgentPath: agentPath(a.Agent), IsUpdate: r.isUpdate()}
+	page := &alertPage{List: list, Alert: a, Row: newAlertRow(&a.Row), AgentPath: agentPath(a.Agent), IsUpdate: r.isUpdate()}
 	for _, f := range a.Fields {
 		if f.Name == "data.srcip" && len(f.Value) <= alertapi.MaxText {
 			page.Source = f.Value
@@ -58,7 +58,7 @@ func (h *Handler) alert(r *request) (content, error) {
 	if !page.IsUpdate {
 		err = h.addRelated(r, page)
 	}
-	return content{template: "alert", title: page.Row.Title(), data: page}, err
+	return content{template: "alert", title: page.Row.Title, data: page}, err
 }
 
 // addRelated adds the alert's rule, and other alerts of the same rule, agent and source.
@@ -71,7 +71,7 @@ func (h *Handler) addRelated(r *request, page *alertPage) (err error) {
 	others := func(query url.Values) (*alertList, error) {
 		list, err := h.briefAlerts(r, query)
 		if err == nil {
-			list.Rows = slices.DeleteFunc(list.Rows, func(row alertRow) bool { return row.Node == a.Node && row.Position == a.Position })
+			list.Rows = slices.DeleteFunc(list.Rows, func(row alertRow) bool { return row.shows(a) })
 		}
 		return list, err
 	}

@@ -29,33 +29,43 @@ type alertList struct {
 	ShowAgent, ShowRuleAndGroups bool
 }
 
-// alertRow is a row of a table of alerts.
+// alertRow is a row of a table of alerts. It has plain fields, because templates are slow
+// at calling methods and at finding embedded fields.
 type alertRow struct {
-	*alertapi.Row
 	ID      string // of the <tr> element; empty in a short list, whose rows may appear twice on a page
 	Path    string // of the alert's own view
 	Current bool   // that view is the open one
+	source  *alertapi.Row
+
+	Time         time.Time
+	Level, Class string // such as "12 High" and "high"
+	Title, Hint  string
+
+	// These lead to the list with one more filter.
+	Agent, Rule link
+	Groups      []link
 }
 
-// Title returns the description of the alert's rule.
-func (r alertRow) Title() string { return cmp.Or(r.Description, "Rule "+strconv.Itoa(r.Rule)) }
-
-// Sender returns the name of the agent or device.
-func (r alertRow) Sender() string { return cmp.Or(r.AgentName, r.Agent.String()) }
-
-// Severity returns the word for the alert's level.
-func (r alertRow) Severity() string {
-	switch {
-	case r.Level >= alertapi.High:
-		return "High"
-	case r.Level >= alertapi.Medium:
-		return "Medium"
+// newAlertRow returns a row without any addresses.
+func newAlertRow(a *alertapi.Row) alertRow {
+	word := "Low"
+	if a.Level >= alertapi.High {
+		word = "High"
+	} else if a.Level >= alertapi.Medium {
+		word = "Medium"
 	}
-	return "Low"
+	rule := strconv.Itoa(a.Rule)
+	return alertRow{
+		source: a, Time: a.Time, Level: strconv.Itoa(a.Level) + " " + word, Class: strings.ToLower(word),
+		Title: cmp.Or(a.Description, "Rule "+rule), Hint: a.Hint,
+		Agent: link{Name: cmp.Or(a.AgentName, a.Agent.String())}, Rule: link{Name: rule},
+	}
 }
 
-// Class returns the CSS class for the alert's level.
-func (r alertRow) Class() string { return strings.ToLower(r.Severity()) }
+// shows reports whether r is the row of an alert.
+func (r alertRow) shows(a *alertapi.Alert) bool {
+	return r.source.Node == a.Node && r.source.Position == a.Position
+}
 
 // findAlerts searches the cluster for alerts of the agents that the user may read.
 func (h *Handler) findAlerts(r *request, f *alertFilter, rows int) (*alertList, error) {
@@ -69,12 +79,17 @@ func (h *Handler) findAlerts(r *request, f *alertFilter, rows int) (*alertList, 
 	list := &alertList{Result: found, Filter: f, Rows: make([]alertRow, len(found.Rows))}
 	filters := strings.TrimPrefix(f.Here(), alertsPath)
 	for i := range found.Rows {
-		row := &found.Rows[i]
-		place := url.PathEscape(row.Node) + "/" + row.Position.String()
-		list.Rows[i] = alertRow{Row: row, Path: alertsPath + "/" + place + filters}
-		if rows == alertsPerPage {
-			list.Rows[i].ID = "alert/" + place
+		a := &found.Rows[i]
+		row, place := newAlertRow(a), url.PathEscape(a.Node)+"/"+a.Position.String()
+		row.Path = alertsPath + "/" + place + filters
+		row.Agent.Path, row.Rule.Path = f.With("agent", a.Agent.String()), f.With("rule", row.Rule.Name)
+		for _, group := range a.Groups {
+			row.Groups = append(row.Groups, link{group, f.With("group", group)})
 		}
+		if rows == alertsPerPage {
+			row.ID = "alert/" + place
+		}
+		list.Rows[i] = row
 	}
 	return list, nil
 }
@@ -111,7 +126,7 @@ func (h *Handler) highAlerts(r *request) *alertList {
 	return list
 }
 
-// Count formats a number of alerts. If some weren't searched, it starts with "At least".
+// Count formats the number of matching alerts. If some weren't searched, it starts with "At least".
 func (l *alertList) Count(one, many string) string {
 	switch n := l.Counts.Total(); {
 	case l.Complete():

@@ -21,7 +21,7 @@ func (h *Handler) views() []view {
 	}
 }
 
-// link is an entry of the navigation.
+// link is a text and the address that it leads to.
 type link struct{ Name, Path string }
 
 var navigation = []link{
