@@ -3,11 +3,11 @@ package page
 // views returns all addresses of the page that need a signed-in user.
 func (h *Handler) views() []view {
 	return []view{
-		{pattern: "GET /{$}", section: "Overview", withoutMaster: true, serve: h.overview},
-		{pattern: "GET /page/nodes", section: "Nodes", withoutMaster: true, serve: h.nodes},
-		{pattern: "GET /page/nodes/{name}", section: "Nodes", withoutMaster: true, serve: h.node},
-		{pattern: "GET /page/groups", section: "Groups", serve: h.groups},
-		{pattern: "GET /page/rules", section: "Rules", serve: h.rules},
+		{pattern: "GET /{$}", section: "Overview", withoutMaster: true, sharesUpdates: true, serve: h.overview},
+		{pattern: "GET /page/nodes", section: "Nodes", withoutMaster: true, sharesUpdates: true, serve: h.nodes},
+		{pattern: "GET /page/nodes/{name}", section: "Nodes", withoutMaster: true, sharesUpdates: true, serve: h.node},
+		{pattern: "GET /page/groups", section: "Groups", sharesUpdates: true, serve: h.groups},
+		{pattern: "GET /page/rules", section: "Rules", sharesUpdates: true, serve: h.rules},
 		{pattern: "POST /page/signout/everywhere", serve: h.signOutEverywhere},
 
 		{pattern: "GET /page/alerts", section: "Alerts", sharesUpdates: true, serve: h.alerts},

@@ -236,6 +236,17 @@ func TestViews_ObeyPermissions(t *testing.T) {
 	v.get("/page/nodes/absent").expect(404, "knows no such node")
 }
 
+func TestViews_UpdatesNameNoUser(t *testing.T) {
+	v := newWorld().signedIn(t)
+	csrf := v.get("/").csrf()
+	v.header.Set("Testudo-Update", "1")
+	for _, view := range []string{"/", "/page/nodes", "/page/nodes/mgr-03", "/page/groups", "/page/rules"} {
+		if update := v.get(view).expect(200, "!as ada"); strings.Contains(update.html, csrf) {
+			t.Errorf("the shared update of %s has a session's CSRF token", view)
+		}
+	}
+}
+
 func TestGroups_ArePaged(t *testing.T) {
 	w := newWorld()
 	w.groups = nil
