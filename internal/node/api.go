@@ -213,8 +213,10 @@ type agentNodes struct{ each eachNode }
 // NodesOf implements dapi.Agents.
 func (a agentNodes) NodesOf(ctx context.Context, ids []agent.ID) (list []dapi.AgentNode, err error) {
 	if ids != nil {
-		ids = slices.Sorted(slices.Values(ids))
-		ids = slices.Compact(ids)
+		if len(ids) == 0 { // sorting would turn it into nil, which means all agents
+			return nil, nil
+		}
+		ids = slices.Compact(slices.Sorted(slices.Values(ids)))
 	}
 	err = a.each(ctx, ids, func(id agent.ID, node string) { list = append(list, dapi.AgentNode{ID: id, Node: node}) })
 	return list, err
