@@ -112,7 +112,7 @@ func (x *Changes) addAgent(ctx context.Context, c *dapi.Call, a addArgs) (result
 func (a addArgs) check() (n enrolment.Arguments, err error) {
 	wrong := func(argument, meaning string) (enrolment.Arguments, error) {
 		reason := fmt.Sprintf("argument %q is not a valid %s", argument, meaning)
-		return enrolment.Arguments{}, &dapi.ArgumentError{Function: "add_agent", Reason: reason}
+		return enrolment.Arguments{}, &fault.Error{Code: fault.RegisterFailed, Class: fault.ClassBadRequest, Extra: reason}
 	}
 	switch n.Name = a.Name; {
 	case len(a.Name) > maxAgentName:

@@ -3,7 +3,9 @@ package functions
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
+	"strconv"
 
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/query"
@@ -90,6 +92,9 @@ func (f *clusterFunctions) list(ctx context.Context, r *result.Affected, names [
 // filter converts the arguments to a nodeinfo.NodeFilter.
 func (a *nodesArgs) filter(names []string) (nodeinfo.NodeFilter, error) {
 	var given result.Object
+	if n, err := strconv.ParseInt(string(a.Offset), 10, 0); errors.Is(err, strconv.ErrRange) {
+		a.Offset = strconv.AppendInt(nil, n, 10) // n is the nearest int
+	}
 	for _, m := range []result.Member{
 		{Name: "offset", Value: a.Offset}, {Name: "limit", Value: a.Limit}, {Name: "sort", Value: a.Sort},
 		{Name: "search", Value: a.Search}, {Name: "select", Value: a.Select},

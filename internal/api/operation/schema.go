@@ -3,6 +3,7 @@ package operation
 import (
 	"encoding/json"
 	"iter"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +17,14 @@ import (
 // maxDepth limits the nesting of a JSON body. The request that carries the body to another
 // node may be twice as deep.
 const maxDepth = 32
+
+// Limits that the contract doesn't state. No function has a use for more.
+const (
+	maxNumeric = 64 // characters in a text of one of the numericFormats
+	maxChoices = 64 // items in a list of choices, which may repeat them
+)
+
+var numericFormats = []contract.Format{"numbers", "numbers_or_all", "range", "timeframe", "wazuh_version"}
 
 // checker checks values against the schemas of the contract. Its texts follow those of
 // Wazuh's validator.
@@ -72,6 +81,10 @@ func (c checker) text(s *contract.Schema, name string, v json.RawMessage) error 
 		return violation(name, v, "is too long")
 	case !s.Format.Check(text, c.home):
 		return violation(name, v, "is not a '"+string(s.Format)+"'")
+	case slices.Contains(numericFormats, s.Format) && len(text) != length: // functions read only ASCII digits
+		return violation(name, v, "is not a '"+string(s.Format)+"'")
+	case slices.Contains(numericFormats, s.Format) && length > maxNumeric:
+		return violation(name, v, "is too long")
 	case s.Enum != nil && !slices.Contains(s.Enum, text):
 		return violation(name, v, "is not one of ['"+strings.Join(s.Enum, "', '")+"']")
 	}
@@ -85,6 +98,8 @@ func checkNumber(s *contract.Schema, name string, v json.RawMessage) error {
 		return violation(name, v, "is less than the minimum of "+strconv.Itoa(s.Minimum.Value))
 	case s.Maximum.Set && n > float64(s.Maximum.Value):
 		return violation(name, v, "is greater than the maximum of "+strconv.Itoa(s.Maximum.Value))
+	case s.Type == contract.Integer && math.Abs(n) >= math.MaxInt64 && name != "offset": // clients send any offset
+		return violation(name, v, "is out of range")
 	}
 	return nil
 }
@@ -95,6 +110,9 @@ func (c checker) array(s *contract.Schema, name string, v json.RawMessage) error
 		count++
 		if s.Items == nil {
 			continue
+		}
+		if s.Items.Enum != nil && count > maxChoices {
+			return violation(name, v, "is too long")
 		}
 		if err := c.value(s.Items, name, item); err != nil {
 			return err
