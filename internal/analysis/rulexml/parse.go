@@ -10,6 +10,7 @@ import (
 const (
 	maxText  = 20480 // a name, text or attribute value must be shorter than this, in bytes
 	maxDepth = 1024  // maximum nesting depth of elements
+	maxAttrs = 256   // maximum number of attributes in one element
 )
 
 // syntaxError is a syntax error whose text is the same as Wazuh's.
@@ -263,6 +264,9 @@ func (p *parser) attributes(e *Element) (empty bool, err error) {
 		}
 		if _, twice := e.Attr(name); twice {
 			return false, errorf("Attribute '%s' already defined.", name)
+		}
+		if len(e.Attrs) == maxAttrs {
+			return false, errorf("Element '%.20s' has more than %d attributes.", e.Name, maxAttrs)
 		}
 		value, err := p.attributeValue(name)
 		if err != nil {

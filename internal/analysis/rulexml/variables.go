@@ -11,9 +11,9 @@ const (
 
 // variables substitutes the variables of one file.
 type variables struct {
-	defined  []Attr // in file order; the first definition of a name wins
-	line     int    // line of the current element
-	replaced int    // total bytes of the substituted texts so far
+	defined  map[string]string // values by name in lower case; the first definition wins
+	line     int               // line of the current element
+	replaced int               // total bytes of the substituted texts so far
 }
 
 // apply substitutes variables in the elements and removes the <var> elements.
@@ -46,7 +46,12 @@ func (v *variables) define(e *Element) error {
 	if len(name.Value) > maxVariable {
 		return errorf("Invalid variable name size.")
 	}
-	v.defined = append(v.defined, Attr{Name: name.Value, Value: e.Text})
+	if v.defined == nil {
+		v.defined = map[string]string{}
+	}
+	if _, known := v.value(name.Value); !known {
+		v.defined[strings.ToLower(name.Value)] = e.Text
+	}
 	return nil
 }
 
@@ -103,10 +108,6 @@ func (v *variables) replace(text string) (string, error) {
 }
 
 func (v *variables) value(name string) (value string, ok bool) {
-	for _, d := range v.defined {
-		if strings.EqualFold(d.Name, name) {
-			return d.Value, true
-		}
-	}
-	return "", false
+	value, ok = v.defined[strings.ToLower(name)]
+	return value, ok
 }
