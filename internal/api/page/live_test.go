@@ -2,9 +2,12 @@ package page
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"testudo/internal/api/alertapi"
 )
 
 func TestRequestLimit(t *testing.T) {
@@ -29,4 +32,39 @@ func TestRequestLimit(t *testing.T) {
 		time.Sleep(updateInterval)
 		expect("user 3", true, 400)
 	})
+}
+
+func TestListSaysWhatItLeavesOut(t *testing.T) {
+	filter, err := parseAlertFilter(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := []alertRow{newAlertRow(&alertapi.Row{Time: time.Now().Add(time.Hour)})}
+	for _, c := range []struct {
+		result alertapi.Result
+		rows   []alertRow
+		want   []string
+	}{
+		{alertapi.Result{Counts: alertapi.Counts{Medium: 900}}, rows, []string{"900 alerts", "faster than this list updates"}},
+		{
+			alertapi.Result{Counts: alertapi.Counts{High: 1}, Cuts: []alertapi.Cut{{Node: "w1", Since: time.Now()}}}, rows,
+			[]string{"At least 1 alert", "w1</span> has too many alerts", "Some alerts weren’t searched"},
+		},
+		{
+			alertapi.Result{Cuts: []alertapi.Cut{{Node: "w1"}}, Older: "20260514-0-0~w1"}, nil,
+			[]string{"No alerts found", "among those that were searched", "Search older alerts"},
+		},
+		{alertapi.Result{Gaps: []alertapi.Gap{{Reason: "Why."}}}, nil, []string{"The alerts of the other nodes are missing. Why."}},
+	} {
+		var page strings.Builder
+		data := alertsPage{alertList: &alertList{Result: &c.result, Filter: filter, Rows: c.rows}}
+		if err := templates()["alerts"].ExecuteTemplate(&page, "main", frame{Data: data}); err != nil {
+			t.Fatal(err)
+		}
+		for _, want := range c.want {
+			if !strings.Contains(page.String(), want) {
+				t.Errorf("the list for %+v doesn't say %q", c.result, want)
+			}
+		}
+	}
 }
