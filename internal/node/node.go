@@ -16,6 +16,7 @@ import (
 	"testudo/internal/agents/groups"
 	"testudo/internal/agents/monitor"
 	"testudo/internal/api/auth"
+	"testudo/internal/api/password"
 	"testudo/internal/cluster/filestate"
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/cluster/member"
@@ -59,6 +60,8 @@ type Options struct {
 	// its warnings. It must end the context of Run, and build a new node afterwards. If
 	// it is nil, the node logs such a request as an error.
 	Restart func(*config.Config, []config.Problem)
+	// PasswordCost lets tests use password.Cheap. No setting or flag may lead here.
+	PasswordCost password.Cost
 }
 
 // Node is one node of a cluster. New builds it and Run runs it.

@@ -22,7 +22,7 @@ func (n *Node) addSecurity(o Options) {
 	if n.cfg.Cluster.Role == config.Worker {
 		return
 	}
-	n.security.hasher = NewHasher(n.cfg)
+	n.security.hasher = newHasher(n.cfg, o.PasswordCost)
 	users := UsersConfig(n.cfg, n.security.hasher, o.UID, o.GID)
 	users.Log, users.Board = n.log, n.board
 	n.security.users = userdb.New(users)
@@ -36,8 +36,10 @@ func (s *security) close() {
 
 // NewHasher returns the password hasher for a master's home. It writes Wazuh's form of
 // hash while Wazuh's own API may read the database.
-func NewHasher(cfg *config.Config) *password.Hasher {
-	return password.New(password.Config{Shared: func() bool {
+func NewHasher(cfg *config.Config) *password.Hasher { return newHasher(cfg, password.Default) }
+
+func newHasher(cfg *config.Config, cost password.Cost) *password.Hasher {
+	return password.New(password.Config{Cost: cost, Shared: func() bool {
 		_, err := os.Stat(filepath.Join(cfg.Home, "bin/wazuh-apid"))
 		return err == nil
 	}})

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/api/password"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node"
@@ -72,7 +73,7 @@ func (n *Node) serve(ctx context.Context, cfg *config.Config, built chan<- error
 		n.configure(cfg)
 		run, stop := context.WithCancel(ctx)
 		o := node.Options{Config: cfg, Log: log, Metrics: node.NewRegistry(n.Name, string(cfg.Cluster.Role)), UID: -1, GID: -1}
-		o.Host, cfg = hostName(n.Name), nil
+		o.Host, o.PasswordCost, cfg = hostName(n.Name), password.Cheap, nil
 		o.Restart = func(next *config.Config, _ []config.Problem) {
 			cfg = next
 			stop()
