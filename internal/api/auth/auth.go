@@ -74,8 +74,8 @@ type Config struct {
 type authority interface {
 	// checkPassword returns a receipt for newToken, or ErrCredentials.
 	checkPassword(ctx context.Context, user, password string) (receipt string, err error)
-	// newToken returns a new token. If there is a receipt and the password has changed
-	// since, it returns ErrCredentials or a revoked token.
+	// newToken returns a new token. The receipt is empty for a renewal. If the password has
+	// changed since the receipt, newToken returns ErrCredentials or a revoked token.
 	newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error)
 	// checkToken returns what a token proves, or ErrToken.
 	checkToken(ctx context.Context, token string, client netip.Addr) (verdict, error)
@@ -166,7 +166,8 @@ const (
 )
 
 // gate lets a few callers at once through to the authority, and takes turns between their
-// addresses. One address gets at most half of the slots and of the queue.
+// addresses. One address gets at most half of the slots. The second half of the queue is
+// reserved for addresses with few callers, so that a few addresses can't fill it.
 type gate struct {
 	open  admit.Quota[netip.Addr]
 	slots *admit.Slots[netip.Addr]
@@ -179,7 +180,7 @@ func newGate() *gate {
 // enter waits for the client's turn. It fails with error 3090 or the context's cause.
 func (g *gate) enter(ctx context.Context, client netip.Addr) (leave func(), err error) {
 	uncount, err := g.open.Take(client, 0, func(own, total admit.Usage) error {
-		if own.Requests >= gateWaiting/2 || total.Requests >= gateWaiting {
+		if total.Requests >= gateWaiting || total.Requests >= gateWaiting/2 && own.Requests >= gateSlots {
 			return fault.New(fault.Busy, "too many callers are waiting to be authenticated")
 		}
 		return nil

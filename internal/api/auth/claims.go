@@ -40,9 +40,10 @@ type claims struct {
 	Mode        rbac.Mode `json:"rbac_mode"`
 	ContextHash string    `json:"hash_auth_context,omitempty"`
 
-	// Issued is the time of the login in seconds, to the microsecond. It tells a login
-	// from a revocation in the same second. Wazuh's tokens don't have it.
-	Issued float64 `json:"iat,omitempty"`
+	// LastRevocation is the latest revocation that applied to the user at the login, in
+	// microseconds since 1970; 0 if none. Any later one ends the token, whatever the clock
+	// has done in between. It is nil in tokens that Wazuh's API or a worker has signed.
+	LastRevocation *int64 `json:"last_revocation,omitempty"`
 }
 
 // settings is security.yaml, in the form in which nodes exchange it.
@@ -70,12 +71,13 @@ func (c claims) isCurrent(set settings) bool {
 	return c.NotBefore <= now && now < c.Expires && c.Expires-c.NotBefore == set.Lifetime && c.Mode == set.Mode
 }
 
-// issued returns the earliest time at which the login may have happened.
-func (c claims) issued() time.Time {
-	if c.Issued == 0 {
-		return time.Unix(c.NotBefore, 0)
+// isEndedBy reports whether the token is older than a revocation. A token without
+// LastRevocation must be from a later second to count as newer.
+func (c claims) isEndedBy(revocation time.Time) bool {
+	if c.LastRevocation == nil {
+		return c.NotBefore <= revocation.Unix()
 	}
-	return time.UnixMicro(int64(math.Round(c.Issued * 1e6)))
+	return *c.LastRevocation < revocation.UnixMicro()
 }
 
 // parsedToken is a token of the right form. Its signature may be wrong.

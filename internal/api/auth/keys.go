@@ -105,7 +105,10 @@ func (k *keyFiles) load(text []byte) error {
 			return err
 		}
 	}
-	k.text, k.key = text, newSigningKey(private)
+	if k.key == nil || !k.key.private.Equal(private) {
+		k.key = newSigningKey(private, k.key)
+	}
+	k.text = text
 	return nil
 }
 

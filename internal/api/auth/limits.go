@@ -11,7 +11,7 @@ import (
 
 const (
 	// maxCounters bounds each table of failed logins. Every entry costs an attacker a
-	// password hash, so he can't push his own entry out within a usual block time.
+	// password hash, so pushing a count out of the table takes longer than a usual block time.
 	maxCounters = 1 << 16
 	// maxFamiliar bounds the remembered pairs of user and address.
 	maxFamiliar = 1 << 14
@@ -119,18 +119,14 @@ func (l *loginLimits) tryBegin(who login) (attempt, <-chan struct{}, error) {
 	a := attempt{login: who, countsForUser: !familiar && !isLocalhost(who.client)}
 
 	now := time.Now()
-	left := l.addresses.left(who.client, now)
-	free := left - l.addresses.running[who.client]
-	if a.countsForUser {
-		n := l.users.left(who.user, now)
-		left, free = min(left, n), min(free, n-l.users.running[who.user])
-	}
+	addressLeft, userLeft := l.addresses.left(who.client, now), l.users.left(who.user, now)
+	mustWait := l.addresses.running[who.client] >= addressLeft || a.countsForUser && l.users.running[who.user] >= userLeft
 	switch {
-	case l.addresses.left(who.client, now) <= 0:
+	case addressLeft <= 0:
 		return attempt{}, nil, fault.New(fault.LoginsBlocked, nil)
-	case left <= 0:
+	case a.countsForUser && userLeft <= 0:
 		return attempt{}, nil, fault.New(fault.LoginsBlocked, "for now, this user can log in only from addresses that it has used before")
-	case free <= 0 && l.period > 0:
+	case mustWait && l.period > 0:
 		return attempt{}, l.finished, nil
 	}
 	l.addresses.running[who.client]++

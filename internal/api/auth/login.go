@@ -47,9 +47,9 @@ func (s *Service) checkWithinLimits(ctx context.Context, user, password string, 
 	}
 
 	// A repeated right password is answered sooner than a wrong one. So a guess must
-	// count even if its sender hangs up, or if the master can't finish it.
+	// count even if its sender hangs up, or if the master can't finish it in time.
 	receipt, err := s.askAboutPassword(context.WithoutCancel(ctx), user, password)
-	failed := errors.Is(err, ErrCredentials) || fault.Has(err, fault.Busy) || fault.Has(err, fault.APITimeout)
+	failed := errors.Is(err, ErrCredentials) || fault.Has(err, fault.APITimeout)
 	addressBlocked, userBlocked := s.limits.finish(try, failed)
 	if addressBlocked {
 		s.cfg.Log.Warn("IP blocked due to exceeded number of logins attempts: " + client.String())
@@ -66,7 +66,7 @@ func (s *Service) checkWithinLimits(ctx context.Context, user, password string, 
 
 func (s *Service) askAboutPassword(ctx context.Context, user, password string) (string, error) {
 	if len(user) > maxCredentialBytes || len(password) > maxCredentialBytes {
-		return "", ErrCredentials
+		user, password = "", "" // no user has this name; the refusal must cost a hash (see maxCounters)
 	}
 	a, err := s.currentAuthority()
 	if err != nil {
@@ -96,11 +96,19 @@ func (s *Service) recordLogin(user string, from netip.Addr, err error) {
 
 // NewToken returns a token for an identity from CheckPassword. authContext is the JSON
 // object of a run_as login, or nil. It fails with error 6004 if the user may not log in
-// with that context, and with ErrCredentials if the user is gone or has a new password.
+// with that context. It fails with ErrCredentials if the user is gone or has a new
+// password, or if the identity isn't from CheckPassword.
 func (s *Service) NewToken(ctx context.Context, who Identity, authContext json.RawMessage) (string, error) {
+	if who.receipt == "" {
+		return "", ErrCredentials
+	}
 	if err := checkContext(authContext); err != nil {
 		return "", err
 	}
+	return s.askForToken(ctx, who, authContext)
+}
+
+func (s *Service) askForToken(ctx context.Context, who Identity, authContext json.RawMessage) (string, error) {
 	a, err := s.currentAuthority()
 	if err != nil {
 		return "", err
@@ -120,13 +128,14 @@ func (s *Service) Renew(ctx context.Context, token string, from netip.Addr) (str
 	} else if who.RunAs {
 		return "", ErrToken
 	}
-	renewed, err := s.NewToken(ctx, who, nil)
+	renewed, err := s.askForToken(ctx, who, nil)
 	if errors.Is(err, ErrCredentials) {
 		return "", ErrToken
 	} else if err != nil {
 		return "", err
 	}
-	// The new token escapes a revocation that the first verdict was too old to show.
+	// A revocation between the first verdict and the signing wouldn't end the new token, so
+	// check the old token again.
 	if _, _, err := s.askAboutToken(ctx, token, time.Now(), clientOf(from)); err != nil {
 		return "", publicError(err)
 	}

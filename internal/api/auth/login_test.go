@@ -119,6 +119,28 @@ func TestNewToken_PasswordChangesDuringTheLogin(t *testing.T) {
 	})
 }
 
+func TestNewToken_NeedsAPasswordCheckByThisMaster(t *testing.T) {
+	inWorld(t, func(w *world) {
+		for node, s := range w.nodes() {
+			other := w.mixed // has the other kind of master
+			if s == w.mixed {
+				other = w.worker
+			}
+			checkedElsewhere, err := other.CheckPassword(w.t.Context(), "alice", secret, office)
+			must(w.t, err)
+			for what, who := range map[string]Identity{
+				"a bare name":             {User: "alice"},
+				"a token":                 w.accepts(s, w.login(s, "alice")),
+				"another master's answer": checkedElsewhere,
+			} {
+				if _, err := s.NewToken(w.t.Context(), who, nil); !errors.Is(err, ErrCredentials) {
+					w.t.Errorf("%s on the %s gives %v", what, node, err)
+				}
+			}
+		}
+	})
+}
+
 func TestNewToken_RunAs(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for _, c := range []struct {
@@ -234,11 +256,20 @@ func TestLimits_ParallelLogins(t *testing.T) {
 
 func TestLimits_WhatCounts(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.link.down.Store(true)
-		for range attempts + 1 {
-			wantCode(w.t, "a login without the master", w.try(w.worker, "alice", "wrong", office), fault.NotConnected)
+		for _, code := range []fault.Code{fault.NotConnected, fault.Busy} {
+			w.link.refusal = fault.New(code, nil)
+			for range attempts + 1 {
+				wantCode(w.t, "a login that doesn't reach the master", w.try(w.worker, "alice", secret, office), code)
+			}
 		}
-		w.link.down.Store(false)
+		w.link.refusal = nil
+
+		// If an entry were free, a guesser could push his victim's count out of the table.
+		w.link.calls.Store(0)
+		_ = w.try(w.worker, "alice", strings.Repeat("x", maxCredentialBytes+1), stranger(1))
+		if w.link.calls.Load() != 1 {
+			w.t.Error("a password that is too long costs no hash")
+		}
 
 		w.link.slowAnswers(time.Second)
 		for range attempts {

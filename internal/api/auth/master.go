@@ -38,6 +38,7 @@ type master struct {
 	log     *slog.Logger
 	badHash logging.Recurring
 	secret  []byte // key of the digests in remembered; exists only in memory
+	started uint64 // added to the database's version, which restarts from 0 with the node
 
 	mu          sync.Mutex
 	remembered  table[digest, time.Time]       // until when a password counts as checked
@@ -46,7 +47,8 @@ type master struct {
 
 func newMaster(cfg Config, keys *keyFiles) *master {
 	return &master{
-		users: cfg.Users, hasher: cfg.Hasher, keys: keys, log: cfg.Log, secret: []byte(rand.Text()),
+		users: cfg.Users, hasher: cfg.Hasher, keys: keys, log: cfg.Log,
+		secret: []byte(rand.Text()), started: uint64(time.Now().UnixNano()),
 		remembered: newTable[digest, time.Time](maxRemembered), permissions: newTable[digest, json.RawMessage](maxPermissions),
 	}
 }
@@ -102,8 +104,8 @@ func (m *master) verify(ctx context.Context, hash, given string) error {
 	switch {
 	case ok:
 		return nil
-	case errors.Is(err, password.ErrBusy):
-		return fault.Wrap(fault.Busy, err.Error(), err)
+	case errors.Is(err, password.ErrBusy): // must count as a failed login, which fault.Busy doesn't
+		return fault.Wrap(fault.APITimeout, err.Error(), err)
 	case errors.Is(err, password.ErrFormat):
 		m.badHash.Fail(m.log, slog.LevelError, "A password hash in "+userdb.File+" is unusable, so its user can't log in; set a new password.")
 	case err != nil:
@@ -154,8 +156,6 @@ func (m *master) remember(hash, given string) {
 }
 
 func (m *master) newToken(ctx context.Context, name, receipt string, authContext json.RawMessage) (string, error) {
-	// The time comes first: a revocation that the database doesn't show yet is later.
-	issued := time.Now()
 	db, err := m.users.Read(ctx)
 	if err != nil {
 		return "", err
@@ -169,10 +169,7 @@ func (m *master) newToken(ctx context.Context, name, receipt string, authContext
 		return "", err
 	}
 	c := newClaims(name, roles, authContext, settingsOf(db), time.Now().Unix())
-	if revoked := db.RevokedUntil(u, roles, c.RunAs); issued.UnixMicro() <= revoked.UnixMicro() {
-		issued = revoked.Add(time.Microsecond)
-	}
-	c.Issued = float64(issued.UnixMicro()) / 1e6
+	c.LastRevocation = new(max(db.RevokedUntil(u, roles, c.RunAs).UnixMicro(), 0))
 	key, err := m.keys.current()
 	if err != nil {
 		return "", err
@@ -221,7 +218,7 @@ func (m *master) checkToken(ctx context.Context, token string, client netip.Addr
 		return verdict{}, err
 	}
 	v := newVerdict(c, permissions)
-	v.Revision = db.Version
+	v.Revision = m.started + db.Version
 	return v, nil
 }
 
@@ -229,7 +226,7 @@ func (m *master) checkToken(ctx context.Context, token string, client netip.Addr
 func isRevoked(db *userdb.Snapshot, c claims) bool {
 	u := db.User(c.User)
 	switch {
-	case u == nil, !c.issued().After(db.RevokedUntil(u, c.Roles, c.RunAs)):
+	case u == nil, c.isEndedBy(db.RevokedUntil(u, c.Roles, c.RunAs)):
 		return true
 	case !u.RunAs && !slices.Equal(slices.Sorted(slices.Values(u.Roles)), slices.Sorted(slices.Values(c.Roles))):
 		return true

@@ -15,9 +15,8 @@ import (
 
 // Sizes of a key's tables.
 const (
-	maxGoodSignatures = 1 << 16
-	maxBadSignatures  = 1 << 12
-	maxForgers        = 1 << 12
+	maxSignatures = 1 << 16
+	maxForgers    = 1 << 12
 )
 
 // Limits on wrong signatures. Verifying one takes milliseconds, so without them anybody
@@ -41,14 +40,22 @@ type signingKey struct {
 	good, bad table[digest, struct{}]
 }
 
-func newSigningKey(private *ecdsa.PrivateKey) *signingKey {
-	return &signingKey{
+// newSigningKey returns a key that replaces previous, which may be nil. It takes the good
+// tokens of previous as bad ones, so that their owners don't count as forgers.
+func newSigningKey(private *ecdsa.PrivateKey, previous *signingKey) *signingKey {
+	k := &signingKey{
 		private:   private,
 		forgeries: rate.NewLimiter(forgeriesInAll, forgeriesInAll*forgeryBurst),
 		forgers:   newTable[netip.Addr, *rate.Limiter](maxForgers),
-		good:      newTable[digest, struct{}](maxGoodSignatures),
-		bad:       newTable[digest, struct{}](maxBadSignatures),
+		good:      newTable[digest, struct{}](maxSignatures),
+		bad:       newTable[digest, struct{}](maxSignatures),
 	}
+	if previous != nil {
+		previous.mu.Lock()
+		defer previous.mu.Unlock()
+		k.bad, previous.good = previous.good, k.bad // both keys may be in use, so they can't share a table
+	}
+	return k
 }
 
 // sign returns the token with the given claims.

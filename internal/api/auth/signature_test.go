@@ -95,7 +95,6 @@ func TestCheckToken_Forged(t *testing.T) {
 
 func TestNewToken_IsAnOrdinaryJWT(t *testing.T) {
 	inWorld(t, func(w *world) {
-		passTime(1500 * time.Microsecond)
 		token, err := w.loginAs(w.worker, "alice", json.RawMessage("{}"))
 		must(w.t, err)
 		public, err := jwt.ParseECPublicKeyFromPEM(w.read(publicKeyFile))
@@ -103,7 +102,7 @@ func TestNewToken_IsAnOrdinaryJWT(t *testing.T) {
 		_, err = jwt.Parse(token, func(*jwt.Token) (any, error) { return public, nil }, jwt.WithAudience(audience))
 		must(w.t, err)
 		const want = `{"iss":"wazuh","aud":"Wazuh API REST","nbf":946684801,"exp":946685701,"sub":"alice","run_as":true,` +
-			`"rbac_roles":[2],"rbac_mode":"white","hash_auth_context":"2afb9b83f9314e5d029766197f539792","iat":946684801.0015}`
+			`"rbac_roles":[2],"rbac_mode":"white","hash_auth_context":"2afb9b83f9314e5d029766197f539792","last_revocation":946684800000000}`
 		if got, _ := tokenEncoding.DecodeString(strings.Split(token, ".")[1]); string(got) != want {
 			w.t.Errorf("got  %s\nwant %s", got, want)
 		}
@@ -162,6 +161,18 @@ func TestCheckToken_ForgeriesAreRationed(t *testing.T) {
 	})
 }
 
+// Behind a load balancer, all clients of the old key come from one address.
+func TestCheckToken_TokensOfAReplacedKeyAreNoForgeries(t *testing.T) {
+	inWorld(t, func(w *world) {
+		token := w.login(w.worker, "alice")
+		w.run(request(moduleCore, "revoke_tokens", "wazuh"))
+		key, err := w.master.keys.current()
+		must(w.t, err)
+		key.forgeries = rate.NewLimiter(0, 0)
+		w.refuses(w.worker, token, "when no more signatures are verified")
+	})
+}
+
 func TestKeyFiles(t *testing.T) {
 	inWorld(t, func(w *world) {
 		token := w.login(w.worker, "alice")
@@ -182,6 +193,10 @@ func TestKeyFiles(t *testing.T) {
 		if string(w.read(publicKeyFile)) != string(public) {
 			w.t.Error("the public key isn't repaired")
 		}
+
+		must(w.t, w.master.cfg.Home.WriteFile(privateKeyFile, append(private, '\n'), 0o640))
+		passTime(verdictTime)
+		w.accepts(w.master, token) // the key is the same
 
 		must(w.t, w.master.cfg.Home.WriteFile(privateKeyFile, private[:100], 0o640))
 		_, err := w.loginAs(w.worker, "alice", nil)

@@ -32,7 +32,7 @@ type verdict struct {
 	Roles       []int           `json:"roles"`
 	Permissions json.RawMessage `json:"permissions"`
 	Remaining   time.Duration   `json:"remaining_ns"` // until the token expires; the nodes' clocks may differ
-	Revision    uint64          `json:"revision"`     // changes with the master's database
+	Revision    uint64          `json:"revision"`     // changes with the master's database, and when the master restarts
 }
 
 // newVerdict returns the verdict about a good token with the given claims.

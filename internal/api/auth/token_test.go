@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -239,6 +240,37 @@ func TestCheckToken_ClocksDiffer(t *testing.T) {
 	}
 }
 
+func TestCheckToken_RevokedWhileTheClockIsSetBack(t *testing.T) {
+	w := newWorld(t)
+	w.user("wazuh") // opens the database outside the bubbles
+	masterClock := time.Hour
+	w.link.around = func(run func()) {
+		synctest.Test(t, func(*testing.T) { passTime(masterClock); run() })
+	}
+	token := w.login(w.worker, "wazuh")
+	masterClock -= time.Minute
+	w.run(logOutRequest("wazuh"))
+	again := w.login(w.worker, "wazuh")
+	masterClock += 2 * time.Minute
+	w.refuses(w.worker, token, "after the clock has caught up")
+	w.accepts(w.worker, again)
+}
+
+func TestLastKnown_NoticesAChangeAcrossARestartOfTheMaster(t *testing.T) {
+	inWorld(t, func(w *world) {
+		token, other := w.login(w.master, "alice"), w.login(w.master, "wazuh")
+		w.startMaster()
+		w.accepts(w.worker, token)
+		w.run(logOutRequest("alice"))
+		passTime(time.Second)
+		w.startMaster()
+		w.accepts(w.worker, other)
+		if _, ok := w.worker.LastKnown(token, office); ok {
+			w.t.Error("LastKnown accepts the revoked token")
+		}
+	})
+}
+
 func TestRenew(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for node, s := range w.nodes() {
@@ -285,13 +317,28 @@ func TestGate_BoundsWaitingCallers(t *testing.T) {
 		g := newGate()
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		for range gateWaiting / 2 {
-			go func() { _, _ = g.enter(ctx, stranger(1)) }()
+		flood := func(from netip.Addr, n int) {
+			for range n {
+				go func() { _, _ = g.enter(ctx, from) }()
+			}
+			synctest.Wait()
 		}
-		synctest.Wait()
-		_, err := g.enter(ctx, stranger(1))
-		wantCode(t, "one more from the same address", err, fault.Busy)
-		_, err = g.enter(ctx, office)
-		must(t, err)
+		isRefused := func(from netip.Addr) bool {
+			ctx, cancel := context.WithTimeout(ctx, time.Second)
+			defer cancel()
+			_, err := g.enter(ctx, from)
+			return fault.Has(err, fault.Busy)
+		}
+		flood(stranger(0), gateWaiting/2)
+		flood(stranger(1), gateWaiting/2)
+		if !isRefused(stranger(1)) || isRefused(office) {
+			t.Error("two addresses can take more than their share of the queue")
+		}
+		for i := range gateWaiting / 2 {
+			flood(stranger(2+i), 1)
+		}
+		if !isRefused(office) {
+			t.Error("the queue has no bound")
+		}
 	})
 }

@@ -75,9 +75,12 @@ func (m wazuhMaster) checkPassword(ctx context.Context, user, password string) (
 }
 
 func (m wazuhMaster) newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error) {
-	second, err := strconv.ParseInt(receipt, 10, 64)
-	if err != nil {
-		second = time.Now().Unix()
+	second := time.Now().Unix()
+	if receipt != "" {
+		var err error
+		if second, err = strconv.ParseInt(receipt, 10, 64); err != nil {
+			return "", ErrCredentials // a Testudo master checked the password, and has been replaced
+		}
 	}
 	roles, err := m.roles(ctx, user, authContext)
 	if err != nil {

@@ -213,14 +213,14 @@ func (w *world) run(r *dapi.Request) {
 type link struct {
 	functions []dapi.Function
 	calls     atomic.Int64
-	down      atomic.Bool
+	refusal   *fault.Error     // if set, the answer to every request
 	around    func(run func()) // if set, wraps each function
 }
 
 func (l *link) Call(ctx context.Context, sent *dapi.Request) dapi.Answer {
 	l.calls.Add(1)
-	if l.down.Load() {
-		return dapi.Answer{Outcome: result.Outcome{Err: fault.New(fault.NotConnected, nil)}}
+	if l.refusal != nil {
+		return dapi.Answer{Outcome: result.Outcome{Err: l.refusal}}
 	}
 	var o result.Outcome
 	if run := func() { o = l.run(context.Background(), sent) }; l.around != nil {
