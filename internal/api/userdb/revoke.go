@@ -29,8 +29,7 @@ const exactTimes = `CREATE TABLE IF NOT EXISTS testudo_revocations (
 // roles, or the zero time. The token is valid only if it was issued after that time,
 // which has a precision of one microsecond.
 //
-// To issue a token that is valid even if the clock was set back, use the later of the
-// current time and one microsecond after RevokedUntil.
+// Each revocation gets a later time than all before it, even if the clock was set back.
 func (s *Snapshot) RevokedUntil(u *User, roles []int, runAs bool) time.Time {
 	until := s.revoked[subject{scopeUser, u.ID}]
 	for _, id := range slices.Concat(roles, u.Roles) {
@@ -149,7 +148,7 @@ func (tx *Tx) inheritRevocations(id int) error {
 }
 
 // revocationTime returns the time for the revocations of a new transaction. It is after
-// the issue time of every token so far, even if the clock was set back meanwhile.
+// every revocation so far, even if the clock was set back meanwhile.
 func (s *Snapshot) revocationTime() time.Time {
 	at := time.Now().Truncate(time.Microsecond)
 	for _, earlier := range s.revoked {
