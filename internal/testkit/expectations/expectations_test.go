@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +13,11 @@ import (
 
 	"testudo/internal/testkit/recording"
 )
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // loading rulesets makes much garbage
+	m.Run()
+}
 
 // TestExpectations checks that every line passes or is listed in knownFailures.
 func TestExpectations(t *testing.T) {

@@ -17,6 +17,10 @@ var knownFailures = []struct {
 		"a node doesn't monitor its own machine, so it has no such component and answers with error 1121",
 	},
 	{
+		regexp.MustCompile(`^\S+ GET /agents/000/stats/logcollector 200 .*"error":0`),
+		"a node doesn't collect its own machine's logs, so it has no statistics about that",
+	},
+	{
 		regexp.MustCompile(`^manager-\S+ PUT /manager/configuration \S+ .*"manager"`),
 		`the line expects the name "manager", which Wazuh uses only with the cluster disabled; a node doesn't run then`,
 	},

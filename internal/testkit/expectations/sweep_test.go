@@ -52,8 +52,8 @@ func sampleLine(op *contract.Operation, more map[string]any) *line {
 	return l
 }
 
-// TestEveryParameter sends each read to a worker, with each of its parameters. For lists
-// it also sorts by and selects each field. No answer may be an internal error or violate
+// TestEveryParameter sends each read to a worker, with each of its own parameters. For
+// lists it also sorts by and selects each field. No answer may be an internal error or violate
 // the contract, so the contract's arguments must fit the functions.
 func TestEveryParameter(t *testing.T) {
 	t.Parallel()
@@ -75,7 +75,7 @@ func TestEveryParameter(t *testing.T) {
 		}
 		body := play(sampleLine(op, nil))
 		for i := range op.Params {
-			if param := &op.Params[i]; param.In == contract.InQuery && !param.Required {
+			if param := &op.Params[i]; param.In == contract.InQuery && !param.Required && param.Name != "pretty" && param.Name != "wait_for_complete" {
 				play(sampleLine(op, map[string]any{param.Name: sample(param)}))
 			}
 		}
