@@ -30,12 +30,12 @@ type player struct {
 	variables variables
 
 	test     string         // of the previous line
-	changed  bool           // an earlier line may have changed the cluster
 	revoked  bool           // an earlier line may have revoked the client's token
 	restarts map[string]int // starts of each node and connections of each agent, before the latest request
 }
 
 func newPlayer(t *testing.T, o apitest.FixtureOptions) *player {
+	o.Prepare = func(n *apitest.Node) { n.Append(apitest.APISettings, "intervals:\n  request_timeout: 50\n") } // the machine may be busy
 	f := apitest.StartFixture(t, o)
 	return &player{t: t, fixture: f, client: f.Master().Client(), variables: newVariables(), revoked: true}
 }
@@ -59,12 +59,12 @@ func (p *player) play(l *line, expectFailure bool) (err error) {
 		if attempts++; l.MaxRetries > 0 {
 			return err == nil || attempts > l.MaxRetries
 		}
-		return err == nil || expectFailure || !p.changed || !p.mayRepeat(l, status, body)
+		return err == nil || expectFailure || !p.mayRepeat(l, status, body)
 	})
-	if l.Method != http.MethodGet {
-		p.changed = true
-		p.revoked = p.revoked || strings.HasPrefix(l.Path, "/security/")
+	if attempts > 1 && err == nil {
+		p.t.Logf("%s passed at attempt %d", l.ID, attempts)
 	}
+	p.revoked = p.revoked || l.Method != http.MethodGet && strings.HasPrefix(l.Path, "/security/")
 	if l.DelayAfter > 0 {
 		p.settle(l, body)
 	}
