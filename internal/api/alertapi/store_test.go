@@ -142,6 +142,7 @@ func TestFollowsTheFileAcrossMidnight(t *testing.T) {
 
 		n.raise(fileID{first.day, 1}, testAlert{name: "c"}) // rotated by size
 		time.Sleep(24 * time.Hour)
+		synctest.Wait()
 		if len(n.blocks) != 0 {
 			t.Error("the index stays in memory although nobody searches")
 		}
