@@ -18,7 +18,7 @@ import (
 type identity struct{ uid, gid int }
 
 // becomeOwner drops root privileges and switches to the wazuh account, unless stayRoot
-// or api.yaml says otherwise. It does nothing if the process isn't root or the account doesn't exist.
+// is set. It does nothing if the process isn't root or the account doesn't exist.
 func (r *runner) becomeOwner() error {
 	r.owner = identity{-1, -1}
 	uid, gid, ok := home.Identity()
@@ -26,7 +26,7 @@ func (r *runner) becomeOwner() error {
 		return nil
 	}
 	r.owner = identity{uid, gid}
-	if r.stayRoot || r.cfg.StaysRoot() {
+	if r.stayRoot {
 		return nil
 	}
 	if err := handOverHome(r.cfg, r.owner); err != nil {

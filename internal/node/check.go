@@ -47,7 +47,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		}
 	}
 	uid, gid, hasAccount := home.Identity()
-	if c.dropsRoot = hasAccount && os.Geteuid() == 0 && !stayRoot && !cfg.StaysRoot(); !c.dropsRoot {
+	if c.dropsRoot = hasAccount && os.Geteuid() == 0 && !stayRoot; !c.dropsRoot {
 		asNode()
 	} else if err := runAs(uid, gid, asNode); err != nil {
 		c.add(config.SeverityError, "", "", "can't become user "+home.Account+": "+err.Error())

@@ -40,8 +40,6 @@ type APIConf struct {
 		Requests      int `json:"max_request_per_minute"`
 	} `json:"access"`
 	Upload APIConfUpload `json:"upload_configuration"`
-
-	onlyRootWrites bool // see Config.StaysRoot
 }
 
 // APIConfTLS is the "https" section of api.yaml. Key, Certificate and CA are paths that

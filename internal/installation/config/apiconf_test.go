@@ -91,6 +91,7 @@ func TestLoad_API(t *testing.T) {
 		"an unknown level":     {files: map[string]string{APIConfPath: "logs: {level: warn}"}, serves: true, problem: "it counts as info"},
 		"no time":              {files: map[string]string{APIConfPath: "intervals: {request_timeout: 0}"}, serves: true, problem: "times out"},
 		"the cache":            {files: map[string]string{APIConfPath: "cache: {time: 5}"}, serves: true, problem: "info: cache.time: the API needs no cache"},
+		"root":                 {files: map[string]string{APIConfPath: "drop_privileges: no"}, serves: true, problem: "warning: drop_privileges: has no effect"},
 		"plain HTTP":           {files: map[string]string{APIConfPath: "https: {enabled: no}"}, serves: true, problem: "warning: https.enabled: passwords and tokens"},
 		"plain on loopback":    {files: map[string]string{APIConfPath: "host: '::1'\nhttps: {enabled: no}"}, serves: true},
 	} {
@@ -104,20 +105,6 @@ func TestLoad_API(t *testing.T) {
 				t.Errorf("serves the API: %t; problems: %s", c.ServesAPI(), got)
 			}
 		})
-	}
-}
-
-// The node's own account must not be able to make the node stay root.
-func TestStaysRoot(t *testing.T) {
-	home := writeHome(t, map[string]string{ConfPath: "", APIConfPath: "drop_privileges: no"})
-	for mode, want := range map[os.FileMode]bool{0o640: os.Geteuid() == 0, 0o660: false} {
-		if err := os.Chmod(filepath.Join(home, APIConfPath), mode); err != nil {
-			t.Fatal(err)
-		}
-		c, problems := Load(LoadOptions{Home: home})
-		if c.StaysRoot() != want || (len(problems) == 0) != want {
-			t.Errorf("mode %o: %t, %v", mode, c.StaysRoot(), problems)
-		}
 	}
 }
 

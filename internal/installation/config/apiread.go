@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 )
 
 // ReadAPIConf reads api.yaml from the installation directory home. It returns the
@@ -85,8 +84,8 @@ func (c *Config) apiRelations() (problems []Problem) {
 	if c.API.Intervals.RequestTimeout == 0 {
 		note(SeverityWarning, "intervals.request_timeout", "every operation without wait_for_complete=true times out; 0 doesn't mean unlimited")
 	}
-	if !c.API.DropRights && !c.StaysRoot() {
-		note(SeverityWarning, "drop_privileges", "the node leaves root all the same, because other users can change this file; give it to root with mode 0640")
+	if !c.API.DropRights { // the node's account can replace api.yaml, so the file must not grant root
+		note(SeverityWarning, "drop_privileges", "has no effect: the API runs as the node's user, which is root only if the node is started with -r")
 	}
 	if host, err := netip.ParseAddr(c.API.Host); !c.API.HTTPS.Enabled && c.API.Host != "localhost" && (err != nil || !host.IsLoopback()) {
 		note(SeverityWarning, "https.enabled", "passwords and tokens cross the network unencrypted; turn HTTPS on, or set host to 127.0.0.1")
@@ -94,26 +93,18 @@ func (c *Config) apiRelations() (problems []Problem) {
 	return problems
 }
 
-// StaysRoot reports whether "drop_privileges: no" keeps the node from leaving root. The
-// setting counts only if nobody but root can write api.yaml, so that the node's account
-// can't make itself root.
-func (c *Config) StaysRoot() bool {
-	return c.ServesAPI() && !c.API.DropRights && c.API.onlyRootWrites
-}
-
 // readAPIFile sets c.API to the defaults and applies api.yaml.
 func (c *Config) readAPIFile() []Problem {
 	r := &report{file: filepath.Join(c.Home, APIConfPath)}
 	c.API = defaultAPIConf()
 	defer c.resolveTLSFiles()
-	data, info, err := readSmallWithInfo(r.file)
+	data, err := readSmall(r.file)
 	if err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
 			r.errorf(0, "", "%s", err)
 		}
 		return r.problems
 	}
-	c.API.onlyRootWrites = onlyRootWrites(r.file, info)
 	switch root, err := parseYAML(data); {
 	case err != nil:
 		r.malformed(err)
@@ -135,14 +126,6 @@ func (c *Config) readAPIFile() []Problem {
 		r.errorf(line, "logs.max_size.size", "%s is less than 1M", size.Size)
 	}
 	return r.problems
-}
-
-// onlyRootWrites reports whether only root can have written the file that was read from
-// path. A symbolic link doesn't count, because another user may have chosen its target.
-func onlyRootWrites(path string, read fs.FileInfo) bool {
-	owner, ok := read.Sys().(*syscall.Stat_t)
-	named, err := os.Lstat(path)
-	return ok && owner.Uid == 0 && read.Mode()&0o022 == 0 && err == nil && os.SameFile(read, named)
 }
 
 // resolveTLSFiles turns the names of the TLS files into paths. Wazuh looks for each name

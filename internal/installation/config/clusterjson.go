@@ -96,24 +96,14 @@ var errTooLarge = errors.New("larger than 1 MiB")
 
 // readSmall reads a file of at most maxFileBytes.
 func readSmall(name string) ([]byte, error) {
-	data, _, err := readSmallWithInfo(name)
-	return data, err
-}
-
-// readSmallWithInfo also describes the file that it has read.
-func readSmallWithInfo(name string) ([]byte, fs.FileInfo, error) {
 	file, err := os.Open(name)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	defer file.Close()
-	info, err := file.Stat()
-	if err != nil {
-		return nil, nil, err
-	}
 	data, err := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
 	if err == nil && len(data) > maxFileBytes {
 		err = errTooLarge
 	}
-	return data, info, err
+	return data, err
 }
