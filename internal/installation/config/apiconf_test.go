@@ -16,6 +16,9 @@ func TestReadAPIConf(t *testing.T) {
 		{"some settings", "host: \"127.0.0.1\"\nhttps:\n  key: MyKey.key\n  enabled: no\nintervals:\n  request_timeout: 20\n", `"host":"127.0.0.1","port":55000,"drop_privileges":true,"experimental_features":false,"max_upload_size":10485760,"intervals":{"request_timeout":20},"https":{"enabled":false,"key":"HOME/api/configuration/ssl/mykey.key","cert":"HOME/api/configuration/ssl/server.crt"`},
 		{"of older versions", "use_only_authd: yes\nlogs:\n  path: /x\n  level: DEBUG\n", `"logs":{"level":"debug","format":"plain","max_size":{"enabled":false,"size":"1M"}}`},
 		{"headers", "cors:\n  allow_headers: [X-A, x-b]\n  enabled: yes\n", `"cors":{"enabled":true,"source_route":"*","expose_headers":"*","allow_headers":["X-A","x-b"],"allow_credentials":false}`},
+		{"values that the server can't use", "host: a/b\nport: 0\nhttps: {key: /etc/ssl/own.key, ssl_protocol: auto}\nlogs: {max_size: {enabled: yes, size: 1G}}", `"key":"HOME/api/configuration/ssl/own.key"`},
+		{"no values", "port:\nupload_configuration:\n  remote_commands:\n    localfile:\n      exceptions:\n        -\n", `"localfile":{"allow":true,"exceptions":[]}`},
+		{"capitals", "upload_configuration: {Limits: {EPS: {allow: no}}}", `"eps":{"allow":false}`},
 		{"commands", "upload_configuration:\n  remote_commands:\n    localfile:\n      allow: no\n      exceptions: [\"ls -L\"]\n", `"localfile":{"allow":false,"exceptions":["ls -L"]},"wodle_command":{"allow":true,"exceptions":[]}`},
 	}
 	for _, test := range tests {
@@ -36,7 +39,16 @@ func TestReadAPIConf(t *testing.T) {
 	}
 }
 
+// A mistake that might hide a restriction of uploads is an error for every reader.
 func TestReadAPIConf_Refused(t *testing.T) {
+	for _, text := range []string{"host: [", "upload_config: {}", "upload_configuration: {limits: {eps: {allow: never}}}"} {
+		if _, err := ReadAPIConf(homeWithAPI(t, text)); !strings.HasPrefix(fmt.Sprint(err), APIConfPath+":1: ") {
+			t.Errorf("%q: got %v", text, err)
+		}
+	}
+}
+
+func TestLoad_APIError(t *testing.T) {
 	for text, want := range map[string]string{
 		"hots: x":                           ":1: hots: unknown key; did you mean host?",
 		"host: x\nuse_ca: yes":              ":2: use_ca: unknown key; did you mean https.use_ca?",
@@ -55,8 +67,8 @@ func TestReadAPIConf_Refused(t *testing.T) {
 		"upload_configuration: {remote_commands: {localfile: {exceptions: ls}}}": "must be a list of strings",
 		"# " + strings.Repeat("x", maxFileBytes):                                 "larger than",
 	} {
-		if _, err := ReadAPIConf(homeWithAPI(t, text)); !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%.80q: got %v, want %s", text, err, want)
+		if c, _ := Load(LoadOptions{Home: homeWithAPI(t, text)}); !strings.Contains(fmt.Sprint(c.APIError), want) {
+			t.Errorf("%.80q: got %v, want %s", text, c.APIError, want)
 		}
 	}
 }

@@ -13,11 +13,13 @@ import (
 	"strings"
 )
 
-// ReadAPIConf reads api.yaml from the installation directory home. It returns the
-// defaults if the file is missing. The error names the line of the first mistake.
+// ReadAPIConf reads api.yaml from the installation directory home, for callers that don't
+// serve the API. It returns the defaults if the file is missing. Unlike Load, it accepts
+// any value of the right type, because a value that the server can't use must not stop
+// uploads. The error names the line of the first mistake.
 func ReadAPIConf(home string) (APIConf, error) {
 	c := &Config{Home: home, sources: map[string]string{}}
-	problems := c.readAPIFile()
+	problems := c.readAPIFile(true)
 	return c.API, firstAPIError(problems)
 }
 
@@ -46,7 +48,7 @@ func (c *Config) ServesAPI() bool { return c.Runs(APIService) && c.APIError == n
 // returns them as warnings.
 func (c *Config) readAPI() []Problem {
 	own := &Config{Home: c.Home, sources: map[string]string{}}
-	problems := own.readAPIFile()
+	problems := own.readAPIFile(false)
 	c.API, c.APIError = own.API, firstAPIError(problems)
 	if !c.Runs(APIService) {
 		return nil
@@ -93,8 +95,9 @@ func (c *Config) apiRelations() (problems []Problem) {
 	return problems
 }
 
-// readAPIFile sets c.API to the defaults and applies api.yaml.
-func (c *Config) readAPIFile() []Problem {
+// readAPIFile sets c.API to the defaults and applies api.yaml. lenient selects the rules of
+// ReadAPIConf.
+func (c *Config) readAPIFile(lenient bool) []Problem {
 	r := &report{file: filepath.Join(c.Home, APIConfPath)}
 	c.API = defaultAPIConf()
 	defer c.resolveTLSFiles()
@@ -109,7 +112,14 @@ func (c *Config) readAPIFile() []Problem {
 	case err != nil:
 		r.malformed(err)
 	case root != nil && root.kind != kindNull:
-		newAPIDecoder(r, c).object(root, "")
+		d := newAPIDecoder(r, c)
+		if lenient {
+			root.normalise()
+			for _, f := range d.fields {
+				f.min, f.max, f.check = math.Inf(-1), math.Inf(1), anyText
+			}
+		}
+		d.object(root, "")
 	}
 	api := &c.API
 	api.HTTPS.CipherList = api.HTTPS.Ciphers
@@ -121,11 +131,22 @@ func (c *Config) readAPIFile() []Problem {
 			*text = strings.ToLower(*text)
 		}
 	}
-	if size := api.Logs.MaxSize; size.Enabled && api.Logs.MaxBytes() < 1<<20 {
+	if size := api.Logs.MaxSize; !lenient && size.Enabled && api.Logs.MaxBytes() < 1<<20 {
 		_, line := c.Source("logs.max_size.size")
 		r.errorf(line, "logs.max_size.size", "%s is less than 1M", size.Size)
 	}
 	return r.problems
+}
+
+// normalise puts the keys below n into lower case, and removes keys and list items that
+// have no value.
+func (n *node) normalise() {
+	n.list = slices.DeleteFunc(n.list, func(item *node) bool { return item.kind == kindNull })
+	n.members = slices.DeleteFunc(n.members, func(m member) bool { return m.value.kind == kindNull })
+	for i, m := range n.members {
+		n.members[i].key = strings.ToLower(m.key)
+		m.value.normalise()
+	}
 }
 
 // resolveTLSFiles turns the names of the TLS files into paths. Wazuh looks for each name
@@ -136,8 +157,8 @@ func (c *Config) resolveTLSFiles() {
 		return err == nil
 	}
 	for _, name := range []*string{&c.API.HTTPS.Key, &c.API.HTTPS.Certificate, &c.API.HTTPS.CA} {
-		written := filepath.Join(c.Home, APITLSDir, *name)
-		*name = filepath.Join(c.Home, APITLSDir, strings.ToLower(*name))
+		written := filepath.Join(c.Home, APITLSDir, filepath.Base(*name))
+		*name = filepath.Join(c.Home, APITLSDir, strings.ToLower(filepath.Base(*name)))
 		if written != *name && exists(written) && !exists(*name) {
 			*name = written
 		}
@@ -164,7 +185,7 @@ func newAPIDecoder(r *report, c *Config) *decoder {
 		d.special[path] = func(n *node) {
 			if texts, ok := n.texts(); ok {
 				*headers = HeaderNames{list: texts}
-			} else if n.kind == kindText {
+			} else if n.kind != kindObject && n.kind != kindList && n.kind != kindNull {
 				*headers = HeaderNames{text: strings.ToLower(n.text)}
 			} else {
 				r.errorf(n.line, path, "must be a string or a list of strings, not %s", n.describe())
@@ -188,7 +209,7 @@ func (n *node) texts() (texts []string, ok bool) {
 
 func apiFields() []field {
 	plain := func(path string, at func(a *APIConf) any) field {
-		return field{path: path, at: func(c *Config) any { return at(&c.API) }, check: func(string) error { return nil }}
+		return field{path: path, at: func(c *Config) any { return at(&c.API) }, check: anyText}
 	}
 	number := func(path string, low, high float64, at func(a *APIConf) any) field {
 		f := plain(path, at)
