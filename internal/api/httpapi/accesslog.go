@@ -140,5 +140,7 @@ func (l *accessLog) write(level slog.Level, kind string, plain, json func([]byte
 	}
 	if err != nil {
 		l.failing.Fail(l.log, slog.LevelError, "Can't write the API's access log; its lines go to standard error. Check the disk.", slog.Any("error", err))
+		return
 	}
+	l.failing.Recovered(l.log, "Writing the API's access log works again.")
 }

@@ -221,7 +221,7 @@ func (s *Server) checkLimits(c *call) *operation.Answer {
 	}
 	if c.who.User == "" && s.cfg.Auth.Blocked(c.conn.address) { // a guesser may share an operator's address
 		s.access.message(slog.LevelWarn, "IP blocked due to exceeded number of logins attempts: "+c.conn.address.String())
-		return s.audited(c, operation.Problem(fault.New(fault.LoginsBlocked, nil)))
+		return operation.Problem(fault.New(fault.LoginsBlocked, nil))
 	}
 	if c.r.ContentLength > s.maxBody() {
 		return s.tooLarge(c.r.ContentLength)

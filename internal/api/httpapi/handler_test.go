@@ -133,8 +133,8 @@ func TestRefusalsAreAudited(t *testing.T) {
 		`"user":"ann","address":"127.0.0.1","action":"POST /groups","status":413}`,
 		`"status":403,"code":6000}`, `"status":429,"code":6001}`,
 	} {
-		if lines := f.read(audit.Path); !strings.Contains(lines, want) {
-			t.Errorf("no %s in\n%s", want, lines)
+		if lines := f.read(audit.Path); strings.Count(lines, want) != 1 {
+			t.Errorf("want %s once in\n%s", want, lines)
 		}
 	}
 }

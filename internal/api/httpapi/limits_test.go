@@ -37,6 +37,16 @@ func TestBodySize(t *testing.T) {
 	}
 }
 
+func TestBodySize_HasACeiling(t *testing.T) {
+	for _, setting := range []string{"0", "1000000000"} {
+		f := start(t, plainHTTP+"max_upload_size: "+setting, func(c *Config) { c.Limits.StopTime = moment })
+		if got := statusOn(t, f.dial(head(upload, asAnn, "Content-Length: "+strconv.Itoa(256<<20+1)))); got != http.StatusRequestEntityTooLarge {
+			t.Errorf("max_upload_size %s: status %d", setting, got)
+		}
+		f.client(nil).do(upload, strings.NewReader("small"), asAnn).want(t, 200, "with 5 bytes")
+	}
+}
+
 func TestFormSize(t *testing.T) {
 	count := func(w http.ResponseWriter, r *http.Request) {
 		n, err := io.Copy(io.Discard, r.Body)
@@ -144,6 +154,16 @@ func TestHeaderLimits(t *testing.T) {
 		if _, err := io.ReadAll(f.dial("\x16\x03")); errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("%q: the connection stays open", settings)
 		}
+	}
+}
+
+func TestIdleConnectionIsClosed(t *testing.T) {
+	f := start(t, "", func(c *Config) { c.Limits.IdleTime = moment })
+	for proto, change := range protocols {
+		c := f.client(change)
+		// On a busy machine a new HTTP/2 connection may be idle for too long before its first request.
+		f.wait("a request over "+proto+" succeeds", func() bool { return c.do("GET /agents", nil, asAnn).status == http.StatusOK })
+		f.wait("the connection is closed", func() bool { return f.Status().Connections == 0 })
 	}
 }
 
