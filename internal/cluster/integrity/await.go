@@ -110,7 +110,26 @@ func (l *localTree) publish(ctx context.Context, paths []string) (*generation, e
 	if file := firstBelow(manifest.Compare(scan.Manifest, g.manifest), paths); file != "" {
 		return nil, errors.New("the master holds back the change of " + file)
 	}
+	for _, path := range paths {
+		if err := l.checkCovered(g, path); err != nil {
+			return nil, err
+		}
+	}
 	return g, nil
+}
+
+// checkCovered returns an error if the cluster never synchronises path, for example
+// because of its extension.
+func (l *localTree) checkCovered(g *generation, path string) error {
+	file, err := l.tree.OpenFile(path)
+	if err == nil {
+		_ = file.Close() // nothing was read
+	}
+	refusal, refused := errors.AsType[*manifest.PathError](err)
+	if !refused || slices.ContainsFunc(g.manifest.Entries(), func(e manifest.Entry) bool { return isBelow(e.Path, []string{path}) }) {
+		return nil // the rules for files don't apply to a directory
+	}
+	return errors.New(path + " is excluded from synchronisation: " + refusal.Reason)
 }
 
 // firstBelow returns a file of d that is one of paths or lies below one, or "".

@@ -46,6 +46,7 @@ func TestAwait_SaysWhyAChangeIsPending(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		c.Checker = wordChecker{}
 		master := c.StartMaster()
+		master.Write(ruleB, "old") // so that WaitEqual waits for the worker to connect
 		c.StartWorker("1")
 		c.WaitEqual(inStep)
 
@@ -57,6 +58,12 @@ func TestAwait_SaysWhyAChangeIsPending(t *testing.T) {
 		if got := await(t, master, inStep, ruleB); got != "[{1 }]" {
 			t.Errorf("beside a held file: %s", got)
 		}
+		const excluded = "etc/lists/hosts.tmp"
+		master.Write(excluded, "a:b")
+		if got := await(t, master, inStep, excluded); !strings.Contains(got, "excluded") {
+			t.Errorf("a file that no worker ever gets: %s", got)
+		}
+		master.Remove(excluded)
 		if c.Plain { // the worker checks only every few seconds
 			master.Write(ruleB, "newer")
 			if got := await(t, master, time.Millisecond, ruleB); !strings.Contains(got, "hasn't confirmed") {
