@@ -103,7 +103,7 @@ func TestLoad_API(t *testing.T) {
 		"an unknown level":     {files: map[string]string{APIConfPath: "logs: {level: warn}"}, serves: true, problem: "it counts as info"},
 		"no time":              {files: map[string]string{APIConfPath: "intervals: {request_timeout: 0}"}, serves: true, problem: "times out"},
 		"the cache":            {files: map[string]string{APIConfPath: "cache: {time: 5}"}, serves: true, problem: "info: cache.time: the API needs no cache"},
-		"root":                 {files: map[string]string{APIConfPath: "drop_privileges: no"}, serves: true, problem: "warning: drop_privileges: has no effect"},
+		"root":                 {files: map[string]string{APIConfPath: "drop_privileges: no"}, serves: true, problem: "warning: drop_privileges: this option has no effect"},
 		"plain HTTP":           {files: map[string]string{APIConfPath: "https: {enabled: no}"}, serves: true, problem: "warning: https.enabled: passwords and tokens"},
 		"plain on loopback":    {files: map[string]string{APIConfPath: "host: '::1'\nhttps: {enabled: no}"}, serves: true},
 	} {

@@ -87,7 +87,7 @@ func (c *Config) apiRelations() (problems []Problem) {
 		note(SeverityWarning, "intervals.request_timeout", "every operation without wait_for_complete=true times out; 0 doesn't mean unlimited")
 	}
 	if !c.API.DropRights { // the node's account can replace api.yaml, so the file must not grant root
-		note(SeverityWarning, "drop_privileges", "has no effect: the API runs as the node's user, which is root only if the node is started with -r")
+		note(SeverityWarning, "drop_privileges", "this option has no effect: the API runs as the node's user, which is root only if the node is started with -r")
 	}
 	if host, err := netip.ParseAddr(c.API.Host); !c.API.HTTPS.Enabled && c.API.Host != "localhost" && (err != nil || !host.IsLoopback()) {
 		note(SeverityWarning, "https.enabled", "passwords and tokens cross the network unencrypted; turn HTTPS on, or set host to 127.0.0.1")
