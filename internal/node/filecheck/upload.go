@@ -11,6 +11,9 @@ import (
 	"testudo/internal/installation/config"
 )
 
+// maxSkipped bounds the broken files that Upload leaves out; each costs two compilations.
+const maxSkipped = 3
+
 // Upload returns an error if the ruleset wouldn't load with the given content in a
 // decoder or rule file. The file need not exist yet; its name is relative to the home.
 // Errors that other files have anyway don't count.
@@ -32,14 +35,29 @@ func Upload(cfg *config.Config, name string, isDecoder bool, content []byte) err
 	} else {
 		after.Rules = c.withFile(before.Rules, name, content)
 	}
-	file, err := c.firstError(&after)
-	if err == nil || file == name {
-		return err
+	for range maxSkipped + 1 {
+		file, err := c.firstError(&after)
+		if err == nil || file == name {
+			return err
+		}
+		broken, old := c.firstError(before)
+		if old == nil {
+			return fmt.Errorf("with this content, %s doesn't load: %w", file, err)
+		}
+		// Loading stops at the first broken file, which would hide the upload's errors.
+		c.skip(before, broken)
+		if broken != name {
+			c.skip(&after, broken)
+		}
 	}
-	if _, old := c.firstError(before); old != nil {
-		return nil //nolint:nilerr // the upload may be one step of the repair
+	return nil // the upload may be one step of a large repair
+}
+
+// skip removes a decoder or rule file from source.
+func (c *Checker) skip(source *ruleset.Source, name string) {
+	for _, files := range []*[]ruleset.File{&source.Decoders, &source.Rules} {
+		*files = slices.DeleteFunc(slices.Clone(*files), func(f ruleset.File) bool { return ruleset.HomePath(c.cfg.Home, f.Name) == name })
 	}
-	return fmt.Errorf("with this content, %s doesn't load: %w", file, err)
 }
 
 // withFile returns a copy of files in which the named file has the given content. Like

@@ -23,6 +23,7 @@ func TestUpload(t *testing.T) {
 		{"drops a decoder in use", decoderPath, `<decoder name="x"><prematch>x</prematch></decoder>`, "", "with this content, etc/rules/own.xml doesn't load: line 2"},
 		{"excluded file", "etc/rules/off.xml", rule("<mach>a</mach>"), "", "<nil>"},
 		{"another file is broken", rulePath, rule("<match>a</match>"), "etc/rules/1.xml", "<nil>"},
+		{"broken like an earlier file", rulePath, rule("<mach>a</mach>"), "etc/rules/1.xml", "line 2"},
 		{"repairs the broken file", rulePath, rule("<match>a</match>"), rulePath, "<nil>"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
