@@ -122,7 +122,7 @@ type fileConfArgs struct {
 	Groups []string     `json:"group_list" required:"true"`
 	Name   string       `json:"filename"`
 	Type   query.Values `json:"type_conf"`
-	Format string       `json:"return_format"` // "xml" returns agent.conf as text
+	Format string       `json:"return_format"` // "xml" returns the text, like Raw
 	Raw    bool         `json:"raw"`
 }
 
@@ -148,7 +148,7 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 	if err != nil {
 		return nil, err
 	}
-	if args.Raw || kind == typeConf && args.Name == confFile && strings.EqualFold(args.Format, "xml") {
+	if args.Raw || strings.EqualFold(args.Format, "xml") {
 		return dataResult(string(text))
 	}
 	switch kind {
