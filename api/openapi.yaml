@@ -189,7 +189,7 @@ paths:
         - name: older_than
           in: query
           description: >-
-            Only agents whose last keep-alive is older than this, such as `7d`. For agents that
+            The minimum time for which an agent has been silent, such as `7d`. For agents that
             never connected, the time of registration counts. `0s` selects all.
           schema: {type: string, format: timeframe, default: 7d}
         - $ref: "#/components/parameters/q"
@@ -244,7 +244,7 @@ paths:
         - name: older_than
           in: query
           description: >-
-            Only agents whose last keep-alive is older than this, such as `7d`. For agents that
+            The minimum time for which an agent has been silent, such as `7d`. For agents that
             never connected, the time of registration counts. `0s` selects all.
           schema: {type: string, format: timeframe}
         - $ref: "#/components/parameters/os_platform"

@@ -2144,7 +2144,7 @@ type DeleteAgentsParams struct {
 	Purge bool `query:"purge"`
 	// Required. Only agents in these connection states, or `all`.
 	Status []string `query:"status"`
-	// Only agents whose last keep-alive is older than this, such as `7d`. For agents that never connected, the time of registration counts. `0s` selects all.
+	// The minimum time for which an agent has been silent, such as `7d`. For agents that never connected, the time of registration counts. `0s` selects all.
 	OlderThan string `query:"older_than"`
 	// Only items that match this query, such as `status=active;os.platform=ubuntu`. The introduction describes the syntax.
 	Q string `query:"q"`
@@ -2190,7 +2190,7 @@ type ListAgentsParams struct {
 	Status []string `query:"status"`
 	// Only items that match this query, such as `status=active;os.platform=ubuntu`. The introduction describes the syntax.
 	Q string `query:"q"`
-	// Only agents whose last keep-alive is older than this, such as `7d`. For agents that never connected, the time of registration counts. `0s` selects all.
+	// The minimum time for which an agent has been silent, such as `7d`. For agents that never connected, the time of registration counts. `0s` selects all.
 	OlderThan string `query:"older_than"`
 	// Only agents on this platform, such as `ubuntu` or `windows`.
 	OsPlatform string `query:"os.platform"`
