@@ -38,6 +38,7 @@ func TestBrowser(t *testing.T) {
 	b.step("filters", func() { filters(b) })
 	b.step("keyboard", func() { keyboard(b) })
 	b.step("without the script", func() { withoutScript(b) })
+	b.step("reference", func() { reference(b) }, "status of 400")
 	b.step("live alerts", func() { liveAlerts(b, s) })
 	b.step("slow, offline and expired", func() { connectionStates(b, s, n) }, "net::ERR_", "status of 401", "status of 503")
 }

@@ -1,5 +1,5 @@
-// Package browser has only tests. They use the operators' page of a real cluster, as a
-// person would.
+// Package browser has only tests. They use the operators' page and the API reference of a
+// real cluster, as a person would.
 //
 // TestBrowser needs Chromium, as "chromium" on the PATH or in $TESTUDO_CHROMIUM, and is
 // skipped without it. It saves screenshots in the directory $TESTUDO_SCREENSHOTS, if that
