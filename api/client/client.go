@@ -83,7 +83,7 @@ func New(cfg Config) (*Client, error) {
 	if u.Scheme == "http" && (cfg.CAFile != "" || cfg.Fingerprint != "") {
 		return nil, errors.New("checking a certificate needs an https URL")
 	}
-	trust, err := cfg.tlsConfig()
+	trust, err := cfg.TLS()
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +102,8 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
-func (cfg *Config) tlsConfig() (*tls.Config, error) {
+// TLS returns the TLS settings for the node, for programs that make their own connections.
+func (cfg *Config) TLS() (*tls.Config, error) {
 	trust := &tls.Config{MinVersion: tls.VersionTLS12, Certificates: cfg.Certificates}
 	switch {
 	case cfg.CAFile != "" && cfg.Fingerprint != "":

@@ -8,9 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 
 	"testudo/api/client"
 	"testudo/internal/api/contract"
@@ -26,14 +31,22 @@ type apiFlags struct {
 
 // withAPI connects and runs a command.
 func (f *apiFlags) withAPI(e *env, run func(*client.Client) error) error {
-	target, h := f.remoteFlags, f.homeFlag
-	if target.URL == "" {
-		if err := f.fillFromHome(&target); err != nil {
-			return err
-		}
-		h = homeFlag{}
+	use := func(cluster remote.Cluster) error { return run(cluster.API) }
+	if f.URL != "" {
+		return f.withCluster(e, f.homeFlag, use)
 	}
-	return target.withCluster(e, h, func(cluster remote.Cluster) error { return run(cluster.API) })
+	local := f.remoteFlags
+	if err := f.fillFromHome(&local); err != nil {
+		return err
+	}
+	err := local.withCluster(e, homeFlag{}, use)
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		return fmt.Errorf("nothing listens at %s; start the node with 'testudo node', or ask 'testudo doctor' why its API is off", local.URL)
+	}
+	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Status == http.StatusUnauthorized {
+		return fmt.Errorf("%w; on the master, 'testudo api password USER' sets a new password", err)
+	}
+	return err
 }
 
 // fillFromHome sets the URL from the home's api.yaml. Unless the flags say what to trust,
@@ -46,6 +59,9 @@ func (f *apiFlags) fillFromHome(target *remoteFlags) error {
 	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // only api.yaml matters
 	if cfg.APIError != nil {
 		return cfg.APIError
+	}
+	if _, err := os.Stat(filepath.Join(dir, config.APIConfPath)); errors.Is(err, fs.ErrNotExist) && !cfg.ServesAPI() {
+		return fmt.Errorf("the node in %s has no API; add it with 'testudo init --force --api-port 55000'", dir)
 	}
 	target.URL = cfg.API.URL()
 	if !cfg.API.HTTPS.Enabled || target.CA != "" || target.Fingerprint != "" {
@@ -66,6 +82,11 @@ func (f *apiFlags) fillFromHome(target *remoteFlags) error {
 
 // apiTokenCmd implements "testudo api token".
 type apiTokenCmd struct{ apiFlags }
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*apiTokenCmd) Help() string {
+	return "Without --url, it logs in at the node of the home. The token is good on every node of the cluster."
+}
 
 // Run logs in and prints the token.
 func (c *apiTokenCmd) Run(e *env) error {
@@ -107,31 +128,43 @@ func (c *apiCallCmd) Run(e *env) error {
 		if err != nil {
 			return err
 		}
-		var envelope struct {
-			client.Envelope
-			Data json.RawMessage `json:"data"`
-		}
-		if !bytes.HasPrefix(answer, []byte("{")) || json.Unmarshal(answer, &envelope) != nil {
-			_, err = e.out.Write(answer) // a file, byte for byte
-			return err
-		}
-		var indented bytes.Buffer
-		_ = json.Indent(&indented, bytes.TrimSpace(answer), "", "  ") // it has just been decoded
-		if err := e.print(indented.String() + "\n"); err != nil {
-			return err
-		}
-		var totals client.Totals
-		_ = json.Unmarshal(envelope.Data, &totals) // data of another shape has no failed items
-		return client.Failure(totals.FailedItems)
+		return printAnswer(e, op, answer)
 	})
 }
 
-// target returns the operation, and the escaped path with its query.
+// printAnswer prints a JSON answer indented, and a file unchanged. It returns the answer's
+// failed items as an error.
+func printAnswer(e *env, op *contract.Operation, answer []byte) error {
+	var envelope struct {
+		Error *int
+		Data  json.RawMessage
+	}
+	// A file may hold JSON too, but an operation that sends files reports failed items in
+	// the usual envelope.
+	if json.Unmarshal(answer, &envelope) != nil || op.RawType != "" && envelope.Error == nil {
+		_, err := e.out.Write(answer)
+		return err
+	}
+	var indented bytes.Buffer
+	_ = json.Indent(&indented, bytes.TrimSpace(answer), "", "  ") // it has just been decoded
+	if err := e.print(indented.String() + "\n"); err != nil {
+		return err
+	}
+	var totals client.Totals
+	_ = json.Unmarshal(envelope.Data, &totals) // data of another shape has no failed items
+	return client.Failure(totals.FailedItems)
+}
+
+// target returns the operation, and the escaped path with its query. It refuses the empty
+// values that an unset shell variable leaves, because they widen a request to all objects.
 func (c *apiCallCmd) target() (*contract.Operation, string, error) {
 	path, rawQuery, _ := strings.Cut(c.Path, "?")
 	path, err := url.PathUnescape("/" + strings.TrimPrefix(path, "/"))
 	if err != nil {
 		return nil, "", err
+	}
+	if path != "/" && strings.HasSuffix(path, "/") {
+		return nil, "", fmt.Errorf("the path %s ends with a slash; add the missing name, or remove the slash", path)
 	}
 	op, _, err := contract.Match(strings.ToUpper(c.Method), path)
 	switch {
@@ -147,11 +180,13 @@ func (c *apiCallCmd) target() (*contract.Operation, string, error) {
 		return nil, "", err
 	}
 	for _, param := range c.Params {
-		name, value, ok := strings.Cut(param, "=")
-		if !ok || value == "" { // the API takes an empty list for "all"
-			return nil, "", fmt.Errorf("the parameter %q needs the form NAME=VALUE, with a value", param)
-		}
+		name, value, _ := strings.Cut(param, "=")
 		query.Add(name, value)
+	}
+	for name, values := range query {
+		if slices.Contains(values, "") {
+			return nil, "", fmt.Errorf("the parameter %q needs the form NAME=VALUE, with a value", name)
+		}
 	}
 	return op, (&url.URL{Path: path, RawQuery: query.Encode()}).RequestURI(), nil
 }

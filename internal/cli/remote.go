@@ -30,25 +30,17 @@ type remoteFlags struct {
 // isRemote reports whether any of the flags is set.
 func (f *remoteFlags) isRemote() bool { return *f != remoteFlags{} }
 
-// connect returns the cluster behind --url. The caller must close its API. It may ask
-// for the password, but sends no request yet.
-func (f *remoteFlags) connect(e *env, h homeFlag) (remote.Cluster, error) {
-	switch {
-	case f.URL == "":
-		return remote.Cluster{}, usageError{text: "--user, --password-file, --ca and --fingerprint need --url"}
-	case h.Home != "":
-		return remote.Cluster{}, usageError{text: "--home and --url can't be used together"}
-	}
+// clientConfig returns the client's settings. It may ask for the password.
+func (f *remoteFlags) clientConfig(e *env) (client.Config, error) {
 	cfg := client.Config{URL: f.URL, User: cmp.Or(f.User, userdb.DefaultUsers[0]), CAFile: f.CA, Fingerprint: f.Fingerprint}
+	if f.URL == "" {
+		return cfg, usageError{text: "--user, --password-file, --ca and --fingerprint need --url"}
+	}
 	_, err := client.New(cfg) // report wrong flags before asking for the password
 	if err == nil {
 		cfg.Password, err = f.password(e, cfg.User)
 	}
-	if err != nil {
-		return remote.Cluster{}, err
-	}
-	api, err := client.New(cfg)
-	return remote.Cluster{API: api}, err
+	return cfg, err
 }
 
 func (f *remoteFlags) password(e *env, user string) (string, error) {
@@ -66,12 +58,19 @@ func (f *remoteFlags) password(e *env, user string) (string, error) {
 
 // withCluster connects, runs a command, and adds advice to its error.
 func (f *remoteFlags) withCluster(e *env, h homeFlag, run func(remote.Cluster) error) error {
-	cluster, err := f.connect(e, h)
+	if f.URL != "" && h.Home != "" {
+		return usageError{text: "--home and --url can't be used together"}
+	}
+	cfg, err := f.clientConfig(e)
 	if err != nil {
 		return err
 	}
-	defer cluster.API.Close()
-	return withAPIRemedy(run(cluster))
+	api, err := client.New(cfg)
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	return withAPIRemedy(run(remote.Cluster{API: api}))
 }
 
 // withAPIRemedy appends advice to an error of the API's client. err may be nil.

@@ -63,10 +63,24 @@ func TestRemote(t *testing.T) {
 	expect(remote("api call GET /agents agents_list=001,999"), `(?s)"error": 2.*\ntestudo: 999: .*error 1701`)
 	expect(local("api token"), `^[\w-]+\.[\w-]+\.[\w-]+\n$`)
 
+	const settings = `{"a":1}`
+	master.Write("etc/shared/web/settings.json", settings)
+	if got := local("api call GET /groups/web/files/settings.json/xml"); got != settings {
+		t.Errorf("got the file %q", got)
+	}
+	expect(local("api token --user nobody"), `HTTP 401.*api password USER`)
+
 	expect(remote("groups remove web"), `^Removed group web. Agents removed from it: 1.\n$`)
 	expect(remote("groups remove default"), `error 1712`)
 	expect(remote("groups --password-file", file("wrong\n")), `^testudo: log in as wazuh: Invalid credentials \(HTTP 401\)\n$`)
 	expect(output(t, "groups", "--url", worker.URL), `certificate.*--ca`)
+
+	master.Stop()
+	expect(local("api token"), `nothing listens at https://.*start the node`)
+	if err := os.Remove(master.Path(apitest.APISettings)); err != nil {
+		t.Fatal(err)
+	}
+	expect(local("api token"), `has no API; add it with .*--api-port`)
 }
 
 // These mistakes are found before any request is sent.
@@ -74,16 +88,19 @@ func TestRemote_Usage(t *testing.T) {
 	t.Setenv(passwordVariable, "x")
 	const url = " --url https://127.0.0.1:0"
 	for line, want := range map[string]string{
-		"groups --user ada":                       "need --url",
-		"ctl nodes --home /x" + url:               "--home and --url can't be used together",
-		"agents --keys" + url:                     "don't work with --url",
-		"agents --url https://ada:x@127.0.0.1:0":  "without a user",
-		"api call GET /nothing" + url:             "the API has no path /nothing",
-		"api call PATCH /agents" + url:            "/agents takes DELETE, GET, POST, not PATCH",
-		"api call POST /agents" + url:             "needs a body",
-		"api call GET /agents --body x" + url:     "takes no body",
-		"api call PUT /agents/restart a=" + url:   "with a value",
-		"api call GET security/user/authenticate": "prints a token",
+		"groups --user ada":                               "need --url",
+		"ctl nodes --home /x" + url:                       "--home and --url can't be used together",
+		"agents --keys" + url:                             "don't work with --url",
+		"agents --url https://ada:x@127.0.0.1:0":          "without a user",
+		"api call GET /nothing" + url:                     "the API has no path /nothing",
+		"api call PATCH /agents" + url:                    "/agents takes DELETE, GET, POST, not PATCH",
+		"api call POST /agents" + url:                     "needs a body",
+		"api call GET /agents --body x" + url:             "takes no body",
+		"api call PUT /agents/restart a=" + url:           "with a value",
+		"api call PUT /agents/restart?agents_list=" + url: "with a value",
+		"api call DELETE /agents/001/group/" + url:        "ends with a slash",
+		"bench api --user ada":                            "need --url",
+		"api call GET security/user/authenticate":         "prints a token",
 	} {
 		if got := output(t, strings.Fields(line)...); !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", line, got, want)

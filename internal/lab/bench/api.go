@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"testudo/api/client"
 	"testudo/internal/agents/agentline"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
@@ -30,14 +31,11 @@ type APIOptions struct {
 	Dir     string        // directory in which the nodes are installed; empty for a temporary one
 
 	// Remote, if its URL is set, is a running node to measure instead of a new cluster.
-	Remote APITarget
+	Remote client.Config
 
 	// Progress, if not nil, is called with a description of each step.
 	Progress func(text string)
 }
-
-// APITarget is the API of one node, and an administrator's credentials.
-type APITarget struct{ URL, CAFile, User, Password string }
 
 // APIReport is the result of API. All calls use TLS and keep their connections open.
 type APIReport struct {
@@ -108,7 +106,7 @@ func (b *apiBench) cluster(ctx context.Context, f *fleet.Fleet) error {
 	worker := f.Workers()[1]
 	b.meter = cpuMeter{f.Master().PID(), worker.PID()}
 	for _, n := range []*fleet.Node{f.Master(), worker} {
-		target := APITarget{n.APIURL(), n.APICertificate(), fleet.APIUser, f.APIPassword()}
+		target := client.Config{URL: n.APIURL(), CAFile: n.APICertificate(), User: fleet.APIUser, Password: f.APIPassword()}
 		err := withAPI(ctx, target, func(c *fleet.APIClient) error {
 			if n == worker && b.o.Pagers > 0 { // first, so that the other calls don't raise the memory before it
 				if err := b.page(ctx, f, c); err != nil {
@@ -125,8 +123,8 @@ func (b *apiBench) cluster(ctx context.Context, f *fleet.Fleet) error {
 }
 
 // withAPI calls use with a client that has logged in.
-func withAPI(ctx context.Context, target APITarget, use func(*fleet.APIClient) error) error {
-	c, err := fleet.NewAPIClient(target.URL, target.CAFile)
+func withAPI(ctx context.Context, target client.Config, use func(*fleet.APIClient) error) error {
+	c, err := fleet.NewAPIClient(target)
 	if err != nil {
 		return err
 	}
@@ -138,7 +136,7 @@ func withAPI(ctx context.Context, target APITarget, use func(*fleet.APIClient) e
 }
 
 // calls measures all calls on one node.
-func (b *apiBench) calls(ctx context.Context, where string, c *fleet.APIClient, target APITarget) error {
+func (b *apiBench) calls(ctx context.Context, where string, c *fleet.APIClient, target client.Config) error {
 	measure := func(name string, clients []int, call func() error) error {
 		for _, count := range clients {
 			b.o.Progress(fmt.Sprintf("%s: %s, %d clients", where, name, count))

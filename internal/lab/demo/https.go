@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"testudo/api/client"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/stats"
 )
@@ -29,12 +30,12 @@ func (s *show) useAPI(ctx context.Context) error {
 	master, workers := s.fleet.Master(), s.fleet.Workers()
 	first, last := workers[0], workers[len(workers)-1]
 	s.out.Linef("A client logs in at %s over HTTPS, and uses its token at %s.", first.Name, last.Name)
-	issuer, err := fleet.NewAPIClient(first.APIURL(), first.APICertificate())
+	issuer, err := fleet.NewAPIClient(client.Config{URL: first.APIURL(), CAFile: first.APICertificate()})
 	if err != nil {
 		return err
 	}
 	defer issuer.Close()
-	other, err := fleet.NewAPIClient(last.APIURL(), last.APICertificate())
+	other, err := fleet.NewAPIClient(client.Config{URL: last.APIURL(), CAFile: last.APICertificate()})
 	if err != nil {
 		return err
 	}

@@ -3,12 +3,12 @@ package fleet
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"io"
 	"net/http"
-	"os"
+	"strings"
+
+	"testudo/api/client"
 )
 
 // APIClient calls an API over HTTP/1.1 with keep-alive, with one connection for each
@@ -24,20 +24,15 @@ type APIClient struct {
 // maxIdleConnections exceeds the number of clients in any benchmark.
 const maxIdleConnections = 1 << 16
 
-// NewAPIClient returns a client for the API at url, which trusts the certificates in a
-// PEM file. The caller must call Close.
-func NewAPIClient(url, caFile string) (*APIClient, error) {
-	trust := &tls.Config{MinVersion: tls.VersionTLS12}
-	if caFile != "" {
-		pem, err := os.ReadFile(caFile)
-		if err != nil {
-			return nil, err
-		}
-		if trust.RootCAs = x509.NewCertPool(); !trust.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("%s has no PEM certificate", caFile)
-		}
+// NewAPIClient returns a client with the URL and TLS settings of cfg. The caller must call
+// Close.
+func NewAPIClient(cfg client.Config) (*APIClient, error) {
+	trust, err := cfg.TLS()
+	if err != nil {
+		return nil, err
 	}
-	return &APIClient{URL: url, transport: &http.Transport{TLSClientConfig: trust, MaxIdleConnsPerHost: maxIdleConnections}}, nil
+	transport := &http.Transport{TLSClientConfig: trust, MaxIdleConnsPerHost: maxIdleConnections}
+	return &APIClient{URL: strings.TrimSuffix(cfg.URL, "/"), transport: transport}, nil
 }
 
 // Close closes the client's connections.
