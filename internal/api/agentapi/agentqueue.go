@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/agents/envelope"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
@@ -54,6 +55,9 @@ func (l *agentQueue) Close() error {
 func (l *agentQueue) send(text string) error {
 	if l.broken != nil {
 		return l.broken
+	}
+	if len(text) > envelope.MaxMessage { // the queue would take it, and the daemon drop it
+		return fault.New(fault.QueueMessage, "message too long for an agent")
 	}
 	_, err := l.conn.Write([]byte(text))
 	switch {
