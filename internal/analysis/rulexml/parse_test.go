@@ -88,6 +88,7 @@ func TestParse_Refused(t *testing.T) {
 		{"long text", "<a>" + long + "</a>", 1, read + "String overflow. (line 1)."},
 		{"long name", "<" + long + "/>", 1, read + "String overflow. (line 1)."},
 		{"long value", "<a x='" + long + "'/>", 1, read + "Overflow attempt at attribute 'x'. (line 1)."},
+		{"many attributes", "<a" + attributes(maxAttrs+1) + "/>", 1, read + "Element 'a' has more than 256 attributes. (line 1)."},
 		{"deep", strings.Repeat("<a>", maxDepth+1), 1, read + "Max recursion level reached (line 1)."},
 		{"unknown variable", "<var name='X'>1</var>\n<a>\n<b>is $Y</b></a>", 3, apply + "Unknown variable: 'Y'.."},
 		{"dollar before a bracket", "<var name='X'>1</var><a>(x$)</a>", 1, apply + "Unknown variable: ')'.."},
@@ -156,4 +157,13 @@ func TestParse_CommentsInTags(t *testing.T) {
 	if err != nil || len(roots) != 1 || roots[0].Name != "group" || roots[0].Text != "text" {
 		t.Errorf("got %v, %v", roots, err)
 	}
+}
+
+// attributes returns n attributes with different names.
+func attributes(n int) string {
+	var text strings.Builder
+	for i := range n {
+		fmt.Fprintf(&text, " x%d='1'", i)
+	}
+	return text.String()
 }

@@ -1,0 +1,133 @@
+package badinput
+
+import (
+	"fmt"
+	"net/http"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"testudo/internal/api/contract"
+	"testudo/internal/testkit/apitest"
+)
+
+// bombSize is the approximate size of the large bombs.
+const bombSize = 256 << 10
+
+// xmlBombs returns documents that are made to exhaust a parser or to make it read a file.
+// Each is a valid document with something added; TEXT marks a place for text in it.
+func xmlBombs(valid, file string) map[string]string {
+	laughs := `<!ENTITY e0 "laugh">`
+	for i := 1; i < 12; i++ {
+		laughs += fmt.Sprintf(`<!ENTITY e%d "%s">`, i, strings.Repeat(fmt.Sprintf("&e%d;", i-1), 10))
+	}
+	var attributes, variables, definitions strings.Builder
+	for i := 0; attributes.Len() < bombSize; i++ {
+		fmt.Fprintf(&attributes, ` a%d="b"`, i)
+	}
+	for i := 0; definitions.Len() < bombSize/2; i++ {
+		fmt.Fprintf(&definitions, `<var name="v%d">a</var>`, i)
+	}
+	variables.WriteString(`<var name="v0">laugh</var>`)
+	for i := 1; i < 12; i++ {
+		fmt.Fprintf(&variables, `<var name="v%d">%s</var>`, i, strings.Repeat(fmt.Sprintf("$v%d ", i-1), 10))
+	}
+	with := func(text string) string { return strings.Replace(valid, "TEXT", text, 1) }
+	return map[string]string{
+		"nested entities":   "<!DOCTYPE a [" + laughs + "]>" + with("&e11;"),
+		"repeated entity":   `<!DOCTYPE a [<!ENTITY e "` + strings.Repeat("a", bombSize/2) + `">]>` + with(strings.Repeat("&e;", bombSize/6)),
+		"external entity":   `<!DOCTYPE a [<!ENTITY e SYSTEM "file://` + file + `">]>` + with("&e;"),
+		"external subset":   `<!DOCTYPE a SYSTEM "file://` + file + `">` + valid,
+		"inclusion":         with(`<xi:include xmlns:xi="http://www.w3.org/2001/XInclude" parse="text" href="../../../outside/canary"/>`),
+		"nested variables":  variables.String() + with("$v11"),
+		"repeated variable": `<var name="v">` + strings.Repeat("a", 20_000) + "</var>" + with(strings.Repeat("$v ", 6000)),
+		"many variables":    definitions.String() + `<var name="last">a</var>` + with(strings.Repeat("<a>$last</a>", bombSize/24)),
+		"deep nesting":      with(strings.Repeat("<a>", bombSize/7) + strings.Repeat("</a>", bombSize/7)),
+		"unclosed nesting":  with(strings.Repeat("<a>", bombSize/3)),
+		"many attributes":   with("<a" + attributes.String() + "/>"),
+		"many elements":     with(strings.Repeat("<a/>", bombSize/4)),
+	}
+}
+
+// allocated returns how many bytes the process has allocated so far.
+func allocated() uint64 {
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return stats.TotalAlloc
+}
+
+// This test isn't parallel, because it measures the process's allocations. The API's
+// request timeout bounds the time: an answer with status 500 fails the test.
+func TestXMLBombs(t *testing.T) {
+	const mostBytes = 1000 * bombSize // all nodes together parse a stored file about ten times
+	w := start(t, apitest.Users{})
+	outside, check := w.plantCanaries()
+	s := w.logIn(w.Nodes[1], apitest.User, apitest.UserPassword) // a worker passes most uploads on to another node
+	for _, op := range operations() {
+		if op.Body == nil || op.Body.Type != contract.String {
+			continue
+		}
+		valid := s.valid(op)
+		if !strings.Contains(valid.body, "TEXT") {
+			valid.body += "<ossec_config><labels><label key=\"a\">TEXT</label></labels></ossec_config>\n"
+		}
+		for note, bomb := range xmlBombs(valid.body, outside+"/canary") {
+			r, before := valid.withBody(bomb).noted(note), allocated()
+			a := s.doBad(r)
+			if a.Error == 0 { // reading the stored file parses it again
+				a = s.doBad(s.valid(contract.Find(http.MethodGet, op.Path)).noted("after " + note))
+			}
+			if used := allocated() - before; used > mostBytes || len(a.Body) > 10*bombSize {
+				s.fail(r, a, fmt.Sprintf("it took %d MiB for an answer of %d KiB", used>>20, len(a.Body)>>10))
+			}
+			if strings.Contains(string(a.Body), canary) {
+				s.fail(r, a, "the answer shows a canary")
+			}
+		}
+	}
+	check()
+}
+
+// A node of Wazuh would turn an object with one of these members into a call or a value
+// of another type.
+var markers = []string{
+	`"__callable__"`, `"__wazuh_exception__"`, `"__wazuh_result__"`, `"__unhandled_exc__"`, `"__wazuh_datetime__"`, `"\u005f_callable_\u005F"`,
+}
+
+func TestTypeMarkers(t *testing.T) {
+	t.Parallel()
+	w := start(t, apitest.Users{})
+	w.addOperator()
+	sessions := []*session{w.logIn(w.Nodes[0], operator, operatorPassword), w.logIn(w.Nodes[1], operator, operatorPassword)}
+	before := w.steadyState()
+	for _, s := range sessions {
+		for _, op := range operations() {
+			if op.Body == nil || op.Body.Type != contract.Object {
+				continue
+			}
+			for _, r := range withMarkers(s.valid(op)) {
+				if a := s.send(r); a.Status != http.StatusBadRequest || !strings.Contains(string(a.Body), "cluster protocol reserves") {
+					s.fail(r, a, "not refused for its marker")
+				}
+			}
+		}
+	}
+	if changed := changes(before, w.state()); changed != nil {
+		t.Errorf("the requests have changed %q", changed)
+	}
+}
+
+// withMarkers returns requests with a type marker in the body or in one of its objects.
+func withMarkers(valid request) (all []request) {
+	for _, marker := range markers {
+		marked := marker + `:{"__name__":"nothing","__module__":"nowhere"}`
+		all = append(all, valid.withBody("{"+marked+","+valid.body[1:]).noted(marker))
+		for _, m := range membersOf(valid.op) {
+			if m.Type == contract.Object || m.Type == "" {
+				all = append(all, valid.withMember(append(slices.Clone(m.path), "more"), "[{"+marked+"}]").noted(marker+" in "+m.Name))
+			}
+		}
+	}
+	return all
+}

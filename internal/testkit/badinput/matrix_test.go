@@ -1,0 +1,112 @@
+package badinput
+
+import (
+	"net/http"
+	"slices"
+	"testing"
+
+	"testudo/internal/api/contract"
+	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/apitest"
+)
+
+// excused holds the error that an operation may give for its valid request.
+var excused = map[string]fault.Code{
+	"clearSyscheck": fault.AgentVersion, "clearAllSyscheck": fault.AgentVersion, // only for agents before 3.12
+	"getNodeRemotedStats": fault.StatsAbsent, "getManagerRemotedStats": fault.StatsAbsent, // in a node's first seconds
+	"getNodeAnalysisdStats": fault.StatsAbsent, "getManagerAnalysisdStats": fault.StatsAbsent,
+}
+
+func (s *session) checkValid(r request) {
+	s.t.Helper()
+	code, ok := excused[r.op.ID]
+	if r.op.Unsupported {
+		code, ok = fault.NoScanner, true
+	}
+	if a := s.do(r); len(a.codes()) > 0 && (!ok || !slices.Equal(a.codes(), []int{int(code)})) {
+		s.fail(r, a, "a valid request failed")
+	}
+}
+
+// Each operation gets a valid request, and then requests with one flaw each.
+func TestEveryFlaw(t *testing.T) {
+	onMasterAndWorker(t, func(s *session) {
+		for _, op := range operations() {
+			valid := s.valid(op)
+			s.checkValid(valid)
+			s.checkImpossibleAgent(valid)
+			for _, v := range s.variants(valid) {
+				a := s.doBad(v.request)
+				if a.Error == int(fault.TooManyEvents) { // each node has its own limit
+					a = s.logIn(s.Nodes[2], s.user, s.password).doBad(v.request)
+				}
+				if v.refused && a.Status != http.StatusBadRequest && a.Status != http.StatusNotAcceptable {
+					s.fail(v.request, a, "not refused")
+				}
+				if op.ID == "runActiveResponse" && len(v.body) > longMember && a.Data.Affected > 0 {
+					s.fail(v.request, a, "no agent can receive so long a command")
+				}
+			}
+		}
+	})
+}
+
+// checkImpossibleAgent checks that a request for an ID that no agent can have affects
+// no other agent.
+func (s *session) checkImpossibleAgent(valid request) {
+	s.t.Helper()
+	if r, named := onNode(valid, "", "99999999999"); named {
+		if a := s.doBad(r); a.Data.Affected > 0 {
+			s.fail(r, a, "the request affected an agent")
+		}
+	}
+}
+
+// onNode returns the request for a node and one of its agents, and false if the operation
+// names neither nodes nor agents.
+func onNode(r request, node, agent string) (_ request, named bool) {
+	for name, value := range map[string]string{"node_id": node, "nodes_list": node, "agent_id": agent, "agents_list": agent} {
+		if r.op.Param(name) != nil && value != "" {
+			r, named = r.with(name, value), true
+		}
+	}
+	return r.noted("for " + node + agent), named
+}
+
+func TestNodeGone(t *testing.T) {
+	onMasterAndWorker(t, func(s *session) {
+		gone := s.Nodes[2]
+		agent := s.AgentsOf(gone.Name)[0].String()
+		gone.Stop()
+		s.Wait("the master misses the worker", func() bool { return len(apitest.Items[any](s.client.Get("/cluster/nodes"))) == 2 })
+		for _, op := range operations() {
+			for _, node := range []string{"nosuch", gone.Name} {
+				if r, named := onNode(s.valid(op), node, ""); named {
+					if a := s.doBad(r); a.Data.Affected > 0 || !slices.Contains(a.codes(), int(fault.NodeAbsent)) && op.ID != "getClusterHealth" { // it only filters
+						s.fail(r, a, "the answer doesn't say that the node is unknown")
+					}
+				}
+			}
+			if r, named := onNode(s.valid(op), "", agent); named {
+				s.do(r)
+			}
+			if op.ID != "restartNodes" && op.ID != "restartManager" { // Settle would wait for the stopped worker's agents
+				s.do(s.valid(op))
+			}
+		}
+	})
+}
+
+func TestMasterGone(t *testing.T) {
+	t.Parallel()
+	w := start(t, apitest.Users{})
+	s := w.logIn(w.Nodes[1], apitest.User, apitest.UserPassword)
+	w.Master().Stop()
+	w.Wait("the worker misses the master", func() bool { return s.send(s.valid(contract.Find(http.MethodGet, "/"))).Status != http.StatusOK })
+	for _, op := range operations() {
+		r := s.valid(op)
+		if a := s.send(r); a.Error != int(fault.NotConnected) {
+			s.fail(r, a, "the answer doesn't say that the master is gone")
+		}
+	}
+}

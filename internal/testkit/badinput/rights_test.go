@@ -1,0 +1,216 @@
+package badinput
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"zombiezen.com/go/sqlite"
+
+	"testudo/internal/api/contract"
+	"testudo/internal/api/rbac"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/apitest"
+)
+
+// state returns what a refused request must leave as it is: the files and database rows
+// of all nodes, and how often nodes have started and agents have connected.
+func (w *world) state() map[string]string {
+	w.t.Helper()
+	all := map[string]string{}
+	for _, n := range w.Nodes {
+		all[n.Name+" starts"] = fmt.Sprint(n.Starts())
+		for _, id := range w.AgentsOf(n.Name) {
+			all["connections of "+id.String()] = fmt.Sprint(w.Connections(id))
+		}
+		for name, content := range readTree(w.t, n.Home) {
+			switch {
+			case isVolatile(name):
+			case strings.HasSuffix(name, ".db"):
+				for column, values := range dump(w.t, n.Path(name)) {
+					all[n.Name+"/"+name+" "+column] = values
+				}
+			default:
+				all[n.Name+"/"+name] = content
+			}
+		}
+	}
+	return all
+}
+
+// isVolatile reports whether an idle node changes the file.
+func isVolatile(name string) bool {
+	in := func(dir string) bool { return strings.HasPrefix(name, dir) }
+	return slices.ContainsFunc([]string{"logs/", "var/run/", "queue/rids/", "queue/db/cluster.db", "backup/", "stats/"}, in) ||
+		in("queue/") && !strings.HasSuffix(name, ".db") || strings.HasSuffix(name, "-wal") || strings.HasSuffix(name, "-shm")
+}
+
+// agentColumns are the columns of the table of agents that no keep-alive changes.
+var agentColumns = []string{"id", "name", "register_ip", "internal_key", "group"}
+
+// dump returns the values in each column of a database.
+func dump(t *testing.T, path string) map[string]string {
+	t.Helper()
+	conn, err := sqlite.OpenConn(path, sqlite.OpenReadOnly)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	conn.SetBusyTimeout(time.Minute)
+	columns := map[string]string{}
+	tables, err := sqlitedb.Tables(conn)
+	for _, table := range slices.DeleteFunc(tables, func(name string) bool { return name == "t_keepalive" }) {
+		err = errors.Join(err, sqlitedb.SelectOnce(conn, "SELECT * FROM ["+table+"]", func(row *sqlitedb.Stmt) error {
+			for i := range row.ColumnCount() {
+				if name := row.ColumnName(i); table != "agent" || slices.Contains(agentColumns, name) {
+					columns[table+"."+name] += row.ColumnText(i) + "\n"
+				}
+			}
+			return nil
+		}))
+	}
+	if err != nil {
+		t.Fatalf("%s: %v", path, err)
+	}
+	return columns
+}
+
+// changes returns the names of the entries that differ between two states.
+func changes(before, after map[string]string) (names []string) {
+	both := maps.Clone(before)
+	maps.Copy(both, after)
+	for _, name := range slices.Sorted(maps.Keys(both)) {
+		old, was := before[name]
+		if now, is := after[name]; was != is || old != now {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// steadyState waits until the workers have the files of the groups, and returns the state.
+func (w *world) steadyState() map[string]string {
+	w.t.Helper()
+	for _, n := range w.Nodes[1:] {
+		for _, dir := range []string{"etc/shared", "var/multigroups"} {
+			w.Wait(n.Name+" has "+dir, func() bool {
+				own := readTree(w.t, n.Path(dir))
+				for name, content := range readTree(w.t, w.Master().Path(dir)) {
+					if name != "ar.conf" && own[name] != content { // it isn't synchronised
+						return false
+					}
+				}
+				return true
+			})
+		}
+	}
+	return w.state()
+}
+
+// denyEverything returns a policy that denies each action on all resources.
+func denyEverything() []json.RawMessage {
+	p := rbac.Policy{Actions: []string{"security:revoke"}, Effect: "deny"} // as in Wazuh, the catalogue lacks this action
+	for _, action := range contract.Actions() {
+		p.Actions = append(p.Actions, action.Name)
+	}
+	for _, kind := range contract.Resources() {
+		p.Resources = append(p.Resources, kind.Name+":*")
+	}
+	return []json.RawMessage{p.JSON()}
+}
+
+// open lists the operations that every user may call.
+var open = []string{"getInfo", "logIn", "logInWithGet", "logOut", "getCurrentUser", "getCurrentPermissions", "listActions", "listResources"}
+
+// private holds parts of the names in the fixture that only users with rights may learn.
+var private = []string{"wazuh-agent", "master-node", "worker1", "worker2", "group1", "group2", "group3", "spare", "guest", "Policy\"", "Ubuntu"}
+
+// namesOfNothing replaces the names of the examples by names that don't exist.
+var namesOfNothing = strings.NewReplacer("001", "901", "002", "902", "005", "905", "007", "907", "012", "912", "104", "904", "105", "908",
+	"group1", "group7", "group2", "group8", "group3", "group9", "worker2", "worker9", "spare", "spore")
+
+// checkDenied checks that a user without rights learns nothing from a request: neither
+// data, nor names, nor whether the objects in the request exist.
+func (s *session) checkDenied(r request) {
+	s.t.Helper()
+	a := s.send(r)
+	empty := a.Status == http.StatusOK && a.Data.Affected == 0 && strings.Contains(string(a.Body), `"affected_items": []`)
+	if r.op.ID == "getAgentSummary" || r.op.ID == "getAgentOverview" { // they count the permitted agents
+		empty = a.Status == http.StatusOK && !strings.ContainsAny(string(a.Body), "123456789")
+	}
+	if a.Status != http.StatusForbidden && !empty && (!r.op.Unsupported || a.Error != int(fault.NoScanner)) {
+		s.fail(r, a, "not denied")
+	}
+	for _, name := range private {
+		if strings.Contains(string(a.Body), name) && !strings.Contains(r.target(), name) {
+			s.fail(r, a, "the answer reveals "+name)
+		}
+	}
+	absent := r.noted("for objects that don't exist")
+	for name, value := range r.params {
+		if name != "file_path" && name != "date" {
+			absent = absent.withEscaped(name, namesOfNothing.Replace(value))
+		}
+	}
+	if other := s.send(absent); other.Status != a.Status || !slices.Equal(other.codes(), a.codes()) {
+		s.fail(absent, other, "the answer differs from that for existing objects, "+a.String())
+	}
+}
+
+func TestUserWithoutRights(t *testing.T) {
+	t.Parallel()
+	for _, users := range []apitest.Users{
+		{Mode: rbac.White, Policies: []json.RawMessage{}},
+		{Mode: rbac.Black, Policies: denyEverything()},
+	} {
+		t.Run(string(users.Mode), func(t *testing.T) {
+			t.Parallel()
+			w := start(t, users)
+			admin := w.Master().Admin()
+			sessions := []*session{w.logIn(w.Nodes[0], apitest.User, apitest.UserPassword), w.logIn(w.Nodes[1], apitest.User, apitest.UserPassword)}
+			before := w.steadyState()
+			for _, s := range sessions {
+				for _, op := range slices.DeleteFunc(operations(), func(op *contract.Operation) bool { return slices.Contains(open, op.ID) }) {
+					for _, r := range widen(s.valid(op)) {
+						s.checkDenied(r)
+					}
+				}
+			}
+			if changed := changes(before, w.state()); changed != nil {
+				t.Errorf("the user has changed %q", changed)
+			}
+
+			admin.Must(http.MethodPost, "/groups", `{"group_id":"web"}`)
+			if changed := changes(before, w.state()); !slices.Contains(changed, apitest.MasterName+"/etc/shared/web/agent.conf") ||
+				!slices.Contains(changed, apitest.MasterName+"/queue/db/global.db group.name") {
+				t.Errorf("the comparison misses a new group: it shows %q", changed)
+			}
+		})
+	}
+}
+
+// widen returns a request, and its other forms: for all objects, for named ones, as raw
+// text, and with a result for each node.
+func widen(valid request) []request {
+	all := []request{valid}
+	for _, p := range valid.op.Params {
+		switch _, given := valid.params[p.Name]; {
+		case strings.HasSuffix(string(item(p.Schema).Format), "_or_all"):
+			all = append(all, valid.with(p.Name, "all"))
+		case p.Name == "raw" || p.Name == "wait_for_sync":
+			all = append(all, valid.with(p.Name, "true"))
+		case p.Name == "nodes_list":
+			all = append(all, valid.with(p.Name, examples["node_id"]))
+		case p.Type == contract.Array && !given && examples[p.Name] != "":
+			all = append(all, valid.with(p.Name, examples[p.Name]))
+		}
+	}
+	return all
+}

@@ -1,0 +1,292 @@
+package badinput
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"testudo/internal/api/contract"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/home"
+	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/sqlfile"
+)
+
+// The administrator of these tests. Unlike those of the fixture, the passwords are easy
+// to find in a log.
+const (
+	operator         = "operator"
+	operatorPassword = "Tortoise-shell-4711"
+	newPassword      = "Terrapin-pond-0815"
+)
+
+// world is a cluster with data. When the test ends, it searches the logs for secrets.
+type world struct {
+	*apitest.Fixture
+	t          *testing.T
+	repository string   // HOST:PORT of an empty repository of packages
+	secrets    []string // that no log may hold
+	requests   int
+}
+
+func start(t *testing.T, users apitest.Users) *world {
+	t.Helper()
+	users.Extra = true
+	w := &world{t: t, secrets: []string{
+		operatorPassword, newPassword, "$argon2id$", "PRIVATE KEY",
+		base64.StdEncoding.EncodeToString([]byte(operator + ":" + operatorPassword)),
+	}}
+	repository := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(repository.Close)
+	w.repository = repository.Listener.Addr().String()
+	w.Fixture = apitest.StartFixture(t, apitest.FixtureOptions{Users: users, Options: apitest.Options{
+		Prepare: func(n *apitest.Node) {
+			prepare(n)
+			if n.Name == apitest.MasterName { // the node of agent 001
+				n.Write("queue/db/001.db", string(sqlfile.Agent(t)))
+			}
+		},
+	}})
+	w.noteKeys()
+	t.Cleanup(w.searchLogs)
+	return w
+}
+
+// prepare adds the files that the examples name, and makes the access log as full as it gets.
+func prepare(n *apitest.Node) {
+	n.Replace(apitest.APISettings, "max_request_per_minute: 10000", "max_request_per_minute: 1000000")
+	n.Append(apitest.APISettings, "logs:\n  level: debug2\n  format: plain,json\n")
+	n.Write("etc/rules/spare.xml", ruleText)
+	n.Write("etc/decoders/spare.xml", decoderText)
+	n.Write("etc/lists/spare", listText)
+	n.Write("var/upgrade/agent.wpk", "package")
+}
+
+var clusterKey = regexp.MustCompile(`<key>(\w+)</key>`)
+
+// noteKeys adds the key of the cluster and those of the agents to the secrets.
+func (w *world) noteKeys() {
+	w.secrets = append(w.secrets, clusterKey.FindStringSubmatch(w.Master().Read(config.ConfPath))[1])
+	for line := range strings.Lines(w.Master().Read(home.KeysPath)) {
+		if fields := strings.Fields(line); len(fields) == 4 {
+			w.secrets = append(w.secrets, fields[3], base64.StdEncoding.EncodeToString([]byte(strings.TrimSpace(line))))
+		}
+	}
+}
+
+// noteToken adds the signature of a token to the secrets.
+func (w *world) noteToken(token string) {
+	w.secrets = append(w.secrets, token[strings.LastIndex(token, ".")+1:])
+}
+
+func (w *world) searchLogs() {
+	w.t.Logf("%d requests", w.requests)
+	w.noteKeys()
+	slices.Sort(w.secrets)
+	secrets := slices.Compact(w.secrets)
+	for _, n := range w.Nodes {
+		n.Stop()
+		logs := readTree(w.t, n.Path("logs"))
+		logs["cluster.log"] = n.Log()
+		for name, text := range logs {
+			for _, secret := range secrets {
+				if i := strings.Index(text, secret); i >= 0 {
+					w.t.Errorf("%s of %s holds a secret: %s", name, n.Name, text[max(0, i-200):i+len(secret)])
+				}
+			}
+		}
+	}
+}
+
+// readTree returns the content of each file below dir, the target of each link, and ""
+// for each directory.
+func readTree(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	files := map[string]string{}
+	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		name := strings.TrimPrefix(path, dir+"/")
+		switch {
+		case err != nil:
+		case entry.IsDir():
+			files[name] = ""
+		case entry.Type().IsRegular():
+			var content []byte
+			content, err = os.ReadFile(path)
+			files[name] = string(content)
+		case entry.Type() == fs.ModeSymlink:
+			files[name], err = os.Readlink(path)
+		}
+		if os.IsNotExist(err) { // a temporary file
+			delete(files, name)
+			return nil
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+// addOperator creates the administrator of these tests.
+func (w *world) addOperator() {
+	w.t.Helper()
+	admin := w.Master().Admin()
+	w.noteToken(admin.Token)
+	created := admin.Must(http.MethodPost, "/security/users", fmt.Sprintf(`{"username":%q,"password":%q}`, operator, operatorPassword))
+	user := fmt.Sprint("/security/users/", apitest.Items[struct{ ID int }](created)[0].ID)
+	admin.Must(http.MethodPost, user+"/roles?role_ids=1", "")
+	admin.Must(http.MethodPut, user+"/run_as?allow_run_as=true", "")
+}
+
+// session is one user at one node.
+type session struct {
+	*world
+	node           *apitest.Node
+	client         *apitest.Client
+	user, password string
+}
+
+func (w *world) logIn(n *apitest.Node, user, password string) *session {
+	w.t.Helper()
+	s := &session{world: w, node: n, client: n.Client(), user: user, password: password}
+	s.renew()
+	return s
+}
+
+func (s *session) renew() {
+	s.t.Helper()
+	s.client.Login(s.user, s.password)
+	s.noteToken(s.client.Token)
+}
+
+// answer is an answer with the parts of its envelope that the tests look at.
+type answer struct {
+	apitest.Answer `json:"-"`
+	Error          int
+	Data           struct {
+		Token    string
+		Affected int `json:"total_affected_items"`
+		Failed   []struct {
+			Error struct{ Code int }
+		} `json:"failed_items"`
+	}
+}
+
+func (a answer) String() string {
+	return fmt.Sprint(a.Status, " ", clip(strings.TrimSpace(string(a.Body))))
+}
+
+// codes returns the number of an error answer, or the numbers of the failed items.
+func (a answer) codes() []int {
+	if a.Status != http.StatusOK {
+		return []int{a.Error}
+	}
+	codes := make([]int, len(a.Data.Failed))
+	for i, f := range a.Data.Failed {
+		codes[i] = f.Error.Code
+	}
+	return codes
+}
+
+// send sends a request, and checks what must hold for every answer: the contract allows
+// it, its errors have numbers of their own, and they show no absolute path.
+func (s *session) send(r request) answer {
+	s.t.Helper()
+	s.requests++
+	unused := strings.NewReplacer("NEW", fmt.Sprint("new", s.requests))
+	sent := s.client.NewRequest(r.op.Method, unused.Replace(r.target()), unused.Replace(r.body))
+	if r.contentType != "" {
+		sent.Header.Set("Content-Type", r.contentType)
+	}
+	if r.op.Credentials == contract.Basic && s.user != "" {
+		sent.SetBasicAuth(s.user, s.password)
+	}
+	a := answer{Answer: s.client.Send(sent)}
+	_ = json.Unmarshal(a.Body, &a) // some answers are files, or have other data
+	if a.Data.Token != "" && r.op.Credentials == contract.Basic {
+		s.noteToken(a.Data.Token)
+	}
+	if err := apitest.CheckContract(sent, a.Answer); err != nil {
+		s.fail(r, a, "the contract forbids the answer: "+clip(err.Error()))
+	}
+	if slices.Contains(a.codes(), int(fault.Unspecified)) {
+		s.fail(r, a, "the error has no number of its own")
+	}
+	root := filepath.Dir(s.node.Home)
+	if strings.Contains(string(a.Body), root) && !strings.Contains(r.target()+r.body, filepath.Base(root)) && !showsHome[r.op.ID] {
+		s.fail(r, a, "the answer shows an absolute path")
+	}
+	return a
+}
+
+// showsHome lists the operations whose purpose includes the path of the home directory, or
+// of files in it.
+var showsHome = map[string]bool{"getManagerInfo": true, "getNodeInfo": true, "getAPIConfig": true, "listAPIConfigs": true}
+
+func (s *session) fail(r request, a answer, problem string) {
+	s.t.Helper()
+	s.t.Errorf("%s: %s: %s\n\t%s", s.node.Name, r, problem, a)
+}
+
+// do is like send, but leaves the session usable: it waits for the nodes that the request
+// has restarted, and logs in again if the request has ended the token.
+func (s *session) do(r request) answer {
+	s.t.Helper()
+	starts := map[string]int{}
+	for _, n := range s.Nodes {
+		starts[n.Name] = n.Starts()
+	}
+	a := s.send(r)
+	if a.Status != http.StatusOK {
+		return a
+	}
+	switch r.op.ID {
+	case "restartNodes", "restartManager":
+		restarted := apitest.Items[string](a.Answer)
+		for _, n := range s.Nodes {
+			s.Wait(n.Name+" has restarted", func() bool { return !slices.Contains(restarted, n.Name) || n.Starts() > starts[n.Name] })
+		}
+		if len(restarted) > 0 {
+			s.client.HTTP.CloseIdleConnections()
+			s.Settle()
+		}
+	case "logOut", "revokeAllTokens", "updateSecurityConfig", "resetSecurityConfig":
+		s.renew()
+	}
+	return a
+}
+
+// doBad is like do for bad input, which must never look like a failure of the node.
+func (s *session) doBad(r request) answer {
+	s.t.Helper()
+	a := s.do(r)
+	if a.Status >= http.StatusInternalServerError || a.Status == http.StatusUnauthorized {
+		s.fail(r, a, "wrong status for bad input")
+	}
+	return a
+}
+
+// onMasterAndWorker runs a test twice as the operator, each time in a new cluster.
+func onMasterAndWorker(t *testing.T, test func(s *session)) {
+	t.Helper()
+	t.Parallel()
+	for i, name := range []string{"master", "worker"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := start(t, apitest.Users{})
+			w.addOperator()
+			test(w.logIn(w.Nodes[i], operator, operatorPassword))
+		})
+	}
+}
