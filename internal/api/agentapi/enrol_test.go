@@ -41,12 +41,12 @@ func TestAddAgent_InvalidArguments(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	r := w.enrolment(func(string) string { return `{"error":9001,"message":"Internal error"}` })
 	for args, want := range map[string]string{
-		`"name": ""`: "1000", `"name": "a b"`: "1000", `"name": "a\nb"`: "1000", `"name": "#a"`: "1000", `"name": "` + strings.Repeat("a", 129) + `"`: "1738",
+		`"name": ""`: "1725", `"name": "a b"`: "1725", `"name": "a\nb"`: "1725", `"name": "#a"`: "1725", `"name": "` + strings.Repeat("a", 129) + `"`: "1738",
 		`"name": "a", "ip": "x"`: "1706", `"name": "a", "ip": "333.3.3.3"`: "1706", `"name": "a", "ip": "1.2.3.4\n"`: "1706", `"name": "a", "ip": "fdb9::99gh"`: "1706",
 		`"name": "a", "ip": "fe80::1%a b"`: "1706",
-		`"name": "a", "agent_id": "x"`:     "1000", `"name": "a", "agent_id": "000"`: "1000", `"name": "a", "agent_id": "1\n"`: "1000",
-		`"name": "a", "key": "short"`: "1709", `"name": "a", "key": "` + strings.Repeat("a b ", 16) + `"`: "1000",
-		`"name": "a", "force": 7`: "1000", `"name": "a", "force": {"after_registration_time": "1w"}`: "1000", `"name": "a", "force": {"disconnected_time": {"value": true}}`: "1000",
+		`"name": "a", "agent_id": "x"`:     "1725", `"name": "a", "agent_id": "000"`: "1725", `"name": "a", "agent_id": "1\n"`: "1725",
+		`"name": "a", "key": "short"`: "1709", `"name": "a", "key": "` + strings.Repeat("a b ", 16) + `"`: "1725",
+		`"name": "a", "force": 7`: "1000", `"name": "a", "force": {"after_registration_time": "1w"}`: "1725", `"name": "a", "force": {"disconnected_time": {"value": true}}`: "1725",
 	} {
 		if got := fmt.Sprint(w.ask(apiCall{function: add, args: "{" + args + "}"}).Err); !strings.HasPrefix(got, "Error "+want) {
 			t.Errorf("%s: got %s, want %s", args, got, want)
