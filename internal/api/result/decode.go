@@ -97,6 +97,10 @@ func (d decoder) sorting(a *Affected, o Object) (err error) {
 	if a.SortCasting, err = d.texts(o, "sort_casting"); err != nil {
 		return err
 	}
+	if string(o.Get("sort_ascending")) == `"True"` { // Wazuh's result for upgrades has no list here
+		a.SortAscending = []bool{true}
+		return nil
+	}
 	directions, err := elements(o.Get("sort_ascending"), maxSort, "sort_ascending")
 	a.SortAscending = make([]bool, len(directions))
 	for i, v := range directions {

@@ -3,6 +3,7 @@ package result
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -51,6 +52,14 @@ func TestDecode_Affected(t *testing.T) {
 	want.Failed[0].Err.Title = ""
 	if diff := cmp.Diff(want, o.Result, sameID, cmp.Comparer(func(a, b *fault.Error) bool { return a.Code == b.Code })); diff != "" {
 		t.Error(diff)
+	}
+}
+
+// Wazuh's upgrade_agents has a string in place of the list of sort directions.
+func TestDecode_UpgradeResult(t *testing.T) {
+	o, err := Decode([]byte(listed(map[string]string{"sort_ascending": `"True"`})), Limits{})
+	if a, ok := o.Result.(*Affected); err != nil || !ok || !slices.Equal(a.SortAscending, []bool{true}) {
+		t.Errorf("got %+v, %v", o.Result, err)
 	}
 }
 
