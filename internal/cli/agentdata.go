@@ -21,7 +21,7 @@ type agentDataCmd struct {
 	Agent  string   `arg:"" help:"ID or name of the agent; 000 for the master itself."`
 	Kind   string   `arg:"" enum:"files,os,hardware,packages,hotfixes,processes,ports,interfaces,addresses,gateways,sca,rootcheck,ciscat" help:"What to show: files, os, hardware, packages, hotfixes, processes, ports, interfaces, addresses, gateways, sca, rootcheck or ciscat."`
 	Policy string   `placeholder:"ID" help:"With sca: list the checks of this policy."`
-	Search string   `placeholder:"TEXT" help:"Only rows that contain this text."`
+	Search string   `placeholder:"TEXT" help:"Only rows that contain this text. In it, % stands for any text and _ for any character."`
 	Query  string   `placeholder:"QUERY" help:"Only rows that match this API query, such as 'name~ssh;size>100'."`
 	Fields []string `placeholder:"FIELD" help:"Show these fields. With --json, the default is all fields."`
 	Sort   string   `placeholder:"FIELD" help:"Sort by this field."`

@@ -31,6 +31,9 @@ func (x *Changes) deleteAgents(ctx context.Context, c *dapi.Call, a deleteArgs) 
 	if err := requireMaster(c); err != nil {
 		return nil, err
 	}
+	if err := query.CheckForChange(a.Q); err != nil {
+		return nil, err
+	}
 	r := &result.Affected{
 		AllMsg: "All selected agents were deleted", SomeMsg: "Some agents were not deleted", NoneMsg: "No agents were deleted",
 	}

@@ -100,6 +100,11 @@ func TestDeleteAgents(t *testing.T) {
 	// agents that don't match are not reported as failed.
 	w.expect(apiCall{function: deleting, args: `{"agent_list": "*", "filters": {"status": "all", "older_than": "0s"}, "q": "id<9;group=web"}`}, `"001" "003" "006" "008" `)
 	w.expect(apiCall{function: deleting, args: `{"agent_list": ["001"], "filters": {"older_than": "1x"}}`}, "Error 1411 - Invalid time frame: 1x")
+	for _, function := range []string{deleting, upgrade} {
+		if o := w.ask(apiCall{function: function, args: `{"agent_list": "*", "q": "group!=null"}`}); !strings.Contains(fmt.Sprint(o.Err), "write 'group!=-'") {
+			t.Errorf("%s with !=null: %v", function, o.Err)
+		}
+	}
 	if len(r.requests) != 4 {
 		t.Errorf("asked %q", r.requests)
 	}

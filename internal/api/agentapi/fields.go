@@ -2,7 +2,6 @@ package agentapi
 
 import (
 	"regexp"
-	"strings"
 	"time"
 
 	"testudo/internal/api/query"
@@ -54,19 +53,18 @@ var agentFields = []query.Field{
 // agentVersion extracts the version number from "Wazuh v4.7.5" or "Wazuh 4.7.5".
 var agentVersion = query.Version{Text: "ltrim(substr(version, instr(version, 'v') + 1), 'Wazuh ')", Parts: 3}
 
-var versionForm = regexp.MustCompile(`(?i)^(?:wazuh )?v?(\d+\.\d+\.\d+)$`)
+var versionForm = regexp.MustCompile(`(?i)^(wazuh ?)?v?(\d+\.\d+\.\d+)$`)
 
-// normaliseValue converts a version in a filter to the stored form, "Wazuh v4.7.5". In a
-// query it only accepts that form without the space, as Wazuh does. It returns other values
-// unchanged.
-func normaliseValue(f *query.Field, value string, isFilter bool) string {
-	if f.Name != "version" {
-		return value
+// normaliseValue converts a version to the stored form, "Wazuh v4.7.5", and returns other
+// values unchanged. As in Wazuh, "=" in a query needs the word "Wazuh".
+func normaliseValue(c query.Clause, isFilter bool) string {
+	if c.Field != "version" {
+		return c.Value
 	}
-	if m := versionForm.FindStringSubmatch(value); m != nil && isFilter {
-		return "Wazuh v" + m[1]
+	if m := versionForm.FindStringSubmatch(c.Value); m != nil && (isFilter || c.Op != query.Equal || m[1] != "") {
+		return "Wazuh v" + m[2]
 	}
-	return strings.Replace(value, "Wazuhv", "Wazuh v", 1)
+	return c.Value
 }
 
 // timeEncoder encodes timestamps for replies. It caches the formatted date, because

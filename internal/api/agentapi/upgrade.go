@@ -66,6 +66,9 @@ type upgradeParameters struct {
 // upgrade implements upgrade_agents: it asks this node's upgrade module to upgrade
 // agents that report to this node.
 func (x *Changes) upgrade(ctx context.Context, c *dapi.Call, a upgradeArgs) (result.Result, error) {
+	if err := query.CheckForChange(a.Q); err != nil {
+		return nil, err
+	}
 	r := &result.Affected{
 		SortFields: []string{"agent"},
 		AllMsg:     "All upgrade tasks were created",

@@ -89,6 +89,7 @@ func checkAgents(t *testing.T, w *world) {
 		{"get_agents", `{"q": "group=null"}`, "0 of 1"},
 		{"get_agents", `{"q": "os.major>11;os.minor=5", "limit": 1}`, "1 of 11"},
 		{"get_agents", `{"q": "version=Wazuhv4.7.5;id<3"}`, "1 2 of 2"},
+		{"get_agents", `{"q": "id=1,id=2;version!=4.7.5"}`, "1 of 1"},
 		{"get_agents", `{"q": "disconnection_time>1d"}`, " of 0"}, // no agent has a disconnection time
 		{"get_agents", `{"search": {"value": "AGENT-00001", "negation": false}}`, "10 11 12 of 3"},
 		{"get_agents", `{"search": {"value": "agent", "negation": true}}`, "0 of 1"},

@@ -86,15 +86,15 @@ func matchesAt(v any, path string, c *Clause) (match, found bool) {
 			return matchesAt(inner, rest, c)
 		}
 		return false, false
-	case bool: // equals no text
-		return path == "" && c.Op == Unequal, path == ""
+	case bool: // as in Wazuh, "=" never matches
+		return path == "" && c.Op != Equal && holds(v, c), path == ""
 	case nil:
 		return false, path == ""
 	}
 	return path == "" && holds(v, c), path == ""
 }
 
-// holds reports whether a string or a number satisfies c. It compares numbers, dates and
+// holds reports whether a scalar value satisfies c. It compares numbers, dates and
 // the field "version" by value, and everything else as text.
 func holds(v any, c *Clause) bool {
 	text := leafText(v)

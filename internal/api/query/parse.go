@@ -43,6 +43,17 @@ type Node struct {
 	Parts  []Node
 }
 
+// Clauses returns all clauses of the query, from left to right.
+func (n Node) Clauses() (all []Clause) {
+	if n.Clause != nil {
+		return []Clause{*n.Clause}
+	}
+	for _, part := range n.Parts {
+		all = append(all, part.Clauses()...)
+	}
+	return all
+}
+
 // Parse parses the query language of `q` (docs/protocol/functions.md#queries):
 //
 //	query  = clause { (";" | ",") clause }         ";" is and, "," is or

@@ -50,9 +50,9 @@ type Table struct {
 	// support. Such statements are longer.
 	Plain bool
 
-	// Value, if set, rewrites a value before it is compared with a field. isFilter is
-	// false for a value from `q`.
-	Value func(f *Field, value string, isFilter bool) string
+	// Value, if set, returns the value to use in place of a clause's own. isFilter is
+	// false for a clause of `q`.
+	Value func(c Clause, isFilter bool) string
 	Now   func() time.Time // nil means time.Now
 }
 
@@ -180,6 +180,30 @@ func (w *Where) Q(text string) error {
 	return err
 }
 
+// CheckForChange checks a query that selects the rows to change or delete. As in Wazuh,
+// [Where.Q] ignores the operator in front of "null" and "all", so "!=" would select the
+// very rows that the user wants to spare. Such a clause gives fault.BadQuery.
+func CheckForChange(text string) error {
+	if text == "" {
+		return nil
+	}
+	n, err := Parse(text)
+	if err != nil {
+		return err
+	}
+	for _, c := range n.Clauses() {
+		field := clip(c.Field)
+		switch written := "'" + field + string(c.Op) + c.Value + "'"; {
+		case c.Op == Equal:
+		case c.Value == Null:
+			return fault.New(fault.BadQuery, written+" would mean '"+field+"=null'. To select those that have a value, write '"+field+"!=-', or '"+field+">1970-01-01' for a date")
+		case c.Value == "all":
+			return fault.New(fault.BadQuery, written+" would select everything. Write '"+field+string(c.Op)+"ALL'; letter case is ignored")
+		}
+	}
+	return nil
+}
+
 // node returns the SQL for a query node. A clause with the value "all" imposes no
 // condition, so the result is "" if the node has only such clauses.
 func (w *Where) node(n Node) (string, error) {
@@ -216,7 +240,7 @@ func (w *Where) node(n Node) (string, error) {
 // compare returns the SQL for one clause and appends its parameters.
 func (w *Where) compare(f *Field, c Clause, isFilter bool) (string, error) {
 	if w.t.Value != nil {
-		c.Value = w.t.Value(f, c.Value, isFilter)
+		c.Value = w.t.Value(c, isFilter)
 	}
 	if c.Value == Null { // Wazuh ignores the operator, even "!="
 		return f.Column + " IS NULL", nil
@@ -230,15 +254,12 @@ func (w *Where) compare(f *Field, c Clause, isFilter bool) (string, error) {
 		}
 		w.args = append(w.args, ","+c.Value+",")
 		return namePosition(f.Column) + map[Op]string{Equal: " > 0", Unequal: " = 0"}[c.Op], nil
-	case c.Op == Contains && !strings.ContainsAny(c.Value, wildcards):
+	case c.Op == Contains:
 		w.args = append(w.args, c.Value)
 		return "instr(lower(" + f.Column + "), lower(?)) > 0", nil
-	case c.Op == Contains:
-		w.args = append(w.args, "%"+likePattern(c.Value)+"%")
-		return f.Column + " LIKE ?", nil
-	case c.Op == Equal && strings.ContainsAny(c.Value, `'"`):
-		w.args = append(w.args, likePattern(c.Value))
-		return f.Column + " LIKE ?", nil
+	case c.Op == Equal && strings.ContainsAny(c.Value, `'"`): // as in Wazuh, either quote matches both
+		w.args = append(w.args, strings.ReplaceAll(c.Value, `"`, "'"))
+		return "replace(" + f.Column + ", char(34), char(39)) COLLATE NOCASE = ?", nil
 	case f.Version != nil && (c.Op == Less || c.Op == Greater):
 		if wanted, ok := dotted.Version(c.Value); ok {
 			return w.version(f.Version, c.Op, wanted), nil
@@ -252,13 +273,6 @@ func (w *Where) compare(f *Field, c Clause, isFilter bool) (string, error) {
 	w.args = append(w.args, c.Value)
 	return f.Column + " COLLATE NOCASE " + string(c.Op) + " ?", nil
 }
-
-// wildcards are the characters that stand for others in "~" and in a search: "%" for any
-// text, and the rest for any one character.
-const wildcards = `%_'"`
-
-// likePattern returns the pattern of LIKE for a text with wildcards.
-var likePattern = strings.NewReplacer(`'`, "_", `"`, "_").Replace
 
 // timestamp returns the SQL for a clause on a Timestamp. A duration such as 7d is
 // compared with the age of the timestamp: "<" and "=" mean younger, the other operators

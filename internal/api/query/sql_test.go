@@ -72,8 +72,12 @@ func TestWhere_Q(t *testing.T) {
 		"name!=ant":                 "0 2 3 4",
 		"name~A":                    "1 3",
 		"name=o'duck":               "4",
-		"name~%":                    "0 1 2 3 4",
-		"name~a_t":                  "1",
+		"name~%":                    "", // only a search has wildcards
+		"name~a_t":                  "",
+		"name=o'%":                  "",
+		"name!=-":                   "0 1 2 3 4",
+		"size!=-":                   "1 2 4",
+		"born>1970-01-01":           "1 2 3",
 		"name=a_t":                  "",
 		"name=o\"duck":              "4",
 		"born<1d4h":                 "1 2",
@@ -118,6 +122,20 @@ func TestWhere_Q(t *testing.T) {
 		}
 		if got := firstColumn(t, db, s); got != want {
 			t.Errorf("%s: %q, want %q (%s)", q, got, want, s.SQL)
+		}
+	}
+}
+
+func TestCheckForChange(t *testing.T) {
+	for q, advice := range map[string]string{
+		"": "", "size=null;name=all": "", "size!=-,name!=ALL": "",
+		"size!=null":             "write 'size!=-'",
+		"id>1;(id=2,size~null)":  "'size~null' would mean 'size=null'",
+		"herd!=all":              "Write 'herd!=ALL'",
+		"size!=null;;nonsense!(": "nonsense",
+	} {
+		if err := CheckForChange(q); (err == nil) != (advice == "") || err != nil && !strings.Contains(err.Error(), advice) {
+			t.Errorf("%s: got %v, want %q", q, err, advice)
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // Search adds the condition that at least one field contains the search text, or that none
-// does if the search is negated. The text may have wildcards. A numeric primary key
-// matches only if it equals the searched number.
+// does if the search is negated. In the text, "%" stands for any text and "_" for any
+// character. A numeric primary key matches only if it equals the searched number.
 func (w *Where) Search(s *Search) {
 	if s == nil {
 		return
@@ -26,9 +26,9 @@ func (w *Where) Search(s *Search) {
 			w.args = append(w.args, n)
 		}
 	}
-	if strings.ContainsAny(s.Value, wildcards) { // a wildcard would match the separator too
+	if strings.ContainsAny(s.Value, "%_") { // a wildcard would match the separator too
 		term += "coalesce(" + strings.Join(others[1:], " LIKE ? OR ") + " LIKE ?, 0)"
-		w.args = append(w.args, slices.Repeat([]any{"%" + likePattern(s.Value) + "%"}, len(others)-1)...)
+		w.args = append(w.args, slices.Repeat([]any{"%" + s.Value + "%"}, len(others)-1)...)
 	} else {
 		term += "instr(lower(" + w.t.concat(others) + "), lower(?)) > 0"
 		w.args = append(w.args, s.Value)
