@@ -4,10 +4,12 @@ import (
 	"encoding/json"
 	"net/http"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"testudo/internal/api/contract"
+	"testudo/internal/api/query"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
 )
@@ -16,14 +18,14 @@ import (
 // contract can express.
 var adjustments = map[string]func(b *binder, args *result.Object) error{
 	"wazuh.agent.add_agent":                    completeNewAgent,
-	"wazuh.agent.delete_agents":                guardAgentQuery,
+	"wazuh.agent.delete_agents":                guardAgentChange,
 	"wazuh.agent.get_agent_config":             checkConfiguration,
 	"wazuh.agent.get_agents":                   guardAgentQuery,
 	"wazuh.agent.get_agents_in_group":          guardAgentQuery,
 	"wazuh.agent.get_distinct_agents":          guardAgentQuery,
 	"wazuh.agent.get_outdated_agents":          guardAgentQuery,
 	"wazuh.agent.get_upgrade_result":           guardAgentQuery,
-	"wazuh.agent.upgrade_agents":               guardAgentQuery,
+	"wazuh.agent.upgrade_agents":               guardAgentChange,
 	"wazuh.event.send_event_to_analysisd":      checkEventCount,
 	"wazuh.manager.get_config":                 checkConfiguration,
 	"wazuh.rootcheck.get_rootcheck_agent":      addAnyStatus,
@@ -52,6 +54,22 @@ func guardAgentQuery(b *binder, args *result.Object) error {
 	q, err := enclose(q)
 	set(args, "q", quote(q))
 	return err
+}
+
+// bareVersion matches a clause that excludes a version without the word "Wazuh".
+var bareVersion = regexp.MustCompile(`(?:^|[(;,])version!=[vV]?(\d[\d.]*)`)
+
+// guardAgentChange is like guardAgentQuery. It also refuses the clauses with which a Wazuh
+// node would change the very agents that the user wants to spare.
+func guardAgentChange(b *binder, args *result.Object) error {
+	q := unquote(args.Get("q"))
+	if err := query.CheckForChange(q); err != nil {
+		return err
+	}
+	if m := bareVersion.FindStringSubmatch(q); m != nil {
+		return fault.New(fault.BadQuery, "Wazuh nodes need the whole version. Write 'version!=Wazuh v"+clip(m[1])+"'")
+	}
+	return guardAgentQuery(b, args)
 }
 
 // completeNewAgent names the ID as the function does, and completes the rules for

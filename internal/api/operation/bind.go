@@ -3,12 +3,14 @@ package operation
 import (
 	"cmp"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"testudo/internal/api/contract"
+	"testudo/internal/api/query"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/jsontext"
@@ -165,24 +167,26 @@ func dateArgument(date string) (json.RawMessage, error) {
 	return day.MarshalJSON()
 }
 
+// plainValue matches a value in a query that has no parentheses, or only words in and
+// around them.
+var plainValue = regexp.MustCompile(`^(?:[^()]*|(?:[\pL\pN_ .:/\\-]|\([\pL\pN_ .:/\\-]*\))*)$`)
+
 // enclose puts a query in parentheses if it has an "or", which would otherwise escape the
-// conditions that are joined to it. It returns error 1407 for a query that would close
-// those parentheses.
+// conditions that are joined to it. It returns error 1407 for a query that could close
+// those parentheses. Wazuh's parser skips text that it can't read, so it may take a
+// parenthesis in an unusual value for the end of a group.
 func enclose(q string) (string, error) {
 	if !strings.Contains(q, ",") {
 		return q, nil
 	}
-	depth := 0
-	for i := 0; i < len(q) && depth >= 0; i++ {
-		switch q[i] {
-		case '(':
-			depth++
-		case ')':
-			depth--
-		}
+	parsed, err := query.Parse(q)
+	if err != nil {
+		return "", err
 	}
-	if depth != 0 {
-		return "", fault.New(fault.BadQuery, clip(q))
+	for _, c := range parsed.Clauses() {
+		if !plainValue.MatchString(c.Value) {
+			return "", fault.New(fault.BadQuery, "a query with a comma can't have the value "+clip(c.Value))
+		}
 	}
 	return "(" + q + ")", nil
 }

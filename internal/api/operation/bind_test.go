@@ -29,6 +29,7 @@ func TestRun_Arguments(t *testing.T) {
 		{"GET /agents/outdated?q=id=1;id=2&sort=%2Bid", "", page + `, "sort": {"fields": ["id"], "order": "asc"}, "q": "id=1;id=2"`},
 		{"GET /agents/outdated?q=id=1,id=2", "", page + `, "q": "(id=1,id=2)"`},
 		{"GET /agents/no_group", "", page + `, "q": "id!=000;group=null"`},
+		{"GET /agents/outdated?q=id=1,os.name~Linux+(Core)", "", page + `, "q": "(id=1,os.name~Linux (Core))"`},
 		{"GET /agents/no_group?q=id=1,id=2", "", page + `, "q": "(id!=000;group=null;(id=1,id=2))"`},
 		{"GET /rules/groups", "", page + `, "sort_by": [""], "sort_ascending": true`},
 		{"GET /rules/requirement/nist-800-53?sort=-&search=a", "",

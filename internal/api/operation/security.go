@@ -48,8 +48,9 @@ func (r *Runner) revokeTokens(ctx context.Context, q *request) (*Answer, error) 
 }
 
 // changeSecurity writes the security settings, and then ends all tokens, which were issued
-// under the old settings.
+// under the old settings. It does both even if the client hangs up.
 func (r *Runner) changeSecurity(ctx context.Context, q *request) (*Answer, error) {
+	ctx = context.WithoutCancel(ctx)
 	a, err := r.answer(q, r.call(ctx, q, &q.op.Calls[0], nil))
 	if err != nil {
 		return nil, err
