@@ -127,6 +127,19 @@ func (r *Regexp) Match(text string) bool {
 	return ok
 }
 
+// Try is like Match, but also returns the number of steps that the search took, and
+// whether it gave up. After giving up, matched says nothing about the text.
+func (r *Regexp) Try(text string) (matched bool, steps int, gaveUp bool) {
+	start := r.firstStart(text)
+	if start < 0 {
+		return false, 0, false
+	}
+	m := r.matcher(text, false)
+	defer r.release(m)
+	_, matched = m.search(start)
+	return matched, m.steps, m.exhausted
+}
+
 // End returns the index of the last character of the first match in text. For an empty
 // match it is the index before the match, so it can be -1.
 func (r *Regexp) End(text string) (end int, ok bool) {

@@ -18,7 +18,7 @@ const (
 	maxRuleBytes    = 64 << 10
 	maxContextBytes = 256 << 10
 	maxRuleDepth    = 32        // of both, in JSON objects and lists
-	maxRuleSteps    = 2_000_000 // comparisons, and bytes given to expressions, for one rule
+	maxRuleSteps    = 2_000_000 // comparisons, and the work of expressions, for one rule
 )
 
 // Rule is a security rule: a condition on the authorization context of a run_as login
@@ -74,8 +74,8 @@ func parseObject(data []byte, maxBytes int) (value, error) {
 
 // pattern is a compiled regular expression of a rule.
 type pattern struct {
-	match func(text string) bool
-	cost  int // steps charged for each byte of text
+	match func(text string) (matched bool, steps int, gaveUp bool)
+	cost  int // steps charged in advance for each byte of text
 }
 
 // compile compiles the strings of the form r'…' in v, at any depth. An invalid
@@ -96,11 +96,11 @@ func (v *value) compile() {
 	anchored, cost := `\A(?:`+source+`)`, 1+len(source)/16
 	if _, err := regexp.Compile(source); err == nil {
 		if re, err := regexp.Compile(anchored); err == nil {
-			v.regex = &pattern{re.MatchString, cost}
+			v.regex = &pattern{func(text string) (bool, int, bool) { return re.MatchString(text), 0, false }, cost}
 		}
 	} else if _, err := pcre.Compile(source); err == nil { // look-around and back references
 		if re, err := pcre.Compile(anchored); err == nil {
-			v.regex = &pattern{re.Match, 16 * cost}
+			v.regex = &pattern{re.Try, 16 * cost}
 		}
 	}
 }
@@ -236,8 +236,7 @@ func (e *evaluation) holds(list []value, want value) bool {
 // same reports whether got equals want, or is text that matches the expression in want.
 func (e *evaluation) same(want, got value) bool {
 	if want.regex != nil {
-		e.failed = e.failed || got.kind != stringKind
-		return e.spend(want.regex.cost*(1+len(got.text))) && want.regex.match(got.text)
+		return e.matches(want.regex, got)
 	}
 	if !e.spend(1) || want.kind != got.kind || len(want.items) != len(got.items) {
 		return false
@@ -252,4 +251,15 @@ func (e *evaluation) same(want, got value) bool {
 	default:
 		return want.text == got.text
 	}
+}
+
+// matches reports whether got is text that matches the expression.
+func (e *evaluation) matches(p *pattern, got value) bool {
+	e.failed = e.failed || got.kind != stringKind
+	if !e.spend(p.cost * (1 + len(got.text))) {
+		return false
+	}
+	matched, steps, gaveUp := p.match(got.text)
+	e.failed = e.failed || gaveUp
+	return e.spend(steps) && matched
 }

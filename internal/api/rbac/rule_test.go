@@ -23,6 +23,7 @@ func ruleMatches(t *testing.T, rule, context string) bool {
 
 func TestRule_Matches(t *testing.T) {
 	long := `{"a": "` + strings.Repeat("x", 200<<10) + `"}`
+	const slow = `{"MATCH": {"u": "r'(?!x)(?:(a+)+[bc]|a+$)$'"}}` // tries every way to split the letters
 	tests := []struct {
 		name, rule, context string
 		want                bool
@@ -46,6 +47,9 @@ func TestRule_Matches(t *testing.T) {
 		{"NOT ends the search", `{"NOT": {"MATCH": {"b": 2}}, "FIND": {"b": 2}}`, `{"b": 2}`, false},
 		{"NOT doesn't invert a failure", `{"NOT": {"FIND": {"a": "b"}}}`, `{"c": [1, "x"]}`, false},
 		{"NOT of something that is no rule", `{"NOT": "x"}`, `{"a": 1}`, false},
+		{"NOT doesn't invert a search that gave up", `{"NOT": ` + slow + `}`, `{"u": "` + strings.Repeat("a", 40) + `"}`, false},
+		{"backtracking counts as steps", `{"NOT": ` + slow + `}`, `{"u": [` + strings.Repeat(`"aaaaaaaaaaaaaaaax", `, 100) + `"x"]}`, false},
+		{"a little backtracking", `{"NOT": ` + slow + `}`, `{"u": "aaaaaaaaaaaaaaaax"}`, true},
 		{"a long text", `{"MATCH": {"a": "r'x*$$'"}}`, long, true},
 		{"too many steps", `{"NOT": {"OR": [` + strings.Repeat(`{"MATCH": {"a": "r'y$'"}}, `, 20) + `{}]}}`, long, false},
 	}
