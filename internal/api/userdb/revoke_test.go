@@ -1,6 +1,7 @@
 package userdb
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -112,5 +113,23 @@ func TestRevocations_OfDeletedObjectsExpire(t *testing.T) {
 	_, user := db.revoked[subject{scopeUser, 100}]
 	if role || !user {
 		t.Errorf("kept the revocation of the deleted role: %t; of the existing user: %t", role, user)
+	}
+}
+
+// A node that saw the old password after "testudo api password" has chosen the time of its
+// revocation would issue a token that survives the reset.
+func TestUpdate_HidesOldContentFromOtherProcesses(t *testing.T) {
+	node := newStore(t)
+	read(t, node)
+	update(t, openStore(t, node.cfg), func(tx *Tx) error {
+		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+		defer cancel()
+		if _, err := node.Read(ctx); err == nil {
+			t.Error("the node read the database during the transaction")
+		}
+		return tx.SetPassword(1, "new")
+	})
+	if hash := read(t, node).Users[1].Hash; hash != "new" {
+		t.Errorf("the node sees the hash %q", hash)
 	}
 }

@@ -14,6 +14,10 @@ import (
 // API. Lower ids are reserved.
 const FirstID = 100
 
+// maxPolicyBytes limits the JSON that is decoded for one user. Many roles can share a
+// policy, so the size of the database is no bound.
+const maxPolicyBytes = 16 << 20
+
 // User is a user of the API.
 type User struct {
 	ID    int
@@ -23,6 +27,12 @@ type User struct {
 	Roles []int  // in the order in which they apply
 
 	created string
+}
+
+// Created returns when the user was created, or the zero time if that is unknown.
+func (u *User) Created() time.Time {
+	created, _ := time.Parse(timeLayout, u.created)
+	return created
 }
 
 // Role is a named list of policies.
@@ -126,12 +136,16 @@ func (s *Snapshot) RolesFor(u *User, context *rbac.Context) []int {
 // callers should keep the result until Version changes.
 func (s *Snapshot) Permissions(roles []int) (rbac.Permissions, error) {
 	var policies []rbac.Policy
+	size := 0
 	for _, id := range roles {
 		role := s.Roles[id]
 		if role == nil {
 			continue
 		}
 		for _, id := range role.Policies {
+			if size += len(s.Policies[id].JSON); size > maxPolicyBytes {
+				return rbac.Permissions{}, fault.New(fault.BadResources, "the policies are too large")
+			}
 			var p rbac.Policy
 			if err := json.Unmarshal(s.Policies[id].JSON, &p); err != nil {
 				return rbac.Permissions{}, fault.Wrap(fault.BadResources, nil, err)

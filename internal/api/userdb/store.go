@@ -109,6 +109,10 @@ func (s *Store) Read(ctx context.Context) (snapshot *Snapshot, err error) {
 	return snapshot, err
 }
 
+// Version returns the version of the latest snapshot without waiting for the database. It
+// shows this Store's writes at once, and those of other processes after the next Read.
+func (s *Store) Version() uint64 { return s.version.Load() }
+
 // Update calls fn in a transaction, which is durable when Update returns. It returns the
 // content after the change. If fn fails, nothing changes, and a *fault.Error or one of
 // this package's errors is returned as it is. Other errors are those of Read. All
@@ -120,7 +124,9 @@ func (s *Store) Update(ctx context.Context, fn func(*Tx) error) (after *Snapshot
 			return err
 		}
 		var loaded *Snapshot
-		err := s.db.Write(ctx, func(c *sqlitedb.Conn) (err error) {
+		// Another process that could still read the old content would issue tokens that
+		// are younger than this transaction's revocations.
+		err := s.db.WriteExclusive(ctx, func(c *sqlitedb.Conn) (err error) {
 			if changed, err := s.changed(c); err != nil {
 				return err
 			} else if changed {

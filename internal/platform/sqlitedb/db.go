@@ -154,6 +154,12 @@ func (db *DB) WriteThen(ctx context.Context, level Synchronous, fn func(*Conn) e
 	})
 }
 
+// WriteExclusive is like Write, but if the database has a rollback journal, other
+// processes can't read it from before fn starts until the commit.
+func (db *DB) WriteExclusive(ctx context.Context, fn func(*Conn) error) error {
+	return db.withWriter(ctx, func(ctx context.Context, c *Conn) error { return db.transact(ctx, c, "BEGIN EXCLUSIVE", fn) })
+}
+
 // WriteWithoutTx calls fn with the write connection outside a transaction, for
 // statements such as VACUUM. Other writes wait meanwhile. fn must not retain the
 // connection or leave a transaction open.

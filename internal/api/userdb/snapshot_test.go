@@ -1,0 +1,18 @@
+package userdb
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"testudo/internal/installation/fault"
+)
+
+func TestPermissions_BoundsSharedPolicies(t *testing.T) {
+	s := newSnapshot()
+	s.Policies[100] = &Definition{JSON: []byte(`{"actions": [], "resources": [], "effect": "` + strings.Repeat("x", 1<<20) + `"}`)}
+	s.Roles[100] = &Role{Policies: []int{100}}
+	if _, err := s.Permissions(slices.Repeat([]int{100}, 20)); !fault.Has(err, fault.BadResources) {
+		t.Errorf("got %v, want error 4500", err)
+	}
+}
