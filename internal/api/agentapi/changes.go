@@ -104,12 +104,13 @@ func (x *Changes) agentFunctions() []dapi.Function {
 	f := func(module, name string, kind dapi.RequestType, needs ...dapi.Permission) dapi.Function {
 		return dapi.Function{Module: module, Name: name, Type: kind, Needs: needs}
 	}
+	read := dapi.Permission{Action: agentRead, Resource: agentID}
 	restart := dapi.Permission{Action: "agent:restart", Resource: agentID}
 	upgrade := dapi.Permission{Action: "agent:upgrade", Resource: agentID}
 	own := dapi.Permission{Action: "cluster:read", Resource: nodeID}
 	return []dapi.Function{
 		dapi.Typed(f(moduleAgent, "restart_agents", dapi.DistributedMaster, restart), x.restart),
-		dapi.Typed(f(moduleAgent, "restart_agents_by_group", dapi.DistributedMaster, restart), x.restartByGroup),
+		dapi.Typed(f(moduleAgent, "restart_agents_by_group", dapi.DistributedMaster, read, restart), x.restartByGroup),
 		dapi.Typed(f(moduleAgent, "restart_agents_by_node", dapi.DistributedMaster, own, restart), x.restartByNode),
 		dapi.Typed(f(moduleAgent, "reconnect_agents", dapi.DistributedMaster,
 			dapi.Permission{Action: "agent:reconnect", Resource: agentID}), x.reconnect),

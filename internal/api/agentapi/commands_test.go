@@ -86,6 +86,15 @@ func TestCommands_SkippedAgents(t *testing.T) {
 	w.expect(apiCall{function: reconnect, args: `{"agent_list": ["050", "051"]}`}, `| 1701 [051 050] `)
 }
 
+func TestRestartByGroup_NeedsBothActions(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
+	w.listen()
+	w.expect(apiCall{
+		function: "wazuh.agent.restart_agents_by_group", args: `{"agent_list": ["001", "002", "003"]}`,
+		permissions: `{"rbac_mode": "black", "agent:restart": {"agent:id:002": "deny"}, "agent:read": {"agent:id:003": "deny"}}`,
+	}, `"001" | 4000 [002 003] `)
+}
+
 func TestCommand_Refused(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	w.listen()

@@ -89,23 +89,33 @@ func (x *Changes) restartByNode(ctx context.Context, c *dapi.Call, a agentListAr
 	if !c.Permissions.Allows("cluster:read", nodeID+":"+c.Node) {
 		return nil, rbac.Denied(nodeID, c.Node)
 	}
-	return x.restartByGroup(ctx, c, a)
+	return x.restartListed(ctx, c, a, "agent:restart")
 }
 
 // restartByGroup implements restart_agents_by_group. The caller supplies the group's
-// agents in agent_list. The user did not name them, so unknown and inactive agents are
-// not reported as failures.
+// agents in agent_list.
 func (x *Changes) restartByGroup(ctx context.Context, c *dapi.Call, a agentListArgs) (result.Result, error) {
+	return x.restartListed(ctx, c, a, agentRead, "agent:restart")
+}
+
+// restartListed restarts the listed agents on which the user may perform all the actions.
+// The user did not name them, so unknown and inactive agents are not reported as failures.
+func (x *Changes) restartListed(ctx context.Context, c *dapi.Call, a agentListArgs, actions ...string) (result.Result, error) {
 	if !a.Agents.given { // a missing list would select all agents
 		return nil, &dapi.ArgumentError{Function: "restart_agents_by_group", Reason: "argument \"agent_list\" is missing"}
 	}
 	// Drop the manager before the permission check, so it is never reported as denied.
 	a.Agents.names = slices.DeleteFunc(a.Agents.names, func(id string) bool { return id == agent.Manager.String() })
-	r := newRestartResult()
-	s, err := x.resolveScope(ctx, c, "agent:restart", agentID, a.Agents)
-	if err != nil {
-		return nil, err
+	s := &scope{ids: a.Agents.names}
+	for _, action := range actions {
+		next, err := x.resolveScope(ctx, c, action, agentID, nameList{given: true, names: s.ids})
+		if err != nil {
+			return nil, err
+		}
+		next.denied = append(next.denied, s.denied...)
+		s = next
 	}
+	r := newRestartResult()
 	if err := x.restartAll(ctx, r, s); err != nil {
 		return nil, err
 	}
