@@ -107,9 +107,10 @@ func (a *API) splitByExistence(ctx context.Context, p *permit, allowed []string)
 	return nil
 }
 
-// members returns the IDs of the agents in a group. The group "*" matches every group.
+// members returns the IDs of the agents in a group. As in Wazuh, the group "*" has every
+// agent but the manager, even those without a group.
 func (a *API) members(ctx context.Context, group string) (ids []string, err error) {
-	s := query.Statement{SQL: "SELECT DISTINCT id_agent FROM belongs ORDER BY 1", Columns: 1}
+	s := query.Statement{SQL: "SELECT id FROM agent WHERE id > 0 ORDER BY 1", Columns: 1}
 	if group != "*" {
 		s.SQL = "SELECT id_agent FROM belongs JOIN `group` ON `group`.id = id_group WHERE `group`.name = ? ORDER BY 1"
 		s.Args = []any{group}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"testudo/internal/agents/agentdb"
 	"testudo/internal/api/rbac"
 	"testudo/internal/installation/agent"
 )
@@ -36,5 +37,17 @@ func TestVisible(t *testing.T) {
 		if got := fmt.Sprint(visible); got != c.want {
 			t.Errorf("%s {%s} in the group %q: got %s, want %s", c.mode, c.entries, c.group, got, c.want)
 		}
+	}
+}
+
+func TestVisible_DeniedAnyGroupCoversAgentWithoutGroup(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
+	must(t, w.store.InsertAgent(t.Context(), agentdb.NewAgent{ID: 50, Name: "new"}))
+	p, err := rbac.Parse([]byte(`{"rbac_mode": "black", "agent:read": {"agent:group:*": "deny"}}`))
+	must(t, err)
+	passes, err := w.changes.cfg.Reader.Visible(t.Context(), p, "")
+	must(t, err)
+	if passes(50) || !passes(agent.Manager) {
+		t.Errorf("the new agent is visible: %t; the manager: %t", passes(50), passes(agent.Manager))
 	}
 }

@@ -120,10 +120,11 @@ func idList(texts []string) string {
 	return strings.Join(numbers, ",")
 }
 
-// members returns the IDs of the agents in a group. The group "*" matches every group.
+// members returns the IDs of the agents in a group. As in Wazuh, the group "*" has every
+// agent but the manager, even those without a group.
 func (a *API) members(ctx context.Context, group string) ([]string, error) {
 	if group == "*" {
-		return a.ids(ctx, "SELECT DISTINCT id_agent AS id FROM belongs WHERE id_agent > %d")
+		return a.ids(ctx, "SELECT id AS id FROM agent WHERE id > 0 AND id > %d")
 	}
 	if !validGroupName(group) {
 		return nil, nil

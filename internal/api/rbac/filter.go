@@ -40,8 +40,8 @@ type Query struct {
 	Named []string
 	// All returns the existing resources. It is called only if Named is nil.
 	All func() ([]string, error)
-	// Members returns the IDs of a group's agents; the group "*" means any group. Only
-	// queries about agents need it.
+	// Members returns the IDs of a group's agents; the group "*" has every agent but the
+	// manager. Only queries about agents need it.
 	Members func(group string) ([]string, error)
 }
 
@@ -60,8 +60,8 @@ type Verdict struct {
 func (v Verdict) Refused() bool { return len(v.Allowed) == 0 && len(v.Denied) > 0 }
 
 // Filter splits resources into allowed and denied ones. It fails only if the query's
-// All or Members callback fails. As in Wazuh, "agent:group:*" covers every named agent,
-// but among all agents only those that are in a group.
+// All or Members callback fails. As in Wazuh, "agent:group:*" covers the manager and
+// unknown agents only if the user names them.
 func (p Permissions) Filter(ask Query) (Verdict, error) {
 	resources := ask.Named
 	if resources == nil {

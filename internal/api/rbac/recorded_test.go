@@ -149,8 +149,8 @@ type outcome struct {
 func (s system) check(t *testing.T, p Permissions, d decision) outcome {
 	o := outcome{Called: map[string][]string{}}
 	for _, n := range d.Needs {
-		// If one declaration has several actions, Wazuh lets the last one decide. No
-		// function of the API has such a declaration.
+		// No function of the API declares several actions at once. The recording has a few
+		// such declarations, and the last action gives Wazuh's answer to each of them.
 		action := n.Actions[len(n.Actions)-1]
 		for _, resource := range n.Resources {
 			kind, value := split(resource)
