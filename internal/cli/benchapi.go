@@ -24,7 +24,7 @@ type benchAPICmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*benchAPICmd) Help() string {
-	return "With --url, it measures a running Testudo or Wazuh node instead of a new cluster. That node needs an active agent 001, and no limit on requests per minute."
+	return "With --url, it measures a running Testudo or Wazuh node instead of a new cluster. That node needs an active agent 001, and no limit on requests per minute. A call that the node can't answer is marked as failed, with the reason below the table."
 }
 
 // Validate checks the ranges of the flags.

@@ -62,9 +62,9 @@ const (
 	healthcheck = "/cluster/healthcheck"
 )
 
-// apiCalls lists the measured GET requests. Agent 001 is connected to the first worker,
+// apiPaths lists the measured GET requests. Agent 001 is connected to the first worker,
 // which alone can answer the last of them.
-var apiCalls = []string{"/agents?limit=500", healthcheck, "/agents?agents_list=001", "/agents/001/daemons/stats"}
+var apiPaths = []string{"/agents?limit=500", healthcheck, "/agents?agents_list=001", "/agents/001/daemons/stats"}
 
 // apiBench is the state of one call of API.
 type apiBench struct {
@@ -135,53 +135,86 @@ func withAPI(ctx context.Context, target client.Config, use func(*fleet.APIClien
 	return use(c)
 }
 
-// calls measures all calls on one node.
+// calls measures all calls on one node. The crowd comes last, because a node may need
+// a long time to recover from it.
 func (b *apiBench) calls(ctx context.Context, where string, c *fleet.APIClient, target client.Config) error {
-	measure := func(name string, clients []int, call func() error) error {
-		for _, count := range clients {
-			b.o.Progress(fmt.Sprintf("%s: %s, %d clients", where, name, count))
-			r, err := b.meter.repeat(ctx, count, b.o.Time, call)
-			if err != nil {
-				return err
-			}
-			r.Where, r.Call = where, name
-			b.report.Calls = append(b.report.Calls, r)
-		}
-		return nil
-	}
-	for _, path := range apiCalls {
-		if err := awaitItems(ctx, c, path); err != nil {
-			return err
-		}
-		clients := b.o.Clients
-		if path == healthcheck && b.o.Crowd > 0 {
-			clients = append(clients[:len(clients):len(clients)], b.o.Crowd)
-		}
-		if err := measure("GET "+path, clients, func() error { return c.Get(ctx, path, io.Discard) }); err != nil {
-			return err
+	get := func(path string, clients ...int) apiCall {
+		return apiCall{
+			name: "GET " + path, clients: clients,
+			check: func(ctx context.Context) error { return checkAnswer(ctx, c, path) },
+			send:  func(ctx context.Context) error { return c.Get(ctx, path, io.Discard) },
 		}
 	}
-	return measure("login", b.o.Clients, func() error {
+	logIn := func(ctx context.Context) error {
 		_, err := c.LogIn(ctx, target.User, target.Password)
 		return err
-	})
+	}
+	calls := make([]apiCall, 0, len(apiPaths)+2)
+	for _, path := range apiPaths {
+		calls = append(calls, get(path, b.o.Clients...))
+	}
+	calls = append(calls, apiCall{name: "login", clients: b.o.Clients, check: logIn, send: logIn})
+	if b.o.Crowd > 0 {
+		calls = append(calls, get(healthcheck, b.o.Crowd))
+	}
+	for _, call := range calls {
+		if err := b.measure(ctx, where, call); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// agentWait is the time that the cluster gets to learn that agent 001 is connected.
-const agentWait = 30 * time.Second
+// apiCall is one kind of request.
+type apiCall struct {
+	name    string
+	clients []int
+	check   func(context.Context) error // sends the request and examines the answer
+	send    func(context.Context) error
+}
 
-// awaitItems waits until a request returns items. Failed items come with status 200 too,
-// and would be quicker.
-func awaitItems(ctx context.Context, c *fleet.APIClient, path string) (err error) {
-	limited, cancel := context.WithTimeout(ctx, agentWait)
+// answerWait is how long the last answers may take after the time of a measurement is over.
+const answerWait = 30 * time.Second
+
+// measure adds a row for each number of clients. A remote node's failure goes into the row,
+// while a failure of our own cluster ends the benchmark.
+func (b *apiBench) measure(ctx context.Context, where string, call apiCall) error {
+	remote := b.o.Remote.URL != ""
+	unready := awaitSuccess(ctx, call.check, !remote)
+	for _, count := range call.clients {
+		b.o.Progress(fmt.Sprintf("%s: %s, %d clients", where, call.name, count))
+		r, err := CallReport{}, unready
+		if err == nil {
+			limited, cancel := context.WithTimeout(ctx, b.o.Time+answerWait)
+			r, err = b.meter.repeat(ctx, count, b.o.Time, func() error { return call.send(limited) })
+			cancel()
+		}
+		if err != nil {
+			if !remote || ctx.Err() != nil {
+				return err
+			}
+			r = CallReport{Clients: count, Error: err.Error()}
+		}
+		r.Where, r.Call = where, call.name
+		b.report.Calls = append(b.report.Calls, r)
+	}
+	return nil
+}
+
+// awaitSuccess returns the result of check. With retry it tries for up to answerWait,
+// because a new cluster has yet to learn that agent 001 is connected.
+func awaitSuccess(ctx context.Context, check func(context.Context) error, retry bool) (err error) {
+	limited, cancel := context.WithTimeout(ctx, answerWait)
 	defer cancel()
 	_ = poll.UntilTrue(limited, 50*time.Millisecond, func() bool { // err says more than the timeout
-		err = checkAnswer(ctx, c, path)
-		return err == nil
+		err = check(limited)
+		return err == nil || !retry
 	})
 	return err
 }
 
+// checkAnswer returns an error unless a request returns items. Failed items come with
+// status 200 too, and would be quicker.
 func checkAnswer(ctx context.Context, c *fleet.APIClient, path string) error {
 	var body bytes.Buffer
 	if err := c.Get(ctx, path, &body); err != nil {

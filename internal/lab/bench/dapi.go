@@ -47,7 +47,8 @@ type CallReport struct {
 	Clients   int     `json:"clients"`
 	PerSecond float64 `json:"per_s"`
 	MS        Figure  `json:"ms"`
-	CPU       CPUCost `json:"cpu_us"` // CPU time per call
+	CPU       CPUCost `json:"cpu_us"`          // CPU time per call
+	Error     string  `json:"error,omitempty"` // why the call has no figures; only for a remote node's HTTP API
 }
 
 // LargeReport holds the time and memory needed for one large answer, which the master

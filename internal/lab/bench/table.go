@@ -149,13 +149,23 @@ func (r *APIReport) Table(width int) string {
 func callTable(title string, calls []CallReport, width int) string {
 	columns := append(tableColumns(2, title, "where", "clients", "a second", "median", "p99"), costColumns()...)
 	rows := make([][]string, 0, len(calls))
+	var failed strings.Builder
 	for _, c := range calls {
+		if c.Error != "" {
+			rows = append(rows, append([]string{c.Call, c.Where, fmt.Sprint(c.Clients), "failed", "", ""}, c.CPU.cells()...))
+			fmt.Fprintf(&failed, "%s, %d clients: %q\n", c.Call, c.Clients, c.Error)
+			continue
+		}
+		decimals := 0
+		if c.PerSecond < 100 {
+			decimals = 1
+		}
 		rows = append(rows, append([]string{
-			c.Call, c.Where, fmt.Sprint(c.Clients), fmt.Sprintf("%.0f", c.PerSecond),
+			c.Call, c.Where, fmt.Sprint(c.Clients), fmt.Sprintf("%.*f", decimals, c.PerSecond),
 			fmt.Sprintf("%.2fms", c.MS.Median), fmt.Sprintf("%.2fms", c.MS.P99),
 		}, c.CPU.cells()...))
 	}
-	return screen.Table(columns, rows, width)
+	return screen.Table(columns, rows, width) + failed.String()
 }
 
 // Table formats the report as a text table, followed by the baseline and any failures.
