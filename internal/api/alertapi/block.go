@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"math"
 	"os"
 )
 
@@ -31,9 +30,9 @@ type block struct {
 	next     int64       // offset of the first line that isn't indexed; 0 before the first
 	lastUsed uint64      // number of the last search that used the block
 
-	entries        []entry
-	oldest, newest int64 // range of the entries' times
-	skipped        int   // lines that aren't alerts, or are too long
+	entries []entry
+	newest  int64 // the latest time of an entry
+	skipped int   // lines that aren't alerts, or are too long
 
 	searches map[string]*matches // by matcher.key
 	rows     map[uint32]Row      // by entry.offset
@@ -41,7 +40,7 @@ type block struct {
 
 func newBlock(id blockID, size int64, f *file) *block {
 	b := &block{
-		blockID: id, end: id.start + size, oldest: math.MaxInt64,
+		blockID: id, end: id.start + size,
 		searches: map[string]*matches{}, rows: map[uint32]Row{},
 	}
 	if !f.compressed {
@@ -88,7 +87,7 @@ func (b *block) add(line []byte) {
 	}
 	e.offset = uint32(b.next - b.start)
 	b.entries = append(b.entries, e)
-	b.oldest, b.newest = min(b.oldest, e.time), max(b.newest, e.time)
+	b.newest = max(b.newest, e.time)
 }
 
 // offset returns the offset of an entry's line in the file.

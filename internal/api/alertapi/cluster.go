@@ -1,10 +1,12 @@
 package alertapi
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,11 +17,11 @@ import (
 )
 
 const (
-	// fresh is how long a Cluster gives the same answer to the same question.
-	fresh = 2 * time.Second
+	// shareFor is how long a Cluster gives the same answer to the same question.
+	shareFor = 2 * time.Second
 
-	// patience is how long a Cluster waits for another node.
-	patience = 4 * time.Second
+	// nodeTimeout is how long a Cluster waits for a node's answer.
+	nodeTimeout = 4 * time.Second
 
 	maxCachedResults = 256
 )
@@ -47,16 +49,14 @@ type Cluster struct {
 	cfg     ClusterConfig
 	nodes   cache[[]Node]
 	results cache[*Result]
-	alerts  cache[*Alert]
 }
 
 // NewCluster returns a Cluster.
 func NewCluster(cfg ClusterConfig) *Cluster {
 	return &Cluster{
 		cfg:     cfg,
-		nodes:   cache[[]Node]{keep: fresh, limit: 1},
-		results: cache[*Result]{keep: fresh, limit: maxCachedResults},
-		alerts:  cache[*Alert]{keep: fresh, limit: 8},
+		nodes:   cache[[]Node]{keep: shareFor, limit: 1},
+		results: cache[*Result]{keep: shareFor, limit: maxCachedResults},
 	}
 }
 
@@ -113,27 +113,16 @@ func (c *Cluster) Alert(ctx context.Context, who User, node string, at Position)
 	if who.Permissions, err = narrow(who.Permissions); err != nil {
 		return nil, err
 	}
-	return c.alerts.get(ctx, fmt.Sprint(string(who.Permissions.JSON()), at, node), func(ctx context.Context) (*Alert, error) {
-		nodes, unknown := c.listNodes(ctx, who)
-		for _, n := range nodes {
-			if n.Name != node {
-				continue
-			}
-			found, err := ask[*Alert](ctx, c, who, n, alertFunction, "position", at)
-			if err != nil {
-				return nil, err
-			}
-			if found == nil {
-				return nil, ErrNoAlert
-			}
-			found.Node = node
-			return found, nil
-		}
-		if unknown != nil {
-			return nil, unknown
-		}
-		return nil, ErrNoAlert
-	})
+	nodes, unknown := c.listNodes(ctx, who)
+	i := slices.IndexFunc(nodes, func(n Node) bool { return n.Name == node })
+	if i < 0 {
+		return nil, cmp.Or(unknown, ErrNoAlert)
+	}
+	if a, err = ask[*Alert](ctx, c, who, nodes[i], alertFunction, "position", at); a == nil {
+		return nil, cmp.Or(err, ErrNoAlert)
+	}
+	a.Node = node
+	return a, nil
 }
 
 // sentence is an error whose text is shown to users as it is.
@@ -180,7 +169,7 @@ func ask[T any](ctx context.Context, c *Cluster, who User, n Node, function, nam
 }
 
 func call[T any](ctx context.Context, calls dapi.Caller, who User, r *dapi.Request) (none T, err error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	r.User, r.Permissions = who.Name, who.Permissions
 	r.Services = []string{"wazuh-clusterd"} // alerts can be read while other daemons are down

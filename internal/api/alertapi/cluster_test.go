@@ -103,7 +103,7 @@ func TestOpenPagesShareOneSearch(t *testing.T) {
 		ask(admin, 1)
 		ask(user(t, `{"rbac_mode":"black","rules:read":{"rule:file:*":"deny"}}`), 1)
 		ask(user(t, `{"rbac_mode":"black","agent:read":{"agent:id:001":"deny"}}`), 2)
-		time.Sleep(fresh)
+		time.Sleep(shareFor)
 		ask(admin, 3)
 	})
 }

@@ -129,7 +129,7 @@ func openFile(dir string, id fileID) (*file, error) {
 func (f *file) close() { _ = f.os.Close() } // nothing was written
 
 // tooLarge reports whether the file is compressed and too large to be read. A size below
-// the compressed one shows that the trailer has overflowed.
+// the compressed one shows that the trailer has overflowed; line finds the other overflows.
 func (f *file) tooLarge() bool {
 	stored := f.info.Size()
 	return f.compressed && (stored > maxCompressed || f.size > maxDecompressed || f.size < stored-1024)
@@ -151,7 +151,7 @@ func (f *file) seek(offset int64) error {
 		if err != nil {
 			return err
 		}
-		f.in, f.offset = bufio.NewReaderSize(io.LimitReader(z, f.size), bufferSize), 0
+		f.in, f.offset = bufio.NewReaderSize(z, bufferSize), 0
 	}
 	n, err := f.in.Discard(int(offset - f.offset))
 	f.offset += int64(n)
@@ -169,6 +169,8 @@ func (f *file) line() ([]byte, error) {
 		f.cost += int64(len(piece))
 		fits := f.offset-start <= maxLine
 		switch {
+		case f.offset > f.size: // the trailer of a compressed file has overflowed
+			return nil, errTooLarge
 		case errors.Is(err, bufio.ErrBufferFull):
 			if fits {
 				f.long = append(f.long, piece...)
@@ -194,6 +196,18 @@ func (f *file) seekLine(offset int64) error {
 	}
 	_, err := f.line()
 	return err
+}
+
+// wholeLineAt returns the line that starts at offset, or nil if none starts there. The
+// middle of a line must not count: a log's own JSON could pose as another agent's alert.
+func (f *file) wholeLineAt(offset int64) ([]byte, error) {
+	if offset < 0 || offset >= f.size {
+		return nil, nil
+	}
+	if err := f.seekLine(offset); err != nil || f.offset != offset {
+		return nil, err
+	}
+	return f.line()
 }
 
 // lineAt returns the line that starts at offset. It moves forward without seeking if

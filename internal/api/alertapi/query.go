@@ -27,7 +27,7 @@ const (
 type Filter struct {
 	Level  int         `json:"level,omitempty"` // lowest level
 	Rule   int         `json:"rule,omitempty"`
-	Agent  string      `json:"agent,omitempty"` // ID or whole name, in any case
+	Agent  string      `json:"agent,omitempty"` // an ID if it is a number, otherwise a whole name in any case
 	Group  string      `json:"group,omitempty"` // a group that the agent is in at present
 	Text   string      `json:"text,omitempty"`  // part of any value of the alert, ignoring ASCII case
 	Fields []Condition `json:"fields,omitempty"`

@@ -19,7 +19,7 @@ type search struct {
 	store   *Store
 	visible func(agent.ID) bool // nil if all agents are
 	matcher *matcher            // nil if the index is enough
-	agent   agent.ID            // Filter.Agent as an ID, or -1
+	agent   agent.ID            // Filter.Agent if it is an ID, otherwise -1
 	name    uint64              // hash of Filter.Agent
 
 	since, barStart, barStep int64 // in milliseconds
@@ -41,7 +41,8 @@ func newSearch(store *Store, r *request, visible func(agent.ID) bool) *search {
 	return s
 }
 
-func (s *search) run() *reply {
+// run fills in s.reply.
+func (s *search) run() {
 	if s.store.cfg.Off {
 		s.report("It doesn’t write alerts.json. Set jsonout_output to yes in its ossec.conf.")
 	}
@@ -64,7 +65,6 @@ func (s *search) run() *reply {
 	if rows := s.reply.Rows; len(rows) > 0 && s.Counts.Total() > len(rows) {
 		s.Next = rows[len(rows)-1].Position
 	}
-	return &s.reply
 }
 
 func (s *search) report(problem string) {
@@ -127,9 +127,14 @@ func (s *search) searchBlock(f *file, start, end int64) error {
 		return err
 	}
 	s.examined += b.weight()
-	if len(b.entries) > 0 && b.newest < s.since {
-		s.done = true
-		return nil
+	if len(b.entries) > 0 {
+		// Earlier blocks are older than this one's first alert. A later alert may be older
+		// still, if the clock was wrong for a while.
+		first := b.entries[0].time
+		s.Reached, s.done = time.UnixMilli(first).UTC(), first < s.since-disorder.Milliseconds()
+		if b.newest < s.since {
+			return nil
+		}
 	}
 	if b.skipped > 0 {
 		s.report(fmt.Sprintf("Some lines of logs/alerts/%s are damaged or longer than 1 MiB.", f.id.name()))
@@ -142,9 +147,6 @@ func (s *search) searchBlock(f *file, start, end int64) error {
 	}
 	count := sort.Search(len(b.entries), func(i int) bool { return b.offset(&b.entries[i]) >= end })
 	shown := s.count(b.entries[:count], found)
-	if len(b.entries) > 0 {
-		s.Reached, s.done = time.UnixMilli(b.oldest).UTC(), b.oldest < s.since-disorder.Milliseconds()
-	}
 	rows := make([]Row, len(shown))
 	for i, e := range slices.Backward(shown) { // forwards through the file
 		if rows[i], err = b.row(f, e); err != nil {
@@ -158,6 +160,15 @@ func (s *search) searchBlock(f *file, start, end int64) error {
 // disorder is by how much the times of neighbouring alerts in a file may be out of order.
 const disorder = time.Minute
 
+// isOfAgent reports whether e passes Filter.Agent. An agent chooses its own name, so a name
+// that looks like another agent's ID must not match.
+func (s *search) isOfAgent(e *entry) bool {
+	if s.agent >= 0 {
+		return e.agent == s.agent
+	}
+	return e.name == s.name
+}
+
 // count counts the matching entries, and returns the newest ones for which the reply has room.
 func (s *search) count(entries []entry, found *matches) (shown []*entry) {
 	room := s.request.Rows - len(s.reply.Rows)
@@ -166,7 +177,7 @@ func (s *search) count(entries []entry, found *matches) (shown []*entry) {
 		switch {
 		case e.time < s.since,
 			s.Rule != 0 && int(e.rule) != s.Rule,
-			s.Agent != "" && e.agent != s.agent && e.name != s.name,
+			s.Agent != "" && !s.isOfAgent(e),
 			found != nil && !found.has(i),
 			s.visible != nil && !s.visible(e.agent):
 			continue

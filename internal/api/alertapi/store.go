@@ -48,9 +48,13 @@ type Store struct {
 	cfg     StoreConfig
 	visible cache[func(agent.ID) bool]
 
-	// textTurn lets only one search for a text or a field wait for turn. These are slow,
-	// and many of them must not hold up the other searches.
-	textTurn mutex
+	// decompressed holds the lines of opened alerts from compressed files, by position.
+	// Reaching one can take a second, and an open page asks for it at every update.
+	decompressed cache[[]byte]
+
+	// slowTurn lets only one slow job wait for turn, so that many of them don't hold up the
+	// fast ones. Searching for a text or a field is slow, and so is decompressing.
+	slowTurn mutex
 
 	turn     mutex // guards the fields below
 	blocks   map[blockID]*block
@@ -63,8 +67,9 @@ func NewStore(cfg StoreConfig) *Store {
 	l := &cfg.Limits
 	l.BlockBytes, l.ReadBytes, l.Alerts = cmp.Or(l.BlockBytes, 8<<20), cmp.Or(l.ReadBytes, 64<<20), cmp.Or(l.Alerts, 300_000)
 	return &Store{
-		cfg: cfg, turn: make(mutex, 1), textTurn: make(mutex, 1), blocks: map[blockID]*block{},
-		visible: cache[func(agent.ID) bool]{keep: 10 * time.Second, limit: 32},
+		cfg: cfg, turn: make(mutex, 1), slowTurn: make(mutex, 1), blocks: map[blockID]*block{},
+		visible:      cache[func(agent.ID) bool]{keep: 10 * time.Second, limit: 32},
+		decompressed: cache[[]byte]{keep: idleTime, limit: 32},
 	}
 }
 
@@ -95,27 +100,29 @@ func (s *Store) search(ctx context.Context, p rbac.Permissions, r *request) (*re
 	if err != nil {
 		return nil, err
 	}
-	answer, err := s.run(ctx, newSearch(s, r, visible))
-	if err != nil {
+	search := newSearch(s, r, visible)
+	if err := s.inTurn(ctx, search.matcher != nil, search.run); err != nil {
 		return nil, err
 	}
-	return answer, s.addGroups(ctx, answer.Rows)
+	return &search.reply, s.addGroups(ctx, search.reply.Rows)
 }
 
-func (s *Store) run(ctx context.Context, search *search) (*reply, error) {
-	if search.matcher != nil {
-		if err := s.textTurn.lock(ctx); err != nil {
-			return nil, err
+// inTurn runs f while it holds s.turn. It fails if ctx ends before f can start.
+func (s *Store) inTurn(ctx context.Context, slow bool, f func()) error {
+	if slow {
+		if err := s.slowTurn.lock(ctx); err != nil {
+			return err
 		}
-		defer s.textTurn.unlock()
+		defer s.slowTurn.unlock()
 	}
 	if err := s.turn.lock(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	defer s.turn.unlock()
 	s.searches++
 	defer s.trim()
-	return search.run(), nil
+	f()
+	return nil
 }
 
 // block returns the up-to-date index of the part of f that begins at start.
@@ -151,6 +158,7 @@ func (s *Store) trim() {
 		defer s.turn.unlock()
 		clear(s.blocks)
 		s.visible.clear()
+		s.decompressed.clear()
 	})
 }
 
@@ -193,28 +201,27 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at Position) (*Al
 	return a, err
 }
 
-// read returns the alert whose line starts at a position, or nil. An offset inside a line
-// must not count: a log's own JSON could pose as the alert of another agent.
+// read returns the alert whose line starts at a position, or nil.
 func (s *Store) read(ctx context.Context, at Position) (*Alert, error) {
-	if err := s.turn.lock(ctx); err != nil {
-		return nil, err
-	}
-	defer s.turn.unlock()
 	f, err := openFile(s.cfg.Dir, at.file())
 	if err != nil {
 		return nil, err
 	}
 	defer f.close()
-	if f.tooLarge() {
-		return nil, errTooLarge
+	var line []byte
+	switch {
+	case f.tooLarge():
+		err = errTooLarge
+	case f.compressed:
+		line, err = s.decompressed.get(ctx, at.String(), func(ctx context.Context) (line []byte, err error) {
+			if ended := s.inTurn(ctx, true, func() { line, err = f.wholeLineAt(at.Offset) }); ended != nil {
+				return nil, ended
+			}
+			return line, err
+		})
+	default:
+		line, err = f.wholeLineAt(at.Offset)
 	}
-	if at.Offset < 0 || at.Offset >= f.size {
-		return nil, nil
-	}
-	if err := f.seekLine(at.Offset); err != nil || f.offset != at.Offset {
-		return nil, err
-	}
-	line, err := f.line()
 	if e, ok := readEntry(line); ok {
 		return readAlert(line, e, at), nil
 	}

@@ -52,6 +52,19 @@ func TestFilters(t *testing.T) {
 	}
 }
 
+func TestAgentCannotPoseAsAnotherByItsName(t *testing.T) {
+	w := newWorld(t, Limits{}, "master")
+	w.nodes[0].raise(daysAgo(0), testAlert{name: "real", agent: 2})
+	w.nodes[0].write(daysAgo(0), strings.Replace(testAlert{name: "impostor", agent: 3}.line(), "Web-003", "002", 1))
+	wantNames(t, w.find(admin, Filter{Agent: "002"}, 10, ""), "real")
+}
+
+func TestAlertWithWrongTimeDoesNotEndTheSearch(t *testing.T) {
+	w := newWorld(t, Limits{BlockBytes: int64(2 * len(testAlert{name: "a"}.line()))}, "master")
+	w.nodes[0].raise(daysAgo(0), testAlert{name: "a"}, testAlert{name: "b"}, testAlert{name: "c"}, testAlert{name: "x", age: 100 * time.Hour})
+	wantNames(t, w.find(admin, Filter{}, 10, ""), "c b a")
+}
+
 func TestCountsAndBars(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // the time is midnight
 		w := newWorld(t, Limits{}, "master")
@@ -114,12 +127,38 @@ func TestOneAlert(t *testing.T) {
 		"JSON inside a log": daysAgo(0).at(int64(strings.Index(a.JSON, inner))),
 		"beyond the end":    daysAgo(0).at(1 << 40),
 		"negative":          daysAgo(0).at(-1),
+		"no date":           {Day: -1 << 40, Number: -1},
 		"another day":       daysAgo(1).at(0),
 	} {
 		if _, err := w.Alert(t.Context(), admin, "master", at); !errors.Is(err, ErrNoAlert) {
 			t.Errorf("%s: got %v, want ErrNoAlert", name, err)
 		}
 	}
+}
+
+// An open page asks for its alert at every update. That must neither wait for searches nor
+// decompress a file again.
+func TestOpenAlertDoesNotWaitForSearches(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, Limits{}, "master")
+		n := w.nodes[0]
+		n.raise(daysAgo(0), testAlert{agent: 1})
+		n.raise(daysAgo(1), testAlert{agent: 1})
+		n.compress(daysAgo(1))
+		_, err := w.Alert(t.Context(), admin, "master", daysAgo(1).at(0))
+		check(t, err)
+
+		time.Sleep(5 * time.Second)
+		check(t, n.turn.lock(t.Context()))
+		defer n.turn.unlock()
+		for day := range 2 {
+			_, err = w.Alert(t.Context(), admin, "master", daysAgo(day).at(0))
+			check(t, err)
+			if _, err = w.Alert(t.Context(), User{}, "master", daysAgo(day).at(0)); !errors.Is(err, ErrNoAlert) {
+				t.Errorf("a user without permissions gets %v", err)
+			}
+		}
+	})
 }
 
 func TestFollowsTheFileAcrossMidnight(t *testing.T) {
@@ -182,6 +221,17 @@ func TestProblemsAreNamed(t *testing.T) {
 		{"use zcat", func(n *testNode, old fileID) {
 			n.write(old, "its trailer says 1 GiB\x00\x00\x00\x40")
 			check(n.t, os.Rename(n.path(old), n.path(old)+".gz"))
+		}},
+		{"too large", func(n *testNode, old fileID) { // as above 4 GiB, the trailer states only a part of the size
+			var members []byte
+			for range 2 {
+				n.raise(old, testAlert{name: "old"})
+				n.compress(old)
+				member, err := os.ReadFile(n.path(old) + ".gz")
+				check(n.t, err)
+				members = append(members, member...)
+			}
+			check(n.t, os.WriteFile(n.path(old)+".gz", members, 0o600))
 		}},
 		{"jsonout_output", func(n *testNode, _ fileID) { n.cfg.Off = true }},
 	} {
