@@ -3,6 +3,7 @@ package page
 import (
 	"encoding/json"
 	"errors"
+	"html/template"
 	"maps"
 	"net/http"
 	"net/url"
@@ -14,11 +15,12 @@ import (
 
 // alertPage is the data of alert.html.
 type alertPage struct {
-	List      *alertList
-	Alert     *alertapi.Alert
-	Row       alertRow
-	AgentPath string
-	Source    string // the address that the event came from, if the decoder found one
+	List             *alertList
+	Alert            *alertapi.Alert
+	Title, AgentName string
+	Level            template.HTML
+	AgentPath        string
+	Source           string // the address that the event came from, if the decoder found one
 
 	// An update by the script has only the list, and leaves the fields below nil.
 	IsUpdate                    bool
@@ -46,10 +48,11 @@ func (h *Handler) alert(r *request) (content, error) {
 	if err != nil {
 		return content{}, &problem{http.StatusServiceUnavailable, "This alert is on " + node + ", which can’t show it at present.", err.Error()}
 	}
-	for i, row := range list.Rows {
-		list.Rows[i].Current = row.shows(a)
+	list.opened = &a.Row
+	page := &alertPage{
+		List: list, Alert: a, Title: alertTitle(&a.Row), Level: levelElement(a.Level),
+		AgentName: agentName(&a.Row), AgentPath: agentPath(a.Agent), IsUpdate: r.isUpdate(),
 	}
-	page := &alertPage{List: list, Alert: a, Row: newAlertRow(&a.Row), AgentPath: agentPath(a.Agent), IsUpdate: r.isUpdate()}
 	for _, f := range a.Fields {
 		if f.Name == "data.srcip" && len(f.Value) <= alertapi.MaxText {
 			page.Source = f.Value
@@ -58,7 +61,7 @@ func (h *Handler) alert(r *request) (content, error) {
 	if !page.IsUpdate {
 		err = h.addRelated(r, page)
 	}
-	return content{template: "alert", title: page.Row.Title, data: page}, err
+	return content{template: "alert", title: page.Title, data: page}, err
 }
 
 // addRelated adds the alert's rule, and other alerts of the same rule, agent and source.
@@ -71,7 +74,7 @@ func (h *Handler) addRelated(r *request, page *alertPage) (err error) {
 	others := func(query url.Values) (*alertList, error) {
 		list, err := h.briefAlerts(r, query)
 		if err == nil {
-			list.Rows = slices.DeleteFunc(list.Rows, func(row alertRow) bool { return row.shows(a) })
+			list.Rows = slices.DeleteFunc(list.Rows, func(row alertapi.Row) bool { return sameAlert(&row, &a.Row) })
 		}
 		return list, err
 	}

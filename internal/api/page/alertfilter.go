@@ -14,7 +14,13 @@ import (
 	"testudo/internal/api/alertapi"
 )
 
-const alertsPath = prefix + "alerts"
+const (
+	alertsPath = prefix + "alerts"
+
+	// maxAlertsAddress bounds the address of a list, in bytes, because every link in the
+	// list repeats it. Proxies have a similar limit.
+	maxAlertsAddress = 8 << 10
+)
 
 // period is a choice of the filter "In the last".
 type period struct {
@@ -67,6 +73,9 @@ func parseAlertFilter(query url.Values) (*alertFilter, error) {
 	q := f.query(alertsPerPage)
 	if err := q.Validate(); err != nil {
 		return nil, badFilter("There is a limit: " + err.Error() + ".")
+	}
+	if len(f.Here()) > maxAlertsAddress {
+		return nil, badFilter("Together, the filters are too long.")
 	}
 	return f, nil
 }
@@ -129,7 +138,10 @@ func (f *alertFilter) Adding(parameter string, field alertapi.Field) string {
 	if !slices.Contains(values[parameter], text) {
 		values[parameter] = append(slices.Clone(values[parameter]), text)
 	}
-	return address(alertsPath, values, "", "")
+	if longer := address(alertsPath, values, "", ""); len(longer) <= maxAlertsAddress {
+		return longer
+	}
+	return ""
 }
 
 // fieldFilter is a condition on a field, as the form shows it.

@@ -1,13 +1,12 @@
 package page
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"testudo/internal/api/alertapi"
@@ -23,48 +22,13 @@ const (
 type alertList struct {
 	*alertapi.Result
 	Filter *alertFilter
-	Rows   []alertRow
+	Rows   []alertapi.Row // a copy of Result.Rows, which other requests share
 
 	// The optional columns.
 	ShowAgent, ShowRuleAndGroups bool
-}
 
-// alertRow is a row of a table of alerts. It has plain fields, because templates are slow
-// at calling methods and at finding embedded fields.
-type alertRow struct {
-	ID      string // of the <tr> element; empty in a short list, whose rows may appear twice on a page
-	Path    string // of the alert's own view
-	Current bool   // that view is the open one
-	source  *alertapi.Row
-
-	Time         time.Time
-	Level, Class string // such as "12 High" and "high"
-	Title, Hint  string
-
-	// These lead to the list with one more filter.
-	Agent, Rule link
-	Groups      []link
-}
-
-// newAlertRow returns a row without any addresses.
-func newAlertRow(a *alertapi.Row) alertRow {
-	word := "Low"
-	if a.Level >= alertapi.High {
-		word = "High"
-	} else if a.Level >= alertapi.Medium {
-		word = "Medium"
-	}
-	rule := strconv.Itoa(a.Rule)
-	return alertRow{
-		source: a, Time: a.Time, Level: strconv.Itoa(a.Level) + " " + word, Class: strings.ToLower(word),
-		Title: cmp.Or(a.Description, "Rule "+rule), Hint: a.Hint,
-		Agent: link{Name: cmp.Or(a.AgentName, a.Agent.String())}, Rule: link{Name: rule},
-	}
-}
-
-// shows reports whether r is the row of an alert.
-func (r alertRow) shows(a *alertapi.Alert) bool {
-	return r.source.Node == a.Node && r.source.Position == a.Position
+	brief  bool          // a few rows in another view, without hints
+	opened *alertapi.Row // the alert that is shown beside the list; may be nil
 }
 
 // findAlerts searches the cluster for alerts of the agents that the user may read.
@@ -76,22 +40,7 @@ func (h *Handler) findAlerts(r *request, f *alertFilter, rows int) (*alertList, 
 	if err != nil {
 		return nil, err
 	}
-	list := &alertList{Result: found, Filter: f, Rows: make([]alertRow, len(found.Rows))}
-	filters := strings.TrimPrefix(f.Here(), alertsPath)
-	for i := range found.Rows {
-		a := &found.Rows[i]
-		row, place := newAlertRow(a), url.PathEscape(a.Node)+"/"+a.Position.String()
-		row.Path = alertsPath + "/" + place + filters
-		row.Agent.Path, row.Rule.Path = f.With("agent", a.Agent.String()), f.With("rule", row.Rule.Name)
-		for _, group := range a.Groups {
-			row.Groups = append(row.Groups, link{group, f.With("group", group)})
-		}
-		if rows == alertsPerPage {
-			row.ID = "alert/" + place
-		}
-		list.Rows[i] = row
-	}
-	return list, nil
+	return &alertList{Result: found, Filter: f, Rows: slices.Clone(found.Rows), brief: rows == alertsInBrief}, nil
 }
 
 func (r *request) searcher() alertapi.User {
@@ -185,7 +134,7 @@ func (l *alertList) Chart() barChart {
 // alertsPage is the data of alerts.html.
 type alertsPage struct {
 	*alertList
-	Groups []option
+	Groups []option // nil in an update, which has no form
 }
 
 func (h *Handler) alerts(r *request) (content, error) {

@@ -39,10 +39,10 @@ func TestListSaysWhatItLeavesOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := []alertRow{newAlertRow(&alertapi.Row{Time: time.Now().Add(time.Hour)})}
+	rows := []alertapi.Row{{Time: time.Now().Add(time.Hour)}}
 	for _, c := range []struct {
 		result alertapi.Result
-		rows   []alertRow
+		rows   []alertapi.Row
 		want   []string
 	}{
 		{alertapi.Result{Counts: alertapi.Counts{Medium: 900}}, rows, []string{"900 alerts", "faster than this list updates"}},
