@@ -136,13 +136,13 @@ func measure(b *testing.B, n nodeProcess, pages int, path func(page int) string)
 	for i := range pages {
 		v := &visitor{b, n.URL, &http.Client{Jar: session, Transport: newTransport()}}
 		repeat(b, updateInterval*time.Duration(i)/time.Duration(pages), updateInterval, func() {
-			page, err := v.update(b.Context(), path(i))
+			page, err := v.send(b.Context(), http.MethodGet, path(i), "", asUpdate())
 			if b.Context().Err() != nil {
 				return
 			}
 			if updates.Add(1); err != nil || !strings.Contains(page.html, `id="summary"`) || strings.Contains(page.html, "are missing") {
 				if failures.Add(1) == 1 {
-					b.Logf("an update has failed: %v %.300s", err, page.text())
+					b.Logf("an update has failed: %v %.600s", err, page.text())
 				}
 			}
 		})

@@ -15,18 +15,18 @@ import (
 	"testudo/internal/testkit/apitest"
 )
 
-// hurry makes the timers of a page run 25 times faster if its address ends with #hurry.
+// hurry makes the timers of a page run ten times faster if its address ends with #hurry.
 const hurry = `if (location.hash === '#hurry') {
 	const original = setTimeout;
-	window.setTimeout = (f, delay, ...rest) => original(f, delay / 25, ...rest);
+	window.setTimeout = (f, delay, ...rest) => original(f, delay / 10, ...rest);
 }`
 
 func TestBrowser(t *testing.T) {
 	t.Parallel()
-	chromium := findChromium(t)
+	b := openTab(t)
 	s := startSite(t)
 	n := s.Nodes[2] // it has no agents, so everything that it shows comes from other nodes
-	b := openTab(t, chromium, n.URL)
+	b.url = n.URL
 	command(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: hurry})
 
 	b.step("sign in", func() { signInByKeyboard(b) }, "status of 401", "status of 403")
@@ -40,7 +40,7 @@ func TestBrowser(t *testing.T) {
 	b.step("without the script", func() { withoutScript(b) })
 	b.step("reference", func() { reference(b) }, "status of 400")
 	b.step("live alerts", func() { liveAlerts(b, s) })
-	b.step("slow, offline and expired", func() { connectionStates(b, s, n) }, "net::ERR_", "status of 401", "status of 503")
+	b.step("slow, offline and expired", func() { connectionStates(b, s, n) }, "net::ERR_", "status of 401")
 }
 
 func signInByKeyboard(b *tab) {

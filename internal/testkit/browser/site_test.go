@@ -1,6 +1,7 @@
 package browser
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,6 +10,8 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -18,11 +21,15 @@ import (
 	"testudo/internal/agents/agentline"
 	"testudo/internal/agents/wdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/poll"
 	"testudo/internal/testkit/apitest"
 )
 
 // hostile would run, or load from another host, if a page didn't escape it.
 const hostile = `</pre></a>"><script>window.pwned=1</script><img src=//other.invalid/x onerror="window.pwned=1">`
+
+// tooSlow is on a page that a node didn't answer in time, which happens on a busy machine.
+const tooSlow = "answer in time"
 
 const rules = `<group name="shop,">
   <rule id="100100" level="3"><decoded_as>json</decoded_as><field name="shop">^low$</field><description>$(what)</description></rule>
@@ -117,13 +124,15 @@ func startSite(t *testing.T) *site {
 	for i := range 60 {
 		s.web.raise("medium", fmt.Sprintf("Request %d for a blocked page", i), fmt.Sprintf("198.51.100.%d", i%5))
 	}
+	s.waitForAlerts(s.Nodes[1], 60)
 	s.web.raise("low", "Customer signed in", "198.51.100.1")
 	s.web.raise("medium", "Failed sign-in as root", "203.0.113.77")
 	s.web.raise("medium", hostile+strings.Repeat("W", 200), "203.0.113.77")
-	s.waitForAlert(s.Nodes[1], "WWWW")
+	s.waitForAlerts(s.Nodes[1], 63)
 	s.db.raise("medium", "20 failed sign-ins from one address", "203.0.113.77")
+	s.waitForAlerts(s.Master(), 1)
 	s.db.raise("high", "Successful sign-in after many failed ones", "203.0.113.77")
-	s.waitForAlert(s.Master(), "Successful sign-in")
+	s.waitForAlerts(s.Master(), 2)
 	s.Wait("both agents are connected", func() bool {
 		return len(apitest.Items[struct{}](api.Get("/agents?status=active&agents_list=001,002"))) == 2
 	})
@@ -133,8 +142,18 @@ func startSite(t *testing.T) *site {
 	return s
 }
 
-func (s *site) waitForAlert(n *apitest.Node, text string) {
-	s.Wait(n.Name+" has the alert "+text, func() bool { return strings.Contains(n.Read("logs/alerts/alerts.json"), text) })
+// waitForAlerts waits until a node has written that many alerts of the test's rules. It
+// reads the files of all days, because midnight may pass.
+func (s *site) waitForAlerts(n *apitest.Node, want int) {
+	s.Wait(fmt.Sprintf("%s has %d alerts", n.Name, want), func() bool {
+		count := 0
+		files, _ := filepath.Glob(n.Path("logs/alerts/*/*/*.json")) // the pattern is valid
+		for _, file := range files {
+			text, _ := os.ReadFile(file) // an unreadable file makes the wait fail
+			count += bytes.Count(text, []byte(`"groups":["shop"]`))
+		}
+		return count == want
+	})
 }
 
 // visitor uses the page without a browser.
@@ -203,15 +222,26 @@ func (v *visitor) send(ctx context.Context, method, path, body string, header ht
 
 func (v *visitor) get(path string) view {
 	v.t.Helper()
-	page, err := v.send(v.t.Context(), http.MethodGet, path, "", http.Header{})
-	check(v.t, err)
+	return v.load(path, http.Header{})
+}
+
+// load asks for a page until all nodes have answered in time.
+func (v *visitor) load(path string, header http.Header) (page view) {
+	v.t.Helper()
+	ctx, cancel := context.WithTimeout(v.t.Context(), patience)
+	defer cancel()
+	check(v.t, poll.UntilTrue(ctx, 500*time.Millisecond, func() bool {
+		var err error
+		page, err = v.send(ctx, http.MethodGet, path, "", header)
+		check(v.t, err)
+		has := func(text string) bool { return strings.Contains(page.html, text) }
+		return !has(tooSlow) && (!has("At least") || has("are missing")) // related alerts give no reason
+	}))
 	return page
 }
 
-// update asks for a page as its script does.
-func (v *visitor) update(ctx context.Context, path string) (view, error) {
-	return v.send(ctx, http.MethodGet, path, "", http.Header{"Testudo-Update": {"1"}})
-}
+// asUpdate returns the header with which the script asks for a page.
+func asUpdate() http.Header { return http.Header{"Testudo-Update": {"1"}} }
 
 // post sends a form with the CSRF token of the page from.
 func (v *visitor) post(from view, path string, form url.Values) view {

@@ -31,28 +31,28 @@ const patience = time.Minute
 type tab struct {
 	t   *testing.T // the running subtest
 	ctx context.Context
-	url string // of the node
+	url string // of the node; set it before opening a page
 
 	mu         sync.Mutex
 	complaints []string // errors in the console, and requests to other hosts
 }
 
-// findChromium returns the path of the browser, or skips the test.
-func findChromium(t *testing.T) string {
-	path, err := exec.LookPath(cmp.Or(os.Getenv("TESTUDO_CHROMIUM"), "chromium"))
+// openTab starts Chromium. It skips the test if Chromium is missing or can't run on this
+// machine, for example because a container forbids its sandbox.
+func openTab(t *testing.T) *tab {
+	chromium, err := exec.LookPath(cmp.Or(os.Getenv("TESTUDO_CHROMIUM"), "chromium"))
 	if err != nil {
 		t.Skip("needs Chromium: install the package chromium, or set TESTUDO_CHROMIUM")
 	}
-	return path
-}
-
-func openTab(t *testing.T, chromium, url string) *tab {
-	dir := shortdir.New(t) // Chromium puts a socket there
+	dir, err := os.MkdirTemp(shortdir.Parent(), "t") // Chromium puts a socket there
+	check(t, err)
+	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // fails if a child of Chromium is still writing
 	options := append(slices.Clone(chromedp.DefaultExecAllocatorOptions[:]),
 		chromedp.ExecPath(chromium), chromedp.UserDataDir(filepath.Join(dir, "profile")), chromedp.Env("HOME="+dir, "TMPDIR="+dir),
 		chromedp.DisableGPU, chromedp.IgnoreCertErrors, chromedp.Flag("no-sandbox", os.Geteuid() == 0),
 		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true), chromedp.Flag("no-proxy-server", true),
-		chromedp.Flag("disable-features", "Translate,BackForwardCache,RenderDocument,SpareRendererForSitePerProcess"), // fewer processes and frames
+		chromedp.Flag("disable-features", "Translate,MediaRouter,OptimizationHints,AutofillServerCommunication,"+ // these use the network
+			"BackForwardCache,RenderDocument,SpareRendererForSitePerProcess"), // fewer processes and frames
 		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"),
 	)
 	ctx, stop := chromedp.NewExecAllocator(context.WithoutCancel(t.Context()), options...)
@@ -64,8 +64,14 @@ func openTab(t *testing.T, chromium, url string) *tab {
 		_ = chromedp.Cancel(limited) // if the browser doesn't close, stop kills it
 		closeTab()
 	})
-	b := &tab{t: t, ctx: ctx, url: url}
-	check(t, chromedp.Listen(ctx, b.observe))
+	b := &tab{t: t, ctx: ctx}
+	defer time.AfterFunc(patience, stop).Stop() // a timeout on ctx would also end a browser that has started
+	if err = chromedp.Listen(ctx, b.observe); err == nil {
+		_, err = chromedp.Run(ctx, chromedp.Navigate("data:text/html,started"))
+	}
+	if err != nil {
+		t.Skipf("needs a Chromium that starts on this machine: %.500v", err)
+	}
 	return b
 }
 
@@ -73,7 +79,7 @@ func (b *tab) observe(event any) {
 	complaint := ""
 	switch e := event.(type) {
 	case *network.EventRequestWillBeSent:
-		if !strings.HasPrefix(e.Request.URL, b.url+"/") && !strings.HasPrefix(e.Request.URL, "data:") {
+		if !strings.HasPrefix(e.Request.URL, "data:") && !strings.HasPrefix(e.Request.URL, b.url+"/") {
 			complaint = "request to " + e.Request.URL
 		}
 	case *runtime.EventExceptionThrown:
@@ -95,6 +101,7 @@ func (b *tab) observe(event any) {
 // step runs a subtest in a wide, light window. The subtest fails if the browser complains
 // about anything that doesn't contain one of the tolerated texts.
 func (b *tab) step(name string, f func(), tolerated ...string) {
+	tolerated = append(tolerated, "status of 503") // a node was too slow; see until
 	parent := b.t
 	defer func() { b.t = parent }()
 	parent.Run(name, func(t *testing.T) {
@@ -140,6 +147,7 @@ func (b *tab) setScheme(scheme string) {
 func (b *tab) open(path string) {
 	b.t.Helper()
 	run(b, chromedp.Navigate(b.url+path))
+	b.until("true")
 }
 
 func (b *tab) press(keys string) {
@@ -154,13 +162,17 @@ func (b *tab) evaluate(expression string) string {
 }
 
 // until waits until the page has loaded and a JavaScript expression is true. The page may
-// change meanwhile.
+// change meanwhile. If a node was too slow for the page, until loads the page again, unless
+// the test is watching its updates.
 func (b *tab) until(expression string) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, patience)
 	defer cancel()
-	err := poll.UntilTrue(ctx, 10*time.Millisecond, func() bool {
-		ok, err := chromedp.Run(ctx, chromedp.Evaluate[bool]("document.readyState === 'complete' && Boolean("+expression+")"))
+	script := fmt.Sprintf(`if (document.readyState !== 'complete' || window.reloading) false;
+		else if (location.hash === '#hurry' || !document.body.textContent.includes(%q)) Boolean(%s);
+		else { window.reloading = true; location.reload(); false; }`, tooSlow, expression)
+	err := poll.UntilTrue(ctx, 25*time.Millisecond, func() bool {
+		ok, err := chromedp.Run(ctx, chromedp.Evaluate[bool](script))
 		return err == nil && ok
 	})
 	if err != nil {

@@ -126,8 +126,7 @@ func testPermissions(t *testing.T, s *site, admin *visitor) {
 		*visitor
 		count string
 	}{{visit(t, s.Master(), apitest.Admin, apitest.AdminPassword), "64 alerts"}, {v, "62 alerts"}} {
-		update, err := c.update(t.Context(), "/page/alerts")
-		check(t, err)
+		update := c.load("/page/alerts", asUpdate())
 		expect(t, update, 200, c.count, "!Signed in as")
 		if token := csrfField.FindStringSubmatch(update.html); token != nil && token[1] != "" {
 			t.Error("an update, which users share, has a CSRF token")
