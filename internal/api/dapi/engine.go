@@ -81,7 +81,7 @@ type engine struct {
 	ready    readiness
 
 	gate    gate
-	slots   *admit.Slots[string]
+	slots   *admit.Slots[turn]
 	answers answers
 
 	recent   ring

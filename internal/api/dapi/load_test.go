@@ -118,6 +118,28 @@ func TestSlowFunctionDelaysNobody(t *testing.T) {
 	})
 }
 
+// A user of a worker's API waits for one call of another user to end, not for all of them.
+func TestUsersOfOneWorkerTakeTurns(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		w3 := w.join("w3", false, nil)
+		sleepAs := func(user, seconds string) ([]byte, error) {
+			return w3.Ask(t.Context(), "7", ask{function: "test.sleep", args: `{"seconds": ` + seconds + `}`, extra: `, "current_user": "` + user + `"`}.JSON())
+		}
+		for range 10 * w.cfg.Queue.Function {
+			go func() { _, _ = sleepAs("pager", "1") }()
+		}
+		synctest.Wait()
+		began := time.Now()
+		answer, err := sleepAs("ada", "0")
+		if items(t, mustAsk(t, answer, err)); time.Since(began) > 2*time.Second {
+			t.Errorf("took %v", time.Since(began))
+		}
+		time.Sleep(time.Hour)
+		w.checkIdle(t)
+	})
+}
+
 // A request that exceeds the queue limit fails at once with error 3090, whether it
 // starts on the master or on a worker.
 func TestBusy(t *testing.T) {

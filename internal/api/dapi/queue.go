@@ -15,7 +15,7 @@ import (
 // being answered. A "sender" is another node, or all local programs together.
 type QueueConfig struct {
 	Running  int // maximum running functions; 0 means 4 per processor, at least 16
-	Share    int // maximum running functions per sender; 0 means 3/4 of Running
+	Share    int // maximum running functions per sender and user; 0 means 3/4 of Running
 	Function int // maximum running calls of one function; 0 means half of Running
 
 	Open      int   // maximum open requests per sender; 0 means 2,048
@@ -65,10 +65,14 @@ func (g *gate) enter(asker string, size int) (leave func(), err error) {
 	})
 }
 
+// turn identifies the requests that share one turn in the queue. Each user of a worker's
+// API has a turn, so that a user with slow requests doesn't hold up the worker's other users.
+type turn struct{ asker, user string }
+
 // newSlots returns the limiter for running functions. It applies three limits: in
-// total, per sender (PerClient) and per function (PerKind).
-func newSlots(c QueueConfig, m *status.Registry) *admit.Slots[string] {
-	return admit.NewSlots[string](admit.SlotsConfig{
+// total, per sender and user (PerClient) and per function (PerKind).
+func newSlots(c QueueConfig, m *status.Registry) *admit.Slots[turn] {
+	return admit.NewSlots[turn](admit.SlotsConfig{
 		Total: c.Running, PerClient: c.Share, PerKind: c.Function,
 		OnWaiting: func(n int) { m.Set(status.QueueDepth, float64(n), "dapi") },
 	})
@@ -86,21 +90,27 @@ func (e *engine) admit(asker string, size int) (leave func(), err error) {
 
 // answers limits the total size of the answers held in memory. The answers for one
 // sender may together use half of the limit. A larger answer is allowed only if that
-// sender has no other answer in memory.
+// sender has no other answer in memory. A few small answers may go beyond the half, so
+// that one large answer for a worker doesn't fail the requests of its other users.
 type answers struct {
 	admit.Quota[string]
 	limit int64
 }
+
+// smallAnswer divides the limit into the size of a small answer. By default, a page of
+// 500 agents is small.
+const smallAnswer = 128
 
 // hold reserves size bytes of the memory limit for an answer to asker, until release is
 // called. It returns fault.Busy if the answer doesn't fit.
 func (a *answers) hold(asker string, size int) (release func(), err error) {
 	n := int64(size)
 	return a.Take(asker, n, func(own, total admit.Usage) error {
+		exempt := own.Bytes == 0 || n <= a.limit/smallAnswer && own.Requests < minOpen
 		switch {
 		case n > a.limit:
 			return busy("an answer of %d bytes, at most %d", n, a.limit)
-		case total.Bytes+n > a.limit, own.Bytes > 0 && own.Bytes+n > a.limit/2:
+		case total.Bytes+n > a.limit, !exempt && own.Bytes+n > a.limit/2:
 			return busy("unsent answers already use %d bytes", total.Bytes)
 		}
 		return nil

@@ -77,3 +77,18 @@ func TestAnswers(t *testing.T) {
 		t.Errorf("%d bytes held", a.Total().Bytes)
 	}
 }
+
+func TestAnswers_AFewSmallOnesPassALargeOne(t *testing.T) {
+	a := &answers{limit: 10 * smallAnswer}
+	if _, err := a.hold("w1", 7*smallAnswer); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := a.hold("w1", 11); !fault.Has(err, fault.Busy) {
+		t.Errorf("not small: %v", err)
+	}
+	for held := 1; held <= minOpen; held++ {
+		if _, err := a.hold("w1", 10); (err == nil) != (held < minOpen) {
+			t.Errorf("with %d answers in memory: %v", held, err)
+		}
+	}
+}

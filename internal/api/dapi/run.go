@@ -35,7 +35,7 @@ func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 	if f != nil {
 		key = f.Key()
 	}
-	release, err := e.slots.Acquire(ctx, j.asker, key)
+	release, err := e.slots.Acquire(ctx, turn{j.asker, j.User}, key)
 	if err != nil {
 		return e.failed(j.Request, err)
 	}
