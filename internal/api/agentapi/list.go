@@ -87,6 +87,10 @@ func (a *API) list(ctx context.Context, c *dapi.Call, args agentsArgs, l listing
 			return r, err
 		}
 	}
+	if len(p.ids) == 1 { // there is nothing to sort, so save the query for the keys
+		r.Items, r.Total, err = a.rowReader().rows(ctx, w, &req, fields, newRowWriter(fields).append, false)
+		return r, err
+	}
 	r.Items, r.Total, err = a.rowReader().page(ctx, table, w, &req, fields, newRowWriter(fields).append, p.isEmpty())
 	return r, err
 }
@@ -109,15 +113,7 @@ type rowEncoder func(dst []byte, r Row) []byte
 // parameter "none" is true, it only validates the request and returns no rows.
 func (d rowReader) page(ctx context.Context, t *query.Table, w *query.Where, req *query.Request, fields []*query.Field, item rowEncoder, none bool) (items []json.RawMessage, total int, err error) {
 	if req.Distinct || w.Plain(req) {
-		s, err := w.Rows(req, fields)
-		if err != nil || none {
-			return nil, 0, err
-		}
-		if items, err = d.encode(ctx, s, item); err != nil {
-			return nil, 0, err
-		}
-		total, err = d.total(ctx, w, req, fields, len(items))
-		return items, total, err
+		return d.rows(ctx, w, req, fields, item, none)
 	}
 	// Sort only the primary keys, which is fast and also yields the total. Then fetch
 	// the rows of the requested page.
@@ -136,6 +132,19 @@ func (d rowReader) page(ctx context.Context, t *query.Table, w *query.Where, req
 		return nil, total, dbError(err)
 	}
 	items, err = d.byKeys(ctx, t, keys, fields, item)
+	return items, total, err
+}
+
+// rows is like page, but selects whole rows at once.
+func (d rowReader) rows(ctx context.Context, w *query.Where, req *query.Request, fields []*query.Field, item rowEncoder, none bool) (items []json.RawMessage, total int, err error) {
+	s, err := w.Rows(req, fields)
+	if err != nil || none {
+		return nil, 0, err
+	}
+	if items, err = d.encode(ctx, s, item); err != nil {
+		return nil, 0, err
+	}
+	total, err = d.total(ctx, w, req, fields, len(items))
 	return items, total, err
 }
 

@@ -194,7 +194,7 @@ func readTimeout(r *Request, v json.RawMessage) error {
 
 // JSON encodes the request for another node. Like Wazuh, it writes default values too.
 func (r *Request) JSON() []byte {
-	var o result.Object
+	o := make(result.Object, 0, len(fields))
 	raw := func(name string, v json.RawMessage) { o = append(o, result.Member{Name: name, Value: v}) }
 	put := func(name string, v any) { _ = o.Set(name, v) } // encoding these types can't fail
 	args, _ := r.Args.MarshalJSON()                        // can't fail: DecodeRequest has validated the arguments
@@ -215,8 +215,7 @@ func (r *Request) JSON() []byte {
 	if r.RemoveDenied && !r.FromCluster { // only the master's routing reads it
 		put("remove_denied_nodes", true)
 	}
-	text, _ := o.MarshalJSON() // all members are valid JSON
-	return text
+	return o.JSON()
 }
 
 func orNull(s string) any {

@@ -180,14 +180,16 @@ func (f *clusterFunctions) health(ctx context.Context, c *dapi.Call, a healthArg
 	if err != nil {
 		return nil, err
 	}
-	var health struct {
-		Nodes result.Object `json:"nodes"`
+	health, err := result.ReadObject(answer, result.Limits{})
+	if err != nil {
+		return nil, err
 	}
-	if err := json.Unmarshal(answer, &health); err != nil {
-		return nil, fault.Wrap(fault.NotJSON, nil, err)
+	nodes, err := result.SplitObject(health.Get("nodes"))
+	if err != nil {
+		return nil, err
 	}
-	slices.SortFunc(health.Nodes, func(a, b result.Member) int { return cmp.Compare(a.Name, b.Name) })
-	for _, n := range health.Nodes {
+	slices.SortFunc(nodes, func(a, b result.Member) int { return cmp.Compare(a.Name, b.Name) })
+	for _, n := range nodes {
 		// Skip names that start with "tmp": Wazuh gives them to short-lived clients
 		// used for transfers, which are not real nodes.
 		if !strings.HasPrefix(n.Name, "tmp") {

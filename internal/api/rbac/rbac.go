@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/jsontext"
 )
 
 // Mode is the default for resources that no entry matches.
@@ -106,23 +107,33 @@ func (p *Permissions) read(object result.Object) error {
 	return nil
 }
 
+// readAction decodes one member of permissions that Parse has validated.
 func readAction(m result.Member, limit int) (action, error) {
-	object, err := result.ReadObject(m.Value, result.Limits{Bytes: maxBytes, Depth: 1})
+	object, err := result.SplitObject(m.Value)
 	if err != nil {
 		return action{}, err
 	}
 	if len(object) > limit {
 		return action{}, fault.New(fault.Unspecified, "permissions list too many resources")
 	}
-	a := action{name: m.Name}
-	for _, e := range object {
-		one := entry{resource: e.Name}
-		if err := json.Unmarshal(e.Value, &one.effect); err != nil {
+	a := action{name: m.Name, entries: make([]entry, len(object))}
+	for i, e := range object {
+		effect, err := readEffect(e.Value)
+		if err != nil {
 			return action{}, fault.New(fault.Unspecified, "the effect of a permission is not a string")
 		}
-		a.entries = append(a.entries, one)
+		a.entries[i] = entry{e.Name, effect}
 	}
 	return a, nil
+}
+
+func readEffect(value json.RawMessage) (string, error) {
+	if string(value) == `"allow"` { // most entries; see BenchmarkPermissions_RoundTrip
+		return "allow", nil
+	}
+	var effect string
+	err := json.Unmarshal(value, &effect)
+	return effect, err
 }
 
 // Mode returns the mode of the permissions.
@@ -130,25 +141,20 @@ func (p Permissions) Mode() Mode { return cmp.Or(p.mode, White) }
 
 // JSON encodes the permissions for a request.
 func (p Permissions) JSON() json.RawMessage {
-	object := make(result.Object, 0, 1+len(p.actions))
-	object = append(object, member("rbac_mode", p.Mode()))
+	const typicalAction = 80 // bytes
+	b := append(make([]byte, 0, typicalAction*(1+len(p.actions))), `{"rbac_mode": `...)
+	b = jsontext.AppendUTF8(b, string(p.Mode()))
 	for _, a := range p.actions {
-		entries := make(result.Object, len(a.entries))
+		b = append(jsontext.AppendUTF8(append(b, ", "...), a.name), ": {"...)
 		for i, e := range a.entries {
-			entries[i] = member(e.resource, e.effect)
+			if i > 0 {
+				b = append(b, ", "...)
+			}
+			b = jsontext.AppendUTF8(append(jsontext.AppendUTF8(b, e.resource), ": "...), e.effect)
 		}
-		object = append(object, result.Member{Name: a.name, Value: entries.JSON()})
+		b = append(b, '}')
 	}
-	return object.JSON()
-}
-
-// member returns an object member with a string value.
-func member[T ~string](name string, value T) result.Member {
-	text, err := json.Marshal(value)
-	if err != nil {
-		text = []byte(`""`) // unreachable: every string can be encoded
-	}
-	return result.Member{Name: name, Value: text}
+	return append(b, '}')
 }
 
 func (p Permissions) entries(name string) []entry {

@@ -49,7 +49,13 @@ func (o *Object) Set(name string, v any) error {
 }
 
 // JSON encodes the object with its members in order.
-func (o Object) JSON() json.RawMessage { return o.append(nil) }
+func (o Object) JSON() json.RawMessage {
+	size := len("{}")
+	for _, m := range o {
+		size += len(m.Name) + len(m.Value) + len(`"": , `)
+	}
+	return o.append(make([]byte, 0, size))
+}
 
 // MarshalJSON implements json.Marshaler.
 func (o Object) MarshalJSON() ([]byte, error) { return o.append(nil), nil }
