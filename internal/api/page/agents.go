@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/spelling"
@@ -92,7 +93,7 @@ var (
 
 	// searchable matches the texts that can be part of an agent's name or address. They
 	// have no meaning in the API's query language.
-	searchable = regexp.MustCompile(`^[\pL\pN_ .:/@%-]{1,128}$`)
+	searchable = regexp.MustCompile(`^[\pL\pN_ .:/@%-]+$`)
 )
 
 // agentsPage is the data of agents.html.
@@ -178,7 +179,7 @@ func (p *agentsPage) apiQuery() (url.Values, error) {
 		return nil, badFilter("The configuration must be synced or behind.")
 	}
 	if text := p.Text(); text != "" {
-		if !searchable.MatchString(text) {
+		if !isSearchable(text) {
 			return nil, nil
 		}
 		q += ";(" + containing(text) + ")"
@@ -206,7 +207,7 @@ func containing(text string) string {
 // leaves the start or the end of a name intact, so it looks among names that have either.
 func (h *Handler) similarAgents(r *request, text string) []agentItem {
 	letters := []rune(text)
-	if len(letters) < 4 || !searchable.MatchString(text) {
+	if len(letters) < 4 || !isSearchable(text) {
 		return nil
 	}
 	half := len(letters) / 2
@@ -316,4 +317,10 @@ func (p *agentsPage) Column(field, name, class string) sortColumn {
 		return sortColumn{name, class, p.With("sort", field), "descending"}
 	}
 	return sortColumn{name, class, p.With("sort", field), ""}
+}
+
+// isSearchable reports whether text can go into a query for agents. The length is checked
+// apart, because a counted repetition would take many milliseconds to compile at every start.
+func isSearchable(text string) bool {
+	return utf8.RuneCountInString(text) <= 128 && searchable.MatchString(text)
 }

@@ -16,7 +16,7 @@ const (
 	groupsPerPage = 50
 )
 
-var groupNamePart = regexp.MustCompile(`^[\w.-]{0,255}$`)
+var groupNamePart = regexp.MustCompile(`^[\w.-]*$`)
 
 // groupsData is the data of the template "groups".
 type groupsData struct {
@@ -83,7 +83,7 @@ func (h *Handler) groups(r *request) (content, error) {
 // findGroups returns one page of the groups that the user may see.
 func (h *Handler) findGroups(r *request, search string, offset int) (groupPage, error) {
 	query := url.Values{"select": {"name,count"}, "sort": {"name"}, "limit": {strconv.Itoa(groupsPerPage)}, "offset": {strconv.Itoa(offset)}}
-	if !groupNamePart.MatchString(search) {
+	if len(search) > 255 || !groupNamePart.MatchString(search) {
 		return groupPage{}, nil
 	}
 	if search != "" {
