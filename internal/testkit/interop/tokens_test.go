@@ -81,8 +81,11 @@ func (a httpAPI) send(credentials, method, target, body string) (status int, ans
 	} else {
 		r.Header.Set("Authorization", "Bearer "+credentials)
 	}
-	if body != "" {
+	switch { // other bodies are uploads, which need no header
+	case strings.HasPrefix(body, "{"):
 		r.Header.Set("Content-Type", "application/json")
+	case strings.HasPrefix(body, "<agent_config"):
+		r.Header.Set("Content-Type", "application/xml")
 	}
 	response, err := a.client.Do(r)
 	if err != nil {
