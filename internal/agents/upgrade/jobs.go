@@ -110,33 +110,29 @@ func (u *Upgrader) Run(ctx context.Context) error {
 	return nil
 }
 
-// tidy cancels the tasks that have no job and removes workDir, if there are no jobs.
+// tidy cancels the node's abandoned tasks and removes workDir. It does nothing while there
+// are jobs, because the master can only cancel all pending tasks of a node.
 func (u *Upgrader) tidy(ctx context.Context) error {
 	u.creating.Lock()
 	defer u.creating.Unlock()
 	if s := u.Status(); s.Waiting+s.Running > 0 || ctx.Err() != nil {
 		return nil
 	}
-	if err := u.cancelInterrupted(ctx); err != nil {
-		return err
+	if u.abandoned {
+		if _, err := u.askTasks(ctx, commandCancel, parameters{}); err != nil {
+			return err
+		}
+		u.abandoned = false
 	}
 	return u.c.Home.RemoveAll(workDir)
-}
-
-// cancelInterrupted cancels this node's pending tasks if some of them may have no job. It
-// does nothing while other jobs are open. The caller must hold u.creating.
-func (u *Upgrader) cancelInterrupted(ctx context.Context) error {
-	if s := u.Status(); !u.interrupted || s.Waiting+s.Running > 0 {
-		return nil
-	}
-	_, err := u.askTasks(ctx, commandCancel, parameters{})
-	u.interrupted = err != nil
-	return err
 }
 
 // work runs a job, and reports whether the agent has started the installer.
 func (u *Upgrader) work(ctx context.Context, j *job) bool {
 	if !u.setStatus(ctx, j, taskdb.InProgress, nil) {
+		if ctx.Err() == nil {
+			u.c.Log.Warn("Can't upgrade an agent, because the master no longer lists its task as pending on this node.", "agent", j.agent.ID)
+		}
 		return false
 	}
 	err := u.send(ctx, j)

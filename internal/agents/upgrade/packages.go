@@ -21,7 +21,7 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// Limits on downloads. A package has about 10 MiB.
+// Limits on packages and downloads. A package has about 10 MiB.
 const (
 	maxListBytes    = 1 << 20
 	maxPackageBytes = 256 << 20
@@ -31,21 +31,50 @@ const (
 
 // openPackage opens the job's package, and returns the name that it gets on the agent.
 func (u *Upgrader) openPackage(ctx context.Context, j *job) (file *os.File, name string, err error) {
-	local := j.File
-	if name = filepath.Base(local); local == "" {
+	var local string
+	if j.File != "" {
+		name = filepath.Base(j.File)
+		local, err = u.findCustom(j.File)
+	} else {
 		var dir string
 		dir, name = j.agent.packageName(j.Version)
-		if local, err = u.fetch(ctx, u.repository(j)+"/"+dir, name, j.Version); err != nil {
-			return nil, "", err
-		}
+		local, err = u.fetch(ctx, u.repository(j)+"/"+dir, name, j.Version)
 	}
-	if !filepath.IsAbs(local) {
-		local = filepath.Join(u.c.Home.Name(), local)
+	if err != nil {
+		return nil, "", err
 	}
-	if file, _, err = openfile.Regular(os.OpenFile, local); err != nil {
+	file, info, err := openfile.Regular(u.c.Home.OpenFile, local)
+	if err == nil && info.Size() > maxPackageBytes {
+		file.Close()
+		err = fmt.Errorf("%s has more than %d MiB", local, maxPackageBytes>>20)
+	}
+	if err != nil {
 		return nil, "", fmt.Errorf("%w: %w", errNoPackage, err)
 	}
 	return file, name, nil
+}
+
+// findCustom returns the path of a custom package relative to the home. After links are
+// resolved, the file must be in the home and end in ".wpk", so that no request can send
+// keys or other files to an agent.
+func (u *Upgrader) findCustom(file string) (string, error) {
+	home, err := filepath.Abs(u.c.Home.Name())
+	if err != nil {
+		return "", err
+	}
+	if !filepath.IsAbs(file) {
+		file = filepath.Join(home, file)
+	}
+	home, homeErr := filepath.EvalSymlinks(home)
+	resolved, err := filepath.EvalSymlinks(file)
+	if err = errors.Join(homeErr, err); err != nil {
+		return "", fmt.Errorf("%w: %w", errNoPackage, err)
+	}
+	local, err := filepath.Rel(home, resolved)
+	if err != nil || !filepath.IsLocal(local) || filepath.Ext(local) != ".wpk" {
+		return "", fmt.Errorf("%w: %s isn't a .wpk file in %s", errNoPackage, resolved, home)
+	}
+	return local, nil
 }
 
 // repository returns the URL of the job's repository, without a slash at its end.
@@ -87,6 +116,7 @@ func (u *Upgrader) fetch(ctx context.Context, dir, name, version string) (string
 	case err != nil:
 		return "", fmt.Errorf("%w: %w", errNoPackage, err)
 	case hex.EncodeToString(hash.Sum(nil)) != sum:
+		_ = u.c.Home.Remove(local + ".part") // otherwise it goes with workDir
 		return "", errChecksum
 	}
 	return local, u.c.Home.Rename(local+".part", local)

@@ -3,7 +3,10 @@ package upgrade
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +15,7 @@ import (
 
 	"testudo/internal/agents/taskdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/sqlfile"
 )
 
 func TestUpgrade_SendsThePackage(t *testing.T) {
@@ -76,6 +80,31 @@ func TestUpgrade_Outcomes(t *testing.T) {
 	}
 }
 
+func TestUpgrade_CustomFileMustBeAPackageInTheHome(t *testing.T) {
+	outside := filepath.Join(t.TempDir(), "outside.wpk")
+	for file, wantSent := range map[string]bool{
+		"own.wpk": true, "alias.wpk": true, outside: false, "leaves.wpk": false, "client.keys": false, "keys.wpk": false, "huge.wpk": false,
+	} {
+		w := newWorld(t, ubuntu(7, "4.2.0"))
+		in := func(name string) string { return filepath.Join(w.config.Home.Name(), name) }
+		write := func(path string) error { return os.WriteFile(path, []byte(content), 0o600) }
+		err := errors.Join(write(outside), write(in("own.wpk")), write(in("client.keys")), write(in("huge.wpk")),
+			os.Truncate(in("huge.wpk"), maxPackageBytes+1),
+			os.Symlink(in("own.wpk"), in("alias.wpk")), os.Symlink(outside, in("leaves.wpk")), os.Symlink("client.keys", in("keys.wpk")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.refuse = "AAAA" // zeros in base64, so that a huge file isn't sent to its end
+		if file != outside {
+			file = in(file)
+		}
+		w.ask(commandCustom, fmt.Sprintf(`"agents":[7],"file_path":%q`, file))
+		if w.drain(); (len(w.commands) > 0) != wantSent || (w.result() == "Updating") != wantSent {
+			t.Errorf("%s: the status is %q, and the agent got %d commands", file, w.result(), len(w.commands))
+		}
+	}
+}
+
 func TestUpgrade_Refusals(t *testing.T) {
 	for _, test := range []struct {
 		parameters string
@@ -118,6 +147,23 @@ func TestUpgrade_RestartCancelsPendingTasks(t *testing.T) {
 	w.u = New(w.config)
 	if w.drain(); w.result() != resultStatus[taskdb.Cancelled] || w.received != "" {
 		t.Errorf("the status is %q", w.result())
+	}
+}
+
+// A pending task has no job if wazuh-modulesd has left it, or if a power failure has lost
+// workDir.
+func TestUpgrade_AbandonedTaskDoesNotBlockTheAgent(t *testing.T) {
+	w := newWorld(t, ubuntu(7, "4.2.0"))
+	if _, err := w.tasks.DB.Add(t.Context(), taskdb.Task{Agent: 7, Node: "w1", Command: commandUpgrade}); err != nil {
+		t.Fatal(err)
+	}
+	if e := w.ask(commandUpgrade, `"agents":[7]`); e.Task != 2 {
+		t.Fatalf("got %+v, want a second task", e)
+	}
+	w.drain()
+	tasks := strings.Join(sqlfile.Read(t, filepath.Join(w.config.Home.Name(), taskFile)), "\n")
+	if !strings.Contains(tasks, taskdb.Cancelled) || w.result() != "Updating" || w.received != content {
+		t.Errorf("the agent got %q; the tasks are\n%s", w.received, tasks)
 	}
 }
 

@@ -44,8 +44,8 @@ type Upgrader struct {
 	failures logging.Recurring
 
 	creating    sync.Mutex // held while tasks are created or cancelled, and while workDir is removed
-	interrupted bool       // an earlier run may have left pending tasks; guarded by creating
-	downloading sync.Mutex
+	abandoned   bool       // some of the node's pending tasks may have no job; guarded by creating
+	downloading sync.Mutex // held during a download, so that jobs for the same package share it
 
 	mu     sync.Mutex
 	queue  []*job
@@ -62,7 +62,7 @@ type job struct {
 // New returns an Upgrader. Its jobs wait until Run is called.
 func New(c Config) *Upgrader {
 	_, err := c.Home.Stat(workDir)
-	return &Upgrader{c: c, wake: make(chan struct{}, 1), taken: map[agent.ID]bool{}, interrupted: err == nil}
+	return &Upgrader{c: c, wake: make(chan struct{}, 1), taken: map[agent.ID]bool{}, abandoned: err == nil}
 }
 
 // Answer returns the reply to a message at Socket.
@@ -125,15 +125,15 @@ func (u *Upgrader) start(ctx context.Context, r *request) ([]entry, error) {
 	if len(jobs) == 0 {
 		return entries, nil
 	}
-	if err := u.cancelInterrupted(ctx); err != nil {
-		return nil, err
-	}
 	states, err := u.askTasks(ctx, commandStatus, parameters{Agents: agentsOf(jobs)})
 	if err != nil {
 		return nil, err
 	}
 	for _, e := range states {
-		if e.Agent != nil && (e.Status == taskdb.Pending || e.Status == taskdb.InProgress) {
+		switch {
+		case e.Status == taskdb.Pending: // a task of this node, but plan has found no job for it
+			u.abandoned = true
+		case e.Status == taskdb.InProgress && e.Agent != nil:
 			entries = append(entries, errUpgrading.about(*e.Agent))
 			delete(jobs, *e.Agent)
 		}
@@ -146,7 +146,7 @@ func (u *Upgrader) start(ctx context.Context, r *request) ([]entry, error) {
 	}
 	created, err := u.askTasks(ctx, r.Command, parameters{Agents: agentsOf(jobs)})
 	if err != nil {
-		u.interrupted = true // the master may have created some of the tasks
+		u.abandoned = true // the master may have created some of the tasks
 		return nil, err
 	}
 	u.enqueue(jobs, created)

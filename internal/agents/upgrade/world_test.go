@@ -21,6 +21,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
+const taskFile = "queue/tasks/tasks.db"
+
 // content is the package of every test; it needs three chunks.
 var content = strings.Repeat("wpk \x00\xff", 30)
 
@@ -68,7 +70,7 @@ func newWorld(t *testing.T, agents ...target) *world {
 		}
 	}))
 	t.Cleanup(repository.Close)
-	w.tasks = &TaskManager{DB: taskdb.New(filepath.Join(dir, "queue/tasks/tasks.db")), Timeout: time.Hour, Keep: time.Hour, Log: log}
+	w.tasks = &TaskManager{DB: taskdb.New(filepath.Join(dir, taskFile)), Timeout: time.Hour, Keep: time.Hour, Log: log}
 	w.config = Config{
 		Home: home, Node: "w1", Version: "4.7.5", Settings: config.Upgrades{Repository: repository.URL, ChunkSize: 64, Parallel: 2},
 		Agents: w, AskAgent: w.askAgent, Log: log,
