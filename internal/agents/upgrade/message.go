@@ -2,8 +2,7 @@
 // task-manager of wazuh-modulesd (docs/agent-upgrades.md).
 //
 // An Upgrader runs on every node and serves the agents that report to it. The master's
-// TaskManager records the upgrades of all nodes. Both speak Wazuh's JSON, so either can
-// be Wazuh's.
+// TaskManager records the upgrades of all nodes. Both use Wazuh's messages.
 package upgrade
 
 import (
