@@ -30,7 +30,7 @@ func TestExpectations(t *testing.T) {
 	all, listed := 0, 0
 	for _, m := range modules {
 		for _, l := range m.lines {
-			if all++; knownFailure(l) != "" {
+			if all++; l.listed() != nil {
 				listed++
 			}
 		}
@@ -57,16 +57,16 @@ func playAll(t *testing.T, modules []*module) {
 			t.Parallel()
 			p := newPlayer(t, m.fixtureOptions(t))
 			for _, l := range m.lines {
-				reason := knownFailure(l)
-				err := p.play(l, reason != "")
-				results.add(l.tag(), err == nil, reason != "")
+				known := l.listed()
+				err := p.play(l, known != nil)
+				results.add(l.tag(), err == nil, known != nil)
 				switch {
-				case reason == "" && err != nil:
+				case err != nil && known != nil && known.symptom.MatchString(err.Error()):
+					t.Logf("%s fails as listed: %s", l.ID, known.reason)
+				case err != nil:
 					t.Errorf("%s: %v", l.ID, err)
-				case reason != "" && err == nil:
+				case known != nil:
 					t.Errorf("%s passes; remove it from knownFailures", l.ID)
-				case reason != "":
-					t.Logf("%s fails as listed: %s", l.ID, reason)
 				}
 			}
 		})

@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -54,6 +56,11 @@ type verification struct {
 func (l *line) test() string {
 	test, _, _ := strings.Cut(l.ID, ".")
 	return test
+}
+
+// accepts reports whether the line expects an HTTP status.
+func (l *line) accepts(status int) bool {
+	return slices.Contains(asList(l.Expect.Status), any(json.Number(strconv.Itoa(status))))
 }
 
 // tag returns the tag of the line's operation.

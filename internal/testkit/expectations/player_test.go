@@ -10,7 +10,6 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -88,12 +87,20 @@ var restartsAgents = regexp.MustCompile(`^/agents/(.*/)?(restart|reconnect)$|^/a
 
 // mayRepeat reports whether a request may be sent again: it has changed nothing, or has
 // only restarted agents. In that case mayRepeat first waits for them.
+//
+// Users, tokens and permissions must be right at once, and waiting doesn't excuse an
+// unexpected internal error, so these answers are final.
 func (p *player) mayRepeat(l *line, status int, body any) bool {
-	if restartsAgents.MatchString(l.Path) {
+	outcome, _ := find(body, "error")
+	switch {
+	case strings.HasPrefix(l.Path, "/security/"),
+		l.accepts(http.StatusUnauthorized), l.accepts(http.StatusForbidden), status == http.StatusUnauthorized, status == http.StatusForbidden,
+		status == http.StatusInternalServerError && (outcome == nil || outcome == json.Number("1000")):
+		return false
+	case restartsAgents.MatchString(l.Path):
 		p.settle(l, body)
 		return true
 	}
-	outcome, _ := find(body, "error")
 	return l.Method == http.MethodGet || status >= http.StatusBadRequest || outcome == json.Number("1")
 }
 
@@ -187,7 +194,7 @@ func (p *player) request(l *line, e *expander) (*http.Request, error) {
 
 // compare checks an answer against a line, and saves the line's variables.
 func (p *player) compare(l *line, e *expander, a apitest.Answer, body any) error {
-	if !slices.Contains(asList(l.Expect.Status), any(json.Number(strconv.Itoa(a.Status)))) {
+	if !l.accepts(a.Status) {
 		return fmt.Errorf("want status %v", l.Expect.Status)
 	}
 	var errs []error

@@ -86,8 +86,8 @@ func (c *check) sorted() error {
 	items := c.items()
 	for i := 1; i < len(items); i++ {
 		order := 0
-		if keys == "" { // a list of texts, in which letter case counts
-			order = cmp.Compare(fmt.Sprint(items[i-1]), fmt.Sprint(items[i]))
+		if text, ok := items[i].(string); ok && keys == "" { // in a list of texts, letter case counts
+			order = cmp.Compare(fmt.Sprint(items[i-1]), text)
 		}
 		for key := range strings.SplitSeq(keys, ",") {
 			before, _ := find(items[i-1], key)
@@ -166,11 +166,23 @@ func (c *check) count() error {
 
 func (c *check) search() error {
 	return c.eachItem(func(item any) error {
-		if !strings.Contains(strings.ToLower(fmt.Sprint(item)), strings.ToLower(fmt.Sprint(c.arg("")))) {
+		if !hasText(item, strings.ToLower(fmt.Sprint(c.arg("")))) {
 			return fmt.Errorf("%s lacks the text", brief(item))
 		}
 		return nil
 	})
+}
+
+// hasText reports whether a lower-case text occurs in v or in one of its values. The names
+// of members don't count.
+func hasText(v any, text string) bool {
+	switch v := v.(type) {
+	case map[string]any:
+		return hasText(slices.Collect(maps.Values(v)), text)
+	case []any:
+		return slices.ContainsFunc(v, func(item any) bool { return hasText(item, text) })
+	}
+	return v != nil && strings.Contains(strings.ToLower(fmt.Sprint(v)), text)
 }
 
 func (c *check) keyAbsent() error {
@@ -182,8 +194,7 @@ func (c *check) keyAbsent() error {
 	})
 }
 
-// memberTypes checks only members that exist: the lines name "node", which even Wazuh
-// calls "node_name".
+// memberTypes reads "node" in a line as "node_name", which is the member's name in Wazuh too.
 func (c *check) memberTypes() error {
 	fields, _ := c.arg("fields_dict").(map[string]any)
 	for field, types := range fields {
@@ -194,7 +205,10 @@ func (c *check) memberTypes() error {
 		wanted, _ := types.(map[string]any)
 		for _, item := range asList(list) {
 			for name, want := range wanted {
-				if v, ok := find(item, name); ok && !hasType(v, fmt.Sprint(want)) {
+				if name == "node" {
+					name = "node_name"
+				}
+				if v, _ := find(item, name); !hasType(v, fmt.Sprint(want)) {
 					return fmt.Errorf("%s.%s is %s, want a %v", field, name, brief(v), want)
 				}
 			}
@@ -252,11 +266,14 @@ func (c *check) rawToken() error {
 	return nil
 }
 
-// different takes response_value as the name of a member of data, if there is one.
+// different takes response_value as the name of a member of data, unless the line uses
+// saved values.
 func (c *check) different() error {
 	value := c.arg("response_value")
 	if member, ok := find(c.body, fmt.Sprint("data.", value)); ok {
 		value = member
+	} else if len(c.line.DependsOn) == 0 {
+		return fmt.Errorf("data lacks %v", value)
 	}
 	if compareValues(value, c.arg("unexpected_value")) == 0 {
 		return fmt.Errorf("the value is %s", brief(value))
