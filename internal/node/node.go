@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -62,6 +63,9 @@ type Options struct {
 	Restart func(*config.Config, []config.Problem)
 	// PasswordCost lets tests use password.Cheap. No setting or flag may lead here.
 	PasswordCost password.Cost
+
+	// Downloads fetches packages for agents; nil means http.DefaultTransport.
+	Downloads http.RoundTripper
 }
 
 // Node is one node of a cluster. New builds it and Run runs it.

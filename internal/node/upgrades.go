@@ -63,7 +63,7 @@ func (n *Node) addUpgrades(o Options) {
 	n.notify.sockets = append(n.notify.sockets, upkeep.Socket{Named: listener, Service: config.UpgradeService.Setting(), Daemon: home.ModulesDaemon})
 	u := upgrade.New(upgrade.Config{
 		Home: n.home, Node: n.cfg.Cluster.NodeName, Version: n.cfg.Testudo.Version, Settings: set, Agents: n.agents.store,
-		AskAgent: n.askAgent, AskTasks: n.askTaskManager, Log: n.log.With(logging.Task("Upgrades")),
+		AskAgent: n.askAgent, AskTasks: n.askTaskManager, Downloads: o.Downloads, Log: n.log.With(logging.Task("Upgrades")),
 	})
 	n.upgrades.upgrader = u
 	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{Reply: 1 << 20}, n.log)

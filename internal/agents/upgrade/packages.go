@@ -96,7 +96,7 @@ func (u *Upgrader) repository(j *job) string {
 // fetch downloads a package from a directory of a repository, unless an earlier job has
 // done so, and returns its path in the home.
 func (u *Upgrader) fetch(ctx context.Context, dir, name, version string) (string, error) {
-	sum, err := listedSum(ctx, dir+"/versions", version)
+	sum, err := u.listedSum(ctx, dir+"/versions", version)
 	if err != nil {
 		return "", err
 	}
@@ -107,7 +107,7 @@ func (u *Upgrader) fetch(ctx context.Context, dir, name, version string) (string
 		return local, nil
 	}
 	hash := sha1.New() //nolint:gosec // see the import
-	err = download(ctx, dir+"/"+name, downloadTime, func(body io.Reader) error {
+	err = u.download(ctx, dir+"/"+name, downloadTime, func(body io.Reader) error {
 		content := io.TeeReader(io.LimitReader(body, maxPackageBytes), hash)
 		_, err := atomicfile.WriteFrom(u.c.Home, local+".part", content, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep})
 		return err
@@ -125,9 +125,9 @@ func (u *Upgrader) fetch(ctx context.Context, dir, name, version string) (string
 var listLine = regexp.MustCompile(`(?m)^(\S+) ([0-9a-fA-F]{40})\s*$`)
 
 // listedSum returns the SHA-1 sum of a version from a list of lines "VERSION SUM".
-func listedSum(ctx context.Context, url, version string) (string, error) {
+func (u *Upgrader) listedSum(ctx context.Context, url, version string) (string, error) {
 	var list []byte
-	err := download(ctx, url, listTime, func(body io.Reader) (err error) {
+	err := u.download(ctx, url, listTime, func(body io.Reader) (err error) {
 		list, err = io.ReadAll(io.LimitReader(body, maxListBytes))
 		return err
 	})
@@ -144,7 +144,7 @@ func listedSum(ctx context.Context, url, version string) (string, error) {
 }
 
 // download gets a URL and passes the body to read.
-func download(ctx context.Context, url string, limit time.Duration, read func(body io.Reader) error) error {
+func (u *Upgrader) download(ctx context.Context, url string, limit time.Duration, read func(body io.Reader) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
@@ -152,7 +152,8 @@ func download(ctx context.Context, url string, limit time.Duration, read func(bo
 		return errBadURL // err would quote the URL, which may hold a password
 	}
 	r.Close = true // downloads are too rare to keep a connection
-	response, err := http.DefaultClient.Do(r)
+	client := http.Client{Transport: u.c.Downloads}
+	response, err := client.Do(r)
 	if err != nil {
 		return err
 	}

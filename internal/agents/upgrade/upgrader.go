@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -21,7 +22,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// Config configures an Upgrader. All fields are required.
+// Config configures an Upgrader. All fields except Downloads are required.
 type Config struct {
 	Home     confine.Dir
 	Node     string
@@ -34,7 +35,9 @@ type Config struct {
 	AskAgent func(ctx context.Context, id agent.ID, request []byte) ([]byte, error)
 	// AskTasks sends a message to the master's task manager.
 	AskTasks func(ctx context.Context, message []byte) ([]byte, error)
-	Log      *slog.Logger
+	// Downloads reaches repositories; nil means http.DefaultTransport.
+	Downloads http.RoundTripper
+	Log       *slog.Logger
 }
 
 // Upgrader upgrades the agents that report to one node.

@@ -74,6 +74,7 @@ func (n *Node) serve(ctx context.Context, cfg *config.Config, built chan<- error
 		run, stop := context.WithCancel(ctx)
 		o := node.Options{Config: cfg, Log: log, Metrics: node.NewRegistry(n.Name, string(cfg.Cluster.Role)), UID: -1, GID: -1}
 		o.Host, o.PasswordCost, cfg = hostName(n.Name), password.Cheap, nil
+		o.Downloads = downloads
 		o.Restart = func(next *config.Config, _ []config.Problem) {
 			cfg = next
 			stop()

@@ -7,13 +7,9 @@ import (
 	"net/url"
 )
 
-// A node downloads packages for agents with Go's default transport, from a repository that
-// a request may name, or from Wazuh's if ossec.conf names none. No test may get that far.
-func init() {
-	if transport, ok := http.DefaultTransport.(*http.Transport); ok {
-		transport.Proxy = onlyLoopback
-	}
-}
+// downloads is the transport with which nodes fetch packages for agents. It stays on
+// loopback, because a test may replace ossec.conf or name any repository in a request.
+var downloads = &http.Transport{Proxy: onlyLoopback}
 
 // onlyLoopback is an http.Transport.Proxy that refuses requests to other machines.
 func onlyLoopback(r *http.Request) (proxy *url.URL, err error) {

@@ -7,9 +7,9 @@ import (
 )
 
 // The test only asks the transport for its decision, and sends nothing.
-func TestDefaultTransport_StaysOnLoopback(t *testing.T) {
+func TestDownloads_StayOnLoopback(t *testing.T) {
 	for url, allowed := range map[string]bool{"http://127.0.0.1:1/": true, "https://repository.invalid/": false, "http://192.0.2.1/": false} {
-		_, err := http.DefaultTransport.(*http.Transport).Proxy(httptest.NewRequest(http.MethodGet, url, http.NoBody))
+		_, err := downloads.Proxy(httptest.NewRequest(http.MethodGet, url, http.NoBody))
 		if (err == nil) != allowed {
 			t.Errorf("%s: %v", url, err)
 		}
