@@ -65,10 +65,19 @@ func TestHandOver(t *testing.T) {
 	if err := os.Symlink(elsewhere, filepath.Join(dir, "queue/db/testudo-link")); err != nil {
 		t.Fatal(err)
 	}
+	counter := write(filepath.Join(dir, "queue/rids/sender_counter"))
+	copied := write(filepath.Join(dir, "queue/db/testudo-released/etc/client.keys"))
+	program := write(filepath.Join(dir, "bin/program"))
+	if err := os.Symlink("../../../bin", filepath.Join(dir, "queue/db/testudo-released/bin")); err != nil {
+		t.Fatal(err)
+	}
 	if err := handOver(dir, identity{uid: 4711, gid: 4712}); err != nil {
 		t.Fatal(err)
 	}
-	for name, want := range map[string]uint32{mine: 4711, wal: 4711, lock: 4711, other: 0, elsewhere: 0} {
+	for name, want := range map[string]uint32{
+		mine: 4711, wal: 4711, lock: 4711, counter: 4711, copied: 4711, filepath.Dir(copied): 4711,
+		other: 0, elsewhere: 0, program: 0, filepath.Dir(program): 0,
+	} {
 		info, err := os.Stat(name)
 		if err != nil {
 			t.Fatal(err)

@@ -92,13 +92,17 @@ func ownFiles() []string {
 	return []string{
 		logFile, "logs/api.log", "logs/api.json", "logs/api-audit.log", "queue/db/cluster.db*", "queue/db/testudo-*", home.LockPath,
 		"queue/db/global.db*", "queue/db/.global.db.lock", "queue/db/[0-9]*.db*", "backup/db/global.db-backup-*",
-		"api/configuration/security/rbac.db*", "api/configuration/security/security.yaml",
+		"api/configuration/security/rbac.db*", "api/configuration/security/security.yaml", "queue/rids/*",
 	}
 }
 
+// ownTrees is like ownFiles, but for directories with all their content.
+func ownTrees() []string {
+	return []string{"queue/db/testudo-released", "queue/db/testudo-notifications", "queue/db/testudo-removals", "queue/cluster/.spool"}
+}
+
 // handOver changes the owner of the root-owned regular files that match ownFiles or the
-// extra patterns. It skips files with more than one hard link, because another link may
-// be outside dir.
+// extra patterns, and of ownTrees.
 func handOver(dir string, to identity, extra ...string) error {
 	root, err := confine.Open(dir)
 	if err != nil {
@@ -112,15 +116,46 @@ func handOver(dir string, to identity, extra ...string) error {
 			return fmt.Errorf("look for %s: %w", path.Base(pattern), err)
 		}
 		for _, name := range names {
-			info, err := root.Lstat(name)
-			if err != nil || !info.Mode().IsRegular() {
-				continue
+			if info, err := root.Lstat(name); err == nil && !info.IsDir() && mayHandOver(info) {
+				failed = append(failed, root.Lchown(name, to.uid, to.gid))
 			}
-			if s, ok := info.Sys().(*syscall.Stat_t); !ok || s.Uid != 0 || s.Nlink > 1 {
-				continue
-			}
-			failed = append(failed, root.Lchown(name, to.uid, to.gid))
 		}
 	}
+	for _, tree := range ownTrees() {
+		failed = append(failed, handOverTree(root, tree, to))
+	}
 	return errors.Join(failed...)
+}
+
+// handOverTree changes the owner of a directory and its content, if it exists. It opens
+// the parent as a root of its own, so that no link in the tree leads to the home's programs.
+func handOverTree(root confine.Dir, tree string, to identity) error {
+	if info, err := root.Lstat(tree); err != nil || !info.IsDir() {
+		return nil //nolint:nilerr // the node creates the directory
+	}
+	parent, err := root.OpenRoot(path.Dir(tree))
+	if err != nil {
+		return err
+	}
+	defer parent.Close()
+	return fs.WalkDir(parent.FS(), path.Base(tree), func(name string, _ fs.DirEntry, err error) error {
+		var info fs.FileInfo
+		if err == nil {
+			info, err = parent.Lstat(name)
+		}
+		if err == nil && mayHandOver(info) {
+			err = parent.Lchown(name, to.uid, to.gid)
+		}
+		if errors.Is(err, fs.ErrNotExist) { // a running node has removed it
+			return nil
+		}
+		return err
+	})
+}
+
+// mayHandOver reports whether info describes a root-owned directory or regular file. It
+// rejects a file with several hard links, because one of them may be outside the home.
+func mayHandOver(info fs.FileInfo) bool {
+	s, ok := info.Sys().(*syscall.Stat_t)
+	return ok && s.Uid == 0 && (info.IsDir() || info.Mode().IsRegular() && s.Nlink == 1)
 }
