@@ -15,6 +15,8 @@ import (
 const (
 	// reuseFor is how long the master gives the same survey to all nodes that ask.
 	reuseFor = time.Second
+	// surveyTimeout bounds a survey on the master, whose database may be stuck.
+	surveyTimeout = 10 * time.Second
 	// maxAsked is the number of workers that the master asks at a time.
 	maxAsked = 32
 )
@@ -104,7 +106,10 @@ func (s *Service) Cluster(ctx context.Context) (*Cluster, error) {
 		return s.fromMaster(ctx), nil
 	}
 	if s.last == nil || time.Since(s.last.At) > reuseFor {
-		c, err := s.surveyWorkers(context.WithoutCancel(ctx)) // others get this result too
+		// Others wait for this result, so it doesn't end with the caller's request.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), surveyTimeout)
+		defer cancel()
+		c, err := s.surveyWorkers(ctx)
 		if err != nil {
 			return nil, err
 		}

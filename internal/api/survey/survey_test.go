@@ -258,3 +258,17 @@ func TestLog(t *testing.T) {
 		}
 	}
 }
+
+func TestCluster_EndsIfTheDatabaseIsStuck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, _ := newService(t, nil)
+		s.cfg.Master = &MasterConfig{}
+		s.cfg.Health = func(ctx context.Context) (nodeinfo.Health, error) {
+			<-ctx.Done()
+			return nodeinfo.Health{}, ctx.Err()
+		}
+		if _, err := s.Cluster(t.Context()); err == nil {
+			t.Error("no error")
+		}
+	})
+}
