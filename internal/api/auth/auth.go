@@ -50,7 +50,9 @@ type Identity struct {
 	Expires     time.Time // by this node's clock
 	Stale       bool      // from LastKnown: the master hasn't confirmed it
 
-	receipt string // from CheckPassword, for NewToken
+	// Receipt is a secret from CheckPassword that proves the login to NewToken and Renew.
+	// It is empty in an identity from a token.
+	Receipt string
 }
 
 // Config holds the settings and dependencies of a Service.
@@ -74,8 +76,8 @@ type Config struct {
 type authority interface {
 	// checkPassword returns a receipt for newToken, or ErrCredentials.
 	checkPassword(ctx context.Context, user, password string) (receipt string, err error)
-	// newToken returns a new token. The receipt is empty for a renewal. If the password has
-	// changed since the receipt, newToken returns ErrCredentials or a revoked token.
+	// newToken returns a new token. If the password has changed since the receipt, it
+	// returns ErrCredentials or a revoked token.
 	newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error)
 	// checkToken returns what a token proves, or ErrToken.
 	checkToken(ctx context.Context, token string, client netip.Addr) (verdict, error)

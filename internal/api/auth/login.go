@@ -27,7 +27,7 @@ func (s *Service) CheckPassword(ctx context.Context, user, password string, from
 	if err != nil {
 		return Identity{}, publicError(err)
 	}
-	return Identity{User: user, Address: from, receipt: receipt}, nil
+	return Identity{User: user, Address: from, Receipt: receipt}, nil
 }
 
 // checkWithinLimits asks the authority about a password if the limits allow it, and
@@ -99,7 +99,7 @@ func (s *Service) recordLogin(user string, from netip.Addr, err error) {
 // with that context. It fails with ErrCredentials if the user is gone or has a new
 // password, or if the identity isn't from CheckPassword.
 func (s *Service) NewToken(ctx context.Context, who Identity, authContext json.RawMessage) (string, error) {
-	if who.receipt == "" {
+	if who.Receipt == "" {
 		return "", ErrCredentials
 	}
 	if err := checkContext(authContext); err != nil {
@@ -115,18 +115,23 @@ func (s *Service) askForToken(ctx context.Context, who Identity, authContext jso
 	}
 	ctx, cancel := withAnswerTime(ctx)
 	defer cancel()
-	token, err := a.newToken(ctx, who.User, who.receipt, authContext)
+	token, err := a.newToken(ctx, who.User, who.Receipt, authContext)
 	return token, publicError(err)
 }
 
-// Renew returns a new token for the user of a good one, or ErrToken. A token from a run_as
-// login can't be renewed.
-func (s *Service) Renew(ctx context.Context, token string, from netip.Addr) (string, error) {
+// Renew returns a new token for the user of a good one, or ErrToken. It needs the receipt
+// of the user's login, so that a stolen token can't outlive its expiry. A 4.7.5 master
+// can't check receipts. A token from a run_as login can't be renewed.
+func (s *Service) Renew(ctx context.Context, token, receipt string, from netip.Addr) (string, error) {
 	who, err := s.CheckToken(ctx, token, from)
 	if err != nil {
 		return "", err
 	} else if who.RunAs {
 		return "", ErrToken
+	}
+	a, _ := s.currentAuthority() // askForToken reports a missing master
+	if _, isWazuh := a.(wazuhMaster); !isWazuh {
+		who.Receipt = receipt
 	}
 	renewed, err := s.askForToken(ctx, who, nil)
 	if errors.Is(err, ErrCredentials) {

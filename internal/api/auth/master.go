@@ -161,7 +161,7 @@ func (m *master) newToken(ctx context.Context, name, receipt string, authContext
 		return "", err
 	}
 	u := db.User(name)
-	if u == nil || receipt != "" && receipt != receiptOf(u.Hash) {
+	if u == nil || receipt != receiptOf(u.Hash) {
 		return "", ErrCredentials
 	}
 	roles, err := rolesFor(db, u, authContext)

@@ -275,8 +275,15 @@ func TestRenew(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for node, s := range w.nodes() {
 			token := w.login(s, "alice")
+			login, err := s.CheckPassword(w.t.Context(), "alice", secret, office)
+			must(w.t, err)
 			passTime(lifetime / 2)
-			token, err := s.Renew(w.t.Context(), token, office)
+			for _, guess := range []string{"", "a guess"} {
+				if _, err := s.Renew(w.t.Context(), token, guess, office); s != w.mixed && !errors.Is(err, ErrToken) {
+					w.t.Errorf("renewing with the receipt %q on the %s gives %v", guess, node, err)
+				}
+			}
+			token, err = s.Renew(w.t.Context(), token, login.Receipt, office)
 			must(w.t, err)
 			passTime(lifetime / 2)
 			w.accepts(s, token)
@@ -285,7 +292,7 @@ func TestRenew(t *testing.T) {
 			runAs, err := w.loginAs(w.master, "wazuh", json.RawMessage(`{"username": "nobody"}`))
 			must(w.t, err)
 			for what, token := range map[string]string{"revoked": token, "run_as": runAs} {
-				if _, err := s.Renew(w.t.Context(), token, office); !errors.Is(err, ErrToken) {
+				if _, err := s.Renew(w.t.Context(), token, login.Receipt, office); !errors.Is(err, ErrToken) {
 					w.t.Errorf("renewing a %s token on the %s gives %v", what, node, err)
 				}
 			}

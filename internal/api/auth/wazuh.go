@@ -74,6 +74,7 @@ func (m wazuhMaster) checkPassword(ctx context.Context, user, password string) (
 	return "", fault.New(fault.Unspecified, "the master takes this user's new tokens for revoked; check that this node's clock isn't behind the master's")
 }
 
+// newToken takes an empty receipt for a renewal.
 func (m wazuhMaster) newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error) {
 	second := time.Now().Unix()
 	if receipt != "" {

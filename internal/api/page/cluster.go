@@ -2,6 +2,7 @@ package page
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"time"
 
@@ -28,7 +29,9 @@ type cluster struct {
 	Partial bool   // some nodes are left out
 }
 
-var errNoNodes = denied("the state of the cluster", "cluster:read")
+// errNoNodes is the first thing that a user without cluster:read sees after signing in.
+var errNoNodes = &problem{http.StatusForbidden, "You may not see the state of the cluster.",
+	"Choose another page above, or ask an administrator for a role with the permission cluster:read."}
 
 func (r *request) mayReadNode(name string) bool {
 	return r.who.Permissions.Allows("cluster:read", "node:id:"+name)

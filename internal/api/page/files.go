@@ -112,13 +112,13 @@ func (c *cluster) summarise(what string, rows []fileRow, files survey.Files) fil
 		}
 	}
 	lacking = slices.Compact(slices.Sorted(slices.Values(lacking)))
-	switch down := c.names(why.Gone); {
+	switch {
 	case len(s.Broken) > 0:
 		s.Title = s.Broken[0].Title + "."
 		if len(s.Broken) > 1 {
 			s.Title = capitalise(spelled(len(s.Broken))) + " files have errors."
 		}
-		s.Text = faultEffect(s.Broken[0].Fault) + " Correct the file on " + c.MasterName() + "; the nodes take it over by themselves."
+		s.Text = faultEffect(s.Broken[0].Fault) + " Correct the file on " + c.MasterName() + "; the workers then get it automatically."
 	case behind > 0:
 		s.Title = capitalise(spelled(behind)) + plural(behind, " file is", " files are") + " out of date on " + listed(lacking, "nodes") + "."
 		s.Text = "Until the transfer works, the old version is in use there."
@@ -130,7 +130,9 @@ func (c *cluster) summarise(what string, rows []fileRow, files survey.Files) fil
 		s.Text = "The master doesn’t tell which nodes have which files, so these are the copies on " + c.Here + "."
 	case moving > 0:
 		s.Title = capitalise(spelled(moving)) + plural(moving, " file is on its", " files are on their") + " way to the workers."
-	case len(down) > 0 || c.Partial:
+	case files.Truncated:
+		s.Title = "The listed files are the same on all connected nodes."
+	case len(c.names(why.Well)) < len(c.Nodes) || c.Partial:
 		s.Title = what + " are the same on all connected nodes."
 	default:
 		s.Title = what + " are the same on all nodes."

@@ -125,7 +125,7 @@ func (h *Handler) addGroupFiles(r *request, data *groupsData) error {
 		}
 	}
 	what := "The files of the groups"
-	if len(data.Groups) < data.Total || data.Search != "" {
+	if len(data.Groups) < data.Total || data.Search != "" || !r.who.Permissions.AllowsAll("group:read", "group:id") {
 		what = "The files of these groups"
 	}
 	data.Summary = c.summarise(what, all, files)

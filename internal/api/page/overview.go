@@ -3,6 +3,8 @@ package page
 import (
 	"context"
 	"net/http"
+
+	"testudo/internal/cluster/why"
 )
 
 // maxTasks is the number of tasks on the overview. The nodes' views have the rest.
@@ -16,6 +18,7 @@ type overviewData struct {
 	MoreTasks int
 	Rows      []nodeRow
 	Agents    *agentTotals // nil if the user may see no agent, or the master doesn't tell
+	NodeDown  bool         // Agents may count agents of a lost node as connected
 	Alerts    *alertList   // the high ones; nil if the user may see none
 }
 
@@ -36,13 +39,14 @@ func (h *Handler) overview(r *request) (content, error) {
 	tasks := c.tasks()
 	shown := min(len(tasks), maxTasks)
 	data := overviewData{cluster: c, Verdict: c.verdict(tasks), Tasks: tasks[:shown], MoreTasks: len(tasks) - shown, Rows: c.rows()}
-	if c.NoMaster == nil && !r.who.Stale {
+	if c.NoMaster == nil && !r.who.Stale && r.who.Permissions.AllowsAny(agentRead) {
 		data.Agents = h.agentTotals(r)
 	}
 	data.Alerts = h.highAlerts(r)
 	if a := data.Agents; a != nil && a.Total > 0 && data.Verdict.Tone == good {
 		data.Verdict.Text += " " + number(a.Active) + " of " + count(a.Total, "agent is", "agents are") + " connected."
 	}
+	data.NodeDown = len(c.names(why.Gone)) > 0
 	return content{template: "overview", title: data.Verdict.Short, data: data}, nil
 }
 

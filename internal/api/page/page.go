@@ -28,7 +28,7 @@ const securityPolicy = "default-src 'none'; style-src 'self'; script-src 'self';
 type Auth interface {
 	CheckPassword(ctx context.Context, user, password string, from netip.Addr) (auth.Identity, error)
 	NewToken(ctx context.Context, who auth.Identity, authContext json.RawMessage) (string, error)
-	Renew(ctx context.Context, token string, from netip.Addr) (string, error)
+	Renew(ctx context.Context, token, receipt string, from netip.Addr) (string, error)
 	CheckToken(ctx context.Context, token string, from netip.Addr) (auth.Identity, error)
 	LastKnown(token string, from netip.Addr) (auth.Identity, bool)
 }
@@ -45,7 +45,8 @@ type Config struct {
 	Cluster string // the name of the cluster
 	Version string // Testudo's version
 	// Secret is the same on all nodes. The key that encrypts cookies is derived from it.
-	// If it is empty, sessions are valid only in this process.
+	// If it is empty, sessions are valid only in this process. API users may be able to
+	// read it; see session.
 	Secret string
 
 	Survey Survey
@@ -140,6 +141,7 @@ type content struct {
 	still    bool // the script doesn't update the page
 
 	redirect string // a path of the page; if it is set, the other fields are ignored
+	signOut  bool   // delete the session cookie and show the sign-in form
 }
 
 func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) {
@@ -151,6 +153,7 @@ func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) 
 		h.showProblem(w, r, v, err)
 		return
 	}
+	h.renew(w, r) // after the limit: a replayed cookie makes the master sign a token each time
 	if v.sharesUpdates && r.isUpdate() {
 		h.serveSharedUpdate(w, r, v)
 		return
@@ -159,6 +162,8 @@ func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) 
 	switch {
 	case err != nil:
 		h.showProblem(w, r, v, err)
+	case c.signOut:
+		endSession(w, plain)
 	case c.redirect != "":
 		http.Redirect(w, plain, c.redirect, http.StatusSeeOther)
 	default:

@@ -31,6 +31,7 @@ func kindOf(file string) *fileKind {
 type rulesData struct {
 	Summary filesSummary
 	Files   []fileRow
+	Partial bool // the user may not see some files
 	Nodes   []rulesetRow
 }
 
@@ -60,8 +61,13 @@ func (h *Handler) rules(r *request) (content, error) {
 		return content{}, err
 	}
 	var data rulesData
+	what := "Your rules, decoders and lists"
 	for _, f := range files.List {
-		if kind := kindOf(f.Path); kind != nil && r.mayKnowFile(f.Path) && !strings.HasSuffix(f.Path, ".cdb") {
+		switch kind := kindOf(f.Path); {
+		case kind == nil || strings.HasSuffix(f.Path, ".cdb"):
+		case !r.mayKnowFile(f.Path):
+			what, data.Partial = "The files that you may see", true
+		default:
 			row := c.fileRow(f, strings.TrimPrefix(f.Path, kind.dir), files.Local)
 			if row.Kind = kind.name; strings.HasSuffix(f.Path, ".ini") {
 				row.Kind = "Tests"
@@ -76,7 +82,7 @@ func (h *Handler) rules(r *request) (content, error) {
 	slices.SortStableFunc(data.Files, func(a, b fileRow) int {
 		return cmp.Or(urgency[a.Status.Tone]-urgency[b.Status.Tone], cmp.Compare(a.Name, b.Name))
 	})
-	data.Summary = c.summarise("Your rules, decoders and lists", data.Files, files)
+	data.Summary = c.summarise(what, data.Files, files)
 	c.addRulesets(&data)
 	return content{template: "rules", title: "Rules", data: data}, nil
 }

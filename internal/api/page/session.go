@@ -32,10 +32,13 @@ const (
 // session is the content of the session cookie. Nodes store nothing about a session, so
 // that a load balancer may send each request to another node.
 //
-// The cookie is encrypted. So its token can't be taken to the API, and a token from the
-// API can't be turned into a session, which would renew it.
+// The cookie is encrypted, so that its token can't be taken to the API. Users who may read
+// the cluster key can decrypt and forge cookies. So a forged cookie must be worth no more
+// than the token in it: the master checks the token, and renews it only with the receipt
+// of a login.
 type session struct {
 	Token   string `json:"token"`
+	Receipt string `json:"receipt"` // see [auth.Identity]
 	CSRF    string `json:"csrf"`
 	Started int64  `json:"started"` // the time of the sign-in, in Unix seconds
 	Issued  int64  `json:"issued"`  // the time at which Token was issued
@@ -124,7 +127,6 @@ func (h *Handler) authenticate(w http.ResponseWriter, plain *http.Request, v vie
 	var err error
 	r.who, err = h.cfg.Auth.CheckToken(r.Context(), s.Token, clientAddress(plain))
 	if err == nil {
-		h.renew(w, r)
 		return r, true
 	}
 	if errors.Is(err, auth.ErrToken) {
@@ -143,10 +145,10 @@ func (h *Handler) authenticate(w http.ResponseWriter, plain *http.Request, v vie
 func (h *Handler) renew(w http.ResponseWriter, r *request) {
 	s, now := r.session, time.Now()
 	issued := time.Unix(s.Issued, 0)
-	if now.Sub(issued) < r.who.Expires.Sub(issued)/3 || now.Sub(time.Unix(s.Started, 0)) > maxSession {
+	if r.who.Stale || now.Sub(issued) < r.who.Expires.Sub(issued)/3 || now.Sub(time.Unix(s.Started, 0)) > maxSession {
 		return
 	}
-	token, err := h.cfg.Auth.Renew(r.Context(), s.Token, r.who.Address)
+	token, err := h.cfg.Auth.Renew(r.Context(), s.Token, s.Receipt, r.who.Address)
 	if err != nil {
 		return
 	}

@@ -58,7 +58,7 @@ func TestSignIn_ExplainsFailures(t *testing.T) {
 		text   string
 	}{
 		{nil, 401, "That name and password don’t match."},
-		{fault.New(6000, nil), 403, "too many wrong passwords"},
+		{fault.New(fault.LoginsBlocked, nil), 403, "too many wrong passwords"},
 		{fault.New(fault.NotConnected, nil), 503, "mgr-02 can’t reach the master"},
 		{errors.New("disk on fire"), 503, "can’t be checked at present"},
 	} {
@@ -148,6 +148,23 @@ func TestSession_LastsWhileAPageIsOpen(t *testing.T) {
 	})
 }
 
+func TestSession_ReplayedCookieIsRenewedOnlyWithinTheLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld()
+		v := newVisitor(t, "http://localhost", &http.Client{Transport: &inProcess{w.handler("key")}})
+		cookie, _, _ := strings.Cut(v.signIn("ada", worldPassword, "").header.Get("Set-Cookie"), ";")
+		v.client.Jar = nil
+		v.header.Set("Cookie", cookie)
+		time.Sleep(w.lifetime / 2)
+		for range 260 {
+			v.get("/page/absent")
+		}
+		if w.issued != 1+250 {
+			t.Errorf("%d tokens were signed", w.issued)
+		}
+	})
+}
+
 func TestSession_WithoutTheMaster(t *testing.T) {
 	w := newWorld()
 	loseMaster(w)
@@ -170,9 +187,12 @@ func TestSignOut(t *testing.T) {
 	desk, phone, wall := w.signedIn(t), w.signedIn(t), w.signedIn(t)
 	desk.send("POST", "/page/signout", url.Values{"csrf": {desk.get("/").csrf()}}).expectRedirect("/page/signin?out=1")
 	desk.get("/").expectRedirect("/page/signin")
+	desk.get("/page/signin?out=1").expect(200, "You are signed out.")
 	wall.get("/").expect(200)
+	wall.get("/page/signin?out=1").expect(200, "!signed out")
 
 	phone.send("POST", "/page/signout/everywhere", url.Values{"csrf": {phone.get("/").csrf()}}).expectRedirect("/page/signin?out=1")
+	phone.get("/page/signin?out=1").expect(200, "You are signed out.")
 	wall.get("/").expectRedirect("/page/signin?ended=1")
 }
 

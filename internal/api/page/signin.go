@@ -13,10 +13,10 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-const signInPath = prefix + "signin"
-
-// loginBlocked is the API's error for too many failed logins.
-const loginBlocked fault.Code = 6000
+const (
+	signInPath    = prefix + "signin"
+	signedOutPath = signInPath + "?out=1"
+)
 
 // signInForm is the data of the template "signin".
 type signInForm struct {
@@ -63,7 +63,9 @@ func returnAddress(next string) string {
 
 func (h *Handler) showSignIn(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
-	h.renderSignIn(w, r, http.StatusOK, signInForm{Next: query.Get("next"), Ended: query.Has("ended"), SignedOut: query.Has("out")})
+	_, hasSession := h.readSession(r) // any link can claim a sign-out
+	form := signInForm{Next: query.Get("next"), Ended: query.Has("ended"), SignedOut: query.Has("out") && !hasSession}
+	h.renderSignIn(w, r, http.StatusOK, form)
 }
 
 func (h *Handler) renderSignIn(w http.ResponseWriter, r *http.Request, status int, form signInForm) {
@@ -97,7 +99,7 @@ func (h *Handler) signIn(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	now := time.Now().Unix()
-	h.writeSession(w, r, session{Token: token, CSRF: rand.Text(), Started: now, Issued: now})
+	h.writeSession(w, r, session{Token: token, Receipt: who.Receipt, CSRF: rand.Text(), Started: now, Issued: now})
 	http.Redirect(w, r, returnAddress(form.Next), http.StatusSeeOther)
 }
 
@@ -106,7 +108,7 @@ func (h *Handler) explainSignIn(err error) (status int, message string) {
 	switch {
 	case errors.Is(err, auth.ErrCredentials):
 		return http.StatusUnauthorized, "That name and password don’t match. Check both and try again."
-	case fault.Has(err, loginBlocked):
+	case fault.Has(err, fault.LoginsBlocked):
 		return http.StatusForbidden, "There were too many wrong passwords, so signing in is blocked for now. Wait a few minutes and try again."
 	case fault.Has(err, fault.NotConnected):
 		return http.StatusServiceUnavailable, h.cfg.Node + " can’t reach the master, which checks passwords. " +
@@ -119,14 +121,20 @@ func (h *Handler) explainSignIn(err error) (status int, message string) {
 // signOut ends the session in this browser. It needs no master, and leaves the user's
 // other sessions and API tokens alone.
 func (h *Handler) signOut(w http.ResponseWriter, r *http.Request) {
-	if s, ok := h.readSession(r); ok {
-		if !checkForm(w, r, s.CSRF) {
-			h.showProblem(w, &request{Request: r, session: s}, view{}, errStaleForm)
-			return
-		}
-		setCookie(w, r, sessionCookie, "")
+	switch s, ok := h.readSession(r); {
+	case !ok: // browsers omit the cookie if another site posts; that must not delete it
+		http.Redirect(w, r, signedOutPath, http.StatusSeeOther)
+	case !checkForm(w, r, s.CSRF):
+		h.showProblem(w, &request{Request: r, session: s}, view{}, errStaleForm)
+	default:
+		endSession(w, r)
 	}
-	http.Redirect(w, r, signInPath+"?out=1", http.StatusSeeOther)
+}
+
+// endSession deletes the session cookie and sends the browser to the sign-in form.
+func endSession(w http.ResponseWriter, r *http.Request) {
+	setCookie(w, r, sessionCookie, "")
+	http.Redirect(w, r, signedOutPath, http.StatusSeeOther)
 }
 
 // signOutEverywhere revokes all of the user's tokens: those of other browsers, of a copy
@@ -134,5 +142,5 @@ func (h *Handler) signOut(w http.ResponseWriter, r *http.Request) {
 func (h *Handler) signOutEverywhere(r *request) (content, error) {
 	var answer struct{}
 	err := h.cfg.API.Do(r.Context(), r.who, http.MethodDelete, "/security/user/authenticate", nil, &answer)
-	return content{redirect: signInPath + "?out=1"}, err
+	return content{signOut: true}, err
 }

@@ -57,12 +57,15 @@ var clusterStates = []struct {
 			"mgr-02 Worker Works 1,200 8,412 41% In step",
 		},
 		"/page/nodes":        {"All three nodes work.", "612 GB 192.0.2.2 Testudo 1.0 1 h ago", "!to do"},
-		"/page/nodes/mgr-03": {"mgr-03 works. It has the same files as the master.", "612 GB of 960 GB"},
+		"/page/nodes/mgr-03": {"mgr-03 works. Its files are in step with the master.", "612 GB of 960 GB"},
 		"/page/groups":       {"the same on all nodes", "web 1,204 agents agent.conf In step 1 h ago 14 kB", "No files yet.", "!merged.mg"},
 		"/page/rules":        {"the same on all nodes", "local.xml In step 1 h ago 14 kB Rules", "mgr-03 Loaded without errors 1 h ago 626"},
 	}},
 	{"a single node", func(w *world) { w.cluster.Nodes = w.cluster.Nodes[:1] }, map[string][]string{
 		"/": {"The cluster is well. mgr-01 works."},
+	}},
+	{"too many files", func(w *world) { w.files.Truncated = true }, map[string][]string{
+		"/page/rules": {"The listed files are the same", "There are more files"},
 	}},
 	{"a change is on its way", func(w *world) { lagBehind(w, time.Now().Add(time.Hour)) }, map[string][]string{
 		"/":           {"The cluster is well.", "!the same files"},
@@ -120,7 +123,7 @@ var clusterStates = []struct {
 		"/page/nodes/mgr-03": {"mgr-03 is connected, but doesn’t answer."},
 	}},
 	{"a worker is down", func(w *world) { lagBehind(w, hourAgo()); loseWorker(w); w.log = []string{"ERROR: reset"} }, map[string][]string{
-		"/":                  {"mgr-03 is down. The master lost contact with it 1 h ago. The other two nodes are connected.", "testudo ctl forget mgr-03"},
+		"/":                  {"mgr-03 is down. The master lost contact with it 1 h ago. The other two nodes are connected.", "testudo ctl forget mgr-03", "count as connected"},
 		"/page/nodes":        {"mgr-03 Worker Down no data"},
 		"/page/nodes/mgr-03": {"What the master logged about it", "ERROR: reset", "known to lack", "!Agents 0"},
 		"/page/rules":        {"the same on all connected nodes", "Behind on mgr-03 That node is down."},
@@ -131,6 +134,7 @@ var clusterStates = []struct {
 	}, map[string][]string{
 		"/":                  {"The master refuses mgr-03 Wrong cluster.", "A peer can’t join the cluster It has a different cluster key. Set the key."},
 		"/page/nodes/mgr-03": {"mgr-03 is refused by the master."},
+		"/page/rules":        {"the same on all connected nodes"},
 	}},
 	{"no master", loseMaster, map[string][]string{
 		"/": {
@@ -218,7 +222,7 @@ func TestViews_ObeyPermissions(t *testing.T) {
 
 	v := troubled(`{"rbac_mode":"white"}`)
 	for _, view := range []string{"/", "/page/nodes", "/page/nodes/mgr-03", "/page/nodes/absent", "/page/groups", "/page/rules"} {
-		v.get(view).expect(403, "You may not see", "Ask an administrator", "!mgr-01", "!mgr-03", "!to do", "!secret", "!web")
+		v.get(view).expect(403, "You may not see", "administrator for a role", "!mgr-01", "!mgr-03", "!to do", "!secret", "!web")
 	}
 
 	v = troubled(`{"rbac_mode":"white","cluster:read":{"node:id:mgr-02":"allow"},"lists:read":{"list:file:*":"allow"},
@@ -234,6 +238,15 @@ func TestViews_ObeyPermissions(t *testing.T) {
 	v.get("/page/nodes/mgr-03").expect(200, "etc/lists/blocked", "There are more.", "!local.xml", "!web")
 	v.get("/page/rules").expect(200, "!local.xml", "!secret")
 	v.get("/page/nodes/absent").expect(404, "knows no such node")
+
+	// A summary must not vouch for hidden files, which are broken here.
+	w := newWorld()
+	w.permissions = `{"rbac_mode":"white","decoders:read":{"decoder:file:*":"allow"},"group:read":{"group:id:default":"allow"}}`
+	breakFile(w, 1, "", "")
+	breakFile(w, 2, "", "")
+	v = w.signedIn(t)
+	v.get("/page/rules").expect(200, "The files that you may see are the same", "none that you may see", "!none yet")
+	v.get("/page/groups").expect(200, "The files of these groups are the same")
 }
 
 func TestViews_UpdatesNameNoUser(t *testing.T) {

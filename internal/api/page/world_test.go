@@ -85,7 +85,7 @@ func (w *world) CheckPassword(_ context.Context, user, password string, _ netip.
 	if w.authErr == nil && password != worldPassword {
 		return auth.Identity{}, auth.ErrCredentials
 	}
-	return auth.Identity{User: user}, w.authErr
+	return auth.Identity{User: user, Receipt: "receipt of " + user}, w.authErr
 }
 
 func (w *world) NewToken(_ context.Context, who auth.Identity, _ json.RawMessage) (string, error) {
@@ -97,10 +97,13 @@ func (w *world) NewToken(_ context.Context, who auth.Identity, _ json.RawMessage
 	return token, nil
 }
 
-func (w *world) Renew(ctx context.Context, token string, from netip.Addr) (string, error) {
+func (w *world) Renew(ctx context.Context, token, receipt string, from netip.Addr) (string, error) {
 	who, err := w.CheckToken(ctx, token, from)
 	if err != nil {
 		return "", err
+	}
+	if receipt != "receipt of "+who.User {
+		return "", auth.ErrToken
 	}
 	return w.NewToken(ctx, who, nil)
 }
@@ -144,7 +147,8 @@ func (w *world) Do(_ context.Context, who auth.Identity, method, target string, 
 		clear(w.tokens)
 	case "GET /agents/summary/status":
 		if !who.Permissions.AllowsAll("agent:read", "agent:id") {
-			return rbac.Denied("agent:id")
+			data = map[string]any{"connection": map[string]int{}} // the API counts the permitted agents
+			break
 		}
 		data = map[string]any{"connection": map[string]int{"active": 3600, "disconnected": 2, "total": 3602}}
 	case "GET /groups":
