@@ -71,6 +71,8 @@ type apiBench struct {
 	o      APIOptions
 	report APIReport
 	meter  cpuMeter // zero for a remote node
+
+	overloaded bool // the last call worked at first, but failed under load
 }
 
 // API measures the HTTP API on the master, and on a worker that has no agents.
@@ -180,7 +182,8 @@ const answerWait = 30 * time.Second
 // while a failure of our own cluster ends the benchmark.
 func (b *apiBench) measure(ctx context.Context, where string, call apiCall) error {
 	remote := b.o.Remote.URL != ""
-	unready := awaitSuccess(ctx, call.check, !remote)
+	unready := awaitSuccess(ctx, call.check, !remote || b.overloaded)
+	b.overloaded = false
 	for _, count := range call.clients {
 		b.o.Progress(fmt.Sprintf("%s: %s, %d clients", where, call.name, count))
 		r, err := CallReport{}, unready
@@ -193,7 +196,7 @@ func (b *apiBench) measure(ctx context.Context, where string, call apiCall) erro
 			if !remote || ctx.Err() != nil {
 				return err
 			}
-			r = CallReport{Clients: count, Error: err.Error()}
+			r, b.overloaded = CallReport{Clients: count, Error: err.Error()}, unready == nil
 		}
 		r.Where, r.Call = where, call.name
 		b.report.Calls = append(b.report.Calls, r)
@@ -202,7 +205,8 @@ func (b *apiBench) measure(ctx context.Context, where string, call apiCall) erro
 }
 
 // awaitSuccess returns the result of check. With retry it tries for up to answerWait,
-// because a new cluster has yet to learn that agent 001 is connected.
+// because a new cluster has yet to learn that agent 001 is connected, and an overloaded
+// node has yet to work off its queue.
 func awaitSuccess(ctx context.Context, check func(context.Context) error, retry bool) (err error) {
 	limited, cancel := context.WithTimeout(ctx, answerWait)
 	defer cancel()
