@@ -5,13 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/api/page"
 	"testudo/internal/testkit/apitest"
 )
 
 // TestPage_OnARealCluster follows a cluster from a broken rule to the loss of its master,
 // through the page of a worker.
 func TestPage_OnARealCluster(t *testing.T) {
-	t.Parallel()
+	page.ShareBriefly(t)
 	c := apitest.Start(t, apitest.Options{})
 	master, worker, other := c.Master(), c.Nodes[1], c.Nodes[2]
 	v := newVisitor(t, worker.URL, worker.Client().HTTP)

@@ -8,10 +8,11 @@ import (
 	"time"
 )
 
+// sharedFor is how long open pages share a result. It is shorter than the script's
+// interval, so that a single page gets new data each time. Only tests change it.
+var sharedFor = 3 * time.Second
+
 const (
-	// sharedFor is how long open pages share a result. It is shorter than the script's
-	// interval, so that a single page gets new data each time.
-	sharedFor = 3 * time.Second
 	// maxShared bounds the results in one cache. Further results are loaded, but not kept.
 	maxShared = 64
 	// loadTimeout bounds the time for loading a result.
