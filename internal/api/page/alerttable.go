@@ -59,6 +59,7 @@ func (l *alertList) TableRows() template.HTML {
 	}
 
 	var out strings.Builder
+	out.Grow(len(l.Rows) * 800) // about the size of a row
 	for i := range l.Rows {
 		a := &l.Rows[i]
 		place := escape(url.PathEscape(a.Node)) + "/" + a.Position.String()

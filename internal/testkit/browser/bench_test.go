@@ -152,13 +152,15 @@ func measure(b *testing.B, n nodeProcess, pages int, path func(page int) string)
 	failures.Store(0)
 	before, err := fleet.UsageOf(n.PID)
 	check(b, err)
+	start := time.Now()
 	lifecycle.Sleep(b.Context(), measureFor)
 	after, err := fleet.UsageOf(n.PID)
 	check(b, err)
+	elapsed := time.Since(start) // longer than measureFor on a busy machine
 	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(100*float64(after.CPU-before.CPU)/float64(measureFor), "%cpu")
+	b.ReportMetric(100*float64(after.CPU-before.CPU)/float64(elapsed), "%cpu")
 	b.ReportMetric(float64(after.RSS)/(1<<20), "MiB")
-	b.ReportMetric(float64(updates.Load())/measureFor.Seconds(), "updates/s")
+	b.ReportMetric(float64(updates.Load())/elapsed.Seconds(), "updates/s")
 	b.ReportMetric(float64(failures.Load()), "failures")
 }
 
