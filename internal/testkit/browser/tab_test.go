@@ -52,7 +52,9 @@ func openTab(t *testing.T) *tab {
 		chromedp.DisableGPU, chromedp.IgnoreCertErrors, chromedp.Flag("no-sandbox", os.Geteuid() == 0),
 		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true), chromedp.Flag("no-proxy-server", true),
 		chromedp.Flag("disable-features", "Translate,MediaRouter,OptimizationHints,AutofillServerCommunication,"+ // these use the network
-			"BackForwardCache,RenderDocument,SpareRendererForSitePerProcess"), // fewer processes and frames
+			"BackForwardCache,RenderDocument,SpareRendererForSitePerProcess,WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI"), // fewer processes
+		// Even a headless Chromium paints its window. The size of the page is emulated.
+		chromedp.Flag("kiosk", true), chromedp.Flag("screen-info", "{200x200}"), chromedp.Flag("force-prefers-reduced-motion", true),
 		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"),
 	)
 	ctx, stop := chromedp.NewExecAllocator(context.WithoutCancel(t.Context()), options...)
