@@ -35,7 +35,7 @@ linters:
         - G306
     misspell:
       locale: UK
-      ignore-rules: [synchronized, synchronize, synchronization, synchronizing, monitord]
+      ignore-rules: [synchronized, synchronize, synchronization, synchronizing, monitord, unauthorized, color] # the last two are words of HTTP and CSS
     revive:
       rules:
         - name: exported

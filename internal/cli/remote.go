@@ -16,7 +16,7 @@ import (
 )
 
 // passwordVariable is the environment variable with the password of the API's user.
-const passwordVariable = "TESTUDO_PASSWORD" //nolint:gosec // a name, not a password
+const passwordVariable = "TESTUDO_PASSWORD"
 
 // remoteFlags select a node by the URL of its HTTP API, instead of by its home.
 type remoteFlags struct {

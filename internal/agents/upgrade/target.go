@@ -85,7 +85,7 @@ func (t *target) checkVersion(wanted, own string) *failure {
 
 // packageName returns the directory in a repository and the name of the agent's package.
 func (t *target) packageName(version string) (dir, name string) {
-	system := ""
+	var system string
 	switch {
 	case t.Platform == "windows":
 		dir, system = "windows", "windows"

@@ -89,8 +89,9 @@ func (n node) text() string {
 
 // texts returns a sequence of scalars.
 func (n node) texts() []string {
-	var texts []string
-	for _, item := range n.items() {
+	items := n.items()
+	texts := make([]string, 0, len(items))
+	for _, item := range items {
 		texts = append(texts, item.text())
 	}
 	return texts

@@ -107,8 +107,9 @@ func newOperation(table *contract.Operation, n node) *operation {
 }
 
 func errorsOf(numbers node) []outcome {
-	var errs []outcome
-	for _, number := range numbers.texts() {
+	list := numbers.texts()
+	errs := make([]outcome, 0, len(list))
+	for _, number := range list {
 		code, _ := strconv.Atoi(number) // a test checks the contract's numbers
 		errs = append(errs, outcome{number, fault.Code(code).Text()})
 	}

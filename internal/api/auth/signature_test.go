@@ -112,10 +112,10 @@ func TestNewToken_IsAnOrdinaryJWT(t *testing.T) {
 // The digests are Python's: hashlib.blake2b(json.dumps(json.loads(TEXT)).encode(), digest_size=16).
 func TestContextHash(t *testing.T) {
 	for text, want := range map[string]string{
-		`{"username":"elastic"}`:                     "7e3bd7c5ea0e07beb34e9dbef70eae6d",
-		` { "b" : [1,true,null,{}], "a":{"c":[]} } `: "ef8f93ecaf8c9ea1606f221a41bc8f6f",
-		`{"é":"😀\/<\n"}`:                             "55605f477dd216113da444a34725580d",
-		`{"n":[1.0,1.50,1e3,1e16,0.00001,-7]}`:       "02966decab2fdd594b57a1dd93b7f06b",
+		`{"username":"elastic"}`:                   "7e3bd7c5ea0e07beb34e9dbef70eae6d",
+		`{ "b" : [1,true,null,{}], "a":{"c":[]} }`: "ef8f93ecaf8c9ea1606f221a41bc8f6f",
+		`{"é":"😀\/<\n"}`:                           "55605f477dd216113da444a34725580d",
+		`{"n":[1.0,1.50,1e3,1e16,0.00001,-7]}`:     "02966decab2fdd594b57a1dd93b7f06b",
 	} {
 		if got := contextHash(json.RawMessage(text)); got != want {
 			t.Errorf("%s: got %s, want %s", text, got, want)

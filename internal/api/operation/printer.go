@@ -53,12 +53,14 @@ func (p *printer) print(text []byte) {
 			}
 		}
 	}
-	p.buf = append(buf, text[from:]...)
+	buf = append(buf, text[from:]...)
+	p.buf = buf
 }
 
 // indent is print for pretty output.
 func (p *printer) indent(text []byte) {
-	for n := 0; len(text) > 0; text = text[n:] {
+	var n int // length of the token at the start of text
+	for ; len(text) > 0; text = text[n:] {
 		c := text[0]
 		n = 1
 		switch c {

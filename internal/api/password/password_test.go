@@ -20,7 +20,7 @@ const (
 func TestVerify(t *testing.T) {
 	h := New(Config{Cost: Cheap})
 	for _, hash := range []string{wazuhHash, argon2Hash} {
-		for given, want := range map[string]bool{"Sésame-1": true, "sésame-1": false, "Sésame-1 ": false, "": false} {
+		for given, want := range map[string]bool{"Sésame-1": true, "sésame-1": false, "Sésame-1!": false, "": false} {
 			if got, err := h.Verify(t.Context(), hash, given); got != want || err != nil {
 				t.Errorf("Verify(%s, %q) = %t, %v; want %t", hash, given, got, err, want)
 			}

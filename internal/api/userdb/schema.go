@@ -71,7 +71,7 @@ func schema() []string {
 		created = "created_at DATETIME"
 		times   = "nbf_invalid_until INTEGER NOT NULL, is_valid_until INTEGER NOT NULL"
 	)
-	statements := []string{
+	statements := []string{ //nolint:prealloc // runs once for a database
 		"CREATE TABLE users (" + id + "username VARCHAR(32) NOT NULL UNIQUE, password VARCHAR(256) NOT NULL, allow_run_as BOOLEAN NOT NULL, " + created + ")",
 		"CREATE TABLE roles (" + id + name + created + ", CHECK (length(name) <= 64))",
 		"CREATE TABLE rules (" + id + name + "rule TEXT NOT NULL UNIQUE, " + created + ")",

@@ -143,7 +143,7 @@ func (s *Store) Update(ctx context.Context, fn func(*Tx) error) (after *Snapshot
 			return err
 		})
 		if refusal != nil {
-			return nil
+			return nil //nolint:nilerr // a refusal says nothing about the database; it is returned below
 		} else if err != nil {
 			return err
 		}

@@ -67,8 +67,10 @@ func (g *generator) operation(method, template string, n *yaml.Node) string {
 			l.code("Credentials", "Basic")
 		}
 	}
-	var params, calls []string
-	for _, param := range items(get(n, "parameters")) {
+	var calls []string
+	declared := items(get(n, "parameters"))
+	params := make([]string, 0, len(declared))
+	for _, param := range declared {
 		// Shared parameters are repeated: variables would be copied at every process start.
 		params = append(params, g.param(g.resolve(param)))
 	}

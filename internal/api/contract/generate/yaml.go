@@ -52,8 +52,9 @@ func text(n *yaml.Node, key string) string {
 
 // texts returns the sequence of scalars under a key.
 func texts(n *yaml.Node, key string) []string {
-	var values []string
-	for _, item := range items(get(n, key)) {
+	list := items(get(n, key))
+	values := make([]string, 0, len(list))
+	for _, item := range list {
 		values = append(values, item.Value)
 	}
 	return values
