@@ -62,7 +62,7 @@ func (s *search) run() {
 			s.report(cantRead(id, err))
 		}
 	}
-	if rows := s.reply.Rows; len(rows) > 0 && s.Counts.Total() > len(rows) {
+	if rows := s.Rows; len(rows) > 0 && s.Counts.Total() > len(rows) {
 		s.Next = rows[len(rows)-1].Position
 	}
 }
@@ -153,7 +153,7 @@ func (s *search) searchBlock(f *file, start, end int64) error {
 			return err
 		}
 	}
-	s.reply.Rows = append(s.reply.Rows, rows...)
+	s.Rows = append(s.Rows, rows...)
 	return nil
 }
 
@@ -171,7 +171,7 @@ func (s *search) isOfAgent(e *entry) bool {
 
 // count counts the matching entries, and returns the newest ones for which the reply has room.
 func (s *search) count(entries []entry, found *matches) (shown []*entry) {
-	room := s.request.Rows - len(s.reply.Rows)
+	room := s.request.Rows - len(s.Rows)
 	for i := len(entries) - 1; i >= 0; i-- {
 		e := &entries[i]
 		switch {

@@ -104,7 +104,7 @@ func (s *Store) search(ctx context.Context, p rbac.Permissions, r *request) (*re
 	if err := s.inTurn(ctx, search.matcher != nil, search.run); err != nil {
 		return nil, err
 	}
-	return &search.reply, s.addGroups(ctx, search.reply.Rows)
+	return &search.reply, s.addGroups(ctx, search.Rows)
 }
 
 // inTurn runs f while it holds s.turn. It fails if ctx ends before f can start.

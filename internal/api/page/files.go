@@ -65,11 +65,11 @@ func (c *cluster) fileRow(f survey.File, name string, local bool) fileRow {
 	case f.Fault != nil:
 		row.Status, row.Comment = state{bad, "Not in use: has an error"}, ""
 	case len(row.Lacking) > 0:
-		row.Status = state{warn, "Behind on " + listed(row.Lacking, "nodes")}
+		row.Status = state{warn, "Behind on " + nodeList(row.Lacking)}
 	case local:
 		row.Status = state{off, "Unknown"}
 	case len(down) > 0:
-		row.Status = state{warn, "Behind on " + listed(down, "nodes")}
+		row.Status = state{warn, "Behind on " + nodeList(down)}
 		row.Comment = plural(len(down), "That node is down.", "Those nodes are down.")
 	}
 	if f.Changed.IsZero() && f.Fault == nil {
@@ -120,7 +120,7 @@ func (c *cluster) summarise(what string, rows []fileRow, files survey.Files) fil
 		}
 		s.Text = faultEffect(s.Broken[0].Fault) + " Correct the file on " + c.MasterName() + "; the workers then get it automatically."
 	case behind > 0:
-		s.Title = capitalise(spelled(behind)) + plural(behind, " file is", " files are") + " out of date on " + listed(lacking, "nodes") + "."
+		s.Title = capitalise(spelled(behind)) + plural(behind, " file is", " files are") + " out of date on " + nodeList(lacking) + "."
 		s.Text = "Until the transfer works, the old version is in use there."
 		if c.Find(lacking[0]) != nil {
 			s.Link = &link{"See what is known about " + lacking[0], nodePath(lacking[0])}

@@ -35,7 +35,7 @@ func (h *Handler) nodes(r *request) (content, error) {
 	case c.NoMaster != nil || len(c.names(why.Gone)) > 0:
 		data.Title = c.verdict(nil).Title
 	case len(troubled) > 0:
-		data.Title = listed(troubled, "nodes") + plural(len(troubled), " needs", " need") + " attention."
+		data.Title = nodeList(troubled) + plural(len(troubled), " needs", " need") + " attention."
 	case !slices.ContainsFunc(c.Nodes, func(n survey.Node) bool { return n.Vitals == nil }):
 		data.Title = c.allNodes("works", "work") + "."
 	}

@@ -109,7 +109,7 @@ func (c *cluster) addRulesets(data *rulesData) {
 		data.Nodes = append(data.Nodes, row)
 	}
 	if s := &data.Summary; len(failing) > 0 && len(s.Broken) == 0 {
-		s.Title, s.Text = "The ruleset can’t be loaded on "+listed(failing, "nodes")+".", ""
+		s.Title, s.Text = "The ruleset can’t be loaded on "+nodeList(failing)+".", ""
 		s.Link = &link{"See what " + failing[0] + " reports", nodePath(failing[0])}
 	}
 }

@@ -77,7 +77,7 @@ func cookieName(r *http.Request, name string) string {
 
 // setCookie sets a cookie until the browser closes. An empty value deletes it.
 func setCookie(w http.ResponseWriter, r *http.Request, name, value string) {
-	c := &http.Cookie{
+	c := &http.Cookie{ //nolint:gosec // it can be Secure only with HTTPS, which an operator may turn off
 		Name: cookieName(r, name), Value: value, Path: "/",
 		Secure: isHTTPS(r), HttpOnly: true, SameSite: http.SameSiteLaxMode,
 	}
@@ -97,7 +97,7 @@ func cookieValue(r *http.Request, name string) string {
 }
 
 func (h *Handler) writeSession(w http.ResponseWriter, r *http.Request, s session) {
-	sealed := h.cookies.Seal(nil, nil, must(json.Marshal(s)), nil)
+	sealed := h.cookies.Seal(nil, nil, must(json.Marshal(s)), nil) //nolint:gosec // the cipher chooses a random nonce
 	setCookie(w, r, sessionCookie, base64.RawURLEncoding.EncodeToString(sealed))
 }
 

@@ -67,12 +67,5 @@ func (s *shared[V]) finish(r *sharedResult[V]) {
 	r.expires = time.Now().Add(cmp.Or(s.keep, sharedFor))
 }
 
-// forget drops all results. An action calls it, so that the next page shows the change.
-func (s *shared[V]) forget() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	clear(s.results)
-}
-
 // permissionsKey returns a text that is the same for users with the same permissions.
 func (r *request) permissionsKey() string { return string(r.who.Permissions.JSON()) }

@@ -79,14 +79,14 @@ var clusterStates = []struct {
 		"/page/rules":        {"blocked Behind on mgr-03"},
 	}},
 	{"broken files", func(w *world) {
-		breakFile(w, 1, "<descripton>", "Invalid option")
+		breakFile(w, 1, "<descr>", "Invalid option")
 		breakFile(w, 2, "<localfile>", "Element not closed")
 		master := w.cluster.Nodes[0].Vitals
 		master.Ruleset.Fault = &survey.Fault{Path: "etc/rules/local.xml", Line: 41}
 		master.Conditions = append(master.Conditions, status.Condition{Name: "ruleset-broken", Detail: "The changed ruleset is broken"})
 	}, map[string][]string{
 		"/":            {"Two things need attention.", "local.xml has an error in line 41", "Correct etc/rules/local.xml on mgr-01."},
-		"/page/rules":  {"40 <rule> 41 <descripton>Invalid option", "local.xml Not in use", "mgr-01 Uses its last good ruleset"},
+		"/page/rules":  {"40 <rule> 41 <descr>Invalid option", "local.xml Not in use", "mgr-01 Uses its last good ruleset"},
 		"/page/groups": {"agent.conf of group web has an error in line 41.", "Element not closed"},
 	}},
 	{"no ruleset", func(w *world) {

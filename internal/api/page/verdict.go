@@ -137,11 +137,11 @@ func spelled(n int) string {
 	return number(n)
 }
 
-// listed joins names for a sentence: "a, b and c". It counts more than three.
-func listed(names []string, noun string) string {
+// nodeList joins the names of nodes for a sentence: "a, b and c". It counts more than three.
+func nodeList(names []string) string {
 	switch n := len(names); {
 	case n > 3:
-		return number(n) + " " + noun
+		return number(n) + " nodes"
 	case n > 1:
 		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
 	}
