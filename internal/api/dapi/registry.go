@@ -24,6 +24,12 @@ type Call struct {
 	Broadcasting bool     // the request is for all nodes
 }
 
+// MaySeeClusterKey reports whether the user may change this node's configuration. Nobody
+// else may see the cluster's key, with which any function can be run.
+func (c *Call) MaySeeClusterKey() bool {
+	return c.Permissions.Allows("cluster:update_config", "node:id:"+c.Node)
+}
+
 // Function describes a function that requests can call. Create one with Typed.
 type Function struct {
 	Module, Name string      // such as "wazuh.agent" and "get_agents" or "Agent.get_agents_overview"

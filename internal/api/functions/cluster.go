@@ -91,7 +91,14 @@ func (f *clusterFunctions) node(_ context.Context, c *dapi.Call, _ noArgs) (resu
 func (f *clusterFunctions) config(_ context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
 	return f.ownInfo(c, ownMessages(), func() (any, error) {
 		section, err := f.d.Config()
-		return json.RawMessage(section), err
+		if err != nil || c.MaySeeClusterKey() {
+			return json.RawMessage(section), err
+		}
+		options, err := result.ReadObject(section, result.Limits{})
+		if err == nil && options.Has("key") {
+			err = options.Set("key", "***")
+		}
+		return options, err
 	})
 }
 

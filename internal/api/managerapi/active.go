@@ -60,6 +60,9 @@ func (a *API) activeConf(ctx context.Context, c *dapi.Call, args activeArgs) (re
 			return a.failNode(c, r, err)
 		case len(conf) == 0:
 			return nil
+		case args.Config == "cluster" && a.hidesKey(c):
+			text, _ := a.confText() // without the file, the key in use is still masked
+			return r.Add(json.RawMessage(a.keyHider(string(text)).Replace(string(conf.JSON()))))
 		}
 		return r.Add(conf)
 	})

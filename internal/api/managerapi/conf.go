@@ -28,7 +28,7 @@ func (a *API) readConf(_ context.Context, c *dapi.Call, args confArgs) (result.R
 	var raw *result.Plain
 	r2, err := a.runIfPermitted(c, "read", r, func() error {
 		text, err := a.confText()
-		if a.cfg.HideKey {
+		if a.hidesKey(c) {
 			text = []byte(a.keyHider(string(text)).Replace(string(text)))
 		}
 		if err == nil && args.Raw {

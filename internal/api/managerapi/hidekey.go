@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 
+	"testudo/internal/api/dapi"
 	"testudo/internal/installation/config"
 )
 
@@ -17,6 +18,9 @@ var (
 	keyOption      = regexp.MustCompile(`(?i)<key[^>]*>\s*([^<\s]{16,})`)
 	maskedOption   = regexp.MustCompile(`(?i)<key>\s*\*\*\*\s*</key>`)
 )
+
+// hidesKey reports whether the cluster key is masked in the answer to a call.
+func (a *API) hidesKey(c *dapi.Call) bool { return a.cfg.HideKey || !c.MaySeeClusterKey() }
 
 // keyOf returns the cluster key in a configuration. isGood is false if the
 // configuration has no usable key.
