@@ -107,10 +107,10 @@ func (b *apiBench) cluster(ctx context.Context, f *fleet.Fleet) error {
 	defer poll.Start(ctx, first.Run)()
 	worker := f.Workers()[1]
 	b.meter = cpuMeter{f.Master().PID(), worker.PID()}
-	for _, n := range []*fleet.Node{f.Master(), worker} {
+	for _, n := range []*fleet.Node{worker, f.Master()} {
 		target := client.Config{URL: n.APIURL(), CAFile: n.APICertificate(), User: fleet.APIUser, Password: f.APIPassword()}
 		err := withAPI(ctx, target, func(c *fleet.APIClient) error {
-			if n == worker && b.o.Pagers > 0 { // first, so that the other calls don't raise the memory before it
+			if n == worker && b.o.Pagers > 0 { // first: the nodes are still busy with their start, which would spoil the rates
 				if err := b.page(ctx, f, c); err != nil {
 					return err
 				}
