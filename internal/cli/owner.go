@@ -131,7 +131,7 @@ func handOver(dir string, to identity, extra ...string) error {
 // the parent as a root of its own, so that no link in the tree leads to the home's programs.
 func handOverTree(root confine.Dir, tree string, to identity) error {
 	if info, err := root.Lstat(tree); err != nil || !info.IsDir() {
-		return nil //nolint:nilerr // the node creates the directory
+		return nil // the node creates the directory
 	}
 	parent, err := root.OpenRoot(path.Dir(tree))
 	if err != nil {

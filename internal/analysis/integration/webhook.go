@@ -155,7 +155,7 @@ func slackAttachment(a *forward.Alert) map[string]any {
 		colour = "warning"
 	}
 	return map[string]any{
-		"color": colour, "pretext": "WAZUH Alert", "title": slackText(a.Description), //nolint:misspell // Slack's name
+		"color": colour, "pretext": "WAZUH Alert", "title": slackText(a.Description),
 		"text": slackText(root.Get("full_log").Text()), "fields": fields, "ts": root.Get("id").Text(),
 	}
 }

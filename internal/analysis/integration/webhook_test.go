@@ -34,7 +34,6 @@ func TestWebhook_Payloads(t *testing.T) {
 	}{
 		{config.Integration{Name: "custom-hook"}, record},
 		{config.Integration{Name: "custom-hook", Options: `{"site": "hq"}`}, `{"site":"hq",` + record[1:]},
-		//nolint:misspell // Slack's name
 		{config.Integration{Name: "slack", Options: `{"pretext": "Look"}`}, `{"attachments":[{"color":"danger","pretext":"Look",
 			"title":"It's &lt;bad&gt;","text":"a'b;c\\d $(e) &lt;!here&gt;","ts":"1797629882.0","fields":[
 			{"title":"Agent","value":"(001) - web-01"},{"title":"Location","value":"auth.log"},{"title":"Rule ID","value":"5712 _(Level 10)_"}]}]}`},

@@ -67,7 +67,6 @@ func (g *generator) operation(method, template string, n *yaml.Node) string {
 			l.code("Credentials", "Basic")
 		}
 	}
-	var calls []string
 	declared := items(get(n, "parameters"))
 	params := make([]string, 0, len(declared))
 	for _, param := range declared {
@@ -81,7 +80,9 @@ func (g *generator) operation(method, template string, n *yaml.Node) string {
 			l.text("RawType", contentType)
 		}
 	}
-	for _, call := range items(get(n, "x-calls")) {
+	declared = items(get(n, "x-calls"))
+	calls := make([]string, 0, len(declared))
+	for _, call := range declared {
 		calls = append(calls, g.call(call))
 	}
 	l.slice("Calls", "Call", calls)
