@@ -113,7 +113,7 @@ func (w *win) addNamed(name, text string) {
 	w.eventData.add(name, text)
 }
 
-// maxEventData limits the size of win.eventdata. Without it, an element with thousands
+// maxEventData limits the size of win.eventdata. Without it, an element with hundreds
 // of attributes would repeat its text for each of them.
 const maxEventData = 256 << 10
 
