@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
@@ -39,6 +40,7 @@ func TestCall_RunsWhereTheTypeSays(t *testing.T) {
 				}
 			}
 		}
+		synctest.Wait() // the master counts an answer until the worker has confirmed it
 		if held := w.Status().AnswerBytes + w3.Status().AnswerBytes; held != 0 {
 			t.Errorf("%d bytes of answers are still counted", held)
 		}
