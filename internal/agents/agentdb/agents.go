@@ -52,7 +52,7 @@ func (s *Store) FollowAgent(ctx context.Context, a NewAgent) error {
 		if err := t.insertAgent(a); err != nil {
 			return err
 		}
-		if s.o.Master {
+		if s.master.Load() {
 			return t.setProvisional(a.ID, true)
 		}
 		return nil

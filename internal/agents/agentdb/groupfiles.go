@@ -33,7 +33,7 @@ const (
 // has all agents and groups. It returns only when ctx is done.
 func (s *Store) RunGroupImport(ctx context.Context, ready func() bool) error {
 	dir := s.homePath(groupFilesDir)
-	if _, err := os.Stat(dir); s.o.Master && !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(dir); s.master.Load() && !errors.Is(err, fs.ErrNotExist) {
 		for !ready() {
 			select {
 			case <-ctx.Done():

@@ -318,7 +318,7 @@ func (s *Store) DeleteGroup(ctx context.Context, name string) error {
 		return ErrDefaultGroup
 	}
 	sync := synced
-	if s.o.Master {
+	if s.master.Load() {
 		sync = syncReq
 	}
 	for more := true; more; {

@@ -68,7 +68,7 @@ func (s *Store) publishProvisional(t *tx) {
 // master enrols agents.
 func (s *Store) loadProvisional(c *sqlitedb.Conn) error {
 	clear(s.provisional)
-	if !s.o.Master {
+	if !s.master.Load() {
 		return nil
 	}
 	err := sqlitedb.Exec(c, provisionalTable)

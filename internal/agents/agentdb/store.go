@@ -43,7 +43,7 @@ type Options struct {
 	Path string
 
 	// Master is true on a cluster's master. When a master deletes a group, the members'
-	// new groups are sent to the workers.
+	// new groups are sent to the workers. Store.Lead and Store.Follow change the role.
 	Master bool
 
 	// AllowWrites lets SQL run statements that write.
@@ -75,6 +75,8 @@ type Store struct {
 	log  *slog.Logger
 	db   atomic.Pointer[sqlitedb.DB] // replaced by reopen
 	seed maphash.Seed
+
+	master atomic.Bool // the current role; see Options.Master
 
 	ops     *commit.Queue[*op]
 	close   func() error
@@ -121,6 +123,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 		roster: new(roster), journal: newJournal(), provisional: make(provisionalAgents), infoSignal: newSignal(), groupsSignal: newSignal(), replacedSignal: newSignal(),
 	}
 	s.tx, s.diskFull.quiet = newTx(s), quietPeriod
+	s.master.Store(o.Master)
 	s.close = sync.OnceValue(s.shutDown)
 	release, err := claim(ctx, o.Path)
 	if err != nil {

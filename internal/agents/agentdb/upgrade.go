@@ -75,7 +75,7 @@ func (s *Store) upgradeOwnFile(ctx context.Context) (err error) {
 // suggestRestore logs a warning if a master starts with an empty database although
 // backups of an earlier one exist.
 func (s *Store) suggestRestore() {
-	if names, _ := s.Backups(); s.o.Master && len(names) > 0 {
+	if names, _ := s.Backups(); s.master.Load() && len(names) > 0 {
 		s.log.Warn(fmt.Sprintf("The agent database is missing or empty, so agents have lost their groups. To get them back: 'testudo db restore %s'",
 			names[len(names)-1]))
 	}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/commit"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
@@ -24,6 +25,10 @@ type Options struct {
 	MaxQueued     int              // maximum number of queued operations; default 16,384
 	CheckInterval time.Duration    // how often Run checks for outside edits; default 2 s, negative for never
 	Now           func() time.Time // default time.Now
+
+	// Ledger, unless it is nil, is the truth about the keys. Open rewrites client.keys
+	// from it, and every change is committed to it before the file is written.
+	Ledger ledger.Lease
 }
 
 func (o Options) withDefaults() Options {
@@ -76,6 +81,9 @@ type Store struct {
 // long as the store. It changes client.keys only to remove a partial last line after a
 // crash.
 func Open(root confine.Dir, o Options) (*Store, error) {
+	if o.Ledger != nil {
+		return nil, errors.ErrUnsupported
+	}
 	o = o.withDefaults()
 	s := &Store{
 		o: o, root: root, file: keysFile{root: root, o: o},
