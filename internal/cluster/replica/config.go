@@ -1,0 +1,60 @@
+// Package replica elects the master among the master-eligible nodes and replicates the
+// ledger to them, with github.com/hashicorp/raft. docs/protocol/masters.md describes the
+// protocol and the files.
+package replica
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+
+	"testudo/internal/platform/status"
+)
+
+// The protocols that a Replica passes to its Network.
+const (
+	ProtocolRaft     = "testudo-raft"     // votes, log entries and snapshots
+	ProtocolControl  = "testudo-control"  // joining, operators' commands and health
+	ProtocolContents = "testudo-contents" // files by digest
+)
+
+// Network connects the master-eligible nodes. It must authenticate both ends.
+type Network interface {
+	// Listen returns the connections that other nodes dial with protocol. A Replica calls
+	// it once for each protocol, and closes the listener when it stops.
+	Listen(protocol string) net.Listener
+	Dial(ctx context.Context, address, protocol string) (net.Conn, error)
+}
+
+// Config configures a Replica.
+type Config struct {
+	Dir     string // holds the node's state; created if necessary
+	Cluster string // the cluster's name
+	Name    string // the node's name
+	Address string // HOST:PORT at which the others reach this node
+	Witness bool   // vote, but never become the master
+
+	// Seeds are the addresses at which a node without state asks to join. They may
+	// include Address.
+	Seeds []string
+	// MayFound lets a node without state found the cluster, once a majority of Seeds,
+	// itself included, has answered that it has no state either.
+	MayFound bool
+
+	Net Network
+
+	NoSync bool                  // for tests: don't wait for the disk
+	Disk   func(op string) error // for tests: called before each write or sync; may fail or block
+
+	Log     *slog.Logger     // may be nil
+	Metrics *status.Registry // may be nil
+	Board   *status.Board    // may be nil
+}
+
+var (
+	// ErrNoMaster is returned when a command needs the master and none is elected.
+	ErrNoMaster = errors.New("no master is elected")
+	// ErrClosed is returned after the Replica has stopped.
+	ErrClosed = errors.New("the election has stopped on this node")
+)

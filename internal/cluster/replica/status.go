@@ -1,0 +1,78 @@
+package replica
+
+import "time"
+
+// State is a node's part in the election.
+type State string
+
+// The states.
+const (
+	StateJoining   State = "joining"   // not a member yet, or copying the ledger again
+	StateStandby   State = "standby"   // a member that isn't the master
+	StateCandidate State = "candidate" // asking for votes
+	StateMaster    State = "master"    // elected, and holds the lease
+	StateWitness   State = "witness"   // a member that never becomes the master
+	StateRemoved   State = "removed"   // removed by an operator
+)
+
+// Status describes the master-eligible nodes as one of them sees them.
+type Status struct {
+	Name    string `json:"name"`
+	State   State  `json:"state"`
+	Lineage uint64 `json:"lineage"` // starts at 1 and grows with each forced promotion; 0 while joining
+	// Term grows with each election, also from one lineage to the next.
+	Term uint64 `json:"term"`
+
+	// Master and MasterAddress are empty while this node knows of no master.
+	Master        string    `json:"master,omitempty"`
+	MasterAddress string    `json:"master_address,omitempty"`
+	Since         time.Time `json:"since,omitzero"`    // when the master took over, or when it was lost
+	Reason        string    `json:"reason,omitempty"`  // why the master last changed
+	Changes       []Change  `json:"changes,omitempty"` // the last changes of master, the oldest first
+
+	// Majority is true while this node is in contact with a majority of the voters,
+	// directly or through the master.
+	Majority bool     `json:"majority"`
+	Members  []Member `json:"members"` // sorted by name
+
+	Problem string `json:"problem,omitempty"` // why this node can't join or be elected
+	Removed bool   `json:"removed,omitempty"` // it stays a plain worker until Replica.Rejoin
+}
+
+// Change records that a node became the master.
+type Change struct {
+	Time   time.Time `json:"time"` // by the new master's clock
+	Term   uint64    `json:"term"`
+	Master string    `json:"master"`
+	Reason string    `json:"reason"`
+}
+
+// Member describes one master-eligible node or witness.
+type Member struct {
+	Name    string `json:"name"`
+	Address string `json:"address"`
+	Voter   bool   `json:"voter"`
+	Witness bool   `json:"witness,omitempty"`
+
+	// The other fields are known for the node itself, at the master, and after
+	// Replica.Survey. State is empty if they aren't known or the member doesn't answer.
+	State       State     `json:"state,omitempty"`
+	Reachable   bool      `json:"reachable"`
+	Lineage     uint64    `json:"lineage,omitempty"`
+	Term        uint64    `json:"term,omitempty"`
+	LastTerm    uint64    `json:"last_term,omitempty"`   // the term of its newest log entry
+	LastIndex   uint64    `json:"last_index,omitempty"`  // the index of its newest log entry
+	Lag         uint64    `json:"lag"`                   // entries that it is behind the newest known log
+	LastContact time.Time `json:"last_contact,omitzero"` // its last contact with a master
+	Problem     string    `json:"problem,omitempty"`
+}
+
+// Member returns the member with the given name.
+func (s Status) Member(name string) (Member, bool) {
+	for _, m := range s.Members {
+		if m.Name == name {
+			return m, true
+		}
+	}
+	return Member{}, false
+}
