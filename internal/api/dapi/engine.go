@@ -23,6 +23,10 @@ type Config struct {
 	Ready    Readiness // tells whether the daemons that API functions need are running
 	Fallback Fallback  // runs functions that aren't in the registry; may be nil
 	Single   bool      // run every request on this node (distributed_api.enabled is false)
+	// Settle returns once the master's files are replicated, or with an error if one of
+	// paths isn't. The master calls it before it answers a request that can change
+	// replicated state. It is nil in a cluster without elections.
+	Settle func(ctx context.Context, paths ...string) error
 
 	Queue        QueueConfig
 	Timeout      time.Duration // maximum wait for an answer (timeout_dapi_request); 0 means 200 s
@@ -159,8 +163,7 @@ func (e *engine) origin(r *Request) result.Origin {
 // failed returns the outcome for an error on this node. It logs an error that has no
 // Wazuh error number, because the answer hides the text of such an error.
 func (e *engine) failed(r *Request, err error) result.Outcome {
-	var numbered *fault.Error
-	if !errors.As(err, &numbered) && !errors.Is(err, context.Canceled) && !errors.Is(err, errAskerGone) {
+	if _, numbered := fault.As(err); !numbered && !errors.Is(err, context.Canceled) && !errors.Is(err, errAskerGone) {
 		e.refusals.Log(e.cfg.Log, slog.LevelError, "Error in distributed API: "+logging.Quote(err.Error()),
 			slog.String("function", logging.Cut(r.Function.Key())))
 	}

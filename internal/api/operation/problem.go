@@ -40,7 +40,7 @@ func problem(err error, paths pathCutter) *Answer {
 		e := &fault.Error{Class: fault.ClassBadRequest, Title: r.title, Extra: r.detail, Err: r}
 		return &Answer{Status: r.status, ContentType: typeProblem, body: append(problemHead(r.title, r.detail), "}\n"...), err: e}
 	}
-	e, ok := errors.AsType[*fault.Error](err)
+	e, ok := fault.As(err)
 	if !ok {
 		e = fault.Wrap(fault.Unspecified, nil, err)
 	}
@@ -107,6 +107,9 @@ func appendNodeErrors(b []byte, nodes map[string]any, paths pathCutter) []byte {
 }
 
 func statusOf(e *fault.Error) int {
+	if e.Code == fault.MasterChanged || e.Code == fault.NotReplicated {
+		return http.StatusServiceUnavailable
+	}
 	class := e.Class
 	if !class.Known() {
 		class = e.Code.Class()

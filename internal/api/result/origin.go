@@ -1,10 +1,6 @@
 package result
 
-import (
-	"errors"
-
-	"testudo/internal/installation/fault"
-)
+import "testudo/internal/installation/fault"
 
 // Origin identifies the node on which a function ran, for use in error answers.
 type Origin struct {
@@ -35,7 +31,7 @@ func (o Origin) Blame(err error) *fault.Error {
 	if o.Readable {
 		node = o.Node
 	}
-	e, numbered := errors.AsType[*fault.Error](err)
+	e, numbered := fault.As(err)
 	if !numbered || e.Code == fault.Unspecified && e.Extra == nil && len(e.NodeErrors) == 0 {
 		entry := map[string]any{"error": "Wazuh Internal Error. See log for more detail"}
 		return &fault.Error{Code: fault.Unspecified, Class: fault.ClassInternal,

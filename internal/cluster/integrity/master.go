@@ -17,6 +17,7 @@ import (
 	"testudo/internal/cluster/session"
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -45,6 +46,13 @@ type MasterConfig struct {
 	Members     func(hash string) []string                           // returns the groups that a multigroup combines (nil if unknown); may be nil
 
 	Checker Checker // finds broken files to hold back; may be nil
+
+	// Ledger, unless it is nil, receives each generation before the workers do. Call
+	// Master.Adopt before Master.Run then.
+	Ledger ledger.Lease
+	// KeysChanged commits hand edits of client.keys. With a Ledger, it is called before
+	// workers get another version of that file. It may be nil.
+	KeysChanged func(ctx context.Context) error
 
 	Home    confine.Dir
 	States  States

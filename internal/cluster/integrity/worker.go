@@ -35,6 +35,9 @@ type WorkerConfig struct {
 
 	Ahead   Ahead
 	Checker Checker // finds broken files that a 4.7.5 master has sent; may be nil
+	// Standby reports whether this node is master-eligible at the moment, and the name of
+	// its master. A standby saves local edits before it undoes them. It may be nil.
+	Standby func() (master string, ok bool)
 
 	Home         confine.Dir                                    // where deleted and replaced files are archived; nil disables archives
 	BackupAgents func(context.Context) (path string, err error) // backs up the agent database; may be nil

@@ -74,6 +74,8 @@ const (
 	ReceiveFile      Code = 3040
 	Busy             Code = 3090 // too many concurrent requests; Wazuh doesn't have this code
 	NotSynchronised  Code = 3091 // a change hasn't reached a node; Wazuh doesn't have this code
+	MasterChanged    Code = 3092 // ledger.ErrDeposed: the outcome is unknown; Wazuh doesn't have this code
+	NotReplicated    Code = 3093 // a change is only on the master's disk; Wazuh doesn't have this code
 	PermissionDenied Code = 4000
 )
 

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strconv"
 	"strings"
+
+	"testudo/internal/installation/ledger"
 )
 
 // Error is a numbered error. Every field except Err may be sent to another node or to
@@ -36,20 +38,34 @@ func New(code Code, extra any) *Error {
 }
 
 // Wrap is like New, but also records a cause. It doesn't copy the cause's text into the
-// extra message, because that text may contain local paths.
+// extra message, because that text may contain local paths. If the cause is
+// ledger.ErrDeposed, the code is always MasterChanged: any other would claim an outcome.
 func Wrap(code Code, extra any, cause error) *Error {
+	if errors.Is(cause, ledger.ErrDeposed) {
+		code, extra = MasterChanged, nil
+	}
 	e := New(code, extra)
 	e.Err = cause
 	return e
 }
 
-// From returns the *Error that err is or wraps. Any other error becomes an Unspecified
-// error with err's text as the extra message. From(nil) returns nil.
+// As returns the *Error that err is or wraps, if there is one. It turns
+// ledger.ErrDeposed into a MasterChanged error.
+func As(err error) (*Error, bool) {
+	e, ok := errors.AsType[*Error](err)
+	if (!ok || e.Code != MasterChanged) && errors.Is(err, ledger.ErrDeposed) {
+		return Wrap(MasterChanged, nil, err), true
+	}
+	return e, ok
+}
+
+// From is like As, but any other error becomes an Unspecified error with err's text as
+// the extra message. From(nil) returns nil.
 func From(err error) *Error {
 	if err == nil {
 		return nil
 	}
-	if e, ok := errors.AsType[*Error](err); ok {
+	if e, ok := As(err); ok {
 		return e
 	}
 	return &Error{Code: Unspecified, Class: ClassInternal, Extra: err.Error(), Err: err}
@@ -117,10 +133,13 @@ func (e *Error) Identity() string {
 // Unwrap returns the cause, which may be nil.
 func (e *Error) Unwrap() error { return e.Err }
 
-// Is reports whether target is an *Error with the same code.
+// Is reports whether target is an *Error with the same code. A MasterChanged error, also
+// from another node, matches ledger.ErrDeposed too.
 func (e *Error) Is(target error) bool {
-	t, ok := target.(*Error)
-	return ok && t.Code == e.Code
+	if t, ok := target.(*Error); ok {
+		return t.Code == e.Code
+	}
+	return e.Code == MasterChanged && target == ledger.ErrDeposed
 }
 
 // fill replaces the {placeholders} in text with the values of extra. ok is false if
