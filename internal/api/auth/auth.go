@@ -59,7 +59,7 @@ type Identity struct {
 type Config struct {
 	Home confine.Dir
 
-	Users  *userdb.Store    // on the master; nil on a worker
+	Users  *userdb.Store    // on the master; nil on a worker; see also Service.SetUsers
 	Hasher *password.Hasher // on the master
 	Calls  dapi.Caller      // on a worker: reaches the master
 
@@ -83,12 +83,26 @@ type authority interface {
 	checkToken(ctx context.Context, token string, client netip.Addr) (verdict, error)
 }
 
+// role is the part of a Service that SetUsers replaces.
+type role struct {
+	master  *master // nil on a worker
+	changes uint64  // sum of the versions that the users of earlier roles have reached
+}
+
+// version returns a number that grows with each change of this node's users.
+func (r *role) version() uint64 {
+	if r.master == nil {
+		return r.changes
+	}
+	return r.changes + r.master.users.Version()
+}
+
 // Service authenticates the callers of one node's API. It is safe for concurrent use.
 type Service struct {
-	cfg       Config
-	keys      *keyFiles
-	master    *master                   // nil on a worker
-	authority atomic.Pointer[authority] // nil on a worker without a master
+	cfg    Config
+	keys   *keyFiles
+	role   atomic.Pointer[role]
+	remote atomic.Pointer[authority] // nil unless this node has a session with a master
 
 	limits    *loginLimits
 	logins    *gate
@@ -105,36 +119,51 @@ func New(cfg Config) *Service {
 		limits: newLoginLimits(cfg.MaxAttempts, cfg.BlockTime), logins: newGate(), strangers: newGate(),
 		verdicts: newVerdicts(),
 	}
-	if cfg.Users != nil {
-		s.master = newMaster(cfg, s.keys)
-		s.use(s.master)
-	}
+	s.role.Store(&role{})
+	s.SetUsers(cfg.Users, cfg.Hasher)
 	return s
 }
+
+// SetUsers makes the Service a master's, which decides with the given users, or a worker's
+// if users is nil. Call it before the new role has sessions, and not concurrently with
+// itself. Every token is checked again; the counts of failed logins stay.
+func (s *Service) SetUsers(users *userdb.Store, hasher *password.Hasher) {
+	next := &role{changes: s.role.Load().version()}
+	if users != nil {
+		next.master = newMaster(users, hasher, s.keys, s.cfg.Log)
+	}
+	s.role.Store(next)
+	s.verdicts.expire()
+}
+
+// master returns nil on a worker.
+func (s *Service) master() *master { return s.role.Load().master }
 
 // Offer implements member.Exchange. A master announces that it checks tokens itself. A
 // worker finds out which kind of master it has, for as long as the session lasts.
 func (s *Service) Offer(peer *session.Session, mux *session.Mux) func(context.Context) {
-	if s.master != nil {
+	if s.master() != nil {
 		mux.Offer(session.FeatureTokens)
 		return nil
 	}
 	return func(ctx context.Context) {
-		if peer.PeerHas(session.FeatureTokens) {
-			s.use(testudoMaster{s.cfg.Calls})
-		} else {
-			s.use(wazuhMaster{s.cfg.Calls, s.keys})
+		var a authority = testudoMaster{s.cfg.Calls}
+		if !peer.PeerHas(session.FeatureTokens) {
+			a = wazuhMaster{s.cfg.Calls, s.keys}
 		}
+		s.remote.Store(&a)
+		s.verdicts.expire() // this may be another master
 		<-ctx.Done()
-		s.authority.Store(nil)
+		s.remote.CompareAndSwap(&a, nil)
 	}
 }
 
-func (s *Service) use(a authority) { s.authority.Store(&a) }
-
 // currentAuthority fails with error 3023 on a worker without a master.
 func (s *Service) currentAuthority() (authority, error) {
-	if a := s.authority.Load(); a != nil {
+	if m := s.master(); m != nil {
+		return m, nil
+	}
+	if a := s.remote.Load(); a != nil {
 		return *a, nil
 	}
 	return nil, fault.New(fault.NotConnected, nil)

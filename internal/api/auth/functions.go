@@ -35,23 +35,24 @@ func (s *Service) Functions() []dapi.Function {
 	return []dapi.Function{
 		dapi.Typed(revoke, s.revokeAll),
 		dapi.Typed(revokeIfPermitted, s.revokeAllIfPermitted),
-		onMaster(s.master, moduleSecurity, "revoke_current_user_tokens", (*master).serveLogOut),
+		onMaster(s, moduleSecurity, "revoke_current_user_tokens", (*master).serveLogOut),
 
-		onMaster(s.master, moduleOwn, "check_password", (*master).servePassword),
-		onMaster(s.master, moduleOwn, "new_token", (*master).serveNewToken),
-		onMaster(s.master, moduleOwn, "check_token", (*master).serveToken),
+		onMaster(s, moduleOwn, "check_password", (*master).servePassword),
+		onMaster(s, moduleOwn, "new_token", (*master).serveNewToken),
+		onMaster(s, moduleOwn, "check_token", (*master).serveToken),
 
-		onMaster(s.master, moduleAuthentication, "check_user_master", (*master).serveUser),
-		onMaster(s.master, moduleAuthentication, "check_token", (*master).serveClaims),
-		onMaster(s.master, moduleAuthentication, "get_security_conf", (*master).serveSettings),
-		onMaster(s.master, modulePreprocessor, "get_permissions", (*master).serveRoles),
+		onMaster(s, moduleAuthentication, "check_user_master", (*master).serveUser),
+		onMaster(s, moduleAuthentication, "check_token", (*master).serveClaims),
+		onMaster(s, moduleAuthentication, "get_security_conf", (*master).serveSettings),
+		onMaster(s, modulePreprocessor, "get_permissions", (*master).serveRoles),
 	}
 }
 
-// onMaster returns a function whose answer is a plain object. It fails if m is nil.
-func onMaster[Args, Answer any](m *master, module, name string, serve func(*master, context.Context, *dapi.Call, Args) (Answer, error)) dapi.Function {
+// onMaster returns a function whose answer is a plain object. It fails on a worker.
+func onMaster[Args, Answer any](s *Service, module, name string, serve func(*master, context.Context, *dapi.Call, Args) (Answer, error)) dapi.Function {
 	f := dapi.Function{Module: module, Name: name, Type: dapi.LocalMaster}
 	return dapi.Typed(f, func(ctx context.Context, c *dapi.Call, args Args) (result.Result, error) {
+		m := s.master()
 		if m == nil {
 			return nil, fault.New(fault.Unspecified, "only the master has the API's users")
 		}
@@ -91,8 +92,8 @@ func (s *Service) revokeAllIfPermitted(ctx context.Context, c *dapi.Call, _ noAr
 // user.
 func (s *Service) endAllTokens(ctx context.Context) error {
 	defer s.verdicts.forgotten.Add(1)
-	if s.master != nil {
-		if err := s.master.logOutAll(ctx); err != nil {
+	if m := s.master(); m != nil {
+		if err := m.logOutAll(ctx); err != nil {
 			return err
 		}
 	}

@@ -45,9 +45,9 @@ func TestCheckPassword_UnknownUserCostsARealUsersHash(t *testing.T) {
 	inWorld(t, func(w *world) {
 		db, err := w.users.Read(w.t.Context())
 		must(w.t, err)
-		decoy := w.master.master.decoy(db, "mallory")
+		decoy := w.master.master().decoy(db, "mallory")
 		hashes := []string{w.user("wazuh").Hash, w.user("wazuh-wui").Hash, w.user("alice").Hash}
-		if !slices.Contains(hashes, decoy) || w.master.master.decoy(db, "mallory") != decoy {
+		if !slices.Contains(hashes, decoy) || w.master.master().decoy(db, "mallory") != decoy {
 			w.t.Errorf("the decoy %s changes, or belongs to no user", decoy)
 		}
 	})
@@ -87,7 +87,7 @@ func TestCheckPassword_UpgradesWazuhsHash(t *testing.T) {
 
 func TestCheckPassword_RemembersOnlyTheCurrentPasswordBriefly(t *testing.T) {
 	inWorld(t, func(w *world) {
-		m, hash := w.master.master, w.user("alice").Hash
+		m, hash := w.master.master(), w.user("alice").Hash
 		_ = w.try(w.worker, "alice", "wrong", office)
 		w.login(w.worker, "alice")
 		if !m.remembers(hash, secret) || m.remembers(hash, "wrong") {

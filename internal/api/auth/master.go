@@ -45,9 +45,9 @@ type master struct {
 	permissions table[digest, json.RawMessage] // by version of the database and roles
 }
 
-func newMaster(cfg Config, keys *keyFiles) *master {
+func newMaster(users *userdb.Store, hasher *password.Hasher, keys *keyFiles, log *slog.Logger) *master {
 	return &master{
-		users: cfg.Users, hasher: cfg.Hasher, keys: keys, log: cfg.Log,
+		users: users, hasher: hasher, keys: keys, log: log,
 		secret: []byte(rand.Text()), started: uint64(time.Now().UnixNano()),
 		remembered: newTable[digest, time.Time](maxRemembered), permissions: newTable[digest, json.RawMessage](maxPermissions),
 	}

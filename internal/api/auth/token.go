@@ -47,6 +47,7 @@ func newVerdict(c claims, permissions json.RawMessage) verdict {
 type question struct {
 	asked   time.Time
 	changes uint64 // Service.changes at that time
+	epoch   uint64 // verdicts.epoch at that time
 
 	done      chan struct{} // closed when the fields below are set
 	who       Identity
@@ -70,6 +71,7 @@ type verdicts struct {
 	open        map[digest]*question
 	permissions table[digest, rbac.Permissions] // by their JSON, so that tokens share them
 	revision    uint64                          // of the latest verdict
+	epoch       uint64                          // counts the changes of the authority
 }
 
 func newVerdicts() *verdicts {
@@ -126,15 +128,23 @@ func (q *question) wait(ctx context.Context) error {
 func (v *verdicts) find(token digest, arrived time.Time, changes uint64) (q *question, isNew bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if q, ok := v.good.get(token); ok && q.answers(arrived, changes) && arrived.Before(q.who.Expires) {
+	if q, ok := v.good.get(token); ok && q.epoch == v.epoch && q.answers(arrived, changes) && arrived.Before(q.who.Expires) {
 		return q, false
 	}
 	if q := v.open[token]; q != nil {
 		return q, false
 	}
-	q = &question{asked: time.Now(), changes: changes, done: make(chan struct{})}
+	q = &question{asked: time.Now(), changes: changes, epoch: v.epoch, done: make(chan struct{})}
 	v.open[token] = q
 	return q, true
+}
+
+// expire makes the next check of each token ask the authority. The verdicts stay for
+// LastKnown, so that an operator can still see a node that has lost its master.
+func (v *verdicts) expire() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.epoch++
 }
 
 // settle records the outcome of a question. A failure to ask leaves the last verdict in
@@ -231,11 +241,7 @@ func (s *Service) LastKnown(token string, from netip.Addr) (Identity, bool) {
 // changes returns a number that grows whenever this node knows that a verdict may have
 // become wrong.
 func (s *Service) changes() uint64 {
-	n := s.verdicts.forgotten.Load()
-	if s.master != nil {
-		n += s.master.users.Version()
-	}
-	return n
+	return s.verdicts.forgotten.Load() + s.role.Load().version()
 }
 
 // Watch returns a Caller that passes requests on to calls. After a request that may have

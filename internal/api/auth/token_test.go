@@ -168,7 +168,7 @@ func TestCheckToken_SlowVerdictIsOldOnArrival(t *testing.T) {
 		first.Go(func() { _, _ = w.worker.CheckToken(w.t.Context(), token, office) })
 		defer first.Wait()
 		synctest.Wait()
-		must(w.t, w.master.master.logOut(w.t.Context(), "alice"))
+		must(w.t, w.master.master().logOut(w.t.Context(), "alice"))
 		passTime(verdictTime)
 		w.refuses(w.worker, token, "while an earlier verdict is on its way")
 	})
@@ -195,7 +195,7 @@ func TestWorkerWithoutItsMaster(t *testing.T) {
 		w.run(logOutRequest("wazuh"))
 		token, unseen := w.login(w.worker, "alice"), w.login(w.master, "alice")
 		w.accepts(w.worker, token)
-		w.worker.authority.Store(nil)
+		w.worker.remote.Store(nil)
 		passTime(verdictTime)
 
 		_, err := w.worker.CheckToken(w.t.Context(), token, office)

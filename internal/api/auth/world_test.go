@@ -65,8 +65,8 @@ func newWorld(t *testing.T) *world {
 	w := &world{t: t, home: t.TempDir(), hasher: password.New(password.Config{Cost: password.Cheap}), link: &link{}}
 	w.startMaster()
 	w.worker, w.mixed = w.newService(t.TempDir(), nil), w.newService(t.TempDir(), nil)
-	w.worker.use(testudoMaster{w.link})
-	w.mixed.use(wazuhMaster{w.link, w.mixed.keys})
+	w.worker.remote.Store(new(authority(testudoMaster{w.link})))
+	w.mixed.remote.Store(new(authority(wazuhMaster{w.link, w.mixed.keys})))
 	return w
 }
 

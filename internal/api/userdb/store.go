@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
@@ -45,6 +46,10 @@ type Config struct {
 	// NewPassword returns a default user's first password and its hash. If it is nil, the
 	// Store neither creates nor upgrades the database.
 	NewPassword func(ctx context.Context, user string) (password, hash string, err error)
+
+	// Ledger, unless it is nil, gets every change before the files do. The Store is then
+	// for one term, and Adopt must succeed before any other use.
+	Ledger ledger.Lease
 
 	Log   *slog.Logger  // may be nil
 	Board *status.Board // gets a condition while the files are unusable; may be nil
