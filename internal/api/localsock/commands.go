@@ -27,6 +27,9 @@ type Commands struct {
 	// Forget makes the master forget a node. As with the Why handler, the answer
 	// follows in a control_res message.
 	Forget func(ctx context.Context, payload []byte) ([]byte, error)
+	// Masters shows and changes the master-eligible nodes (docs/failover.md). As with
+	// the Why handler, the answer follows in a control_res message.
+	Masters func(ctx context.Context, payload []byte) ([]byte, error)
 	// DAPI handles a request to the distributed API. It passes the answer, in one or
 	// more pieces, to the "take" callback, which sends it to the client.
 	DAPI func(ctx context.Context, client string, request []byte, take func(answer ...[]byte) error) error
@@ -54,6 +57,7 @@ const (
 	cmdStatus  = "t_status"
 	cmdWhy     = "t_why"
 	cmdForget  = "t_forget"
+	cmdMasters = "t_masters"
 	cmdDAPI    = "dapi"
 	cmdForward = "dapi_fwd"
 	cmdSync    = "sendsync"

@@ -57,6 +57,9 @@ func (s *Server) table() map[string]route {
 	if s.commands.Forget != nil {
 		t[cmdForget] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, s.commands.Forget) }}
 	}
+	if s.commands.Masters != nil {
+		t[cmdMasters] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, s.commands.Masters) }}
+	}
 	if s.commands.DAPI != nil {
 		t[cmdDAPI] = route{answer: dapi, keeps: true}
 	}

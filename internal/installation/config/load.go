@@ -87,8 +87,8 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	c.readDaemonOptions(shipped, local)
 
 	return c, slices.Concat(installed.problems, own.problems, c.clusterRelations(), conf.problems,
-		shipped.problems, local.problems, settings.problems, c.settingsRelations(), c.authRelations(),
-		c.remoteRelations(), c.analysisRelations(), c.dailyRelations(), c.readAPI())
+		shipped.problems, local.problems, settings.problems, c.settingsRelations(), c.mastersRelations(),
+		c.authRelations(), c.remoteRelations(), c.analysisRelations(), c.dailyRelations(), c.readAPI())
 }
 
 // check validates the <cluster> section, unless the cluster is disabled.

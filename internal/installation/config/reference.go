@@ -42,5 +42,6 @@ func Reference(set map[string]string) string {
 		}
 		fmt.Fprintf(&b, "%s#%s: %s\n", indent, name, show(f.at(defaults)))
 	}
+	b.WriteString(mastersReference(set[MastersSetting]))
 	return b.String()
 }

@@ -11,7 +11,8 @@ import (
 // Settings holds the contents of etc/testudo.yaml: the settings that Wazuh does not
 // have.
 type Settings struct {
-	Version     string // the version presented to other nodes, which must match theirs
+	Version     string        // the version presented to other nodes, which must match theirs
+	Masters     []MasterEntry // the master-eligible nodes; empty if the master is fixed
 	Metrics     MetricsSettings
 	Log         LogSettings
 	Services    ServicesSettings

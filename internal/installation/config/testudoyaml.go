@@ -27,7 +27,9 @@ func (r *report) settings(c *Config, data []byte) {
 	if root == nil || root.kind == kindNull {
 		return
 	}
-	newDecoder(r, c, settingFields(), false).object(root, "")
+	d := newDecoder(r, c, settingFields(), false)
+	d.special[MastersSetting] = d.masters
+	d.object(root, "")
 }
 
 // settingsRelations checks the settings of testudo.yaml for conflicts.
