@@ -1,0 +1,134 @@
+package content
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+)
+
+// Missing returns the digests of the files that the store at the other end of conn
+// doesn't have on disk. Asking restarts the grace time of the others.
+//
+// Missing, Send and Fetch need conn for themselves. They close it if they fail or ctx
+// ends. After success it can serve another call within a minute.
+func (s *Store) Missing(ctx context.Context, conn net.Conn, digests []Digest) ([]Digest, error) {
+	var missing []Digest
+	err := inBatches(ctx, conn, digests, func(l *link, batch []Digest) error {
+		lacking, err := l.missing(batch)
+		missing = append(missing, lacking...)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return missing, nil
+}
+
+// Send copies the files that the other store lacks, and returns once it has all of them
+// on disk. It returns ErrMissing if neither store has one of them.
+func (s *Store) Send(ctx context.Context, conn net.Conn, digests []Digest) error {
+	return inBatches(ctx, conn, digests, func(l *link, batch []Digest) error {
+		lacking, err := l.missing(batch)
+		if err != nil || len(lacking) == 0 {
+			return err
+		}
+		for _, digest := range lacking {
+			if !s.Has(digest) {
+				return s.missing(digest)
+			}
+		}
+		l.writeRequest(askStore, lacking)
+		for _, digest := range lacking {
+			if err := s.writeFile(l, digest); err != nil {
+				return err
+			}
+		}
+		return l.readResult()
+	})
+}
+
+// Fetch copies the files that this store lacks, and returns once it has all of them on
+// disk. If the other store lacks some too, Fetch copies the rest and returns ErrMissing.
+func (s *Store) Fetch(ctx context.Context, conn net.Conn, digests []Digest) error {
+	var notFound error
+	err := inBatches(ctx, conn, digests, func(l *link, batch []Digest) error {
+		lacking, err := s.lacking(batch)
+		if err != nil || len(lacking) == 0 {
+			return err
+		}
+		l.writeRequest(askFetch, lacking)
+		if err := l.w.Flush(); err != nil {
+			return err
+		}
+		result, err := s.readFiles(l, lacking)
+		if errors.Is(result, ErrMissing) {
+			notFound, result = result, nil
+		}
+		return errors.Join(result, err)
+	})
+	if err == nil && notFound != nil {
+		_ = conn.Close() // as after any other failure
+		return notFound
+	}
+	return err
+}
+
+// lacking returns the digests of the files that the store doesn't have, and syncs the
+// others.
+func (s *Store) lacking(digests []Digest) ([]Digest, error) {
+	var present, lacking []Digest
+	for _, digest := range digests {
+		if s.Has(digest) {
+			present = append(present, digest)
+		} else {
+			lacking = append(lacking, digest)
+		}
+	}
+	if len(present) == 0 {
+		return lacking, nil
+	}
+	return lacking, s.Sync(present...)
+}
+
+// inBatches calls f with as many distinct digests at a time as fit into a request.
+func inBatches(ctx context.Context, conn net.Conn, digests []Digest, f func(*link, []Digest) error) error {
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stop()
+	seen := make(map[Digest]bool, len(digests))
+	distinct := slices.DeleteFunc(slices.Clone(digests), func(digest Digest) bool {
+		repeated := seen[digest]
+		seen[digest] = true
+		return repeated
+	})
+	l := newLink(conn)
+	for batch := range slices.Chunk(distinct, maxDigests) {
+		if err := f(l, batch); err != nil {
+			_ = conn.Close() // err says more
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			return err
+		}
+	}
+	return nil
+}
+
+// missing asks which of the files the peer lacks.
+func (l *link) missing(digests []Digest) ([]Digest, error) {
+	l.writeRequest(askMissing, digests)
+	if err := l.readResult(); err != nil {
+		return nil, err
+	}
+	present, err := l.read(len(digests))
+	if err != nil {
+		return nil, err
+	}
+	var missing []Digest
+	for i, digest := range digests {
+		if present[i] != 1 {
+			missing = append(missing, digest)
+		}
+	}
+	return missing, nil
+}
