@@ -8,6 +8,7 @@ import (
 
 	"testudo/internal/agents/nodekeys"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/config"
 	"testudo/internal/platform/textfile"
 )
 
@@ -38,6 +39,13 @@ type keyVerbs struct {
 // openKeys opens a master's agent keys for editing. It prints a notice if it has to
 // edit client.keys directly because no registration service is running.
 func openKeys(e *env, dir string) (*nodekeys.Keys, error) {
+	role, elected, err := roleForChange(e.ctx, dir)
+	if err != nil {
+		return nil, err
+	}
+	if elected {
+		return openElectedKeys(e, dir, role)
+	}
 	keys, err := nodekeys.Open(e.ctx, dir)
 	switch {
 	case errors.Is(err, nodekeys.ErrWorker):
@@ -49,6 +57,19 @@ func openKeys(e *env, dir string) (*nodekeys.Keys, error) {
 		fmt.Fprintf(e.err, "testudo: no enrolment service is running in %s; editing etc/client.keys directly\n", dir)
 	}
 	return keys, nil
+}
+
+// openElectedKeys is openKeys for a running master-eligible node.
+func openElectedKeys(e *env, dir string, role config.Role) (*nodekeys.Keys, error) {
+	if role != config.Master {
+		return nil, fmt.Errorf("%w, and the node in %s isn't the master at the moment; run this on the master, which 'testudo ctl masters' names",
+			nodekeys.ErrWorker, dir)
+	}
+	keys, err := nodekeys.OpenServed(e.ctx, dir)
+	if errors.Is(err, nodekeys.ErrNoService) {
+		return nil, fmt.Errorf("%w; an elected master changes keys only through it, so enable <auth> in %s", err, config.ConfPath)
+	}
+	return keys, err
 }
 
 // agentReport is an agent in JSON output. It never includes the key.

@@ -51,7 +51,7 @@ func warnIfIncomplete(e *env, dir string, reader *nodedb.Reader) {
 		if counts, err := reader.Counts(e.ctx); err == nil && counts.Total != keys {
 			fmt.Fprintf(e.err, "testudo: etc/client.keys has %s; see 'testudo agents --keys'\n", plural(keys, "agent"))
 		}
-	case origin != nodedb.Memory && isWorker(dir):
+	case origin != nodedb.Memory && isWorker(e.ctx, dir):
 		fmt.Fprintln(e.err, "testudo: a worker knows only the states of its own agents; 'testudo agents --cluster' asks the master")
 	}
 }

@@ -83,7 +83,7 @@ func (e *env) checkText(cfg *config.Config, problems []config.Problem, settings 
 		fmt.Fprintf(e.err, "testudo: the configuration of %s has %s\n", cfg.Home, plural(count, "error"))
 		return nil
 	}
-	what := fmt.Sprintf("%s %s of cluster %s", cfg.Cluster.Role, cfg.Cluster.NodeName, cfg.Cluster.Name)
+	what := fmt.Sprintf("%s %s of cluster %s", configuredRole(cfg), cfg.Cluster.NodeName, cfg.Cluster.Name)
 	fmt.Fprintf(e.out, "The configuration of %s is valid: %s.\n", cfg.Home, what)
 	return nil
 }

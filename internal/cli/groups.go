@@ -163,22 +163,17 @@ type changeFlags struct {
 	JSON bool   `name:"json" help:"Write JSON."`
 }
 
-// open opens the home directory. It fails on a worker, where groups can't be changed.
-func (c *changeFlags) open() (dir string, root confine.Dir, err error) {
+// locateForChange returns the home directory, and whether the change must go through the
+// running node to an elected master. It fails on a plain worker.
+func (c *changeFlags) locateForChange(ctx context.Context) (dir string, elected bool, err error) {
 	if dir, err = c.locate(""); err != nil {
-		return "", nil, err
+		return "", false, err
 	}
-	cfg, problems := config.Load(config.LoadOptions{Home: dir})
-	switch {
-	case config.HasErrors(problems):
-		return "", nil, fmt.Errorf("can't determine the role of the node in %s because its configuration has errors; 'testudo node -t' shows them", dir)
-	case !cfg.Cluster.Disabled && cfg.Cluster.Role != config.Master:
-		return "", nil, fmt.Errorf("%w, and %s is the home of a worker; run this on the master, which sends the change to the workers", errNotMaster, dir)
+	role, elected, err := roleForChange(ctx, dir)
+	if err == nil && !elected && role != config.Master {
+		err = fmt.Errorf("%w, and %s is the home of a worker; run this on the master, which sends the change to the workers", errNotMaster, dir)
 	}
-	if root, err = confine.Open(dir); err != nil {
-		return "", nil, fmt.Errorf("open the home: %w", err)
-	}
-	return dir, root, nil
+	return dir, elected, err
 }
 
 // groupsCreateCmd implements "testudo groups create".
@@ -197,9 +192,16 @@ func (c *groupsCreateCmd) Run(e *env) error {
 	if c.isRemote() {
 		return c.withCluster(e, c.homeFlag, func(cluster remote.Cluster) error { return c.createRemote(e, cluster) })
 	}
-	dir, root, err := c.open()
+	dir, elected, err := c.locateForChange(e.ctx)
 	if err != nil {
 		return err
+	}
+	if elected {
+		return c.createElected(e, dir)
+	}
+	root, err := confine.Open(dir)
+	if err != nil {
+		return fmt.Errorf("open the home: %w", err)
 	}
 	defer root.Close()
 	owner := groups.Owner{UID: -1, GID: -1}
@@ -233,17 +235,24 @@ func (c *groupsRemoveCmd) Run(e *env) error {
 	if c.isRemote() {
 		return c.withCluster(e, c.homeFlag, func(cluster remote.Cluster) error { return c.removeRemote(e, cluster) })
 	}
-	dir, root, err := c.open()
+	dir, elected, err := c.locateForChange(e.ctx)
 	if err != nil {
 		return err
 	}
-	defer root.Close()
 	// Count the members while the group still exists. The count is only informational,
 	// so a failure doesn't prevent the removal.
 	was := []groupReport{{Name: c.Name}}
 	if err := countMembers(e.ctx, dir, was); err != nil {
 		was[0].Agents = nil
 	}
+	if elected {
+		return c.removeElected(e, dir, was[0].Agents)
+	}
+	root, err := confine.Open(dir)
+	if err != nil {
+		return fmt.Errorf("open the home: %w", err)
+	}
+	defer root.Close()
 	err = groups.Remove(root, c.Name)
 	if errors.Is(err, groups.ErrNotFound) {
 		return fmt.Errorf("%w%s", err, suggestAmong(groupNames(dir), c.Name))

@@ -36,10 +36,7 @@ func (c *groupsCreateCmd) createRemote(e *env, cluster remote.Cluster) error {
 	if err := cluster.CreateGroup(e.ctx, c.Name); err != nil {
 		return err
 	}
-	if c.JSON {
-		return writeJSON(e.out, map[string]any{"created": c.Name})
-	}
-	return e.print(fmt.Sprintf("Created group %s; its files are in %s/%[1]s on the master.\n", c.Name, sharedDir))
+	return c.printOnMaster(e)
 }
 
 // removeRemote removes the group through the API.

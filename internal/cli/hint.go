@@ -45,7 +45,7 @@ func (e *env) completeHints(run *kong.Context) {
 		return
 	}
 	dir, _ := home.Locate(given)
-	e.hints = &hints{root: run.Model.Node, program: programName(e.args[0]), isWorker: sync.OnceValue(func() bool { return isWorker(dir) })}
+	e.hints = &hints{root: run.Model.Node, program: programName(e.args[0]), isWorker: sync.OnceValue(func() bool { return mayBeWorker(dir) })}
 	// Add --home even if $TESTUDO_HOME points to this directory: the variable may have
 	// been set for this one invocation only.
 	if usual, _ := home.Locate(""); dir != home.Installed || dir != usual {

@@ -52,9 +52,3 @@ func (h homeFlag) locateRunning(ctx context.Context) (string, error) {
 	}
 	return h.locate("")
 }
-
-// isWorker reports whether the node in dir is configured as a worker.
-func isWorker(dir string) bool {
-	cfg, _ := config.Load(config.LoadOptions{Home: dir})
-	return !cfg.Cluster.Disabled && cfg.Cluster.Role == config.Worker
-}

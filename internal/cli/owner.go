@@ -69,11 +69,9 @@ const timestampsPath = "queue/agents-timestamp"
 // runs as root and may leave them owned by root.
 func keyFiles() []string { return []string{home.KeysPath, timestampsPath, "var/run/testudo-keys.*"} }
 
-// makeTimestamps creates the timestamps file on a master if it is missing.
+// makeTimestamps creates the timestamps file if it is missing. A worker needs it too,
+// because it can become master-eligible while it runs.
 func makeTimestamps(cfg *config.Config) error {
-	if cfg.Cluster.Role != config.Master {
-		return nil
-	}
 	root, err := confine.Open(cfg.Home)
 	if err != nil {
 		return err
@@ -92,13 +90,16 @@ func ownFiles() []string {
 	return []string{
 		logFile, "logs/api.log", "logs/api.json", "logs/api-audit.log", "queue/db/cluster.db*", "queue/db/testudo-*", home.LockPath,
 		"queue/db/global.db*", "queue/db/.global.db.lock", "queue/db/[0-9]*.db*", "backup/db/global.db-backup-*",
-		"api/configuration/security/rbac.db*", "api/configuration/security/security.yaml", "queue/rids/*",
+		"api/configuration/security/rbac.db*", "api/configuration/security/security.yaml", "queue/rids/*", home.MastersKeyPath,
 	}
 }
 
 // ownTrees is like ownFiles, but for directories with all their content.
 func ownTrees() []string {
-	return []string{"queue/db/testudo-released", "queue/db/testudo-notifications", "queue/db/testudo-removals", "queue/cluster/.spool"}
+	return []string{
+		"queue/db/testudo-released", "queue/db/testudo-notifications", "queue/db/testudo-removals", "queue/cluster/.spool",
+		home.MastersDir, "backup/undone",
+	}
 }
 
 // handOver changes the owner of the root-owned regular files that match ownFiles or the

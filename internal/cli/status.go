@@ -124,6 +124,9 @@ func readStatus(ctx context.Context, dir string) (r statusReport, err error) {
 	}
 	cfg, _ := home.ReadConfig(dir, home.StartedAs(dir))
 	r.Status = ctl.Status{Node: cfg.Cluster.NodeName, Role: string(cfg.Cluster.Role), Ready: new(false)}
+	if ctl.IsEligible(cfg) {
+		r.Role = ctl.RoleEligible
+	}
 	return r, nil
 }
 

@@ -62,7 +62,8 @@ type Keys struct {
 
 // Open prepares to change the keys in a master's installation directory. It uses the
 // enrolment socket if a process serves it, and edits client.keys otherwise. For a
-// worker's directory it returns ErrWorker.
+// worker's directory it returns ErrWorker. It takes the role from ossec.conf, so use
+// OpenServed if the master is elected.
 func Open(ctx context.Context, dir string) (*Keys, error) {
 	cfg, problems := config.Load(config.LoadOptions{Home: dir})
 	switch {
@@ -71,19 +72,24 @@ func Open(ctx context.Context, dir string) (*Keys, error) {
 	case !cfg.Cluster.Disabled && cfg.Cluster.Role != config.Master:
 		return nil, ErrWorker
 	}
-	s := socketKeys{dir}
-	err := s.ping(ctx)
-	if err == nil {
-		return &Keys{dir, Served, s}, nil
-	}
-	if !errors.Is(err, ErrNoService) {
-		return nil, err
+	if keys, err := OpenServed(ctx, dir); !errors.Is(err, ErrNoService) {
+		return keys, err
 	}
 	f, err := openFile(ctx, dir, cfg)
 	if err != nil {
 		return nil, err
 	}
 	return &Keys{dir, File, f}, nil
+}
+
+// OpenServed is like Open, but never edits client.keys: it returns ErrNoService instead.
+// It doesn't check the node's role.
+func OpenServed(ctx context.Context, dir string) (*Keys, error) {
+	s := socketKeys{dir}
+	if err := s.ping(ctx); err != nil {
+		return nil, err
+	}
+	return &Keys{dir, Served, s}, nil
 }
 
 // Home returns the directory that was passed to Open.

@@ -65,7 +65,7 @@ func TestInit_CompleteHome(t *testing.T) {
 		"etc/shared/": 0o770, "etc/shared/default/": 0o770,
 		"logs/": 0o770, "logs/alerts/": 0o750, "logs/archives/": 0o750, "logs/cluster/": 0o750, "logs/firewall/": 0o750,
 		"queue/": 0o750, "queue/alerts/": 0o770, "queue/cluster/": 0o770, "queue/db/": 0o770,
-		"queue/diff/": 0o750, "queue/fts/": 0o750, "queue/rids/": 0o770, "queue/sockets/": 0o770, "queue/tasks/": 0o770,
+		"queue/diff/": 0o750, "queue/fts/": 0o750, "queue/masters/": 0o750, "queue/rids/": 0o770, "queue/sockets/": 0o770, "queue/tasks/": 0o770,
 		"ruleset/": 0o750, "ruleset/decoders/": 0o750, "ruleset/rules/": 0o750, "stats/": 0o750,
 		"var/": 0o750, "var/multigroups/": 0o770, "var/run/": 0o770,
 		"etc/client.keys": 0o640, "etc/ossec.conf": 0o660, "etc/testudo.yaml": 0o660,

@@ -26,6 +26,9 @@ const (
 	KeysPath = "etc/client.keys"
 	stateDir = "queue/db"
 
+	MastersDir     = "queue/masters"   // a master-eligible node's part of the election
+	MastersKeyPath = "etc/masters.key" // the secret that master-eligible nodes share
+
 	backupDir = "backup/db"
 )
 
@@ -60,6 +63,7 @@ func layout() []directory {
 		{stateDir, 0o770, true},
 		{"queue/diff", 0o750, true},
 		{"queue/fts", 0o750, true},
+		{MastersDir, 0o750, true},
 		{"queue/rids", 0o770, true},
 		{"queue/sockets", 0o770, true},
 		{"queue/tasks", 0o770, true},

@@ -250,7 +250,7 @@ func TestPrepare_OnlyWhatIsMissing(t *testing.T) {
 		}
 	}
 	created, err := Prepare(dir)
-	want := []string{"queue", "queue/alerts", "queue/cluster", "queue/db", "queue/diff", "queue/fts", "queue/rids", "queue/sockets", "queue/tasks", "var/multigroups"}
+	want := []string{"queue", "queue/alerts", "queue/cluster", "queue/db", "queue/diff", "queue/fts", "queue/masters", "queue/rids", "queue/sockets", "queue/tasks", "var/multigroups"}
 	if diff := cmp.Diff(want, created); diff != "" || err != nil {
 		t.Errorf("created (-want +got), %v:\n%s", err, diff)
 	}

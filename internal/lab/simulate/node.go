@@ -13,6 +13,7 @@ import (
 	"testudo/internal/agents/wdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/lab/poll"
+	"testudo/internal/ops/ctl"
 )
 
 // node is one node of the cluster.
@@ -87,10 +88,11 @@ func resolveOne(ctx context.Context, text string) (node, error) {
 			return node{}, fmt.Errorf("read the configuration of %s: %s", path, p)
 		}
 	}
-	return node{
-		name: cfg.Cluster.NodeName, home: path, socket: filepath.Join(path, wdb.SocketPath),
-		master: cfg.Cluster.Role == config.Master,
-	}, nil
+	role, _, err := ctl.FindRole(ctx, cfg)
+	if err != nil {
+		return node{}, fmt.Errorf("find the role of the node in %s: %w", path, err)
+	}
+	return node{name: cfg.Cluster.NodeName, home: path, socket: filepath.Join(path, wdb.SocketPath), master: role == config.Master}, nil
 }
 
 // resolveSocket reads a node's name from the row of agent 0 (the manager) in its

@@ -27,6 +27,21 @@ func (c *Client) callMaster(ctx context.Context, function string, args arguments
 // call runs an API function with a request of the given type. If the result lists
 // failed items, it returns the error of the first one.
 func (c *Client) call(ctx context.Context, module, function, requestType string, args arguments) (*result.Affected, error) {
+	answer, err := c.run(ctx, module, function, requestType, args)
+	affected, ok := answer.(*result.Affected)
+	switch {
+	case err != nil:
+		return nil, err
+	case !ok:
+		return nil, fmt.Errorf("the answer to %s has no list of items", function)
+	case len(affected.Failed) > 0:
+		return nil, affected.Failed[0].Err
+	}
+	return affected, nil
+}
+
+// run is like call, but accepts any kind of result.
+func (c *Client) run(ctx context.Context, module, function, requestType string, args arguments) (result.Result, error) {
 	request, err := json.Marshal(map[string]any{
 		"f":        result.Callable{Name: function, Module: module, Qualname: function, Type: "function"},
 		"f_kwargs": args, "request_type": requestType,
@@ -39,18 +54,13 @@ func (c *Client) call(ctx context.Context, module, function, requestType string,
 		return nil, err
 	}
 	outcome, err := result.Decode(answer, result.Limits{})
-	affected, ok := outcome.Result.(*result.Affected)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("read the answer to %s: %w", function, err)
 	case outcome.Err != nil:
 		return nil, outcome.Err
-	case !ok:
-		return nil, fmt.Errorf("the answer to %s has no list of items", function)
-	case len(affected.Failed) > 0:
-		return nil, affected.Failed[0].Err
 	}
-	return affected, nil
+	return outcome.Result, nil
 }
 
 // agentsPerRequest is the page size for listing agents. It keeps each answer far below
@@ -107,6 +117,18 @@ func (c *Client) Groups(ctx context.Context, id string) ([]string, error) {
 // CheckGroup returns fault.GroupAbsent if the master has no directory for a group.
 func (c *Client) CheckGroup(ctx context.Context, group string) error {
 	_, err := c.callMaster(ctx, "get_group_files", arguments{"group_list": []string{group}, "limit": 1})
+	return err
+}
+
+// CreateGroup makes the master create a group.
+func (c *Client) CreateGroup(ctx context.Context, group string) error {
+	_, err := c.run(ctx, "wazuh.agent", "create_group", "local_master", arguments{"group_id": group})
+	return err
+}
+
+// RemoveGroup makes the master remove a group and its files.
+func (c *Client) RemoveGroup(ctx context.Context, group string) error {
+	_, err := c.callMaster(ctx, "delete_groups", arguments{"group_list": []string{group}})
 	return err
 }
 

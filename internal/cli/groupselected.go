@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"fmt"
+
+	"testudo/internal/installation/fault"
+	"testudo/internal/ops/ctl"
+)
+
+// createElected has the elected master create the group, which answers after the commit.
+func (c *groupsCreateCmd) createElected(e *env, dir string) error {
+	if err := ctl.New(dir).CreateGroup(e.ctx, c.Name); err != nil {
+		return withRemedy(err, dir)
+	}
+	return c.printOnMaster(e)
+}
+
+// printOnMaster reports a new group whose directory may be on another machine.
+func (c *groupsCreateCmd) printOnMaster(e *env) error {
+	if c.JSON {
+		return writeJSON(e.out, map[string]any{"created": c.Name})
+	}
+	return e.print(fmt.Sprintf("Created group %s; its files are in %s/%[1]s on the master.\n", c.Name, sharedDir))
+}
+
+// removeElected has the elected master remove the group, which answers after the commit.
+func (c *groupsRemoveCmd) removeElected(e *env, dir string, agents *int) error {
+	err := ctl.New(dir).RemoveGroup(e.ctx, c.Name)
+	switch {
+	case fault.Has(err, fault.GroupAbsent):
+		return unknownGroup(dir, c.Name)
+	case err != nil:
+		return withRemedy(err, dir)
+	}
+	return c.print(e, agents)
+}

@@ -1,0 +1,50 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/ops/ctl"
+)
+
+// configuredRole returns what can be said about a node's role without asking the node.
+func configuredRole(cfg *config.Config) string {
+	if ctl.IsEligible(cfg) {
+		return "master-eligible node"
+	}
+	return string(cfg.Cluster.Role)
+}
+
+// isWorker reports whether the node in dir is known to be a worker at the moment.
+func isWorker(ctx context.Context, dir string) bool {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	cfg, _ := config.Load(config.LoadOptions{Home: dir})
+	role, _, _ := ctl.FindRole(ctx, cfg) // after an error the role is empty
+	return role == config.Worker
+}
+
+// mayBeWorker reports whether the node in dir is a worker or can become one. It doesn't
+// ask the node, so the node itself may call it.
+func mayBeWorker(dir string) bool {
+	cfg, _ := config.Load(config.LoadOptions{Home: dir})
+	return !cfg.Cluster.Disabled && cfg.Cluster.Role == config.Worker || ctl.IsEligible(cfg)
+}
+
+// roleForChange returns the role of the node in dir, for a command that changes keys or
+// groups. If elected is true, the change must go through the running node, because only
+// the master can commit it.
+func roleForChange(ctx context.Context, dir string) (role config.Role, elected bool, err error) {
+	cfg, problems := config.Load(config.LoadOptions{Home: dir})
+	if config.HasErrors(problems) {
+		return "", false, fmt.Errorf("can't determine the role of the node in %s because its configuration has errors; 'testudo node -t' shows them", dir)
+	}
+	role, elected, err = ctl.FindRole(ctx, cfg)
+	if errors.Is(err, ctl.ErrStoppedMember) {
+		return "", false, fmt.Errorf("the node in %s is master-eligible and isn't running, so a change to its files would be undone; "+
+			"start it, or run this on the master", dir)
+	}
+	return role, elected, withRemedy(err, dir)
+}
