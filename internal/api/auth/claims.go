@@ -65,10 +65,10 @@ func newClaims(user string, roles []int, authContext json.RawMessage, set settin
 }
 
 // isCurrent reports whether the token is valid by this node's clock, and was issued
-// under the given settings.
-func (c claims) isCurrent(set settings) bool {
+// under the given settings. The issuer's clock may be ahead by clockLead seconds.
+func (c claims) isCurrent(set settings, clockLead int64) bool {
 	now := time.Now().Unix()
-	return c.NotBefore <= now && now < c.Expires && c.Expires-c.NotBefore == set.Lifetime && c.Mode == set.Mode
+	return c.NotBefore <= now+clockLead && now < c.Expires && c.Expires-c.NotBefore == set.Lifetime && c.Mode == set.Mode
 }
 
 // isEndedBy reports whether the token is older than a revocation. A token without

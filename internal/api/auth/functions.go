@@ -92,12 +92,17 @@ func (s *Service) revokeAllIfPermitted(ctx context.Context, c *dapi.Call, _ noAr
 // user.
 func (s *Service) endAllTokens(ctx context.Context) error {
 	defer s.verdicts.forgotten.Add(1)
-	if m := s.master(); m != nil {
-		if err := m.logOutAll(ctx); err != nil {
-			return err
-		}
+	m := s.master()
+	if m == nil {
+		return s.keys.replace()
 	}
-	return s.keys.replace()
+	if err := m.logOutAll(ctx); err != nil {
+		return err
+	}
+	if err := s.keys.replace(); err != nil {
+		return err
+	}
+	return m.users.Sync(ctx)
 }
 
 func (m *master) serveLogOut(ctx context.Context, c *dapi.Call, _ noArgs) (message, error) {

@@ -15,6 +15,7 @@ import (
 	"path"
 	"sync"
 
+	"testudo/internal/api/userdb"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
@@ -25,8 +26,8 @@ import (
 
 // The key files, relative to the node's home directory.
 const (
-	privateKeyFile = "api/configuration/security/private_key.pem"
-	publicKeyFile  = "api/configuration/security/public_key.pem"
+	privateKeyFile = userdb.PrivateKeyFile
+	publicKeyFile  = userdb.PublicKeyFile
 )
 
 // keyCondition is raised while the key files are unusable.

@@ -174,6 +174,9 @@ func (m *master) newToken(ctx context.Context, name, receipt string, authContext
 	if err != nil {
 		return "", err
 	}
+	if err := m.users.Sync(ctx); err != nil { // the key may be new, and the next master needs it
+		return "", err
+	}
 	return key.sign(c)
 }
 
@@ -210,7 +213,13 @@ func (m *master) checkToken(ctx context.Context, token string, client netip.Addr
 	if err != nil {
 		return verdict{}, err
 	}
-	if !c.isCurrent(settingsOf(db)) || isRevoked(db, c) {
+	// An earlier master's clock may have been ahead. Only a token with LastRevocation can be
+	// revoked regardless of clocks.
+	var clockLead int64
+	if m.users.IsReplicated() && c.LastRevocation != nil {
+		clockLead = int64(db.Settings.TokenSeconds)
+	}
+	if !c.isCurrent(settingsOf(db), clockLead) || isRevoked(db, c) {
 		return verdict{}, ErrToken
 	}
 	permissions, err := m.permissionsOf(db, c.Roles)

@@ -116,7 +116,7 @@ func (m wazuhMaster) checkToken(ctx context.Context, token string, client netip.
 	if err != nil {
 		return verdict{}, err
 	}
-	if !c.isCurrent(set) {
+	if !c.isCurrent(set, 0) {
 		return verdict{}, ErrToken
 	}
 	policies, err := m.policies(ctx, c)

@@ -1,14 +1,202 @@
 package userdb
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/sqlitedb"
 )
 
-// Adopt makes the files equal to the ledger. Without a ledger it does nothing.
-func (s *Store) Adopt(context.Context) error {
-	if s.cfg.Ledger == nil {
+// replacedSuffix marks the last version of a file that the ledger has replaced.
+const replacedSuffix = ".replaced"
+
+// Adopt begins a term: it makes the files equal to the ledger, or imports them if no master
+// has done so yet. It creates no database unless the ledger has users. Without a ledger it
+// does nothing.
+func (s *Store) Adopt(ctx context.Context) error {
+	if !s.IsReplicated() {
 		return nil
 	}
-	return errors.ErrUnsupported
+	s.lock <- struct{}{}
+	defer func() { <-s.lock }()
+	if !ledger.IsImported(s.cfg.Ledger, ledger.Security) {
+		if err := s.importFiles(ctx); err != nil {
+			return fmt.Errorf("import the API's users: %w", err)
+		}
+	}
+	if err := s.rewriteFiles(ctx); err != nil {
+		return fmt.Errorf("adopt the API's users: %w", err)
+	}
+	s.leading = true
+	return nil
 }
+
+// readFiles returns the content of the files without regard to the ledger, or an empty
+// Snapshot if there is no database.
+func (s *Store) readFiles(ctx context.Context) (*Snapshot, error) {
+	if s.isMissing(File) {
+		return newSnapshot(), nil
+	}
+	cfg := s.cfg
+	cfg.Ledger = nil
+	plain := New(cfg)
+	defer plain.Close()
+	return plain.read(ctx)
+}
+
+func (s *Store) importFiles(ctx context.Context) error {
+	err := s.refreshSettings()
+	var content *Snapshot
+	if err == nil {
+		content, err = s.readFiles(ctx)
+	}
+	if err == nil {
+		_, err = content.image() // the next master must be able to adopt it
+	}
+	if err != nil {
+		failure := failureOf(err)
+		return fmt.Errorf("%w. %s", failure.Err, Remedy(failure.Code))
+	}
+	all := content.records()
+	for name, text := range s.usableFiles() {
+		if len(text) > 0 {
+			all[fileKey(name)] = string(text)
+		}
+	}
+	list := make([]ledger.Record, 0, len(all))
+	for key, value := range all {
+		list = append(list, ledger.Record{Key: key, Value: []byte(value)})
+	}
+	return ledger.Import(ctx, s.cfg.Ledger, ledger.Security, list)
+}
+
+// rewriteFiles replaces the files that differ from the ledger.
+func (s *Store) rewriteFiles(ctx context.Context) error {
+	s.closeDB()
+	content, err := parseRecords(s.cfg.Ledger.All(ledger.Security))
+	if err != nil {
+		return err
+	}
+	for _, name := range smallFiles {
+		if err := s.rewriteSmallFile(name); err != nil {
+			return err
+		}
+	}
+	if err := s.refreshSettings(); err != nil {
+		return err
+	}
+	content.Settings = s.settings // decides how long the revocations of deleted objects stay
+	committed := content.records()
+	own, err := s.readFiles(ctx)
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if err != nil || !maps.Equal(own.records(), committed) {
+		// During a term the file can only be missing, and its passwords are still right.
+		if err == nil && !s.leading && !own.hasOriginOf(content) {
+			if err := s.withdrawPasswords(); err != nil {
+				return err
+			}
+		}
+		if err := s.rewriteDatabase(content, len(committed) == 0); err != nil {
+			return err
+		}
+	}
+	s.committed = committed
+	return nil
+}
+
+// restoreMissing writes the files again after the database has vanished during a term.
+func (s *Store) restoreMissing(ctx context.Context) error {
+	if err := s.commit(ctx); err != nil { // only a master may rewrite its files
+		return err
+	}
+	if err := s.rewriteFiles(ctx); err != nil {
+		return err
+	}
+	s.cfg.Log.Warn("The database of the API's users was missing; wrote it again from the replicated users.", slog.String("file", s.path(File)))
+	return nil
+}
+
+// hasOriginOf reports whether two databases began as one, and so with the same passwords.
+func (s *Snapshot) hasOriginOf(other *Snapshot) bool {
+	a, b := s.Users[dashboardUser], other.Users[dashboardUser]
+	return a != nil && b != nil && a.created == b.created
+}
+
+// withdrawPasswords renames PasswordsFile, because it may not belong to the ledger's users.
+func (s *Store) withdrawPasswords() error {
+	if s.isMissing(PasswordsFile) {
+		return nil
+	}
+	if err := os.Rename(s.path(PasswordsFile), s.path(PasswordsFile+replacedSuffix)); err != nil {
+		return err
+	}
+	s.cfg.Log.Warn("The first passwords on this node may not be those of the cluster's users; if they fail, set one with 'testudo api password'.",
+		slog.String("file", s.path(PasswordsFile+replacedSuffix)))
+	return nil
+}
+
+func (s *Store) rewriteSmallFile(name string) error {
+	committed, _ := s.cfg.Ledger.Get(ledger.Security, fileKey(name))
+	if text, err := readSmallFile(s.path(name)); err == nil && bytes.Equal(text, committed.Value) {
+		return nil
+	}
+	if name == SettingsFile && !s.isMissing(name) {
+		if err := os.Rename(s.path(name), s.path(name+replacedSuffix)); err != nil {
+			return err
+		}
+		s.logReplaced(name)
+	}
+	if len(committed.Value) == 0 {
+		return removeIfExists(s.path(name))
+	}
+	if err := s.makeDir(); err != nil {
+		return err
+	}
+	return s.writeFile(name, committed.Value, fileMode)
+}
+
+// rewriteDatabase sets this node's database aside, and writes one with the given content
+// unless that is empty.
+func (s *Store) rewriteDatabase(content *Snapshot, isEmpty bool) error {
+	if err := s.makeDir(); err != nil {
+		return err
+	}
+	if !s.isMissing(File) {
+		if err := sqlitedb.Rename(s.path(File), s.path(File+replacedSuffix)); err != nil {
+			return err
+		}
+		s.logReplaced(File)
+	}
+	if isEmpty {
+		return nil
+	}
+	if err := s.removeJournals(); err != nil {
+		return err
+	}
+	return s.writeDatabase(content)
+}
+
+func (s *Store) logReplaced(name string) {
+	s.cfg.Log.Info("Replaced this node's copy of the API's users or settings with the cluster's.",
+		slog.String("file", s.path(name)), slog.String("backup", s.path(name+replacedSuffix)))
+}
+
+func removeIfExists(path string) error {
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// errDeposed returns the error of every operation outside a term.
+func errDeposed() error { return fault.Wrap(fault.MasterChanged, nil, ledger.ErrDeposed) }

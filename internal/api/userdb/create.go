@@ -72,11 +72,8 @@ func (s *Store) create(ctx context.Context, keep func([]Credential) error) ([]Cr
 	if err := keep(credentials); err != nil {
 		return nil, err
 	}
-	// SQLite would apply the journal of a deleted database to the new one.
-	for _, suffix := range []string{"-journal", "-wal", "-shm"} {
-		if err := os.Remove(s.path(File + suffix)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
-		}
+	if err := s.removeJournals(); err != nil {
+		return nil, err
 	}
 	if err := s.writeDatabase(defaults(hashes)); err != nil {
 		return nil, err
@@ -84,21 +81,41 @@ func (s *Store) create(ctx context.Context, keep func([]Credential) error) ([]Cr
 	return credentials, nil
 }
 
-// writeDatabase builds a database in memory and atomically makes it the Store's file.
+// removeJournals deletes the journal of a deleted database, which SQLite would apply to a
+// new one.
+func (s *Store) removeJournals() error {
+	for _, suffix := range []string{"-journal", "-wal", "-shm"} {
+		if err := removeIfExists(s.path(File + suffix)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writeDatabase atomically replaces the Store's file.
 func (s *Store) writeDatabase(content *Snapshot) error {
-	c, err := sqlitedb.OpenMemory()
+	image, err := content.image()
 	if err != nil {
 		return err
 	}
+	return s.writeFile(File, image, fileMode)
+}
+
+// image returns the bytes of a database file with the content of s.
+func (s *Snapshot) image() ([]byte, error) {
+	c, err := sqlitedb.OpenMemory()
+	if err != nil {
+		return nil, err
+	}
 	defer c.Close()
-	if err := content.save(&Tx{c: c, now: time.Now()}); err != nil {
-		return fmt.Errorf("build %s: %w", File, err)
+	if err := s.save(&Tx{Before: s, c: c, now: time.Now()}); err != nil {
+		return nil, fmt.Errorf("build %s: %w", File, err)
 	}
 	image, err := c.Serialize("main") //nolint:misspell // the library's spelling
 	if err != nil {
-		return fmt.Errorf("build %s: %w", File, err)
+		return nil, fmt.Errorf("build %s: %w", File, err)
 	}
-	return s.writeFile(File, image, fileMode)
+	return image, nil
 }
 
 // writeFile atomically and durably replaces a file in Dir.

@@ -8,4 +8,7 @@
 // Both files have Wazuh's format, and other processes may write to them at any time.
 // The database therefore keeps SQLite's rollback journal, and has only one table that
 // Wazuh lacks and ignores: revocation times in microseconds.
+//
+// An elected master also keeps both files and the tokens' key in the ledger: records.go has
+// the format, adopt.go begins a term, and commit.go commits the changes.
 package userdb

@@ -172,7 +172,7 @@ func (s *Snapshot) definitions(k Kind) map[int]*Definition {
 	return s.Rules
 }
 
-// save writes the schema, the objects and their links to an empty database.
+// save writes the schema, the objects, their links and the revocations to an empty database.
 func (s *Snapshot) save(tx *Tx) error {
 	if err := sqlitedb.ExecAll(tx.c, schema()...); err != nil {
 		return err
@@ -201,6 +201,11 @@ func (s *Snapshot) save(tx *Tx) error {
 					return err
 				}
 			}
+		}
+	}
+	for who, at := range s.revoked {
+		if err := tx.revokeUntil(who, at); err != nil {
+			return err
 		}
 	}
 	return nil

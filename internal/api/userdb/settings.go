@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/api/rbac"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/openfile"
 )
 
@@ -55,7 +56,7 @@ func parseSettings(text []byte) (Settings, error) {
 // refreshSettings reads security.yaml, and parses it if it has changed. Reading so small
 // a file costs little more than checking its time, and misses no change.
 func (s *Store) refreshSettings() error {
-	text, err := readSettings(s.path(SettingsFile))
+	text, err := readSmallFile(s.path(SettingsFile))
 	if err == nil && !bytes.Equal(text, s.settingsText) {
 		var settings Settings
 		if settings, err = parseSettings(text); err == nil {
@@ -68,8 +69,8 @@ func (s *Store) refreshSettings() error {
 	return nil
 }
 
-// readSettings returns the content of the file, or nil if it doesn't exist.
-func readSettings(path string) ([]byte, error) {
+// readSmallFile returns the content of a file, or nil if it doesn't exist.
+func readSmallFile(path string) ([]byte, error) {
 	file, info, err := openfile.Regular(os.OpenFile, path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -88,11 +89,17 @@ func (s *Store) SetSettings(ctx context.Context, settings Settings) error {
 	if err := settings.validate(); err != nil {
 		return fault.New(fault.SecurityConfig, err.Error())
 	}
-	return s.locked(ctx, func(context.Context) error {
+	return s.locked(ctx, func(ctx context.Context) error {
 		if err := s.makeDir(); err != nil {
 			return err
 		}
 		text := fmt.Appendf(nil, "auth_token_exp_timeout: %d\nrbac_mode: %s\n", settings.TokenSeconds, settings.Mode)
-		return s.writeFile(SettingsFile, text, fileMode)
+		if err := s.commit(ctx, ledger.Put(ledger.Security, fileKey(SettingsFile), text)); err != nil {
+			return err
+		}
+		if err := s.writeFile(SettingsFile, text, fileMode); err != nil {
+			return s.resign(err)
+		}
+		return nil
 	})
 }

@@ -1,6 +1,7 @@
 package userdb
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,11 @@ const (
 	SettingsFile  = Dir + "/security.yaml"
 	PasswordsFile = Dir + "/initial-passwords" // see CreateWithFile
 	oldFile       = File + ".v0"               // the database as it was before its upgrade
+
+	// The key that signs tokens. Package auth writes these files, and a Store with a ledger
+	// replicates them.
+	PrivateKeyFile = Dir + "/private_key.pem"
+	PublicKeyFile  = Dir + "/public_key.pem"
 )
 
 const (
@@ -69,6 +75,8 @@ type Store struct {
 	version      atomic.Uint64
 	settings     Settings
 	settingsText []byte
+	leading      bool    // Adopt has succeeded, and the term hasn't ended
+	committed    records // the database as the ledger has it
 }
 
 // New returns a Store. It opens no file until its first use, which creates a missing
@@ -92,24 +100,33 @@ func (s *Store) Close() {
 // every write that any process has completed. The error is fault.DatabaseRights if the
 // database is corrupt, fault.SecurityConfig if security.yaml is unusable, and otherwise
 // fault.SecurityStorage or the error of ctx.
+//
+// With a ledger, Read first commits what other programs have written, including the key
+// files. After the term, it and all other methods fail with fault.MasterChanged.
 func (s *Store) Read(ctx context.Context) (snapshot *Snapshot, err error) {
-	err = s.locked(ctx, func(ctx context.Context) error {
-		if err := s.open(ctx); err != nil {
+	err = s.locked(ctx, func(ctx context.Context) (err error) {
+		snapshot, err = s.read(ctx)
+		return err
+	})
+	return snapshot, err
+}
+
+func (s *Store) read(ctx context.Context) (snapshot *Snapshot, err error) {
+	if err := s.open(ctx); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, readTimeout, sqlitedb.ErrBusy)
+	defer cancel()
+	err = s.db.WriteWithoutTx(ctx, func(c *sqlitedb.Conn) error {
+		if changed, err := s.changed(c); err != nil {
 			return err
-		}
-		ctx, cancel := context.WithTimeoutCause(ctx, readTimeout, sqlitedb.ErrBusy)
-		defer cancel()
-		return s.db.WriteWithoutTx(ctx, func(c *sqlitedb.Conn) error {
-			if changed, err := s.changed(c); err != nil {
+		} else if changed {
+			if err := inReadTransaction(c, func(c *sqlitedb.Conn) error { return s.reload(ctx, c) }); err != nil {
 				return err
-			} else if changed {
-				if err := inReadTransaction(c, s.reload); err != nil {
-					return err
-				}
 			}
-			snapshot = s.snapshot()
-			return nil
-		})
+		}
+		snapshot = s.snapshot()
+		return nil
 	})
 	return snapshot, err
 }
@@ -128,28 +145,31 @@ func (s *Store) Update(ctx context.Context, fn func(*Tx) error) (after *Snapshot
 		if err := s.open(ctx); err != nil {
 			return err
 		}
-		var loaded *Snapshot
+		var loaded *Snapshot // set once the ledger has the change
 		// Another process that could still read the old content would issue tokens that
 		// are younger than this transaction's revocations.
 		err := s.db.WriteExclusive(ctx, func(c *sqlitedb.Conn) (err error) {
 			if changed, err := s.changed(c); err != nil {
 				return err
 			} else if changed {
-				if err := s.reload(c); err != nil {
+				if err := s.reload(ctx, c); err != nil {
 					return err
 				}
 			}
 			before := s.snapshot()
 			if err = fn(&Tx{Before: before, c: c, now: before.revocationTime()}); err == nil {
-				loaded, err = load(c)
+				loaded, err = s.prepareCommit(ctx, c)
 			} else if isRefusal(err) {
 				refusal = err
 			}
 			return err
 		})
-		if refusal != nil {
-			return nil //nolint:nilerr // a refusal says nothing about the database; it is returned below
-		} else if err != nil {
+		switch {
+		case refusal != nil: // says nothing about the database, and is returned below
+			return s.commit(ctx)
+		case err != nil && loaded != nil:
+			return s.resign(err)
+		case err != nil:
 			return err
 		}
 		s.current = loaded
@@ -159,10 +179,23 @@ func (s *Store) Update(ctx context.Context, fn func(*Tx) error) (after *Snapshot
 		}
 		return nil
 	})
-	if refusal != nil {
-		return nil, refusal
+	return after, cmp.Or(err, refusal)
+}
+
+// prepareCommit returns the content that the open transaction has produced, after
+// committing it to the ledger.
+func (s *Store) prepareCommit(ctx context.Context, c *sqlitedb.Conn) (*Snapshot, error) {
+	loaded, err := load(c)
+	if err != nil {
+		return nil, err
 	}
-	return after, err
+	if s.IsReplicated() {
+		c.SetInterrupt(nil) // a caller that hangs up must not keep a committed change from the file
+	}
+	if err := s.commitUpdate(ctx, loaded); err != nil {
+		return nil, err
+	}
+	return loaded, nil
 }
 
 // isRefusal reports whether err rejects a request, rather than being a failure of the
@@ -180,6 +213,9 @@ func (s *Store) locked(ctx context.Context, operation func(context.Context) erro
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+	if s.IsReplicated() && (s.closed || !s.leading) {
+		return errDeposed()
+	}
 	if s.closed {
 		return fault.Wrap(fault.SecurityStorage, nil, sqlitedb.ErrClosed)
 	}
@@ -192,21 +228,33 @@ func (s *Store) locked(ctx context.Context, operation func(context.Context) erro
 		return nil
 	}
 	s.closeDB() // the next operation starts afresh
+	if s.IsReplicated() && !s.leading {
+		return errDeposed()
+	}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	return s.report(err)
 }
 
+// failureOf returns the error that the API's user gets for a failure of the files.
+func failureOf(err error) *fault.Error {
+	switch {
+	case fault.Has(err, fault.SecurityConfig):
+		return fault.From(err)
+	case sqlitedb.IsBroken(err), errors.Is(err, sqlitedb.ErrSchema):
+		return fault.Wrap(fault.DatabaseRights, nil, err)
+	}
+	return fault.Wrap(fault.SecurityStorage, nil, err)
+}
+
 // report logs a failure, raises the condition and returns the error for the API's user.
 func (s *Store) report(err error) *fault.Error {
-	failure := fault.Wrap(fault.SecurityStorage, nil, err)
-	if fault.Has(err, fault.SecurityConfig) {
-		failure = fault.From(err)
-	} else if sqlitedb.IsBroken(err) || errors.Is(err, sqlitedb.ErrSchema) {
-		failure = fault.Wrap(fault.DatabaseRights, nil, err)
-	}
+	failure := failureOf(err)
 	remedy := Remedy(failure.Code)
+	if failure.Code == fault.DatabaseRights && len(s.committed) > 0 {
+		remedy = "Move " + File + " away; the master then writes it again from the replicated users."
+	}
 	s.failures.Fail(s.cfg.Log, slog.LevelError, "Can't use the API's users; requests to the API fail. "+remedy, slog.Any("error", failure.Err))
 	s.cfg.Board.Raise(condition, status.Warning, fmt.Sprintf("Requests to the API fail: %v.", failure.Err), remedy)
 	return failure
@@ -228,7 +276,12 @@ func Remedy(code fault.Code) string {
 // at its path. It also reopens a file that another program has written, because SQLite
 // may not notice a backup that was copied over it.
 func (s *Store) open(ctx context.Context) error {
-	if err := s.refreshSettings(); err != nil {
+	if len(s.committed) > 0 && s.isMissing(File) { // default users must not replace the ledger's
+		if err := s.restoreMissing(ctx); err != nil {
+			return err
+		}
+	}
+	if err := s.refreshFiles(ctx); err != nil {
 		return err
 	}
 	info, err := os.Stat(s.path(File))
@@ -236,7 +289,7 @@ func (s *Store) open(ctx context.Context) error {
 		return nil
 	}
 	s.closeDB()
-	if errors.Is(err, fs.ErrNotExist) && s.cfg.NewPassword != nil {
+	if errors.Is(err, fs.ErrNotExist) && s.cfg.NewPassword != nil && len(s.committed) == 0 {
 		_, err = CreateWithFile(ctx, s.cfg)
 	}
 	if err != nil {
@@ -297,12 +350,14 @@ func (s *Store) changed(c *sqlitedb.Conn) (bool, error) {
 }
 
 // reload replaces s.current. It must run in a transaction.
-func (s *Store) reload(c *sqlitedb.Conn) (err error) {
+func (s *Store) reload(ctx context.Context, c *sqlitedb.Conn) (err error) {
 	if s.current, err = load(c); err != nil {
 		return fmt.Errorf("%s: %w", File, err)
 	}
-	s.dataVersion, err = pragma(c, "data_version")
-	return err
+	if s.dataVersion, err = pragma(c, "data_version"); err != nil {
+		return err
+	}
+	return s.commitLoaded(ctx, s.current)
 }
 
 // snapshot returns s.current, after giving it a new version if it or the settings have

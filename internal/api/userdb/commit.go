@@ -1,0 +1,150 @@
+package userdb
+
+import (
+	"bytes"
+	"context"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"time"
+
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/lifecycle"
+)
+
+// watchInterval is how often Watch looks for changes by other programs.
+const watchInterval = 500 * time.Millisecond
+
+// smallFiles are the files that the ledger holds as they are.
+var smallFiles = []string{SettingsFile, PrivateKeyFile, PublicKeyFile}
+
+func fileKey(name string) string { return filePrefix + path.Base(name) }
+
+// IsReplicated reports whether the Store has a ledger, and so whether other masters may
+// have written its content and issued tokens.
+func (s *Store) IsReplicated() bool { return s.cfg.Ledger != nil }
+
+// Watch commits the changes that other programs make to the files, until ctx ends. Read
+// commits them too, so Watch matters while the API gets no requests. Without a ledger it
+// only waits.
+func (s *Store) Watch(ctx context.Context) {
+	if !s.IsReplicated() {
+		<-ctx.Done()
+		return
+	}
+	for lifecycle.Sleep(ctx, watchInterval) {
+		_ = s.Sync(ctx) // the Store reports its failures
+	}
+}
+
+// Sync returns when the ledger has the content of the files. Unlike Read, it never creates
+// the default users. Without a ledger it does nothing.
+func (s *Store) Sync(ctx context.Context) error {
+	if !s.IsReplicated() {
+		return nil
+	}
+	return s.locked(ctx, func(ctx context.Context) error {
+		if len(s.committed) == 0 && s.isMissing(File) {
+			return s.refreshFiles(ctx)
+		}
+		_, err := s.read(ctx)
+		return err
+	})
+}
+
+func (s *Store) isMissing(name string) bool {
+	_, err := os.Lstat(s.path(name))
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// commit commits changes, if there is a ledger. Without changes it confirms that this node
+// is still the master.
+func (s *Store) commit(ctx context.Context, changes ...ledger.Change) error {
+	if !s.IsReplicated() {
+		return nil
+	}
+	err := s.cfg.Ledger.Commit(ctx, changes...)
+	if errors.Is(err, ledger.ErrDeposed) {
+		s.leading = false
+	}
+	return err
+}
+
+// resign ends the term, because a committed change couldn't be written. It returns
+// ledger.ErrDeposed; without a ledger it returns err.
+func (s *Store) resign(err error) error {
+	if !s.IsReplicated() {
+		return err
+	}
+	s.leading = false
+	s.cfg.Ledger.Resign(fmt.Errorf("write the API's users to %s: %w", Dir, err))
+	return ledger.ErrDeposed
+}
+
+// commitUpdate commits the content that a transaction is about to give the database.
+func (s *Store) commitUpdate(ctx context.Context, content *Snapshot) error {
+	if !s.IsReplicated() {
+		return nil
+	}
+	next := content.records()
+	if err := s.commit(ctx, s.committed.changesTo(next)...); err != nil {
+		return err
+	}
+	s.committed = next
+	return nil
+}
+
+// commitLoaded commits what another program has written to the database, or the default
+// users of a new one.
+func (s *Store) commitLoaded(ctx context.Context, content *Snapshot) error {
+	if !s.IsReplicated() || len(s.committed.changesTo(content.records())) == 0 {
+		return nil
+	}
+	if _, err := content.image(); err != nil { // the next master couldn't adopt it
+		return err
+	}
+	err := s.commitUpdate(ctx, content)
+	if errors.Is(err, ledger.ErrDeposed) && len(s.committed) == 0 {
+		return errors.Join(err, s.withdrawPasswords()) // the next master may create other users
+	}
+	return err
+}
+
+// refreshFiles reads the settings, and commits the small files that differ from the ledger.
+func (s *Store) refreshFiles(ctx context.Context) error {
+	if err := s.refreshSettings(); err != nil || !s.IsReplicated() {
+		return err
+	}
+	var changes []ledger.Change
+	for name, text := range s.usableFiles() {
+		committed, _ := s.cfg.Ledger.Get(ledger.Security, fileKey(name))
+		switch {
+		case bytes.Equal(text, committed.Value):
+		case len(text) == 0:
+			changes = append(changes, ledger.Delete(ledger.Security, fileKey(name)))
+		default:
+			changes = append(changes, ledger.Put(ledger.Security, fileKey(name), text))
+		}
+	}
+	if len(changes) == 0 {
+		return nil
+	}
+	return s.commit(ctx, changes...)
+}
+
+// usableFiles returns the settings as last read, and the key files; nil stands for a
+// missing file. It leaves out a key that is unreadable or half written, which package auth
+// reports.
+func (s *Store) usableFiles() map[string][]byte {
+	files := map[string][]byte{SettingsFile: s.settingsText}
+	for _, name := range []string{PrivateKeyFile, PublicKeyFile} {
+		text, err := readSmallFile(s.path(name))
+		if block, _ := pem.Decode(text); err == nil && (text == nil || block != nil) {
+			files[name] = text
+		}
+	}
+	return files
+}
