@@ -18,7 +18,9 @@ import (
 func (w *Worker) Problem() status.Problem { return w.problem.Problem() }
 
 // MasterAddress returns the host and port that the worker connects to.
-func (w *Worker) MasterAddress() string {
+func (w *Worker) MasterAddress() string { return w.Route().Address }
+
+func (w *Worker) configuredAddress() string {
 	return net.JoinHostPort(w.cfg.Master, strconv.Itoa(w.cfg.Port))
 }
 

@@ -29,6 +29,9 @@ type WorkerConfig struct {
 	MaxFailed int           // disconnect after this many failed keep-alives in a row; at least 1
 	Retry     time.Duration // longest pause before connecting again; 0 means 10 s
 
+	// Finder, if set, chooses the address of each attempt.
+	Finder Finder
+
 	// Plain disables the Testudo extensions, even with a Testudo master.
 	Plain bool
 
@@ -46,6 +49,7 @@ type Worker struct {
 	trouble   logging.Recurring
 	problem   status.Tracker
 	connected atomic.Int64 // start of the session in Unix nanoseconds; 0 if not connected
+	route     atomic.Pointer[Route]
 
 	masterLeft time.Time // when the master last closed a session; used only by Run
 }
@@ -61,12 +65,11 @@ func NewWorker(cfg WorkerConfig, exchanges ...Exchange) *Worker {
 	}
 	shareTokens(&cfg.Session)
 	if cfg.Dial == nil {
-		d := net.Dialer{Timeout: 20 * time.Second, KeepAliveConfig: keepAlive, Control: controlSocket}
-		cfg.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			return d.DialContext(ctx, "tcp", address)
-		}
+		cfg.Dial = Dial
 	}
-	return &Worker{cfg: cfg, exchanges: exchanges}
+	w := &Worker{cfg: cfg, exchanges: exchanges}
+	w.route.Store(&Route{Address: w.configuredAddress()})
+	return w
 }
 
 // Connected returns when the current session began, or the zero time if there is none.

@@ -22,6 +22,10 @@ type Hello struct {
 
 const cmdHello = "hello"
 
+// ProbeCommand takes the place of a hello when a worker only asks for a node's role
+// (docs/protocol/masters-port.md#probe).
+const ProbeCommand = "t_probe"
+
 // FieldsError is the error for a hello message that doesn't have exactly four fields.
 // Its value is the number of fields found.
 type FieldsError int

@@ -1,0 +1,139 @@
+package follow
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+
+	"testudo/internal/cluster/session"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/wakeup"
+)
+
+// resendTime is the pause after a list that a worker didn't confirm.
+const resendTime = 5 * time.Second
+
+// Announcer is the master's end of the exchange. It is safe for concurrent use.
+type Announcer struct {
+	mu      sync.Mutex
+	list    []Master
+	version int // counts the changes of list; 0 before the first Set
+	changed wakeup.Broadcast
+	workers map[string]*follower // by name
+}
+
+// follower is the session of one worker.
+type follower struct {
+	s     *session.Session
+	asked chan struct{} // closed when the worker has asked for the list
+}
+
+// NewMaster returns the master's end of the exchange. It sends nothing before the first Set.
+func NewMaster() *Announcer { return &Announcer{workers: make(map[string]*follower)} }
+
+// Set replaces the list, and sends it to the workers if it has changed. An empty list says
+// that the cluster has one fixed master, and makes the workers delete their saved lists.
+func (a *Announcer) Set(list []Master) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.version == 0 || !slices.Equal(list, a.list) {
+		a.list = slices.Clone(list)
+		a.version++
+		a.changed.Notify()
+	}
+}
+
+// Offer implements member.Exchange.
+func (a *Announcer) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	f := &follower{s: s, asked: make(chan struct{})}
+	ask := sync.OnceFunc(func() { close(f.asked) })
+	mux.Offer(feature)
+	mux.HandleControl(commandFollow, func(context.Context, *session.Session, []byte) (session.Reply, error) {
+		ask()
+		return session.OK("Thanks"), nil
+	})
+	return func(ctx context.Context) {
+		name := s.Worker().Name
+		a.mu.Lock()
+		a.workers[name] = f
+		a.mu.Unlock()
+		select {
+		case <-f.asked:
+			a.announce(ctx, s)
+		case <-ctx.Done():
+		}
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		if a.workers[name] == f {
+			delete(a.workers, name)
+		}
+	}
+}
+
+// announce sends the list and each change of it, until ctx ends.
+func (a *Announcer) announce(ctx context.Context, s *session.Session) {
+	var failures logging.Recurring
+	confirmed := 0
+	for ctx.Err() == nil {
+		a.mu.Lock()
+		list, version, changed := a.list, a.version, a.changed.Next()
+		a.mu.Unlock()
+		if version == confirmed {
+			select {
+			case <-changed:
+			case <-ctx.Done():
+			}
+			continue
+		}
+		_, err := s.Request(ctx, commandList, message{Masters: list}.encode())
+		if err == nil {
+			confirmed = version
+		} else if ctx.Err() == nil && !errors.Is(err, session.ErrClosed) {
+			failures.Fail(s.Log(), slog.LevelWarn, "Can't send the list of masters; the worker may not find the next master",
+				slog.String("error", logging.Cut(err.Error())))
+		}
+		if err != nil {
+			lifecycle.Sleep(ctx, resendTime)
+		}
+	}
+}
+
+// Invite asks a connected worker to become a master-eligible node with the given address.
+// It returns the error of the worker's WorkerConfig.Invited, as text.
+func (a *Announcer) Invite(ctx context.Context, worker, address string) error {
+	a.mu.Lock()
+	f, list := a.workers[worker], a.list
+	a.mu.Unlock()
+	if f == nil {
+		return fmt.Errorf("no worker named %s is connected; start it, or check the name with 'testudo ctl nodes'", worker)
+	}
+	if !f.s.PeerHas(feature) {
+		return fmt.Errorf("%s can't become a master: it runs Wazuh or an older Testudo; upgrade it first", worker)
+	}
+	refusal, err := f.s.Request(ctx, commandInvite, message{Masters: list, Address: address}.encode())
+	switch {
+	case err != nil:
+		return fmt.Errorf("invite %s: %w", worker, err)
+	case len(refusal) > 0:
+		return fmt.Errorf("%s can't become a master: %s", worker, printable(refusal))
+	}
+	return nil
+}
+
+// printable returns the beginning of a worker's text, on one line.
+func printable(text []byte) string {
+	const limit = 2000
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, string(text[:min(len(text), limit)]))
+}

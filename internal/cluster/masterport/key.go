@@ -1,0 +1,86 @@
+package masterport
+
+import (
+	"bytes"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// KeyPath is the path of the masters' key in a home.
+const KeyPath = "etc/masters.key"
+
+const (
+	keySize    = 32
+	keyMode    = 0o640
+	maxKeyFile = 1024 // bytes that ReadKey reads at most
+)
+
+// Key is the secret that the master-eligible nodes and witnesses of one cluster share.
+type Key [keySize]byte
+
+// Format implements fmt.Formatter. It keeps the secret out of logs and errors.
+func (Key) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "(secret)") }
+
+// CreateKey writes a new random key to path, with mode 0640. If the file exists, it
+// changes nothing and returns an error that wraps fs.ErrExist. After a crash the file is
+// whole or absent.
+func CreateKey(path string) (Key, error) {
+	var key Key
+	_, _ = rand.Read(key[:]) // never fails
+	if err := createFile(path, hex.EncodeToString(key[:])+"\n"); err != nil {
+		return Key{}, fmt.Errorf("create the masters' key %s: %w", path, err)
+	}
+	return key, nil
+}
+
+// createFile links a complete temporary file to path. Unlike a rename, the link never
+// replaces an existing key.
+func createFile(path, text string) error {
+	dir := filepath.Dir(path)
+	f, err := os.CreateTemp(dir, ".masters-key-*")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.Remove(f.Name()) }()
+	_, err = f.WriteString(text)
+	if err = errors.Join(err, f.Chmod(keyMode), f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	if err := os.Link(f.Name(), path); err != nil {
+		return errors.Unwrap(err) // without the name of the temporary file
+	}
+	d, err := os.Open(filepath.Clean(dir))
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
+}
+
+// ReadKey reads the key at path: 64 hexadecimal digits. If the file is missing, the error
+// wraps fs.ErrNotExist.
+func ReadKey(path string) (Key, error) {
+	const remedy = "copy it from another master-eligible node"
+	f, err := os.Open(filepath.Clean(path))
+	if errors.Is(err, fs.ErrNotExist) {
+		return Key{}, fmt.Errorf("the masters' key %s: %w; %s", path, fs.ErrNotExist, remedy)
+	}
+	if err != nil {
+		return Key{}, fmt.Errorf("read the masters' key: %w", err)
+	}
+	defer func() { _ = f.Close() }()
+	text, err := io.ReadAll(io.LimitReader(f, maxKeyFile))
+	if err != nil {
+		return Key{}, fmt.Errorf("read the masters' key: %w", err)
+	}
+	raw, err := hex.DecodeString(string(bytes.TrimSpace(text)))
+	if err != nil || len(raw) != keySize || Key(raw) == (Key{}) {
+		return Key{}, fmt.Errorf("the masters' key %s must be %d random hexadecimal digits; %s", path, 2*keySize, remedy)
+	}
+	return Key(raw), nil
+}

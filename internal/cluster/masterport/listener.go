@@ -1,0 +1,85 @@
+package masterport
+
+import (
+	"context"
+	"net"
+	"sync"
+)
+
+// listener is a net.Listener for connections that the port has sorted. It has no backlog:
+// a connection stays with the port until Accept takes it.
+type listener struct {
+	addr   net.Addr
+	offers chan offer
+	closed chan struct{}
+	shut   func() // closes closed; may be called again
+
+	onAccept func() // if set, runs at each call of Accept
+	onClose  func() // if set, runs at each call of Close
+}
+
+// offer is a connection on its way to Accept.
+type offer struct {
+	conn   net.Conn
+	detach func() bool // see visitor
+	taken  chan<- bool
+}
+
+func newListener(addr net.Addr) *listener {
+	l := &listener{addr: addr, offers: make(chan offer), closed: make(chan struct{})}
+	l.shut = sync.OnceFunc(func() { close(l.closed) })
+	return l
+}
+
+// Accept implements net.Listener.
+func (l *listener) Accept() (net.Conn, error) {
+	if l.onAccept != nil {
+		l.onAccept()
+	}
+	for !l.isClosed() {
+		select {
+		case o := <-l.offers:
+			taken := !l.isClosed() && o.detach()
+			o.taken <- taken
+			if taken {
+				return o.conn, nil
+			}
+		case <-l.closed:
+		}
+	}
+	return nil, net.ErrClosed
+}
+
+// Close implements net.Listener. Accepted connections stay open.
+func (l *listener) Close() error {
+	if l.onClose != nil {
+		l.onClose()
+	}
+	l.shut()
+	return nil
+}
+
+// Addr implements net.Listener.
+func (l *listener) Addr() net.Addr { return l.addr }
+
+func (l *listener) isClosed() bool {
+	select {
+	case <-l.closed:
+		return true
+	default:
+		return false
+	}
+}
+
+// deliver waits until Accept has returned conn, which wraps the connection of v. It
+// returns false if ctx ends or l is closed first.
+func (l *listener) deliver(ctx context.Context, v *visitor, conn net.Conn) bool {
+	taken := make(chan bool, 1)
+	select {
+	case l.offers <- offer{conn, v.detach, taken}:
+		return <-taken
+	case <-l.closed:
+	case <-ctx.Done():
+	}
+	return false
+}

@@ -1,0 +1,139 @@
+package masterport
+
+import (
+	"context"
+	"log/slog"
+	"net"
+
+	"testudo/internal/platform/lifecycle"
+)
+
+// route says where workers' connections go. With neither a listener nor an address, there
+// is no master. A route never changes: the port replaces it.
+type route struct {
+	term    uint64
+	address string    // the master's, if it is another node
+	local   *listener // set if this node is the master
+
+	ctx    context.Context // ends when the route is replaced
+	cancel context.CancelFunc
+}
+
+func newRoute(term uint64, address string, local *listener) *route {
+	r := &route{term: term, address: address, local: local}
+	r.ctx, r.cancel = context.WithCancel(context.Background())
+	return r
+}
+
+// bind returns a context that ends with ctx or with the route.
+func (r *route) bind(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(r.ctx, cancel)
+	return ctx, func() { stop(); cancel() }
+}
+
+func (p *Port) route() *route {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.current
+}
+
+// setRoute replaces the route, which closes all relayed connections. The caller holds p.mu.
+func (p *Port) setRoute(term uint64, address string, local *listener) {
+	if old := p.current; old.term != term || old.address != address || old.local != local {
+		p.current = newRoute(term, address, local)
+		old.cancel()
+	}
+}
+
+// Lead makes this node the master of a term, until the returned listener is closed. The
+// listener gets the workers' connections. For a relayed one, RemoteAddr is the worker's
+// address and not the relay's.
+//
+// Probes report a master only from the first call of Accept, so the caller may call Lead
+// before it is ready for workers. Lead closes the listener of an earlier call.
+func (p *Port) Lead(term uint64) net.Listener {
+	l := newListener(p.cfg.Listener.Addr())
+	whileLeading := func(f func()) func() {
+		return func() {
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			if p.workers == l {
+				f()
+			}
+		}
+	}
+	l.onAccept = whileLeading(func() { p.setRoute(term, "", l) })
+	l.onClose = whileLeading(p.stopLeading)
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stopLeading()
+	p.workers = l
+	p.setRoute(term, "", nil)
+	if p.stopped {
+		p.stopLeading()
+	}
+	return l
+}
+
+// stopLeading closes the listener of Lead, if there is one. The caller holds p.mu.
+func (p *Port) stopLeading() {
+	if p.workers != nil {
+		p.workers.shut()
+		p.workers = nil
+		p.setRoute(p.next.term, p.next.address, nil)
+		p.next.address = ""
+	}
+}
+
+// Follow relays workers' connections to the master of a term, which is another node. An
+// empty address means that there is no master: a connection then waits up to 3 s for one.
+// A change of term or address closes the relayed connections.
+//
+// While the listener of Lead is open, the call takes effect when that listener is closed.
+func (p *Port) Follow(term uint64, address string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.workers != nil {
+		p.next.term, p.next.address = term, address
+		return
+	}
+	p.setRoute(term, address, nil)
+}
+
+// serveWorker passes a worker's connection to the master. It reads nothing from the
+// connection until a master has taken it, so it can try one route after another.
+func (p *Port) serveWorker(v *visitor, conn net.Conn) {
+	hold, cancel := context.WithTimeout(v.ctx, holdTime)
+	defer cancel()
+	var failure error
+	for hold.Err() == nil {
+		r := p.route()
+		ctx, cancel := r.bind(hold)
+		var done bool
+		switch {
+		case r.local != nil:
+			done = r.local.deliver(ctx, v, conn)
+		case r.address != "":
+			if failure = p.relay(ctx, r, v, conn); failure != nil {
+				lifecycle.Sleep(ctx, retryTime)
+			}
+			done = failure == nil
+		default:
+			<-ctx.Done()
+			failure = nil
+		}
+		cancel()
+		if done {
+			return
+		}
+	}
+	switch {
+	case v.ctx.Err() != nil:
+	case failure != nil:
+		p.refuse(v, "relay", slog.LevelWarn, "Closed a worker's connection: this node can't relay it to the master", slog.Any("error", failure))
+	default:
+		p.refuse(v, "no_master", slog.LevelInfo, "Closed a worker's connection: there is no master at the moment")
+	}
+}
