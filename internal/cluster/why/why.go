@@ -57,6 +57,8 @@ type Finding struct {
 	Waits    string     `json:"waits_for,omitempty"` // what has to happen next, such as "the next connection attempt"
 	Remedy   string     `json:"remedy,omitempty"`    // what an operator can do
 
+	Election bool `json:"election,omitempty"` // the finding comes from Election.Findings
+
 	// These fields are set only in a master's findings about absent or rejected nodes.
 	Kind    Kind   `json:"kind,omitempty"`
 	Node    string `json:"node,omitempty"`
@@ -138,7 +140,11 @@ type Explainer interface {
 	Explain() Finding
 }
 
+// addComponents adds the findings about the election and those of each Explainer.
 func (r *Report) addComponents(registry *status.Registry) {
+	for _, f := range FindElection(registry).Findings() {
+		r.add(f)
+	}
 	for _, s := range status.Snapshots[Explainer](registry) {
 		r.add(s.Explain())
 	}

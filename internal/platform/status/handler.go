@@ -10,6 +10,7 @@ import (
 type healthReport struct {
 	Status     string      `json:"status"` // "ok", or the worst severity
 	Ready      bool        `json:"ready"`
+	Election   any         `json:"election,omitempty"`
 	Conditions []Condition `json:"conditions"`
 }
 
@@ -60,6 +61,9 @@ func (s *Server) report() healthReport {
 	}
 	if s.Ready != nil {
 		r.Ready = s.Ready()
+	}
+	if s.Election != nil {
+		r.Election = s.Election()
 	}
 	return r
 }

@@ -25,6 +25,7 @@ type Server struct {
 	Registry *Registry   // source of /metrics and /status
 	Board    *Board      // source of the conditions in /healthz and /readyz
 	Ready    func() bool // nil means always ready
+	Election func() any  // describes the election of the leader in /healthz and /readyz; it may return nil
 	Log      *slog.Logger
 }
 

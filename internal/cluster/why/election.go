@@ -1,0 +1,176 @@
+package why
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/cluster/replica"
+	"testudo/internal/platform/status"
+)
+
+// What a node can and can't do while it has no master. An agent that enrols needs a new
+// key, and a login needs the master's users.
+const (
+	StillWorks  = "Still works: agents that have a key connect, and their events become alerts."
+	DoesNotWork = "Doesn't work: enrolling agents; changing keys, groups, rules or users; signing in to the API."
+)
+
+// Election says who the master is, since when and why, as one master-eligible node sees
+// it. The commands, /readyz and the page all show these words.
+type Election struct {
+	// Summary is one or two sentences. It leaves out Since, which each reader formats.
+	Summary string    `json:"summary"`
+	Master  string    `json:"master,omitempty"` // empty if there is none
+	Term    uint64    `json:"term"`
+	Since   time.Time `json:"since,omitzero"`   // when the master took over, or when it was lost
+	Reason  string    `json:"reason,omitempty"` // why the master last changed
+
+	ChangesPossible bool     `json:"changes_possible"`
+	Effects         []string `json:"effects,omitempty"` // StillWorks and DoesNotWork, unless changes are possible
+	Remedy          string   `json:"remedy,omitempty"`
+
+	Eligible []string  `json:"eligible,omitempty"` // the members that can be the master
+	Warnings []Finding `json:"warnings,omitempty"` // members that the master has trouble with
+}
+
+// Elector is implemented by the status snapshot (see [status.Publish]) that knows the
+// election. The result is nil on a node that takes no part in one.
+type Elector interface {
+	Election() *Election
+}
+
+// FindElection returns the election that a node's components report, or nil.
+func FindElection(components *status.Registry) *Election {
+	if electors := status.Snapshots[Elector](components); len(electors) > 0 {
+		return electors[0].Election()
+	}
+	return nil
+}
+
+// DescribeElection puts a node's view of the election into words. It returns nil if s is
+// nil or the node was removed.
+func DescribeElection(s *replica.Status) *Election {
+	if s == nil || s.Removed {
+		return nil
+	}
+	e := &Election{Term: s.Term, Since: s.Since, Reason: s.Reason}
+	for _, m := range s.Members {
+		if !m.Witness {
+			e.Eligible = append(e.Eligible, m.Name)
+		}
+	}
+	switch {
+	case s.Master != "" && s.Majority:
+		e.Master, e.ChangesPossible = s.Master, true
+		e.Summary = fmt.Sprintf("%s is the master, in term %d.", s.Master, s.Term)
+		if s.Reason != "" {
+			e.Summary += " Reason for the last change: " + strings.TrimSuffix(s.Reason, ".") + "."
+		}
+		e.Warnings = memberWarnings(s)
+		return e
+	case s.State == replica.StateJoining:
+		e.Summary = s.Name + " hasn't joined the master-eligible nodes yet, and knows of no master."
+		e.Remedy = "Start a majority of the nodes under masters in etc/testudo.yaml, all with the same etc/masters.key."
+	case s.Majority:
+		e.Summary = "There is no master; the master-eligible nodes are electing one."
+		e.Remedy = "Wait a few seconds. If no master is elected, 'testudo ctl masters' shows why."
+	default:
+		voters := countVoters(s.Members)
+		e.Summary = fmt.Sprintf("There is no master: %s doesn't reach a majority, %d of %s.", s.Name, voters/2+1, formatVoters(voters))
+		e.Remedy = "Start the missing nodes or repair the network; 'testudo ctl masters' shows who answers. " +
+			"If they are lost for good, see 'testudo ctl masters promote --help'."
+	}
+	if s.Problem != "" {
+		e.Summary += " " + sentence("This node has a problem: "+s.Problem)
+	}
+	e.Effects = []string{StillWorks, DoesNotWork}
+	return e
+}
+
+func countVoters(members []replica.Member) (n int) {
+	for _, m := range members {
+		if m.Voter {
+			n++
+		}
+	}
+	return n
+}
+
+func formatVoters(n int) string {
+	if n == 1 {
+		return "1 voter"
+	}
+	return fmt.Sprintf("%d voters", n)
+}
+
+// memberWarnings returns a finding for each member that doesn't answer the master or has
+// a problem. Other nodes don't know the members' health.
+func memberWarnings(s *replica.Status) (warnings []Finding) {
+	if s.State != replica.StateMaster {
+		return nil
+	}
+	answering := slices.DeleteFunc(slices.Clone(s.Members), func(m replica.Member) bool { return !m.Reachable })
+	isLastMajority := countVoters(answering) == countVoters(s.Members)/2+1
+	for _, m := range s.Members {
+		kind := "The standby"
+		if m.Witness {
+			kind = "The witness"
+		}
+		switch {
+		case m.Name == s.Name: // its own problems are conditions
+		case !m.Reachable:
+			f := Finding{
+				Severity: Warning, Since: optionalTime(m.LastContact), Text: fmt.Sprintf("%s %s (%s) doesn't answer the master.", kind, m.Name, m.Address),
+				Remedy: fmt.Sprintf("Start it or repair the network. If it has left for good, run 'testudo ctl masters remove %s'.", m.Name),
+			}
+			if isLastMajority {
+				f.Text += " If one more voter fails, there is no master."
+			}
+			warnings = append(warnings, f)
+		case m.Problem != "":
+			warnings = append(warnings, Finding{
+				Severity: Warning, Text: sentence(fmt.Sprintf("%s %s has a problem: %s", kind, m.Name, m.Problem)),
+				Remedy: fmt.Sprintf("See the log of %s.", m.Name),
+			})
+		}
+	}
+	return warnings
+}
+
+// Findings returns the election as findings: first who the master is, then the warnings.
+// e may be nil.
+func (e *Election) Findings() []Finding {
+	if e == nil {
+		return nil
+	}
+	f := Finding{Severity: Note, Text: e.Summary, Since: optionalTime(e.Since), Remedy: e.Remedy}
+	if !e.ChangesPossible {
+		f.Severity, f.Text = Critical, e.Summary+" "+strings.Join(e.Effects, " ")
+	}
+	findings := append([]Finding{f}, e.Warnings...)
+	for i := range findings {
+		findings[i].Election = true
+	}
+	return findings
+}
+
+// CheckMemberCount returns a warning if this many members, witnesses included, tolerate
+// fewer failures than an operator may expect. ok is true if the number is good.
+func CheckMemberCount(members int) (f Finding, ok bool) {
+	const addOne = "Add a master-eligible node with 'testudo ctl masters add NAME', or start 'testudo witness' on another machine."
+	f.Severity, f.Remedy = Warning, addOne
+	switch {
+	case members == 1:
+		f.Text = "There is only one master-eligible node, so no other can take over."
+	case members == 2:
+		f.Text = "With two members, no node takes over by itself: if the master fails, an operator must promote the other."
+	case members > 0 && members%2 == 0:
+		f.Text = fmt.Sprintf("%d members tolerate no more failures than %d, and have no master if the network splits them evenly.", members, members-1)
+		f.Remedy = "Add a member or remove one with 'testudo ctl masters'."
+	default:
+		return Finding{}, true
+	}
+	return f, false
+}
