@@ -138,6 +138,7 @@ func (c *cluster) nodeState(n *survey.Node) state {
 // nodeRow is a node in a table.
 type nodeRow struct {
 	*survey.Node
+	Role     string
 	Status   state
 	Software string
 	Files    string // how its files compare with the master's
@@ -146,14 +147,6 @@ type nodeRow struct {
 
 // Present reports whether the node is known to be running.
 func (n nodeRow) Present() bool { return n.State == why.Well }
-
-// Role returns "Master" or "Worker".
-func (n nodeRow) Role() string {
-	if n.Master {
-		return "Master"
-	}
-	return "Worker"
-}
 
 // software returns the name and version of a node's program, as far as they are known.
 func (c *cluster) software(n *survey.Node) string {
@@ -187,7 +180,7 @@ func (c *cluster) rows() []nodeRow {
 
 // row returns one node. top is the least upper end of its chart's scale.
 func (c *cluster) row(n *survey.Node, top float32) nodeRow {
-	row := nodeRow{Node: n, Status: c.nodeState(n), Software: c.software(n)}
+	row := nodeRow{Node: n, Role: c.role(n), Status: c.nodeState(n), Software: c.software(n)}
 	if v := n.Vitals; v != nil && v.Ruleset != nil {
 		row.Chart = newSpark(v.History, top)
 	}

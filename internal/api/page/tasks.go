@@ -49,6 +49,7 @@ func (c *cluster) tasks() []task {
 			}
 		}
 	}
+	tasks = append(tasks, c.memberTasks()...)
 	for _, f := range c.Strangers {
 		tasks = append(tasks, withFindings(task{Tone: warn, Title: "A peer can’t join the cluster"}, []why.Finding{f}))
 	}
@@ -66,10 +67,12 @@ func (c *cluster) noMasterTasks() []task {
 	if outage.Reason != "" {
 		repair.Text = []string{sentence(outage.Reason) + " " + outage.Remedy}
 	}
+	if t, ok := c.electionTask(); ok {
+		repair = t
+	}
 	return []task{repair, {Tone: bad, Title: "Until the master is back", Text: []string{
-		"Still works: agents that have a key connect to " + c.Here + ", which analyses their events with the rules that it has.",
-		"Doesn’t work: enrolling agents; changing groups, keys or rules; signing in; the other pages, except Nodes.",
-		"You stay signed in until your token expires, which can’t be renewed without the master.",
+		why.StillWorks, why.DoesNotWork,
+		"Of the other pages, only Nodes works. You stay signed in until your token expires, which can’t be renewed without the master.",
 	}}}
 }
 
@@ -111,6 +114,10 @@ func (c *cluster) downTask(n *survey.Node, details *link) task {
 	}}
 	for _, f := range n.Findings {
 		t.Text = append(t.Text, f.Text)
+	}
+	for _, f := range c.memberWarnings(n.Name) {
+		t.Text = append(t.Text, f.Text)
+		t.Steps = append(t.Steps, step{"If it has left for good, also remove it from the election:", "testudo ctl masters remove " + n.Name})
 	}
 	return t
 }

@@ -86,6 +86,9 @@ func (c *cluster) noMasterVerdict() verdict {
 	if !c.NoMaster.Since.IsZero() {
 		v.Lead, v.Time = "This began", c.NoMaster.Since
 	}
+	if e := c.Election(); e != nil && !e.ChangesPossible && !e.Since.IsZero() {
+		v.Lead, v.Time = "This began", e.Since
+	}
 	return v
 }
 

@@ -271,6 +271,13 @@ func (s *Service) withoutMaster(outage Outage) *Cluster {
 	c.sort()
 	s.addOwnVitals(c)
 	own := c.Find(s.cfg.Node)
+	if e := own.Vitals.Election; e != nil { // the master of the last survey may be deposed
+		for i := range c.Nodes {
+			c.Nodes[i].Master = c.Nodes[i].Name == e.Master
+		}
+		c.sort()
+		own = c.Find(s.cfg.Node)
+	}
 	own.State, own.Agents = why.Well, own.Vitals.Agents
 	return c
 }

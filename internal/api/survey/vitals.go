@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/cluster/why"
 	"testudo/internal/platform/buildinfo"
 	"testudo/internal/platform/status"
 )
@@ -26,6 +27,8 @@ type Vitals struct {
 	Agents      int               `json:"agents"`               // connected to the embedded listener
 	Certificate time.Time         `json:"certificate,omitzero"` // when the enrolment port's certificate expires
 	Ruleset     *Ruleset          `json:"ruleset,omitempty"`    // nil if another program analyses events
+	Election    *why.Election     `json:"election,omitempty"`   // nil unless the node is master-eligible
+	Eligible    []string          `json:"eligible,omitempty"`   // the master-eligible nodes that a plain worker knows
 
 	Version   string    `json:"version"` // Testudo's
 	Started   time.Time `json:"started"`

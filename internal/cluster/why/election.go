@@ -122,7 +122,8 @@ func memberWarnings(s *replica.Status) (warnings []Finding) {
 		case m.Name == s.Name: // its own problems are conditions
 		case !m.Reachable:
 			f := Finding{
-				Severity: Warning, Since: optionalTime(m.LastContact), Text: fmt.Sprintf("%s %s (%s) doesn't answer the master.", kind, m.Name, m.Address),
+				Severity: Warning, Node: m.Name, Since: optionalTime(m.LastContact),
+				Text:   fmt.Sprintf("%s %s (%s) doesn't answer the master.", kind, m.Name, m.Address),
 				Remedy: fmt.Sprintf("Start it or repair the network. If it has left for good, run 'testudo ctl masters remove %s'.", m.Name),
 			}
 			if isLastMajority {
@@ -131,7 +132,7 @@ func memberWarnings(s *replica.Status) (warnings []Finding) {
 			warnings = append(warnings, f)
 		case m.Problem != "":
 			warnings = append(warnings, Finding{
-				Severity: Warning, Text: sentence(fmt.Sprintf("%s %s has a problem: %s", kind, m.Name, m.Problem)),
+				Severity: Warning, Node: m.Name, Text: sentence(fmt.Sprintf("%s %s has a problem: %s", kind, m.Name, m.Problem)),
 				Remedy: fmt.Sprintf("See the log of %s.", m.Name),
 			})
 		}

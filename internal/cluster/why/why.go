@@ -59,7 +59,8 @@ type Finding struct {
 
 	Election bool `json:"election,omitempty"` // the finding comes from Election.Findings
 
-	// These fields are set only in a master's findings about absent or rejected nodes.
+	// These fields are set only in a master's findings about other nodes, and Kind only
+	// for absent or rejected ones.
 	Kind    Kind   `json:"kind,omitempty"`
 	Node    string `json:"node,omitempty"`
 	Address string `json:"address,omitempty"`

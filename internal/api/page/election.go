@@ -1,0 +1,89 @@
+package page
+
+import (
+	"slices"
+
+	"testudo/internal/api/survey"
+	"testudo/internal/cluster/why"
+)
+
+// ownVitals returns the vitals of the node that serves the page. They are empty if the
+// user may not see that node.
+func (c *cluster) ownVitals() *survey.Vitals {
+	if n := c.Find(c.Here); n != nil && n.Vitals != nil {
+		return n.Vitals
+	}
+	return &survey.Vitals{}
+}
+
+// Election returns the election as the master sees it or, without a master, as this node
+// does. It is nil if the master is fixed or the user may not see that node.
+func (c *cluster) Election() *why.Election {
+	if c.NoMaster != nil {
+		return c.ownVitals().Election
+	}
+	if m := c.Master(); m != nil && m.Vitals != nil {
+		return m.Vitals.Election
+	}
+	return nil
+}
+
+// Candidates returns the names of the master-eligible nodes, as far as this node knows them.
+func (c *cluster) Candidates() []string {
+	if e := c.Election(); e != nil {
+		return e.Eligible
+	}
+	return c.ownVitals().Eligible
+}
+
+// role returns "Master", "Standby" or "Worker".
+func (c *cluster) role(n *survey.Node) string {
+	switch {
+	case n.Master:
+		return "Master"
+	case slices.Contains(c.Candidates(), n.Name):
+		return "Standby"
+	}
+	return "Worker"
+}
+
+// electionTask says what to do if this node has no master and the master is elected.
+func (c *cluster) electionTask() (t task, ok bool) {
+	t = task{Tone: bad, Title: "What to do"}
+	switch e := c.Election(); {
+	case e != nil && !e.ChangesPossible:
+		t.Text, t.Steps = []string{e.Summary}, []step{{Text: e.Remedy}}
+	case len(c.Candidates()) > 0:
+		t.Steps = []step{
+			{"The master is elected. To see whether there is one, run this on " + nodeList(c.Candidates()) + ":", "testudo ctl masters"},
+			{"If there is, see how the attempts to connect end. On " + c.Here + ":", "testudo ctl why"},
+		}
+	default:
+		return t, false
+	}
+	return t, true
+}
+
+// memberWarnings returns the election's warnings about one node.
+func (c *cluster) memberWarnings(name string) []why.Finding {
+	e := c.Election()
+	if e == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(e.Warnings), func(f why.Finding) bool { return f.Node != name })
+}
+
+// memberTasks returns a task for each warning of the election, except about nodes that are
+// down, whose own tasks have them.
+func (c *cluster) memberTasks() (tasks []task) {
+	e := c.Election()
+	if e == nil {
+		return nil
+	}
+	for _, f := range e.Warnings {
+		if n := c.Find(f.Node); n == nil && !c.Partial || n != nil && n.State != why.Gone {
+			tasks = append(tasks, withFindings(task{Tone: warn, Title: f.Node + " is missing from the election"}, []why.Finding{f}))
+		}
+	}
+	return tasks
+}
