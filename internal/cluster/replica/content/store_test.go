@@ -1,0 +1,165 @@
+package content
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/iotest"
+	"testing/synctest"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/ledger"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantError(t *testing.T, err, want error) {
+	t.Helper()
+	if !errors.Is(err, want) {
+		t.Fatalf("got %v, want %v", err, want)
+	}
+}
+
+func open(t *testing.T, dir string, opts Options) *Store {
+	t.Helper()
+	s, err := Open(dir, opts)
+	must(t, err)
+	return s
+}
+
+func digestOf(text string) Digest { return manifest.DigestOf([]byte(text)) }
+
+// put stores the texts and returns their digests.
+func put(t *testing.T, s *Store, texts ...string) []Digest {
+	t.Helper()
+	digests := make([]Digest, len(texts))
+	for i, text := range texts {
+		digests[i] = digestOf(text)
+		must(t, s.Put(digests[i], strings.NewReader(text)))
+	}
+	return digests
+}
+
+// wantFiles checks that the store and its directory hold exactly these texts.
+func wantFiles(t *testing.T, s *Store, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		r, err := s.Open(digestOf(text))
+		must(t, err)
+		got, err := io.ReadAll(r)
+		must(t, errors.Join(err, r.Close()))
+		if string(got) != text {
+			t.Errorf("read %.20q, want %.20q", got, text)
+		}
+	}
+	entries, err := os.ReadDir(s.dir)
+	must(t, err)
+	if len(entries) != len(texts) {
+		t.Errorf("the directory holds %d files, want %d", len(entries), len(texts))
+	}
+}
+
+func TestStore_OnlySyncedFilesSurviveARestart(t *testing.T) {
+	s := open(t, t.TempDir(), Options{})
+	digests := put(t, s, "rules", "", "maybe torn")
+	must(t, s.Sync(digests[:2]...))
+	wantFiles(t, s, "rules", "", "maybe torn")
+
+	s = open(t, s.dir, Options{})
+	wantFiles(t, s, "rules", "")
+	wantError(t, s.Sync(digests...), ErrMissing)
+	put(t, s, "rules", "lists")
+	must(t, s.Sync())
+	wantFiles(t, open(t, s.dir, Options{}), "rules", "", "lists")
+}
+
+func TestStore_ConcurrentCallsForOneFile(t *testing.T) {
+	s := open(t, t.TempDir(), Options{})
+	var group errgroup.Group
+	for range 8 {
+		group.Go(func() error {
+			return errors.Join(s.Put(digestOf("rules"), strings.NewReader("rules")), s.Sync(digestOf("rules")))
+		})
+	}
+	must(t, group.Wait())
+	wantFiles(t, open(t, s.dir, Options{}), "rules")
+}
+
+func TestPut_LeavesNothingAfterAFailure(t *testing.T) {
+	full := func(string) error { return syscall.ENOSPC }
+	for _, tt := range []struct {
+		name string
+		opts Options
+		from io.Reader
+		want error
+	}{
+		{"changed meanwhile", Options{}, strings.NewReader("other"), ledger.ErrMismatch},
+		{"unreadable", Options{}, iotest.ErrReader(syscall.EIO), syscall.EIO},
+		{"too large", Options{MaxSize: 4}, strings.NewReader("rules"), ledger.ErrTooLarge},
+		{"disk full", Options{Fault: full}, strings.NewReader("rules"), syscall.ENOSPC},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			s := open(t, t.TempDir(), tt.opts)
+			wantError(t, s.Put(digestOf("rules"), tt.from), tt.want)
+			wantFiles(t, s)
+		})
+	}
+}
+
+func TestOpen_DropsADamagedFile(t *testing.T) {
+	for _, damaged := range []string{"rulez", "rul", "rules and more", ""} {
+		s := open(t, t.TempDir(), Options{NoSync: true})
+		digest := put(t, s, "rules")[0]
+		must(t, os.WriteFile(s.path(digest, false), []byte(damaged), 0o600))
+		if r, err := s.Open(digest); damaged == "" {
+			wantError(t, err, ErrMissing)
+		} else {
+			// A caller that knows the size never reads up to io.EOF.
+			_, err = io.CopyN(new(bytes.Buffer), r, int64(len(damaged)))
+			wantError(t, err, ledger.ErrMismatch)
+			must(t, r.Close())
+		}
+		wantFiles(t, s)
+		put(t, s, "rules")
+		wantFiles(t, s, "rules")
+	}
+}
+
+func TestHas_NoticesAFileDeletedByHand(t *testing.T) {
+	s := open(t, t.TempDir(), Options{NoSync: true})
+	digest := put(t, s, "rules")[0]
+	must(t, os.Remove(s.path(digest, false)))
+	if s.Has(digest) {
+		t.Error("Has reports the deleted file")
+	}
+}
+
+func TestCollect_CountsTheGraceTimeFromTheLastUse(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := open(t, t.TempDir(), Options{NoSync: true})
+		put(t, s, "named", "asked for", "unused")
+		time.Sleep(DefaultGrace - time.Second)
+		must(t, s.Collect(func(d Digest) bool { return d == digestOf("named") }))
+		s.Has(digestOf("asked for"))
+
+		none := func(Digest) bool { return false }
+		time.Sleep(time.Second)
+		must(t, s.Collect(none))
+		wantFiles(t, s, "named", "asked for")
+		time.Sleep(DefaultGrace)
+		must(t, s.Collect(none))
+		wantFiles(t, s)
+	})
+}
