@@ -62,10 +62,10 @@ type Worker struct {
 	changed wakeup.Broadcast // of the three fields above
 
 	// Only Find and Watch use the following fields, and they never run at the same time.
-	better     *member.Route        // what Watch has found for the next Find
-	lastMaster time.Time            // when there last was a session, or when the search began
-	plainUntil map[string]time.Time // addresses that count as plain masters without a probe
-	plainTurn  int                  // rotates the attempts among several plain masters
+	configured  string        // the master's address in the node's configuration
+	better      *member.Route // what Watch has found for the next Find
+	searchBegan time.Time     // when Find was first called after it last succeeded
+	turn        int           // rotates the attempts among nodes that might be the master
 }
 
 // NewWorker returns a Worker with the saved list. It logs and ignores a damaged file.
@@ -76,7 +76,7 @@ func NewWorker(cfg WorkerConfig) *Worker {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	w := &Worker{cfg: cfg, plainUntil: make(map[string]time.Time)}
+	w := &Worker{cfg: cfg}
 	if cfg.Home == nil {
 		return w
 	}

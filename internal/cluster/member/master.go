@@ -164,6 +164,10 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 		stranger.Debug("A connection was closed before it sent a hello.", address(conn))
 		return
 	}
+	if errors.Is(err, session.ErrProbe) {
+		stranger.Debug("A worker asked whether this node is an elected master.", address(conn))
+		return
+	}
 	if err != nil && !session.IsHelloFields(err) {
 		m.cfg.Metrics.Inc(refusedTotal, "handshake")
 		if ctx.Err() == nil {

@@ -2,8 +2,11 @@ package member
 
 import (
 	"context"
+	"log/slog"
 	"net"
 	"time"
+
+	"testudo/internal/platform/lifecycle"
 )
 
 // Route is a way to the master.
@@ -11,6 +14,17 @@ type Route struct {
 	Address string // HOST:PORT to connect to
 	Through string // the node at Address, if it relays to the master; otherwise empty
 	Term    uint64 // the master's term; 0 if it is unknown or the master isn't elected
+}
+
+// attrs describes the route to an elected master for the log.
+func (r Route) attrs() []slog.Attr {
+	switch {
+	case r.Through != "":
+		return []slog.Attr{slog.String("through", r.Through), slog.Uint64("term", r.Term)}
+	case r.Term != 0:
+		return []slog.Attr{slog.String("master", r.Address), slog.Uint64("term", r.Term)}
+	}
+	return nil
 }
 
 // Finder locates the master in a cluster that elects it. A Worker never calls two of its
@@ -35,3 +49,65 @@ func Dial(ctx context.Context, address string) (net.Conn, error) {
 // Route returns the route of the current session or the latest attempt. Before the first
 // attempt, it has the configured address.
 func (w *Worker) Route() Route { return *w.route.Load() }
+
+// Through returns the name of the node that relays the current session. It is empty if the
+// worker is connected directly, or not at all.
+func (w *Worker) Through() string {
+	if w.Connected().IsZero() {
+		return ""
+	}
+	return w.Route().Through
+}
+
+func (w *Worker) setRoute(r Route) { w.route.Store(&r) }
+
+// findRoute sets the route of the next attempt. It returns false if there is no master.
+func (w *Worker) findRoute(ctx context.Context) bool {
+	if w.cfg.Finder == nil {
+		return true
+	}
+	route, err := w.cfg.Finder.Find(ctx, w.configuredAddress())
+	switch {
+	case ctx.Err() != nil:
+		return false
+	case err != nil:
+		w.fail("no master is elected or reachable: "+err.Error(),
+			"Start a majority of the master-eligible nodes, and check the network to them. 'testudo ctl masters' on one of them shows their state.", nil)
+		w.trouble.Fail(w.cfg.Log, slog.LevelWarn, "Can't find a master; still looking.", slog.Any("nodes", err))
+		return false
+	}
+	w.setRoute(route)
+	return true
+}
+
+// connectWatched is connect, but ends the attempt as soon as the Finder has a better route.
+// moved reports whether that happened.
+func (w *Worker) connectWatched(ctx context.Context) (welcome, moved bool) {
+	if w.cfg.Finder == nil {
+		return w.connect(ctx), false
+	}
+	attempt, cancel := context.WithCancel(ctx)
+	left := make(chan error, 1)
+	go func() {
+		defer cancel()
+		left <- w.cfg.Finder.Watch(attempt, w.Route(), w.setRoute)
+	}()
+	welcome = w.connect(attempt)
+	cancel()
+	reason := <-left
+	if reason != nil && welcome {
+		w.cfg.Log.Info("Closed the connection to connect anew: " + reason.Error() + ".")
+	}
+	return welcome, reason != nil
+}
+
+// wait pauses between two attempts, or until the Finder has a better route.
+func (w *Worker) wait(ctx context.Context, pause time.Duration) {
+	if w.cfg.Finder == nil {
+		lifecycle.Sleep(ctx, pause)
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, pause)
+	defer cancel()
+	_ = w.cfg.Finder.Watch(ctx, w.Route(), func(Route) {}) // the next attempt logs its route
+}

@@ -84,21 +84,40 @@ func (w *Worker) Connected() time.Time {
 //
 // The pause between attempts starts at Retry/10 and grows until it is between Retry/3
 // and Retry. It is random, so that workers don't all reconnect at once. A session that
-// lasts at least Retry resets the pause.
+// lasts at least Retry resets the pause. With an elected master, the pause starts at
+// electedPause, each new term resets it, and it ends early if the Finder has a better route.
 func (w *Worker) Run(ctx context.Context) error {
 	pause := backoff.NewExponentialBackOff()
-	pause.InitialInterval = max(w.cfg.Retry/10, 10*time.Millisecond)
 	pause.MaxInterval = w.cfg.Retry * 2 / 3 // with the backoff's jitter of ±50 %, the longest pause is Retry
-	pause.Reset()
+	w.resetPause(pause, 0)
+	var lastTerm uint64
 	for ctx.Err() == nil {
-		began := time.Now()
-		welcome := w.connect(ctx)
-		if welcome && time.Since(began) >= w.cfg.Retry {
-			pause.Reset()
+		if !w.findRoute(ctx) {
+			continue
 		}
-		lifecycle.Sleep(ctx, min(pause.NextBackOff(), w.cfg.Retry))
+		began := time.Now()
+		welcome, moved := w.connectWatched(ctx)
+		if term := w.Route().Term; term != lastTerm || welcome && time.Since(began) >= w.cfg.Retry {
+			w.resetPause(pause, term)
+			lastTerm = term
+		}
+		if !moved {
+			w.wait(ctx, min(pause.NextBackOff(), w.cfg.Retry))
+		}
 	}
 	return nil
+}
+
+// electedPause is the first pause after a connection to an elected master. It can be short,
+// because the worker connects only to a node that has just answered a probe.
+const electedPause = 30 * time.Millisecond
+
+func (w *Worker) resetPause(pause *backoff.ExponentialBackOff, term uint64) {
+	pause.InitialInterval = max(w.cfg.Retry/10, 10*time.Millisecond)
+	if term != 0 {
+		pause.InitialInterval = min(pause.InitialInterval, electedPause)
+	}
+	pause.Reset()
 }
 
 // attempt holds the outcome of one connection to the master. A goroutine of the session
@@ -168,7 +187,7 @@ func (w *Worker) introduce(ctx context.Context, s *session.Session, try *attempt
 	w.connected.Store(time.Now().UnixNano())
 	w.problem.Clear()
 	w.trouble.Recovered(w.cfg.Log, "Connected to the master again.")
-	w.cfg.Log.Info("Successfully connected to master.")
+	w.cfg.Log.LogAttrs(ctx, slog.LevelInfo, "Successfully connected to master.", w.Route().attrs()...)
 	if w.cfg.Plain {
 		return nil
 	}
@@ -216,6 +235,9 @@ func (w *Worker) explain(err error, try *attempt) {
 	case try.refused != nil:
 		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(fault.From(try.refused).Error())+".",
 			slog.String("hint", "it accepts connections but does not answer hello"))
+	case !try.welcome && isClosed(err) && w.Route().Term != 0:
+		w.trouble.Fail(log, slog.LevelWarn, "The master closed the connection",
+			slog.String("hint", "it did not answer hello: the master is changing, the cluster keys of the two nodes differ, or its limit of connections is reached"))
 	case !try.welcome && isClosed(err):
 		w.trouble.Fail(log, slog.LevelError, "The master closed the connection",
 			slog.String("hint", "it did not answer hello: the cluster keys of the two nodes probably differ, or its limit of connections is reached"))
@@ -236,6 +258,10 @@ const restartRetries = 3
 // unreachable logs a failed attempt to reach the master. While the master may still be
 // restarting, it logs at info level instead of as an error.
 func (w *Worker) unreachable(line string, detail slog.Attr) {
+	if w.Route().Term != 0 { // the next attempt follows at once, so the line would be wrong and frequent
+		w.trouble.Fail(w.cfg.Log, slog.LevelInfo, "Can't connect to the elected master; looking for it again.", detail)
+		return
+	}
 	if time.Since(w.masterLeft) < restartRetries*w.cfg.Retry {
 		w.cfg.Log.Info(line, detail)
 		return

@@ -26,6 +26,9 @@ const cmdHello = "hello"
 // (docs/protocol/masters-port.md#probe).
 const ProbeCommand = "t_probe"
 
+// ErrProbe is the error of AcceptHello for a connection that begins with ProbeCommand.
+var ErrProbe = errors.New("a probe instead of a hello")
+
 // FieldsError is the error for a hello message that doesn't have exactly four fields.
 // Its value is the number of fields found.
 type FieldsError int
@@ -46,6 +49,9 @@ func (s *Session) AcceptHello(ctx context.Context) (Hello, error) {
 	defer stop()
 	s.input.due = time.Now().Add(s.cfg.Limits.HelloTimeout)
 	frame, err := s.dec.Next()
+	if refused, ok := errors.AsType[*wire.RefusedError](err); ok && refused.Command == ProbeCommand || frame.Command == ProbeCommand {
+		return Hello{}, ErrProbe
+	}
 	if err != nil {
 		if err = s.readError(err); errors.Is(err, ErrLate) {
 			err = fmt.Errorf("%w within %v", ErrNoHello, s.cfg.Limits.HelloTimeout)
