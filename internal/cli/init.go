@@ -20,14 +20,14 @@ import (
 // initCmd implements "testudo init", which creates a node's home directory.
 type initCmd struct {
 	homeFlag
-	Role    string `enum:"master,worker," default:"" placeholder:"master|worker" help:"Role of the node. A cluster has one master."`
+	Role    string `enum:"master,worker," default:"" placeholder:"master|worker" help:"Role of the node. A cluster has one master; with --masters it is only the first."`
 	Name    string `help:"Name of the node, unique in its cluster."`
 	Cluster string `default:"wazuh" help:"Name of the cluster, the same on all nodes."`
 	Key     string `help:"Key of the cluster: 32 letters and digits. Default: --key-file, else $$TESTUDO_KEY, else a new one on a master. Other users can see --key in the list of processes."`
 	KeyFile string `placeholder:"FILE" help:"Read the key from this file (- for standard input)."`
-	Master  string `placeholder:"ADDR" help:"Address or host name of the master. Required for workers."`
+	Master  string `placeholder:"ADDR" help:"Address or host name of the master. Required for workers, unless --masters is given."`
 	Port    int    `default:"1516" help:"Port of the cluster, 1025 to 65534."`
-	Bind    string `default:"0.0.0.0" placeholder:"ADDR" help:"Address on which a master and the API listen. Default: 0.0.0.0."`
+	Bind    string `default:"0.0.0.0" placeholder:"ADDR" help:"Address on which a master, a master-eligible node and the API listen. Default: 0.0.0.0."`
 	Metrics string `placeholder:"HOST:PORT" help:"Listen address for metrics and health checks; off disables them. Default: 127.0.0.1:9616."`
 	Enrol   int    `name:"enrol-port" default:"1515" placeholder:"PORT" help:"Port for agent enrolment; 0 disables it. Default: 1515."`
 	Agents  *int   `name:"agent-port" placeholder:"PORT" help:"Port for agent connections; 0 disables it. Default: 1514, or a free one if the cluster is on loopback and --enrol-port isn't 1515."`
@@ -36,6 +36,8 @@ type initCmd struct {
 	JSON    bool   `name:"json" help:"Write JSON."`
 
 	Unattended bool `help:"For services and containers: create the home only if there is none, and don't print the key. The default is a master named after this machine."`
+
+	initMastersFlags
 }
 
 // initReport is the JSON output of "testudo init".
@@ -71,7 +73,8 @@ func (c *initCmd) Validate() error {
 	if c.API != nil && (*c.API < 0 || *c.API > 65535) {
 		return fmt.Errorf("--api-port: %d is not a valid port", *c.API)
 	}
-	return nil
+	_, err := c.list()
+	return err
 }
 
 // portOrNone converts the value of a port flag for [home.Spec]. In a flag, 0 disables
@@ -153,10 +156,14 @@ func (c *initCmd) create(ctx context.Context, dir string, force bool) (home.Repo
 	if err != nil {
 		return home.Report{}, err
 	}
-	report, err := home.Init(dir, home.Spec{
+	spec := home.Spec{
 		Role: c.Role, Name: c.Name, Cluster: c.Cluster, Key: key, Master: c.Master, Port: c.Port, Bind: c.Bind, Metrics: c.Metrics,
 		EnrolPort: portOrNone(c.Enrol), AgentPort: agents, APIPort: api,
-	}, force)
+	}
+	if err := c.addTo(&spec, dir); err != nil {
+		return home.Report{}, err
+	}
+	report, err := home.Init(dir, spec, force)
 	if errors.Is(err, home.ErrSpec) {
 		err = usageError{text: err.Error()}
 	}
@@ -208,7 +215,7 @@ func readSmall(name string) ([]byte, error) {
 func initSummary(dir string, r home.Report, cfg *config.Config, users []userdb.Credential) string {
 	c := &cfg.Cluster
 	var b strings.Builder
-	fmt.Fprintf(&b, "Home of %s %s: %s\n", c.Role, c.NodeName, dir)
+	fmt.Fprintf(&b, "Home of %s %s: %s\n", configuredRole(cfg), c.NodeName, dir)
 	shipped := 0
 	for _, name := range r.Created {
 		if strings.HasPrefix(name, "ruleset/") && !strings.HasSuffix(name, "/") {
@@ -236,6 +243,7 @@ func initSummary(dir string, r home.Report, cfg *config.Config, users []userdb.C
 	if r.Fingerprint != "" {
 		fmt.Fprintf(&b, "\nSHA-256 fingerprint of the new certificate for agents, etc/sslmanager.cert:\n\n  %s\n", r.Fingerprint)
 	}
+	b.WriteString(mastersSummary(cfg))
 	fmt.Fprintf(&b, "\nNext:\n  testudo node --home %s -t    check the configuration\n  testudo node --home %s       run the node\n", quoteArg(dir), quoteArg(dir))
 	if c.Role == config.Master {
 		fmt.Fprintf(&b, "\nFor each worker, on its machine (with the key in TESTUDO_KEY):\n"+

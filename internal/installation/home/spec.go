@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"net/netip"
 	"path"
 	"slices"
@@ -34,6 +35,11 @@ type Spec struct {
 	AgentBind string // address of the agents' port; empty means all
 
 	APIPort int // port of the HTTP API, which listens on Bind; 0 means no API
+
+	// Masters lists the master-eligible nodes, if the master is elected. The first one is
+	// the default of Master.
+	Masters    []config.MasterEntry
+	MastersKey config.Secret // content of etc/masters.key; empty means no such file
 }
 
 // ErrSpec is wrapped in the error for an invalid Spec.
@@ -54,6 +60,11 @@ var starter embed.FS
 // any.
 func (s Spec) complete() (full Spec, key string, err error) {
 	role := config.Role(s.Role)
+	if role == config.Worker && s.Master == "" && len(s.Masters) > 0 {
+		if address, err := config.MasterAddress(s.Masters[0].Address, 1); err == nil { // the port doesn't matter here
+			s.Master, _, _ = net.SplitHostPort(address)
+		}
+	}
 	switch {
 	case role != config.Master && role != config.Worker:
 		return s, "", fmt.Errorf("%w: the role must be master or worker, not %q", ErrSpec, s.Role)
@@ -143,6 +154,9 @@ func (s Spec) files() ([]starterFile, error) {
 		{config.SettingsPath, 0o660, false, settings},
 		{config.ConfPath, 0o660, false, conf},
 	}
+	if s.MastersKey != "" {
+		files = slices.Insert(files, 0, starterFile{MastersKeyPath, 0o640, false, []byte(s.MastersKey.Reveal() + "\n")})
+	}
 	for i := range files {
 		if files[i].content != nil || files[i].path == config.ConfPath {
 			continue
@@ -189,8 +203,13 @@ func (s Spec) settings() ([]byte, error) {
 	if s.EnrolBind != "" {
 		set["enrolment.address"] = strconv.Quote(s.EnrolBind)
 	}
+	set[config.MastersSetting] = config.FormatMasters(s.Masters)
 	text := []byte(config.Reference(set))
-	if _, problems := config.CheckSettings(config.SettingsPath, text); config.HasErrors(problems) {
+	settings, problems := config.CheckSettings(config.SettingsPath, text)
+	if !config.HasErrors(problems) {
+		problems = config.CheckMasters(settings.Masters, config.Cluster{NodeName: s.Name, Role: config.Role(s.Role), Port: s.Port})
+	}
+	if config.HasErrors(problems) {
 		return nil, fmt.Errorf("%w: %s: %s", ErrSpec, problems[0].Path, problems[0].Text)
 	}
 	return text, nil

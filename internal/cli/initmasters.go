@@ -1,0 +1,78 @@
+package cli
+
+import (
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"testudo/internal/cluster/masterport"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+)
+
+// initMastersFlags are the flags of "testudo init" for a cluster that elects its master.
+type initMastersFlags struct {
+	Masters        []string `placeholder:"NAME=ADDR" group:"For an elected master:" help:"The master-eligible nodes, separated by commas. ADDR is HOST or HOST:PORT. The one with --role master founds the cluster."`
+	Witness        []string `placeholder:"NAME=ADDR" group:"For an elected master:" help:"A witness: it votes, but never becomes the master."`
+	MastersKeyFile string   `placeholder:"FILE" group:"For an elected master:" help:"Copy etc/masters.key from this file. Default: a new one with --role master."`
+}
+
+// list returns the entries of --masters and --witness.
+func (f *initMastersFlags) list() ([]config.MasterEntry, error) {
+	if len(f.Masters) == 0 && (len(f.Witness) > 0 || f.MastersKeyFile != "") {
+		return nil, errors.New("--witness and --masters-key-file need --masters")
+	}
+	list := make([]config.MasterEntry, 0, len(f.Masters)+len(f.Witness))
+	for i, text := range slices.Concat(f.Masters, f.Witness) {
+		name, address, ok := strings.Cut(text, "=")
+		if !ok {
+			return nil, fmt.Errorf("--masters and --witness take NAME=ADDR, not %.80q", text)
+		}
+		list = append(list, config.MasterEntry{Name: name, Address: address, Witness: i >= len(f.Masters)})
+	}
+	return list, nil
+}
+
+// addTo adds the list of masters and their key to the settings of the new home in dir.
+func (f *initMastersFlags) addTo(spec *home.Spec, dir string) (err error) {
+	if spec.Masters, err = f.list(); err != nil || len(spec.Masters) == 0 {
+		return err
+	}
+	if _, err := os.Lstat(filepath.Join(dir, config.ConfPath)); err == nil {
+		return fmt.Errorf("--masters is only for a new home; edit %s, or use 'testudo ctl masters add'", config.SettingsPath)
+	}
+	var key masterport.Key
+	switch {
+	case f.MastersKeyFile != "":
+		if key, err = masterport.ReadKey(f.MastersKeyFile); err != nil {
+			return err
+		}
+	case spec.Role == string(config.Master):
+		_, _ = rand.Read(key[:]) // never fails
+	default:
+		return nil
+	}
+	spec.MastersKey = config.Secret(hex.EncodeToString(key[:]))
+	return nil
+}
+
+// mastersSummary returns the paragraph of init's output about the election, or "".
+func mastersSummary(cfg *config.Config) string {
+	if _, listed := cfg.OwnMasterEntry(); !listed {
+		return ""
+	}
+	path := filepath.Join(cfg.Home, home.MastersKeyPath)
+	if _, err := os.Lstat(path); err != nil {
+		return fmt.Sprintf("\nThis node is master-eligible. Before it starts, copy %s from the first master to %s.\n", home.MastersKeyPath, path)
+	}
+	if cfg.Cluster.Role != config.Master {
+		return "\nThis node is master-eligible, and joins the others when it starts.\n"
+	}
+	return fmt.Sprintf("\nThis node founds the cluster once a majority of the listed masters runs. Create the others\n"+
+		"with --role worker, the same --masters, and --masters-key-file with a copy of %s.\n", path)
+}
