@@ -1,0 +1,163 @@
+package failover
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"testudo/internal/cluster/follow"
+	"testudo/internal/cluster/replica"
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/logging"
+)
+
+// The values of Request.Op.
+const (
+	OpStatus   = "status"
+	OpAdd      = "add"      // make Name, or this node, master-eligible at Address
+	OpRemove   = "remove"   // make Name a plain worker
+	OpTransfer = "transfer" // make Name the master
+	OpPromote  = "promote"  // make this node the master without a majority; needs Force
+	OpDisable  = "disable"  // end the election on this node
+	OpBackup   = "backup"   // write the ledger to File
+	OpRestore  = "restore"  // replace the ledger with File
+)
+
+// Request is a command of "testudo ctl masters".
+type Request struct {
+	Op      string `json:"op"`
+	Name    string `json:"name,omitempty"`
+	Address string `json:"address,omitempty"`
+	Force   bool   `json:"force,omitempty"`
+	File    string `json:"file,omitempty"` // an absolute path, which the node itself opens
+}
+
+// The values of Report.Mode.
+const (
+	ModeSingle   = "single"   // the node is a master by configuration
+	ModeEligible = "eligible" // the node takes part in the election, or did until its removal
+	ModeWorker   = "worker"   // the node is a worker by configuration
+)
+
+// Report is what a node knows about the masters.
+type Report struct {
+	Mode    string          `json:"mode"`
+	Node    string          `json:"node"`
+	Role    string          `json:"role"`              // master or worker
+	Replica *replica.Status `json:"replica,omitempty"` // only with ModeEligible
+	Masters []follow.Master `json:"masters,omitempty"` // the list that the node follows as a worker
+	Message string          `json:"message,omitempty"` // the outcome of a command
+}
+
+// CommandTime limits a command. Copying the ledger to a new node takes longest.
+const CommandTime = 5 * time.Minute
+
+// electionTime is how long a command waits for the election of a master.
+const electionTime = 30 * time.Second
+
+var errNotEligible = errors.New("this node isn't master-eligible; run the command on a node that is, or begin with \"testudo ctl masters add\"")
+
+// Report returns what the node knows without asking others. It never blocks.
+func (c *Controller) Report() Report {
+	r := Report{Mode: ModeWorker, Node: c.name(), Role: string(config.Worker), Masters: c.follower.Masters()}
+	if c.master.Load() {
+		r.Mode, r.Role = ModeSingle, string(config.Master)
+	}
+	if own := c.Replica(); own != nil {
+		r.Mode, r.Replica = ModeEligible, new(own.Status())
+	}
+	return r
+}
+
+// Handle runs a Request and returns a Report, both as JSON.
+func (c *Controller) Handle(ctx context.Context, payload []byte) ([]byte, error) {
+	var request Request
+	if err := json.Unmarshal(payload, &request); err != nil {
+		return nil, fmt.Errorf("read the command: %w", err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, CommandTime)
+	defer cancel()
+	var message string
+	if request.Op != OpStatus {
+		var err error
+		if message, err = c.change(ctx, request); err != nil {
+			return nil, err
+		}
+		c.cfg.Log.Info("Ran an operator's command: "+message, slog.String("command", "masters "+request.Op))
+	}
+	report := c.Report()
+	if own := c.Replica(); own != nil {
+		report.Replica = new(own.Survey(ctx))
+	}
+	report.Message = message
+	return json.Marshal(report)
+}
+
+// change runs one command at a time, and returns a sentence about its outcome.
+func (c *Controller) change(ctx context.Context, r Request) (string, error) {
+	release, err := c.beginCommand()
+	if err != nil {
+		return "", err
+	}
+	defer release()
+	if r.Op == OpAdd {
+		return c.add(ctx, r.Name, r.Address)
+	}
+	e := c.election.Load()
+	if e == nil {
+		return "", errNotEligible
+	}
+	switch r.Op {
+	case OpRemove:
+		return r.Name + " is no longer master-eligible.", e.replica.Remove(ctx, r.Name)
+	case OpTransfer:
+		return transfer(ctx, e.replica, r.Name)
+	case OpPromote:
+		return promote(ctx, e.replica, r.Force)
+	case OpDisable:
+		return c.disable(ctx, e)
+	case OpBackup:
+		return "Saved the replicated state in " + r.File + ". It holds all keys, so keep it secret.", backup(ctx, e.replica, r.File)
+	case OpRestore:
+		return "Restored the replicated state from " + r.File + ".", restore(ctx, e.replica, r.File)
+	}
+	return "", fmt.Errorf("unknown command %s", logging.Quote(r.Op))
+}
+
+func (c *Controller) beginCommand() (release func(), err error) {
+	select {
+	case c.command <- struct{}{}:
+		return func() { <-c.command }, nil
+	default:
+		return nil, errors.New("another change of the masters is running on this node; repeat the command when it has finished")
+	}
+}
+
+func transfer(ctx context.Context, own *replica.Replica, name string) (string, error) {
+	if err := own.Transfer(ctx, name); err != nil {
+		return "", err
+	}
+	s, err := waitMaster(ctx, own, name)
+	return s.Master + " is the master.", err
+}
+
+// waitMaster waits until the named node is the master, or any node if name is empty.
+func waitMaster(ctx context.Context, own *replica.Replica, name string) (replica.Status, error) {
+	ctx, cancel := context.WithTimeout(ctx, electionTime)
+	defer cancel()
+	for {
+		changed := own.Changed()
+		s := own.Status()
+		if s.Master != "" && (name == "" || s.Master == name) && (s.Master != s.Name || s.State == replica.StateMaster) {
+			return s, nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return s, fmt.Errorf("the election hasn't ended as expected; see \"testudo ctl masters\": %w", ctx.Err())
+		}
+	}
+}

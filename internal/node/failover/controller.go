@@ -1,0 +1,202 @@
+// Package failover decides which role a node runs (docs/failover.md). A node that isn't
+// master-eligible keeps the role in its configuration. An eligible node is a worker until
+// the election gives it a lease, and the master until that lease ends.
+package failover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"sync/atomic"
+
+	"testudo/internal/cluster/follow"
+	"testudo/internal/cluster/member"
+	"testudo/internal/cluster/replica"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/status"
+)
+
+// Role describes a role for Config.RunRole. Only an elected master has more than Master.
+type Role struct {
+	Master  bool
+	Lease   ledger.Lease
+	Workers net.Listener // the workers' connections; nil if the role opens the port itself
+	Adopted func()       // to be called once all stores have adopted the ledger
+}
+
+// Config configures a Controller.
+type Config struct {
+	Node *config.Config
+	Home confine.Dir
+	// Reload reads the node's configuration files again.
+	Reload func() (*config.Config, error)
+	// RunRole runs a role until ctx ends. The previous role has ended before.
+	RunRole func(ctx context.Context, role Role) error
+	// Workers returns the connected workers, or nil unless this node is the master.
+	Workers func() []member.Member
+
+	Log     *slog.Logger
+	Metrics *status.Registry
+	Board   *status.Board
+}
+
+// Controller runs one role after the other, and answers the operator's commands.
+type Controller struct {
+	cfg       Config
+	announcer *follow.Announcer
+	follower  *follow.Worker
+
+	election    atomic.Pointer[election] // nil unless the node is master-eligible
+	fixedMaster atomic.Bool              // the role while there is no election
+	master      atomic.Bool              // the role that is running
+
+	command chan struct{}       // holds a value while a command changes something
+	leases  chan *replica.Lease // from the election to Run
+	steps   chan step           // from commands to Run
+	failed  chan error          // the error that has ended the election
+}
+
+// step is work that must happen while no role is running.
+type step struct {
+	do   func() error
+	done chan error
+}
+
+// New returns a Controller. On a master-eligible node it opens the cluster port and the
+// ledger. The caller must call Close.
+func New(ctx context.Context, cfg Config) (*Controller, error) {
+	c := &Controller{
+		cfg: cfg, announcer: follow.NewMaster(),
+		command: make(chan struct{}, 1), leases: make(chan *replica.Lease), steps: make(chan step), failed: make(chan error, 1),
+	}
+	c.follower = follow.NewWorker(follow.WorkerConfig{
+		Home: cfg.Home, Cluster: cfg.Node.Cluster.Name, Name: c.name(), Seeds: listed(cfg.Node), Invited: c.accept, Log: cfg.Log,
+	})
+	c.fixedMaster.Store(cfg.Node.Cluster.Role != config.Worker)
+	address, err := c.electionAddress()
+	if err == nil && address != "" {
+		err = c.startElection(ctx, address, c.follower.Masters())
+	}
+	if err != nil {
+		return nil, fmt.Errorf("take part in the election of the master: %w", err)
+	}
+	c.master.Store(c.FirstRole().Master)
+	return c, nil
+}
+
+func (c *Controller) name() string { return c.cfg.Node.Cluster.NodeName }
+
+// Announcer returns the exchange that every master role must offer to its workers.
+func (c *Controller) Announcer() *follow.Announcer { return c.announcer }
+
+// Follower returns the exchange with which every worker role finds the master.
+func (c *Controller) Follower() *follow.Worker { return c.follower }
+
+// Replica returns the node's copy of the ledger, or nil if it isn't master-eligible.
+func (c *Controller) Replica() *replica.Replica {
+	if e := c.election.Load(); e != nil {
+		return e.replica
+	}
+	return nil
+}
+
+// FirstRole returns the role with which Run begins.
+func (c *Controller) FirstRole() Role {
+	return Role{Master: c.election.Load() == nil && c.fixedMaster.Load()}
+}
+
+// Run runs roles until ctx ends. It fails if the election or a role without a lease
+// fails. An elected master that fails resigns instead, so that another node takes over.
+func (c *Controller) Run(ctx context.Context) (err error) {
+	defer c.Close() // at once, because a master hands over only now
+	var lease *replica.Lease
+	for ctx.Err() == nil && err == nil {
+		lease, err = c.runRole(ctx, lease)
+	}
+	return err
+}
+
+// runRole runs the role for lease, which may be nil, until there is a reason to change
+// it. It returns the lease for the next role.
+func (c *Controller) runRole(ctx context.Context, lease *replica.Lease) (next *replica.Lease, err error) {
+	role := c.FirstRole()
+	var deposed <-chan struct{}
+	if lease != nil {
+		workers := c.election.Load().port.Lead(lease.Term())
+		defer func() { _ = workers.Close() }()
+		role, deposed = Role{Master: true, Lease: lease, Workers: workers, Adopted: lease.Ready}, lease.Done()
+	} else if role.Master {
+		c.announcer.Set(nil)
+	}
+	c.master.Store(role.Master)
+
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	ended := make(chan error, 1)
+	go func() { ended <- c.cfg.RunRole(running, role) }()
+	var between *step
+	select {
+	case err = <-ended:
+		return nil, c.roleEnded(ctx, lease, err)
+	case <-ctx.Done():
+	case <-deposed:
+	case next = <-c.leases:
+	case err = <-c.failed:
+	case s := <-c.steps:
+		between = &s
+	}
+	stop()
+	if stopErr := <-ended; stopErr != nil && !isInterruption(stopErr) {
+		c.cfg.Log.Error("Stopping the node's role failed.", slog.Any("error", stopErr))
+	}
+	if between != nil {
+		between.done <- between.do()
+	}
+	if between != nil && lease != nil {
+		lease.Resign(errors.New("an operator's command has stopped the master"))
+	}
+	return next, err
+}
+
+// roleEnded handles a role that has ended by itself, and returns the error for Run.
+func (c *Controller) roleEnded(ctx context.Context, lease *replica.Lease, err error) error {
+	switch {
+	case ctx.Err() != nil && isInterruption(err):
+		return nil
+	case ctx.Err() != nil:
+		return err
+	case err == nil:
+		err = errors.New("the node's role ended before it was asked to")
+	}
+	if lease == nil {
+		return err
+	}
+	lease.Resign(err) // the replica logs the reason
+	return nil
+}
+
+func isInterruption(err error) bool {
+	return errors.Is(err, context.Canceled) || errors.Is(err, ledger.ErrDeposed)
+}
+
+// betweenRoles stops the running role, calls do, and lets Run start the next role.
+func (c *Controller) betweenRoles(ctx context.Context, do func() error) error {
+	s := step{do: do, done: make(chan error, 1)}
+	select {
+	case c.steps <- s:
+		return <-s.done
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Close leaves the election. It may be called more than once.
+func (c *Controller) Close() {
+	if e := c.election.Load(); e != nil {
+		e.stop()
+	}
+}

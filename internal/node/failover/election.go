@@ -1,0 +1,145 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+
+	"testudo/internal/cluster/follow"
+	"testudo/internal/cluster/masterport"
+	"testudo/internal/cluster/member"
+	"testudo/internal/cluster/replica"
+	"testudo/internal/platform/lifecycle"
+)
+
+// election is a voter's cluster port and its copy of the ledger.
+type election struct {
+	port    *masterport.Port
+	replica *replica.Replica
+	tasks   *lifecycle.Group
+	stop    func() // set by start
+}
+
+// openElection listens at bind and opens the replica. It sets cfg.Net. changed, unless
+// it is nil, gets the replica's status after each change.
+func openElection(ctx context.Context, bind, keyPath string, cfg replica.Config, changed func(replica.Status)) (*election, error) {
+	key, err := masterport.ReadKey(keyPath)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s is missing; copy it from another master-eligible node, with the same owner and mode", keyPath)
+	} else if err != nil {
+		return nil, err
+	}
+	listener, err := member.Listen(ctx, bind)
+	if err != nil {
+		return nil, err
+	}
+	e := &election{tasks: lifecycle.New(cfg.Log)}
+	e.port, err = masterport.New(masterport.Config{
+		Listener: listener, Key: key, Cluster: cfg.Cluster, Name: cfg.Name, Log: cfg.Log, Metrics: cfg.Metrics,
+	})
+	if err == nil {
+		cfg.Net = e.port
+		e.replica, err = replica.Open(cfg)
+	}
+	if err != nil {
+		_ = listener.Close()
+		return nil, err
+	}
+	e.tasks.Add("cluster port", e.port.Serve)
+	e.tasks.Add("election", e.replica.Run)
+	e.tasks.Add("relay", func(ctx context.Context) error { return e.followMaster(ctx, changed) })
+	return e, nil
+}
+
+// run runs the election until ctx ends, and closes it.
+func (e *election) run(ctx context.Context) error {
+	err := e.tasks.Run(ctx)
+	return errors.Join(err, e.replica.Close())
+}
+
+// start runs the election in the background until e.stop is called. It calls failed if
+// that ends with an error.
+func (e *election) start(failed func(error)) {
+	ctx, cancel := context.WithCancel(context.Background())
+	started := make(chan struct{})
+	e.tasks.Add("start", func(context.Context) error {
+		close(started)
+		return nil
+	}, lifecycle.OptionalEnd)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		if err := e.run(ctx); err != nil {
+			failed(err)
+		}
+	}()
+	select { // a group that is stopped earlier would skip the task that closes the port
+	case <-started:
+	case <-done:
+	}
+	e.stop = func() {
+		cancel()
+		<-done
+	}
+}
+
+// followMaster points the port's relay at the elected master.
+func (e *election) followMaster(ctx context.Context, changed func(replica.Status)) error {
+	for {
+		next := e.replica.Changed()
+		s := e.replica.Status()
+		if s.Master == s.Name || s.Removed {
+			s.MasterAddress = ""
+		}
+		e.port.Follow(s.Term, s.MasterAddress)
+		if changed != nil {
+			changed(s)
+		}
+		select {
+		case <-next:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// passLeases sends each lease that the replica wins to leases.
+func (e *election) passLeases(ctx context.Context, leases chan<- *replica.Lease) error {
+	for {
+		lease, err := e.replica.WaitLease(ctx)
+		if err != nil {
+			<-ctx.Done() // the replica has stopped, and its own task reports why
+			return ctx.Err()
+		}
+		select {
+		case leases <- lease:
+		case <-lease.Done():
+		case <-ctx.Done():
+		}
+		select {
+		case <-lease.Done():
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// membersOf returns the members in s, as workers learn them.
+func membersOf(s replica.Status) []follow.Master {
+	list := make([]follow.Master, len(s.Members))
+	for i, m := range s.Members {
+		list[i] = follow.Master{Name: m.Name, Address: m.Address, Witness: m.Witness}
+	}
+	return list
+}
+
+// bindAddress returns where a node listens that the others reach at address.
+func bindAddress(host, address string) (string, error) {
+	_, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return "", fmt.Errorf("the node's own address: %w", err)
+	}
+	return net.JoinHostPort(host, port), nil
+}

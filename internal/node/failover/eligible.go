@@ -1,0 +1,130 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"testudo/internal/cluster/follow"
+	"testudo/internal/cluster/replica"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/platform/atomicfile"
+)
+
+// addressPath is the file with the address at which the others reach this node. A node
+// that an operator has added while it was running has no entry in testudo.yaml.
+const addressPath = home.MastersDir + "/address"
+
+func (c *Controller) path(name string) string { return filepath.Join(c.cfg.Node.Home, name) }
+
+// listed returns the list of masters in testudo.yaml.
+func listed(cfg *config.Config) (list []follow.Master) {
+	for _, e := range cfg.Testudo.Masters {
+		list = append(list, follow.Master{Name: e.Name, Address: e.Address, Witness: e.Witness})
+	}
+	return list
+}
+
+// electionAddress returns the node's address in the election, or "" if it takes no part.
+func (c *Controller) electionAddress() (string, error) {
+	cfg := c.cfg.Node
+	if cfg.Cluster.Disabled {
+		return "", nil
+	}
+	if own, ok := cfg.OwnMasterEntry(); ok {
+		return own.Address, nil
+	}
+	if replica.HasState(c.path(home.MastersDir)) {
+		address, err := os.ReadFile(c.path(addressPath))
+		if err != nil {
+			return "", fmt.Errorf("%w; add this node to the list \"masters\" in %s", err, config.SettingsPath)
+		}
+		return strings.TrimSpace(string(address)), nil
+	}
+	// A member that has lost its state mustn't become a second master just because its
+	// ossec.conf still says so.
+	saved := c.follower.Masters()
+	if i := slices.IndexFunc(saved, func(m follow.Master) bool { return m.Name == c.name() }); i >= 0 && c.fixedMaster.Load() {
+		return saved[i].Address, nil
+	}
+	return "", nil
+}
+
+// startElection makes the node master-eligible at address. If it has no state yet, it
+// asks the listed nodes and others to let it join.
+func (c *Controller) startElection(ctx context.Context, address string, others []follow.Master) error {
+	cfg := c.cfg.Node
+	if err := cfg.CheckEligible(); err != nil {
+		return err
+	}
+	bind, err := bindAddress(cfg.Cluster.BindAddr, address)
+	if err != nil {
+		return err
+	}
+	_, isListed := cfg.OwnMasterEntry()
+	e, err := openElection(ctx, bind, c.path(home.MastersKeyPath), replica.Config{
+		Dir: c.path(home.MastersDir), Cluster: cfg.Cluster.Name, Name: c.name(), Address: address,
+		Seeds: addresses(slices.Concat(listed(cfg), others)), MayFound: isListed && c.fixedMaster.Load(),
+		Log: c.cfg.Log, Metrics: c.cfg.Metrics, Board: c.cfg.Board,
+	}, c.announce)
+	if err != nil {
+		return err
+	}
+	e.tasks.Add("leases", func(ctx context.Context) error { return e.passLeases(ctx, c.leases) })
+	saveErr := c.saveAddress(address)
+	e.start(func(err error) {
+		select {
+		case c.failed <- err:
+		default:
+		}
+	})
+	if saveErr != nil && !isListed {
+		e.stop()
+		return saveErr
+	}
+	c.election.Store(e)
+	return nil
+}
+
+func (c *Controller) saveAddress(address string) error {
+	if old, err := os.ReadFile(c.path(addressPath)); err == nil && string(old) == address+"\n" {
+		return nil // spare a full disk the write
+	}
+	options := atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
+	return atomicfile.Write(c.cfg.Home, addressPath, []byte(address+"\n"), options)
+}
+
+// announce passes the members on to the workers and to this node's own worker role.
+func (c *Controller) announce(s replica.Status) {
+	if len(s.Members) == 0 || s.Removed || s.State == replica.StateJoining {
+		return // the master's list is better than ours
+	}
+	c.announcer.Set(membersOf(s))
+	c.follower.Set(membersOf(s))
+}
+
+// addresses returns the distinct addresses of a list.
+func addresses(list []follow.Master) []string {
+	all := make([]string, len(list))
+	for i, m := range list {
+		all[i] = m.Address
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// leaveElection stops the election and deletes what remains of its state.
+func (c *Controller) leaveElection(e *election) error {
+	e.stop()
+	c.election.Store(nil)
+	if err := c.cfg.Home.RemoveAll(home.MastersDir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}

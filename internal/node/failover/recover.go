@@ -1,0 +1,77 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"testudo/internal/cluster/replica"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+)
+
+// promote makes this node the master without a majority. A node that has never joined
+// founds the election from its own files.
+func promote(ctx context.Context, own *replica.Replica, force bool) (string, error) {
+	s := own.Status()
+	switch {
+	case s.Master != "" && s.Majority:
+		return "", fmt.Errorf("%s is the master and has a majority; use \"testudo ctl masters transfer\"", s.Master)
+	case !force:
+		return "", errors.New("a promotion can lose acknowledged changes, so it needs --force")
+	}
+	takeOver := own.Promote
+	if s.State == replica.StateJoining && s.Lineage == 0 {
+		takeOver = own.Found
+	}
+	if err := takeOver(ctx); err != nil {
+		return "", err
+	}
+	_, err := waitMaster(ctx, own, s.Name)
+	return s.Name + " is the master. The other nodes join as standbys when they return.", err
+}
+
+// backup writes the ledger to a new file, which is whole or absent.
+func backup(ctx context.Context, own *replica.Replica, path string) error {
+	if !filepath.IsAbs(path) {
+		return fmt.Errorf("%s isn't an absolute path", path)
+	}
+	if _, err := os.Lstat(path); err == nil {
+		return fmt.Errorf("%s exists already; choose another name", path)
+	}
+	dir, err := confine.Open(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = dir.Close() }()
+	r, w := io.Pipe()
+	written := make(chan struct{})
+	go func() {
+		defer close(written)
+		w.CloseWithError(own.Backup(ctx, w))
+	}()
+	_, err = atomicfile.WriteFrom(dir, filepath.Base(path), r, atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+	r.CloseWithError(err)
+	<-written
+	if err != nil {
+		return fmt.Errorf("write %s as the node's user: %w", path, err)
+	}
+	return nil
+}
+
+// restore replaces the ledger with a backup, and waits for the next master.
+func restore(ctx context.Context, own *replica.Replica, path string) error {
+	f, err := os.Open(path) //nolint:gosec // the operator names the file
+	if err != nil {
+		return fmt.Errorf("read the backup as the node's user: %w", err)
+	}
+	defer func() { _ = f.Close() }()
+	if err := own.Restore(ctx, f); err != nil {
+		return fmt.Errorf("restore %s: %w", path, err)
+	}
+	_, err = waitMaster(ctx, own, "")
+	return err
+}

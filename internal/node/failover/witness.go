@@ -1,0 +1,46 @@
+package failover
+
+import (
+	"context"
+	"log/slog"
+
+	"testudo/internal/cluster/replica"
+	"testudo/internal/platform/status"
+)
+
+// WitnessConfig configures RunWitness.
+type WitnessConfig struct {
+	Dir     string   // holds the witness's log
+	Cluster string   // the cluster's name
+	Name    string   // the witness's name
+	Listen  string   // HOST:PORT at which it listens
+	Address string   // HOST:PORT at which the others reach it
+	KeyFile string   // a copy of the masters' key
+	Join    []string // addresses of master-eligible nodes
+
+	Log     *slog.Logger
+	Metrics *status.Registry // may be nil
+	Board   *status.Board    // may be nil
+}
+
+// RunWitness votes in the election until ctx ends. A witness that was removed asks to
+// join again, which succeeds once an operator has added it.
+func RunWitness(ctx context.Context, cfg WitnessConfig) error {
+	e, err := openElection(ctx, cfg.Listen, cfg.KeyFile, replica.Config{
+		Dir: cfg.Dir, Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Witness: true, Seeds: cfg.Join,
+		Log: cfg.Log, Metrics: cfg.Metrics, Board: cfg.Board,
+	}, nil)
+	if err != nil {
+		return err
+	}
+	if e.replica.Status().Removed {
+		e.tasks.Add("rejoin", func(ctx context.Context) error {
+			if err := e.replica.Rejoin(ctx, cfg.Join...); err != nil {
+				return err
+			}
+			<-ctx.Done()
+			return nil
+		})
+	}
+	return e.run(ctx)
+}
