@@ -68,9 +68,17 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 		return err
 	}
 	_, isListed := cfg.OwnMasterEntry()
+	mayFound := isListed && c.fixedMaster.Load()
+	if mayFound && !replica.HasState(c.path(home.MastersDir)) {
+		if created, err := c.ensureKey(); err != nil {
+			return err
+		} else if created {
+			c.cfg.Log.Warn("Created " + home.MastersKeyPath + ". Copy it to the other master-eligible nodes, or replace it with theirs.")
+		}
+	}
 	e, err := openElection(ctx, bind, c.path(home.MastersKeyPath), replica.Config{
 		Dir: c.path(home.MastersDir), Cluster: cfg.Cluster.Name, Name: c.name(), Address: address,
-		Seeds: addresses(slices.Concat(listed(cfg), others)), MayFound: isListed && c.fixedMaster.Load(),
+		Seeds: addresses(slices.Concat(listed(cfg), others)), MayFound: mayFound,
 		Log: c.cfg.Log, Metrics: c.cfg.Metrics, Board: c.cfg.Board,
 	}, c.announce)
 	if err != nil {
