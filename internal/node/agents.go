@@ -9,17 +9,14 @@ import (
 
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/agents/census"
-	"testudo/internal/agents/groups"
 	"testudo/internal/agents/inventory"
 	"testudo/internal/agents/reconcile"
 	"testudo/internal/agents/wdb"
 	"testudo/internal/cluster/agentgroups"
 	"testudo/internal/cluster/agentinfo"
-	"testudo/internal/cluster/member"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/config"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -49,12 +46,6 @@ type agents struct {
 	tasks      wdb.EmbeddedTasks // the task database, if the agent database is embedded
 	listener   *unixsock.Listener
 	reconciler *reconcile.Reconciler // nil if the database is external
-
-	filesArrived func() bool // reports whether a worker has the master's files; nil on a master
-
-	reports   *agentinfo.Master          // master only
-	groupsOut *agentgroups.Master        // master only
-	members   func(hash string) []string // maps a multigroup hash to its groups; nil unless we write merged.mg
 }
 
 // requester executes requests in the wazuh-db protocol on the embedded or the external
@@ -64,58 +55,56 @@ type requester interface {
 	Post(ctx context.Context, request string) error
 }
 
-// database is the interface to the agent database, embedded or external, that the
-// synchronisation of agent info and groups needs.
-type database interface {
-	agentinfo.Source
-	agentinfo.Sink
-	agentgroups.Source
-	agentgroups.Sink
+// groupSink returns the place where a worker stores the groups that its master sends.
+func (a *agents) groupSink() agentgroups.Sink {
+	if a.store != nil {
+		return a.store
+	}
+	return a.external
 }
 
-// info returns db as the source for agent-info synchronisation. If the database is
+// infoSource returns the source for agent-info synchronisation. If the database is
 // embedded, the source also signals changes.
-func (a *agents) info(db database) agentinfo.Source {
+func (a *agents) infoSource() agentinfo.Source {
 	if a.store != nil {
 		return infoSource{a.store}
 	}
-	return db
+	return a.external
 }
 
-// groups returns db as the source for agent-groups synchronisation. If the database is
-// embedded, the source also signals changes.
-func (a *agents) groups(db database) agentgroups.Source {
-	if a.store != nil {
-		return groupSource{a.store}
-	}
-	return db
-}
-
-// sink returns db as the place where a master stores the agent info that its workers
-// send.
-func (a *agents) sink(db database) agentinfo.Sink {
+// infoSink returns the place where a master stores the agent info that its workers send.
+func (a *agents) infoSink() agentinfo.Sink {
 	if a.store != nil {
 		return infoSink{a.store, a.ready}
 	}
-	return db
+	return a.external
+}
+
+// groupSource returns the source for agent-groups synchronisation. If the database is
+// embedded, the source also signals changes.
+func (a *agents) groupSource() agentgroups.Source {
+	if a.store != nil {
+		return groupSource{a.store}
+	}
+	return a.external
 }
 
 // addAgents opens the embedded agent database and adds its background tasks, or creates
 // a client for an external one. Tasks stop in reverse order, so these are added before
-// the cluster's tasks in order to outlive them.
-func (n *Node) addAgents(ctx context.Context, o Options) (database, error) {
+// the role in order to outlive it.
+func (n *Node) addAgents(ctx context.Context, o Options) error {
 	if !n.cfg.AgentDBEmbedded() {
 		n.agents.client = wdb.Dial(filepath.Join(n.cfg.Home, databaseSocket), wdb.ClientOptions{})
 		n.agents.external = wdb.NewExternal(n.agents.client, n.log)
 		n.agents.queries = wdb.NewRemote(n.agents.client, n.log, n.metrics)
-		return n.agents.external, nil
+		return nil
 	}
 	if err := n.openDatabase(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	socket, listener, err := n.databaseSocket(o)
 	if err != nil {
-		return nil, fmt.Errorf("serve agent database: %w", err)
+		return fmt.Errorf("serve agent database: %w", err)
 	}
 	n.agents.listener, n.agents.queries, n.agents.tasks = listener, socket, socket.Tasks()
 	store := n.agents.store
@@ -124,20 +113,14 @@ func (n *Node) addAgents(ctx context.Context, o Options) (database, error) {
 	n.group.Add("agent database backups", store.RunBackups)
 	n.agents.reconciler = n.reconciler()
 	n.group.Add("agents and groups follow files", n.agents.reconciler.Run)
-	n.group.Add("groups of releases before 4.4", func(ctx context.Context) error { return store.RunGroupImport(ctx, n.agents.ready) })
 	n.group.Add("agents by state", n.newCensus().Run)
-	if n.cfg.Cluster.Role != config.Worker && n.cfg.Shared.Merge {
-		builder := n.groupBuilder(o)
-		n.agents.members = builder.Members
-		n.group.Add("groups' files", builder.Run)
-	}
-	return store, nil
+	return nil
 }
 
 func (n *Node) openDatabase(ctx context.Context) (err error) {
 	cfg := n.cfg
 	n.agents.store, err = agentdb.Open(ctx, agentdb.Options{
-		Path: filepath.Join(cfg.Home, databaseFile), Master: cfg.Cluster.Role != config.Worker,
+		Path: filepath.Join(cfg.Home, databaseFile), Master: n.isMaster.Load(),
 		AllowWrites: cfg.Testudo.AgentDB.SQLWrites, QueryTime: cfg.Testudo.AgentDB.QueryTime,
 		Backups: agentdb.BackupOptions{Off: !cfg.Backup.Enabled, Interval: cfg.Backup.Interval, MaxFiles: cfg.Backup.MaxFiles},
 		Log:     n.log, Metrics: n.metrics, Health: n.board,
@@ -195,10 +178,10 @@ func (n *Node) databaseSocket(o Options) (*wdb.Server, *unixsock.Listener, error
 func (n *Node) reconciler() *reconcile.Reconciler {
 	r := storeAdapter{n.agents.store}
 	return reconcile.New(reconcile.Config{
-		Home: n.home, Master: n.cfg.Cluster.Role != config.Worker, NodeName: n.cfg.Cluster.NodeName, Version: n.cfg.Testudo.Version,
+		Home: n.home, IsMaster: n.isMaster.Load, NodeName: n.cfg.Cluster.NodeName, Version: n.cfg.Testudo.Version,
 		Agents: r, Groups: r, Self: r, Watch: n.agents.watcher.Watch, Replaced: n.agents.store.Replaced(),
-		Removed: n.removeInventory, Databases: n.agents.inventory, Expected: n.enrol.expected,
-		KeysArrived: func() bool { return n.agents.filesArrived == nil || n.agents.filesArrived() },
+		Removed: n.removeInventory, Databases: n.agents.inventory, Expected: n.expectedAgents,
+		KeysArrived: n.keysArrived,
 		Log:         n.log, Metrics: n.metrics, Health: n.board,
 	})
 }
@@ -208,41 +191,6 @@ func (n *Node) newCensus() *census.Census {
 		Source: storeAdapter{n.agents.store}, Silence: n.cfg.Agents.DisconnectionTime, Disconnected: n.agentsSilent,
 		Log: n.log, Metrics: n.metrics, Health: n.board,
 	})
-}
-
-func (n *Node) groupBuilder(o Options) *groups.Builder {
-	return groups.NewBuilder(groups.Config{
-		Home: n.home, Source: storeAdapter{n.agents.store}, Reload: n.cfg.Shared.Reload,
-		Watch: n.agents.watcher.Watch, Quiet: n.agents.watcher.Quiet,
-		CheckConf: n.agentConfCheck(), Released: func(path string) ([]byte, bool) { return n.files.Released(path) },
-		Owner: groups.Owner{UID: o.UID, GID: o.GID}, Log: n.log, Metrics: n.metrics, Health: n.board,
-	})
-}
-
-// masterAgentExchanges builds the master's side of the "agent-info" and "agent-groups"
-// synchronisations.
-func (n *Node) masterAgentExchanges(db database) []member.Exchange {
-	own := n.cfg.Intervals.Master
-	n.agents.groupsOut = agentgroups.NewMaster(agentgroups.MasterConfig{
-		StartDelay: own.AgentGroupStartDelay, Interval: own.SyncAgentGroups, Early: pushInterval, Log: n.log,
-	}, n.agents.groups(db))
-	n.agents.reports = agentinfo.NewMaster(agentinfo.MasterConfig{Timeout: own.TimeoutAgentInfo}, n.agents.sink(db))
-	n.group.Add("groups to workers", n.agents.groupsOut.Run)
-	return []member.Exchange{n.agents.reports, n.agents.groupsOut}
-}
-
-// workerAgentExchanges builds the worker's side of the "agent-info" and "agent-groups"
-// synchronisations.
-func (n *Node) workerAgentExchanges(db database) []member.Exchange {
-	own := n.cfg.Intervals.Worker
-	return []member.Exchange{
-		agentinfo.NewWorker(agentinfo.WorkerConfig{
-			Node: n.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: pushInterval,
-		}, n.agents.info(db)),
-		agentgroups.NewWorker(agentgroups.WorkerConfig{
-			Timeout: own.TimeoutAgentGroups, Mismatches: own.AgentGroupsMismatchLimit,
-		}, db),
-	}
 }
 
 // ready reports whether the database has been reconciled with client.keys and

@@ -5,33 +5,25 @@ import (
 
 	"testudo/internal/api/alertapi"
 	"testudo/internal/api/dapi"
-	"testudo/internal/installation/config"
+	"testudo/internal/cluster/member"
 )
 
-// alertFunctions returns the functions with which the pages of all nodes search this
-// node's alerts.
-func (n *Node) alertFunctions(agents alertapi.Agents) alertapi.Functions {
-	f := alertapi.Functions{Store: alertapi.NewStore(alertapi.StoreConfig{
+// alertStore returns the store in which the pages of all nodes search this node's alerts.
+func (n *Node) alertStore(agents alertapi.Agents) *alertapi.Store {
+	return alertapi.NewStore(alertapi.StoreConfig{
 		Dir: filepath.Join(n.cfg.Home, "logs", "alerts"), Agents: agents,
 		Off: n.cfg.AnalysisEmbedded() && !n.cfg.Analysis.JSONAlerts,
-	})}
-	if n.cfg.Cluster.Role != config.Worker {
-		f.Nodes = n.alertNodes
-	}
-	return f
+	})
 }
 
 // alertNodes returns the master and the workers that it expects.
-func (n *Node) alertNodes() []alertapi.Node {
+func (n *Node) alertNodes(master *member.Master) []alertapi.Node {
 	nodes := []alertapi.Node{{Name: n.cfg.Cluster.NodeName, Connected: true, Testudo: true}}
-	if n.master == nil {
-		return nodes
-	}
 	connected := map[string]bool{}
-	for _, m := range n.master.Members() {
+	for _, m := range master.Members() {
 		nodes, connected[m.Name] = append(nodes, alertapi.Node{Name: m.Name, Connected: true, Testudo: m.Testudo}), true
 	}
-	for _, d := range n.master.Absent() {
+	for _, d := range master.Absent() {
 		if !connected[d.Name] { // it may have left between the two calls
 			nodes = append(nodes, alertapi.Node{Name: d.Name})
 		}
@@ -43,6 +35,9 @@ func (n *Node) alertNodes() []alertapi.Node {
 func (n *Node) clusterAlerts(calls dapi.Caller) *alertapi.Cluster {
 	return alertapi.NewCluster(alertapi.ClusterConfig{
 		Node: n.cfg.Cluster.NodeName, Calls: calls, Alone: !n.cfg.DistributedAPI,
-		WazuhMaster: func() bool { return n.worker != nil && !n.worker.Connected().IsZero() && !n.api.testudoMaster() },
+		WazuhMaster: func() bool {
+			w := n.roles.latest().worker
+			return w != nil && w.isConnected() && !w.requests.MasterIsTestudo()
+		},
 	})
 }

@@ -72,10 +72,8 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 		Watch: n.analysis.rules.Watch, Replacing: n.tree.IsApplying, ConfFile: n.cfg.ConfFile,
 		Reload: n.reloadAnalysis, MemoryBytes: int64(n.cfg.Testudo.Correlation.MemoryBytes),
 	}
-	if n.analysis.sightings != nil {
-		c.Share = n.analysis.sightings.Send
-	} else {
-		c.CountsCluster = n.countsOverCluster()
+	if n.countsOverCluster() {
+		c.Share, c.CountsCluster = n.shareSighting, true
 	}
 	if n.cfg.Cluster.Hidden != "yes" {
 		c.Cluster = &alert.Cluster{Name: n.cfg.Cluster.Name, Node: n.cfg.Cluster.NodeName}

@@ -39,17 +39,18 @@ func (n *Node) publishAnalysis() {
 		n.publishExternal("analysis", "Another program analyses events", "unixgram", eventQueue)
 		return
 	}
-	status.Publish(n.metrics, "analysis", n.analysis.status)
+	status.Publish(n.metrics, "analysis", n.analysisStatus)
 }
 
-func (a *analysis) status() *AnalysisStatus {
+func (n *Node) analysisStatus() *AnalysisStatus {
+	a := &n.analysis
 	c, ruleset := a.service.Statistics(), a.service.Ruleset()
 	f := &c.Files
 	s := &AnalysisStatus{Service: config.Embedded, Running: c.Running, stats: c, ruleset: ruleset, unsent: a.outbox.Lost(), Events: &EventStatus{
 		Rules: c.Rules, Loaded: optionalTime(ruleset.Loaded), Received: c.Received, Analysed: c.Analysed, Alerts: f.Alerts,
 		Lost: f.DroppedAlerts + f.DroppedArchives + f.DroppedFirewall, Waiting: c.Waiting,
 	}}
-	if a.sightings != nil {
+	if a.sightings != nil && n.isWorker() {
 		sent, dropped := a.sightings.Counts()
 		s.sightings = map[string]uint64{"sent": sent, "dropped": dropped}
 	}

@@ -12,24 +12,43 @@ func (n *Node) countsOverCluster() bool {
 	return n.cfg.Testudo.Correlation.Cluster && n.cfg.AnalysisEmbedded()
 }
 
-// masterSightings returns the handler that receives the workers' events for
-// cluster-wide correlation, or nil if that is disabled.
+// addSightings creates the queue of events for the master, if the node takes part in
+// cluster-wide correlation. The queue outlives roles, so that a change loses no events.
+func (n *Node) addSightings() {
+	if n.countsOverCluster() {
+		n.analysis.sightings = sightings.NewWorker(n.board, n.log)
+	}
+}
+
+// shareSighting passes one of this node's events to the master, which may be this node.
+func (n *Node) shareSighting(record []byte) {
+	if n.isWorker() {
+		n.analysis.sightings.Send(record)
+		return
+	}
+	_ = n.analysis.service.CountSightings([][]byte{record}, 0) // can't fail while events are analysed
+}
+
+// masterSightings returns the handler that receives the workers' events, or nil if
+// cluster-wide correlation is disabled. It also counts the events that this node couldn't
+// send while it was a worker.
 func (n *Node) masterSightings() []member.Exchange {
 	if !n.countsOverCluster() {
 		return nil
+	}
+	if unsent := n.analysis.sightings.Drain(); len(unsent) > 0 {
+		_ = n.analysis.service.CountSightings(unsent, 0) // fails only while the node stops
 	}
 	return []member.Exchange{sightings.NewMaster(func(records [][]byte, skew time.Duration) error {
 		return n.analysis.service.CountSightings(records, skew) // the analysis service is created later, so look it up on each call
 	})}
 }
 
-// workerSightings returns the component that sends this worker's events to the master
-// for cluster-wide correlation, or nil if that is disabled. It must be called before
-// addAnalysis.
+// workerSightings returns the component that sends this worker's events to the master,
+// or nil if cluster-wide correlation is disabled.
 func (n *Node) workerSightings() []member.Exchange {
 	if !n.countsOverCluster() {
 		return nil
 	}
-	n.analysis.sightings = sightings.NewWorker(n.board, n.log)
 	return []member.Exchange{n.analysis.sightings}
 }

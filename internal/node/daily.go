@@ -35,5 +35,9 @@ func (n *Node) addDaily(o Options) {
 		options.Unused = append(options.Unused, "archives.json")
 	}
 	n.provide(config.MonitorService, func(ctx context.Context) error { return daily.Run(ctx, options) })
-	n.addConfigSocket(config.MonitorService, o, func(section string) *jsontext.Object { return daily.ConfigSection(n.cfg, section) })
+	n.addConfigSocket(config.MonitorService, o, func(section string) *jsontext.Object {
+		cfg := *n.cfg
+		cfg.Cluster.Role = n.roleName()
+		return daily.ConfigSection(&cfg, section)
+	})
 }

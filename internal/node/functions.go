@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"testudo/internal/agents/groups"
 	"testudo/internal/api/agentapi"
@@ -12,28 +13,32 @@ import (
 	"testudo/internal/api/mitreapi"
 	"testudo/internal/api/moduleapi"
 	"testudo/internal/api/rulesetapi"
-	"testudo/internal/api/securityapi"
+	"testudo/internal/api/survey"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
 )
 
-// functionRegistry returns the table of API functions that this node can run.
-func (n *Node) functionRegistry(info functions.Nodes) (*dapi.Registry, error) {
+// addFunctions builds the API functions that are the same in both roles.
+func (n *Node) addFunctions() {
 	agents, changes := n.agentFunctions()
 	ruleset := rulesetapi.New(rulesetapi.Config{Home: n.home, Identity: home.Identity, ExternalAnalysis: !n.cfg.AnalysisEmbedded(), Loads: n.uploadCheck()})
+	n.api.parts = []functions.Part{
+		agents, changes, n.managerFunctions(), ruleset, n.tokens,
+		moduleapi.New(moduleapi.Config{Home: n.home, Database: n.agents.queries, Agents: changes}),
+		mitreapi.New(mitreapi.Config{Path: filepath.Join(n.cfg.Home, mitreFile), Techniques: ruleset.Techniques}),
+		n.scannerFunctions(changes),
+	}
+	n.api.alerts, n.api.executor, n.api.survey = n.alertStore(agents), n.executor(), survey.New(n.surveyConfig())
+}
+
+// functionRegistry returns the table of API functions that a role can run. deps holds
+// the role's own dependencies and functions.
+func (n *Node) functionRegistry(r *role, deps functions.Deps) (*dapi.Registry, error) {
 	section := &n.cfg.Cluster
-	registry, err := dapi.NewRegistry(functions.Table(functions.Deps{
-		Cluster: section.Name, Role: string(section.Role), Enabled: section.Present && !section.Disabled,
-		Config: n.clusterSection().JSON, Nodes: info, Files: n.awaitedFiles(),
-		Parts: []functions.Part{
-			securityapi.New(n.security.users, n.security.hasher),
-			agents, changes, n.managerFunctions(), ruleset, n.tokens,
-			moduleapi.New(moduleapi.Config{Home: n.home, Database: n.agents.queries, Agents: changes}),
-			mitreapi.New(mitreapi.Config{Path: filepath.Join(n.cfg.Home, mitreFile), Techniques: ruleset.Techniques}),
-			n.scannerFunctions(changes), n.alertFunctions(agents), n.newSurvey(),
-		},
-	})...)
+	deps.Cluster, deps.Role, deps.Enabled = section.Name, string(r.name), section.Present && !section.Disabled
+	deps.Config, deps.Parts = r.clusterSection, slices.Concat(deps.Parts, n.api.parts)
+	registry, err := dapi.NewRegistry(functions.Table(deps)...)
 	if err != nil {
 		return nil, fmt.Errorf("functions of the distributed API: %w", err)
 	}
@@ -62,9 +67,10 @@ func (n *Node) agentFunctions() (*agentapi.API, *agentapi.Changes) {
 }
 
 // clusterSection returns the <cluster> section of ossec.conf as local programs may see
-// it. The key is masked unless the setting local.show_key is on.
+// it: with the current role, and with the key masked unless local.show_key is on.
 func (n *Node) clusterSection() *config.Cluster {
 	section := n.cfg.Cluster
+	section.Role = n.roleName()
 	if !n.cfg.Testudo.Local.ShowKey {
 		section.Key = config.Secret(section.Key.String())
 	}

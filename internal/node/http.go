@@ -52,12 +52,12 @@ func (n *Node) addHTTP(ctx context.Context, o Options) {
 	if n.http.audit == nil {
 		return
 	}
-	cfg, calls := n.cfg, n.tokens.Watch(n.api.requests)
+	cfg, calls := n.cfg, n.tokens.Watch(&n.roles)
 	dir, _ := filepath.Abs(cfg.Home) // it fails only if the home can't be opened either
 	operations := operation.New(operation.Config{
 		Calls: calls, Tokens: n.tokens, Audit: n.http.audit, Log: n.log,
 		Node: cfg.Cluster.NodeName, Home: dir, Cluster: cfg.Cluster.Present && !cfg.Cluster.Disabled,
-		Nodes: n.api.names, TestudoMaster: n.api.testudoMaster,
+		Nodes: n.roles.nodeNames, TestudoMaster: n.roles.masterIsTestudo, IsMaster: n.isMaster.Load,
 		Experimental: cfg.API.Experimental, Timeout: cfg.API.RequestTimeout(),
 	})
 	server, err := httpapi.New(ctx, httpapi.Config{

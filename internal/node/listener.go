@@ -57,10 +57,13 @@ func (n *Node) addListener(o Options) (err error) {
 	if err != nil {
 		return fmt.Errorf("serve agents: name of this machine: %w", err)
 	}
-	groups := n.groupsOfNewAgents(files)
+	groups := &control.MasterGroups{Store: n.agentStore(), InCluster: !n.cfg.Cluster.Disabled}
+	if options.GuessGroup {
+		groups.Guess = files.Guess
+	}
 	l.handler = control.New(control.Config{
-		Store: n.agentStore(), Files: files, Groups: groups, Events: n.events(), Counts: &l.counts, Answer: requests.Answer,
-		Node: n.cfg.Cluster.NodeName, Host: cmp.Or(o.Host, host), Version: n.cfg.Testudo.Version, Worker: n.cfg.Cluster.Role == config.Worker,
+		Store: n.agentStore(), Files: files, Groups: newAgentGroups{roles: &n.roles, own: groups, mayAsk: true}, Events: n.events(), Counts: &l.counts, Answer: requests.Answer,
+		Node: n.cfg.Cluster.NodeName, Host: cmp.Or(o.Host, host), Version: n.cfg.Testudo.Version, IsWorker: n.isWorker,
 		AllowHigher: n.cfg.Remote.Secure.HigherVersions, Log: n.log,
 	})
 	requests.Attach(l.listener)
@@ -68,10 +71,8 @@ func (n *Node) addListener(o Options) (err error) {
 	l.handler.Attach(l.listener)
 	serve := remote.Config{
 		Home: n.cfg.Home, UID: o.UID, GID: o.GID, Line: l.listener, Agents: requests, Counts: &l.counts, Orphaned: l.handler.Orphaned,
+		Groups:   newAgentGroups{roles: &n.roles, own: groups},
 		Settings: n.cfg.Remote, Silence: n.cfg.Agents, Shared: n.cfg.Shared, Log: n.log,
-	}
-	if n.cfg.Cluster.Role != config.Worker {
-		serve.Groups = groups
 	}
 	if l.server, err = remote.Listen(serve); err != nil {
 		return fmt.Errorf("serve agents: %w%s", err, listenerHint(err))
@@ -141,19 +142,6 @@ func (n *Node) agentStore() interface {
 		return n.agents.store
 	}
 	return n.agents.external
-}
-
-// groupsOfNewAgents returns the component that assigns an agent its first group. A
-// worker asks its master to do that.
-func (n *Node) groupsOfNewAgents(files *push.Pusher) control.Groups {
-	if n.cfg.Cluster.Role == config.Worker {
-		return &control.WorkerGroups{Ask: n.api.daemons.Ask}
-	}
-	groups := &control.MasterGroups{Store: n.agentStore(), InCluster: !n.cfg.Cluster.Disabled}
-	if n.cfg.Remote.Options.GuessGroup {
-		groups.Guess = files.Guess
-	}
-	return groups
 }
 
 // listenerHint returns advice to append to an error that keeps the listener from

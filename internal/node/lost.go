@@ -42,7 +42,8 @@ func (n *Node) trackLostNodes(ctx context.Context, master *member.Master) {
 // left over from a time when this node was the master or had another name, and nothing
 // would ever update them.
 func (n *Node) forgetOtherNodes(ctx context.Context) {
-	stored, _ := n.storedNodes(ctx) // ignore the error: the next start tries again
+	_ = n.states.Flush(ctx)         // for those of a role that has just ended
+	stored, _ := n.storedNodes(ctx) // ignore both errors: the next start tries again
 	for _, s := range stored {
 		if s.Node != n.cfg.Cluster.NodeName {
 			n.states.Forget(s.Node)

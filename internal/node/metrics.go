@@ -60,9 +60,11 @@ func (n *Node) updateGauges(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		if n.spool != nil {
-			n.metrics.Set(bundleCache, float64(n.spool.Bytes()))
+		var cached int64
+		if m := n.roles.latest().master; m != nil {
+			cached = m.spool.Bytes()
 		}
+		n.metrics.Set(bundleCache, float64(cached))
 		if err := n.countFiles(ctx); err != nil && ctx.Err() == nil {
 			n.log.Debug("Can't count the files by state", "error", err)
 		}

@@ -17,7 +17,8 @@ func (n *Node) addMonitor() {
 	}
 	n.monitor = monitor.New(monitor.Config{
 		Store: n.agents.store, Events: n.events(), Log: n.log,
-		Report:      n.cfg.Monitor.Report && n.cfg.Cluster.Role != config.Worker, // on a worker, a silent agent may just have moved to another node
+		Report:      n.cfg.Monitor.Report,
+		IsWorker:    n.isWorker,
 		AlertAfter:  n.cfg.Agents.DisconnectionAlertTime,
 		RemoveAfter: time.Duration(n.cfg.Monitor.DeleteOld) * time.Minute,
 		Remove:      monitor.RemoveThrough(n.cfg.Home),

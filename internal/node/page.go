@@ -13,7 +13,7 @@ func (n *Node) newPage(tokens page.Auth, operations page.Operations, calls dapi.
 	cluster := n.cfg.Cluster
 	return page.New(page.Config{
 		Node: cluster.NodeName, Cluster: cluster.Name, Version: buildinfo.Version(), Secret: cluster.Key.Reveal(),
-		Survey: n.api.survey,
+		Survey: &n.roles,
 		Auth:   tokens, API: operations, Alerts: n.clusterAlerts(calls), Audit: trail, Log: n.log,
 	})
 }

@@ -50,7 +50,7 @@ func (n *Node) relayResponse(ctx context.Context, c response.Command) error {
 	if err != nil {
 		return err
 	}
-	return n.api.commands.DAPI(ctx, "active response", request.JSON(), func(answer ...[]byte) error {
+	return n.roles.handle(ctx, "active response", request.JSON(), func(answer ...[]byte) error {
 		outcome, err := result.Decode(slices.Concat(answer...), result.Limits{})
 		affected, _ := outcome.Result.(*result.Affected)
 		switch {

@@ -10,30 +10,6 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// security holds the API's users. Both fields are nil on a worker.
-type security struct {
-	users  *userdb.Store
-	hasher *password.Hasher
-}
-
-// addSecurity prepares the master's users. The database is opened when a request first
-// needs it, so a cluster without an API never gets one.
-func (n *Node) addSecurity(o Options) {
-	if n.cfg.Cluster.Role == config.Worker {
-		return
-	}
-	n.security.hasher = newHasher(n.cfg, o.PasswordCost)
-	users := UsersConfig(n.cfg, n.security.hasher, o.UID, o.GID)
-	users.Log, users.Board = n.log, n.board
-	n.security.users = userdb.New(users)
-}
-
-func (s *security) close() {
-	if s.users != nil {
-		s.users.Close()
-	}
-}
-
 // NewHasher returns the password hasher for a master's home. It writes Wazuh's form of
 // hash while Wazuh's own API may read the database.
 func NewHasher(cfg *config.Config) *password.Hasher { return newHasher(cfg, password.Default) }

@@ -4,46 +4,26 @@ import (
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/survey"
-	"testudo/internal/cluster/member"
-	"testudo/internal/cluster/nodeinfo"
-	"testudo/internal/cluster/why"
 	"testudo/internal/installation/certificate"
-	"testudo/internal/installation/config"
 )
 
-// newSurvey builds the service that collects the cluster's state for the operators'
-// page. Every node has one, because a node without the HTTP API is asked too.
-func (n *Node) newSurvey() *survey.Service {
-	cfg := survey.Config{
-		Node: n.cfg.Cluster.NodeName, Home: n.home, States: n.states, Health: n.clusterHealth, Own: n.vitals,
-		Calls: func() dapi.Caller { return n.api.requests },
-	}
+// surveyConfig returns what the service that collects the cluster's state for the
+// operators' page needs in both roles. Every node has one, because a node without the HTTP
+// API is asked too.
+func (n *Node) surveyConfig() survey.Config {
+	cfg := survey.Config{Node: n.cfg.Cluster.NodeName, Home: n.home, States: n.states, Own: n.vitals}
 	if n.cfg.AnalysisEmbedded() {
 		cfg.Events = func() uint64 { return n.analysis.service.Statistics().Received }
 	}
-	if n.cfg.Cluster.Role == config.Worker {
-		cfg.Worker = &survey.WorkerConfig{
-			Link:            func() why.Link { return n.worker },
-			MasterIsTestudo: func() bool { return n.api.testudoMaster() },
-		}
-	} else {
-		cfg.Master = &survey.MasterConfig{
-			Workers: n.workerSnapshots,
-			Absent:  func() []member.Departure { return n.master.Absent() },
-			Reports: func() []why.Report { return n.api.reports() },
-		}
-	}
-	n.api.survey = survey.New(cfg)
-	return n.api.survey
+	return cfg
 }
 
-func (n *Node) workerSnapshots() []nodeinfo.Snapshot {
-	members := n.master.Members()
-	snapshots := make([]nodeinfo.Snapshot, len(members))
-	for i, w := range members {
-		snapshots[i] = n.api.nodes.Snapshot(w)
-	}
-	return snapshots
+// newSurvey builds a role's survey. Either master or worker is nil.
+func (n *Node) newSurvey(r *role, master *survey.MasterConfig, worker *survey.WorkerConfig) *survey.Service {
+	cfg := n.surveyConfig()
+	cfg.Master, cfg.Worker, cfg.Health = master, worker, r.clusterHealth
+	cfg.Calls = func() dapi.Caller { return r.requests }
+	return n.api.survey.With(cfg)
 }
 
 // vitals returns what the node's components know for a survey.

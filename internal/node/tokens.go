@@ -1,11 +1,9 @@
 package node
 
 import (
-	"context"
 	"time"
 
 	"testudo/internal/api/auth"
-	"testudo/internal/api/dapi"
 )
 
 // addTokens builds the service that authenticates the API's callers. Every node has one:
@@ -13,16 +11,8 @@ import (
 func (n *Node) addTokens() {
 	access := n.cfg.API.Access
 	n.tokens = auth.New(auth.Config{
-		Home: n.home, Users: n.security.users, Hasher: n.security.hasher, Calls: ownRequests{n},
+		Home: n.home, Calls: &n.roles,
 		MaxAttempts: access.LoginAttempts, BlockTime: time.Duration(access.BlockTime) * time.Second,
 		Audit: n.http.audit, Log: n.log, Metrics: n.metrics, Board: n.board,
 	})
-}
-
-// ownRequests is the node's dapi.Caller for parts that are built before it.
-type ownRequests struct{ n *Node }
-
-// Call implements dapi.Caller.
-func (o ownRequests) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
-	return o.n.api.requests.Call(ctx, r)
 }

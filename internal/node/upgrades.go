@@ -3,12 +3,10 @@ package node
 import (
 	"context"
 	"fmt"
-	"maps"
 	"path/filepath"
 
 	"testudo/internal/agents/remote"
 	"testudo/internal/agents/upgrade"
-	"testudo/internal/cluster/sendsync"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -18,30 +16,8 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// upgradeParts holds the components that upgrade agents.
-type upgradeParts struct {
-	tasks    *upgrade.TaskManager // master only
-	upgrader *upgrade.Upgrader    // nil if the node upgrades no agents
-}
-
 // runsUpgrades reports whether upgrades of agents are this node's job.
 func (n *Node) runsUpgrades() bool { return n.cfg.Runs(config.UpgradeService) && n.agents.store != nil }
-
-// withTaskManager adds the master's task manager, if the node runs it, to the daemons
-// that workers may ask.
-func (n *Node) withTaskManager(daemons map[string]sendsync.Embedded) map[string]sendsync.Embedded {
-	if !n.runsUpgrades() {
-		return daemons
-	}
-	tasks := &upgrade.TaskManager{DB: n.agents.tasks.DB(), Timeout: n.cfg.Upgrades.TaskTimeout, Keep: n.cfg.Upgrades.KeepTasks, Log: n.log}
-	n.upgrades.tasks = tasks
-	n.group.Add("tasks of upgrades", tasks.Run)
-	all := map[string]sendsync.Embedded{
-		upgrade.TaskDaemon: func(ctx context.Context, _ string, message []byte) []byte { return tasks.Answer(ctx, message) },
-	}
-	maps.Copy(all, daemons)
-	return all
-}
 
 // addUpgrades serves the socket at which the API starts upgrades of agents. If that
 // fails, the node goes without upgrades.
@@ -63,9 +39,9 @@ func (n *Node) addUpgrades(o Options) {
 	n.notify.sockets = append(n.notify.sockets, upkeep.Socket{Named: listener, Service: config.UpgradeService.Setting(), Daemon: home.ModulesDaemon})
 	u := upgrade.New(upgrade.Config{
 		Home: n.home, Node: n.cfg.Cluster.NodeName, Version: n.cfg.Testudo.Version, Settings: set, Agents: n.agents.store,
-		AskAgent: n.askAgent, AskTasks: n.askTaskManager, Downloads: o.Downloads, Log: n.log.With(logging.Task("Upgrades")),
+		AskAgent: n.askAgent, AskTasks: n.roles.askTaskManager, Downloads: o.Downloads, Log: n.log.With(logging.Task("Upgrades")),
 	})
-	n.upgrades.upgrader = u
+	n.upgrader = u
 	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{Reply: 1 << 20}, n.log)
 	n.group.Add("upgrades of agents", u.Run)
 	n.group.Add("socket "+upgrade.Socket, func(ctx context.Context) error {
@@ -79,11 +55,4 @@ func (n *Node) addUpgrades(o Options) {
 // askAgent sends a request to an agent through the embedded or the external listener.
 func (n *Node) askAgent(ctx context.Context, id agent.ID, request []byte) ([]byte, error) {
 	return unixsock.Ask(ctx, filepath.Join(n.cfg.Home, remote.CommandSocket), unixsock.Limits{}, fmt.Appendf(nil, "%v %s", id, request))
-}
-
-func (n *Node) askTaskManager(ctx context.Context, message []byte) ([]byte, error) {
-	if n.upgrades.tasks != nil {
-		return n.upgrades.tasks.Answer(ctx, message), nil
-	}
-	return n.api.daemons.Ask(ctx, "upgrades", fmt.Appendf(nil, `{"daemon_name":%q,"message":%s}`, upgrade.TaskDaemon, message))
 }

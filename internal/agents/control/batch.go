@@ -54,7 +54,7 @@ func (h *Handler) writeBatches(ctx context.Context, ending <-chan struct{}) {
 			continue
 		}
 		// No retry is needed: the next keep-alives update the times again.
-		if err := h.c.Store.UpdateSeen(ctx, agents, h.sync); err != nil {
+		if err := h.c.Store.UpdateSeen(ctx, agents, h.syncStatus()); err != nil {
 			h.reportOutage(err)
 		}
 	}

@@ -92,7 +92,9 @@ type Config struct {
 	Node    string // this node's name; "undefined" without a cluster
 	Host    string // host name
 	Version string // the manager's version, such as "4.7.5"
-	Worker  bool   // mark changed rows for synchronisation to the master
+	// IsWorker reports whether changed rows must be marked for synchronisation to the
+	// master. nil means never.
+	IsWorker func() bool
 	// AllowHigher accepts agents whose version is newer than the manager's
 	// (<agents><allow_higher_versions>).
 	AllowHigher bool
@@ -106,7 +108,6 @@ type Handler struct {
 	line       Line
 	log        *slog.Logger
 	limitedLog *slog.Logger // rate-limited logger, for log messages that agents can trigger
-	sync       string       // value written to the sync_status column
 	seed       maphash.Seed
 
 	mu     sync.Mutex
@@ -137,15 +138,20 @@ func New(c Config) *Handler {
 		c.Counts = new(traffic.Counts)
 	}
 	h := &Handler{
-		c: c, log: c.Log.With(logging.Task("Agents")), sync: "synced", seed: maphash.MakeSeed(),
+		c: c, log: c.Log.With(logging.Task("Agents")), seed: maphash.MakeSeed(),
 		agents: make(map[agent.ID]*trackedAgent), stopped: make(chan string, maxStopped),
 	}
 	h.limitedLog = logging.Limited(h.log)
-	if c.Worker {
-		h.sync = "syncreq"
-	}
 	h.queue.init()
 	return h
+}
+
+// syncStatus returns the value for the sync_status column of a changed row.
+func (h *Handler) syncStatus() string {
+	if h.c.IsWorker != nil && h.c.IsWorker() {
+		return "syncreq"
+	}
+	return "synced"
 }
 
 // Attach sets the [Line] through which replies are sent to agents.

@@ -122,13 +122,13 @@ func isRefusal(err error) bool {
 func (h *Handler) writeStatus(ctx context.Context, id agent.ID, c *change) error {
 	switch {
 	case c.kind == traffic.Shutdown:
-		return h.c.Store.UpdateConnectionStatus(ctx, id, string(agent.Disconnected), h.sync, codeShutdown)
+		return h.c.Store.UpdateConnectionStatus(ctx, id, string(agent.Disconnected), h.syncStatus(), codeShutdown)
 	case c.kind == traffic.Keepalive:
-		return h.c.Store.UpdateKeepalive(ctx, id, string(agent.Active), h.sync)
+		return h.c.Store.UpdateKeepalive(ctx, id, string(agent.Active), h.syncStatus())
 	case c.code != 0:
-		return h.c.Store.UpdateStatusCode(ctx, id, c.code, h.sync, c.version)
+		return h.c.Store.UpdateStatusCode(ctx, id, c.code, h.syncStatus(), c.version)
 	}
-	return h.c.Store.UpdateArrival(ctx, id, h.c.Node, h.sync)
+	return h.c.Store.UpdateArrival(ctx, id, h.c.Node, h.syncStatus())
 }
 
 // checkFiles looks up the agent's groups, assigning a group if it has none. It then
@@ -214,7 +214,7 @@ func (h *Handler) data(id agent.ID, r *keepalive.Report, inSync bool) agentdb.Da
 		OSPlatform: s.Platform, OSBuild: s.Build, OSUname: s.Uname, OSArch: s.Arch,
 		Version: r.Version, ConfigSum: r.ConfigSum, MergedSum: r.MergedSum, AgentIP: r.AgentIP,
 		ManagerHost: &h.c.Host, NodeName: &h.c.Node,
-		ConnectionStatus: new(string(agent.Active)), SyncStatus: &h.sync, GroupConfigStatus: new("synced"),
+		ConnectionStatus: new(string(agent.Active)), SyncStatus: new(h.syncStatus()), GroupConfigStatus: new("synced"),
 	}
 	if !inSync {
 		d.GroupConfigStatus = new("not synced")

@@ -37,8 +37,11 @@ type Config struct {
 	Events Events
 
 	// Report enables the events about disconnected agents, and their removal
-	// (monitord.monitor_agents). It must be false on a worker.
+	// (monitord.monitor_agents).
 	Report bool
+	// IsWorker reports whether the node is a worker, which ignores Report: a silent agent
+	// may just have moved to another node. nil means never.
+	IsWorker func() bool
 	// AlertAfter is how long an agent must stay disconnected before an event is sent
 	// about it (agents_disconnection_alert_time).
 	AlertAfter time.Duration
@@ -78,13 +81,16 @@ func New(c Config) *Monitor {
 	}
 }
 
+// reports tells whether disconnected agents are this node's concern at the moment.
+func (m *Monitor) reports() bool { return m.c.Report && (m.c.IsWorker == nil || !m.c.IsWorker()) }
+
 // maxSilent limits the number of disconnected agents whose event hasn't been sent yet.
 const maxSilent = 1 << 20
 
 // Disconnected schedules an event for each of the agents, which have just become
 // disconnected. It doesn't block.
 func (m *Monitor) Disconnected(ids []agent.ID) {
-	if !m.c.Report {
+	if !m.reports() {
 		return
 	}
 	due := time.Now().Add(m.c.AlertAfter)
@@ -161,6 +167,10 @@ func (m *Monitor) takeDue(now time.Time) (due, unnamed []agent.ID) {
 }
 
 func (m *Monitor) report(ctx context.Context, now time.Time) error {
+	if !m.reports() {
+		m.forgetSilent()
+		return nil
+	}
 	due, unnamed := m.takeDue(now)
 	for _, id := range unnamed {
 		p, _, err := m.lookUp(ctx, id)
@@ -178,6 +188,15 @@ func (m *Monitor) report(ctx context.Context, now time.Time) error {
 		delete(m.names, id)
 	}
 	return nil
+}
+
+// forgetSilent drops the scheduled events of a former master, which can't tell any more
+// whether the agents have returned.
+func (m *Monitor) forgetSilent() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	clear(m.silent)
+	clear(m.names)
 }
 
 func (m *Monitor) putBack(ids []agent.ID, due time.Time) {

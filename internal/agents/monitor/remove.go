@@ -27,7 +27,7 @@ func (m *Monitor) noteStep(now time.Time, step time.Duration) {
 
 // removeOld removes agents that have been disconnected for longer than RemoveAfter.
 func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
-	if !m.c.Report || m.c.RemoveAfter <= 0 || m.c.Remove == nil {
+	if !m.reports() || m.c.RemoveAfter <= 0 || m.c.Remove == nil {
 		return nil
 	}
 	old := map[agent.ID]listener.Peer{}

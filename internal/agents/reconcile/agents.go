@@ -147,7 +147,7 @@ func (r *Reconciler) apply(ctx context.Context, diff *keyDiff, known agentRows, 
 		}
 	}
 	grace := time.Duration(0)
-	if r.cfg.Master && r.started {
+	if r.cfg.IsMaster() && r.started && !r.trusted {
 		grace = Grace
 	}
 	r.started = true

@@ -72,7 +72,10 @@ func (d damage) String() string {
 // from gone, which lists the agents that are missing from client.keys. If some
 // deletions must wait (see holdTime), it logs that and raises a health condition.
 func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time) (released []agent.ID) {
-	wait := holdTime(d, r.cfg.Master, len(gone), known)
+	wait := holdTime(d, r.cfg.IsMaster(), len(gone), known)
+	if r.trusted && (d == intact || d == empty) {
+		wait = 0
+	}
 	longest := time.Duration(0) // how long the oldest delayed deletion has been waiting
 	for _, id := range gone {
 		since := now.Sub(r.extra[id])
@@ -98,7 +101,7 @@ func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time
 	severity, level, line := status.Warning, slog.LevelWarn, "Delaying the removal of agents that are missing from client.keys."
 	// If the file is empty on a worker, never escalate to an error. Otherwise
 	// deliberately removing all agents would fail the health checks of all workers.
-	if longest >= escalateAfter && (r.cfg.Master || d != empty) {
+	if longest >= escalateAfter && (r.cfg.IsMaster() || d != empty) {
 		severity, level, line = status.Critical, slog.LevelError, "Still delaying the removal of agents that are missing from client.keys; restore the file if this is a mistake."
 	}
 	r.cfg.Health.Raise(condAgents, severity,
@@ -119,7 +122,7 @@ func (r *Reconciler) holdGroups(directories, remove []string, known int) bool {
 	case len(remove) == 0:
 	case !slices.Contains(directories, defaultGroup):
 		why = "the directory of the group \"default\" is missing"
-	case len(remove) > manyGroups && len(remove) > known/2 && stable < holdShort:
+	case len(remove) > manyGroups && len(remove) > known/2 && stable < holdShort && !r.trusted:
 		why = "more than half of the groups have lost their directory"
 	}
 	if why == "" {

@@ -33,7 +33,7 @@ func (r *Reconciler) removeOrphans(ctx context.Context, orphans []agent.ID) erro
 	if !r.lastMatch.valid || !r.file.flawless {
 		return nil
 	}
-	if holdTime(intact, r.cfg.Master, len(orphans), len(orphans)+r.lastMatch.count) > 0 {
+	if holdTime(intact, r.cfg.IsMaster(), len(orphans), len(orphans)+r.lastMatch.count) > 0 {
 		r.holdingOrphans.Fail(r.log, slog.LevelWarn, "Keeping the databases of many agents that aren't in client.keys; "+
 			"restore client.keys, or delete their files queue/db/NNN.db.", slog.Int("count", len(orphans)), slog.String("first", orphans[0].String()))
 		return nil

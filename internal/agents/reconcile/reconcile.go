@@ -63,7 +63,7 @@ const (
 // Config configures a Reconciler.
 type Config struct {
 	Home     confine.Dir
-	Master   bool
+	IsMaster func() bool // reports the node's current role; nil means worker
 	NodeName string
 	Version  string // the version reported to the cluster, such as "4.7.5"
 	Agents   Agents
@@ -109,6 +109,7 @@ type Reconciler struct {
 	extra      mismatches  // agents in the database but not in client.keys
 	groupDirs  stability   // how long the group directories have been unchanged
 	groupsDone bool        // the last comparison of groups succeeded
+	trusted    bool        // the running comparison is one of Sync
 
 	newcomers newcomers
 
@@ -124,6 +125,9 @@ func New(cfg Config) *Reconciler {
 	}
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
+	}
+	if cfg.IsMaster == nil {
+		cfg.IsMaster = func() bool { return false }
 	}
 	return &Reconciler{cfg: cfg, log: cfg.Log, seed: maphash.MakeSeed()}
 }
@@ -192,13 +196,18 @@ func (r *Reconciler) next(ctx context.Context, full time.Time) time.Time {
 	return now.Add(r.cfg.Every)
 }
 
-// logRound logs the outcome of a comparison.
-func (r *Reconciler) logRound(ctx context.Context, hinted bool, result Result, err error) {
+// logResult logs the changes that a comparison has made, if any.
+func (r *Reconciler) logResult(result Result) {
 	if result != (Result{}) {
 		r.log.Info("Updated the agent database from client.keys and the group directories.", slog.Int("agents_added", result.AgentsAdded),
 			slog.Int("agents_removed", result.AgentsRemoved), slog.Int("agents_renamed", result.AgentsRenamed),
 			slog.Int("groups_added", result.GroupsAdded), slog.Int("groups_removed", result.GroupsRemoved))
 	}
+}
+
+// logRound logs the outcome of a comparison.
+func (r *Reconciler) logRound(ctx context.Context, hinted bool, result Result, err error) {
+	r.logResult(result)
 	switch {
 	case ctx.Err() != nil:
 	case err != nil:
@@ -237,6 +246,19 @@ func (r *Reconciler) Ready() bool {
 // error joins the failures.
 func (r *Reconciler) Round(ctx context.Context) (Result, error) { return r.round(ctx, false) }
 
+// Sync is like Round, for files that were just written from replicated state. What they
+// lack was removed on purpose, so Sync deletes agents and groups without delay, however
+// many. Only an unusable client.keys, or a missing default group, still delays that.
+func (r *Reconciler) Sync(ctx context.Context) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.trusted = true
+	defer func() { r.trusted = false }()
+	result, err := r.roundLocked(ctx, false)
+	r.logResult(result)
+	return err
+}
+
 // round compares the database with the files once and updates it.
 //
 // hinted is true if a change notification triggered the comparison. round then skips
@@ -246,6 +268,10 @@ func (r *Reconciler) Round(ctx context.Context) (Result, error) { return r.round
 func (r *Reconciler) round(ctx context.Context, hinted bool) (Result, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	return r.roundLocked(ctx, hinted)
+}
+
+func (r *Reconciler) roundLocked(ctx context.Context, hinted bool) (Result, error) {
 	var result Result
 	err := r.updateSelf(ctx)
 	if !hinted || r.directoriesChanged() {

@@ -131,7 +131,9 @@ func (s *Server) assignGroup(ctx context.Context, p *parameters) []byte {
 		return failed(errAssign)
 	}
 	groups, err := s.c.Groups.Assign(ctx, number, strings.ToLower(sum))
-	if err != nil {
+	if errors.Is(err, errors.ErrUnsupported) {
+		return failed(errAssign)
+	} else if err != nil {
 		s.log.Error(fmt.Sprintf("Error getting group for agent '%v'", number), "err", err)
 		return failed(errAssign)
 	}

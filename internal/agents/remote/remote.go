@@ -50,6 +50,7 @@ type Agents interface {
 
 // Groups assigns groups to agents that have none.
 type Groups interface {
+	// Assign fails with errors.ErrUnsupported on a worker, which doesn't assign groups.
 	Assign(ctx context.Context, id agent.ID, sum string) (groups string, err error)
 }
 
@@ -60,7 +61,7 @@ type Config struct {
 
 	Line     Line
 	Agents   Agents
-	Groups   Groups // nil on a worker, which doesn't assign groups
+	Groups   Groups // may be nil
 	Counts   *traffic.Counts
 	Orphaned func() uint64 // counts control messages dropped because their connection had ended
 

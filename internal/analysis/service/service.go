@@ -60,11 +60,10 @@ type Config struct {
 	MemoryBytes int64
 	// Share sends a record of an event to the master, which passes it to
 	// [Service.CountSightings] for the cluster-wide frequency rules. Share must not
-	// block or retain the record. It is nil on the master, and also if cluster-wide
-	// counting is off.
+	// block or retain the record. It is nil if cluster-wide counting is off.
 	Share func(record []byte)
-	// CountsCluster makes this node count the events of all nodes for cluster-wide
-	// rules.
+	// CountsCluster lets this node count the events of all nodes for cluster-wide rules.
+	// If Share is nil, it passes its own events to CountSightings itself.
 	CountsCluster bool
 
 	// Watch sends on the given channel whenever the ruleset files may have changed,
@@ -244,7 +243,7 @@ func (s *Service) tasks() []func(context.Context) error {
 func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 	options := s.engineOptions()
 	options.MemoryBytes, options.Share = s.memoryBytes(), s.c.Share
-	if s.c.CountsCluster {
+	if s.c.CountsCluster && s.c.Share == nil {
 		options.Share = s.countOwn
 	}
 	if s.engine, err = engine.New(rules, options); err != nil {

@@ -66,7 +66,7 @@ func (c *conn) read(in *input) {
 		}
 		c.server.requests.Add(1)
 		c.server.o.Metrics.Inc(requestsTotal)
-		r, known := c.server.routes[f.Command]
+		r, known := (*c.server.routes.Load())[f.Command]
 		if !known {
 			r = route{answer: unknown}
 		}

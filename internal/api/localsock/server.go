@@ -34,8 +34,7 @@ type Server struct {
 	root     *slog.Logger // logger without the "Local Server" tag
 	log      *slog.Logger
 	limits   limits
-	commands Commands
-	routes   map[string]route
+	routes   atomic.Pointer[map[string]route]
 	refusals logging.Refusals
 	full     logging.Recurring
 	ctx      context.Context // set by Serve; cancelled at shutdown
@@ -70,12 +69,16 @@ type Stats struct {
 func NewServer(o Options, c Commands) *Server {
 	o = o.withDefaults()
 	s := &Server{
-		o: o, root: o.Log, log: o.Log.With(logging.Tag("Local Server")), limits: o.limits(), commands: c,
+		o: o, root: o.Log, log: o.Log.With(logging.Tag("Local Server")), limits: o.limits(),
 		ctx: context.Background(), conns: make(map[uint32]*conn),
 	}
-	s.routes = s.table()
+	s.SetCommands(c)
 	return s
 }
+
+// SetCommands replaces the handlers, for a node whose role has changed. Clients stay
+// connected, and requests under way keep their handlers.
+func (s *Server) SetCommands(c Commands) { s.routes.Store(new(c.table())) }
 
 // Stats returns the current counters.
 func (s *Server) Stats() Stats {

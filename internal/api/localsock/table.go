@@ -20,13 +20,13 @@ type route struct {
 
 // table maps each command that this node supports to its handler
 // (docs/protocol/local-socket.md#requests-from-clients).
-func (s *Server) table() map[string]route {
+func (h *Commands) table() map[string]route {
 	t := map[string]route{
 		cmdEcho: {answer: func(c *conn, f wire.Frame) {
 			c.answer(f, session.Reply{Command: nameEcho, Payload: f.Payload})
 		}},
 		"echo":  {answer: func(c *conn, f wire.Frame) { c.result(f, f.Payload, nil) }},
-		cmdFile: {answer: sendFile},
+		cmdFile: {answer: h.sendFile},
 
 		cmdNewString:    {answer: longString},
 		cmdStringUpdate: {answer: longString},
@@ -36,39 +36,42 @@ func (s *Server) table() map[string]route {
 			c.result(f, nil, errors.New("only another node reports errors of API requests"))
 		}},
 	}
-	if s.commands.Config != nil {
-		t[cmdConfig] = immediate(func() ([]byte, error) { return s.commands.Config() })
+	if h.Config != nil {
+		t[cmdConfig] = immediate(h.Config)
 	}
-	if s.commands.Status != nil {
-		t[cmdStatus] = immediate(s.commands.Status)
+	if h.Status != nil {
+		t[cmdStatus] = immediate(h.Status)
 	}
-	if s.commands.Hash != nil {
-		t[cmdHash] = immediate(func() ([]byte, error) { return s.commands.Hash(s.ctx) })
+	if h.Hash != nil {
+		t[cmdHash] = route{answer: func(c *conn, f wire.Frame) {
+			data, err := h.Hash(c.server.ctx)
+			c.result(f, data, err)
+		}}
 	}
-	if s.commands.Nodes != nil {
-		t[cmdNodes] = s.control(s.commands.Nodes)
+	if h.Nodes != nil {
+		t[cmdNodes] = h.control(h.Nodes)
 	}
-	if s.commands.Health != nil {
-		t[cmdHealth] = s.control(s.commands.Health)
+	if h.Health != nil {
+		t[cmdHealth] = h.control(h.Health)
 	}
-	if s.commands.Why != nil {
-		t[cmdWhy] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, s.commands.Why) }}
+	if h.Why != nil {
+		t[cmdWhy] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, h.Why) }}
 	}
-	if s.commands.Forget != nil {
-		t[cmdForget] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, s.commands.Forget) }}
+	if h.Forget != nil {
+		t[cmdForget] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, h.Forget) }}
 	}
-	if s.commands.Masters != nil {
-		t[cmdMasters] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, s.commands.Masters) }}
+	if h.Masters != nil {
+		t[cmdMasters] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, h.Masters) }}
 	}
-	if s.commands.DAPI != nil {
-		t[cmdDAPI] = route{answer: dapi, keeps: true}
+	if h.DAPI != nil {
+		t[cmdDAPI] = route{answer: h.dapi, keeps: true}
 	}
-	if s.commands.Forward != nil {
-		t[cmdForward] = route{answer: forward, keeps: true}
+	if h.Forward != nil {
+		t[cmdForward] = route{answer: h.forward, keeps: true}
 	}
-	if s.commands.Sync != nil {
-		t[cmdSync] = route{answer: func(c *conn, f wire.Frame) { sendSync(c, f, "") }, keeps: true}
-		t[cmdAsync] = route{answer: func(c *conn, f wire.Frame) { sendSync(c, f, textSync) }, keeps: true}
+	if h.Sync != nil {
+		t[cmdSync] = route{answer: func(c *conn, f wire.Frame) { h.sendSync(c, f, "") }, keeps: true}
+		t[cmdAsync] = route{answer: func(c *conn, f wire.Frame) { h.sendSync(c, f, textSync) }, keeps: true}
 	}
 	return t
 }
@@ -86,15 +89,15 @@ func immediate(data func() ([]byte, error)) route {
 
 // control returns the route for a query about the cluster. A master answers the query
 // directly; a worker passes it on to the master.
-func (s *Server) control(ask func(context.Context, []byte) ([]byte, error)) route {
-	if !s.commands.Relayed {
+func (h *Commands) control(ask func(context.Context, []byte) ([]byte, error)) route {
+	if !h.Relayed {
 		return route{answer: func(c *conn, f wire.Frame) {
-			data, err := ask(s.ctx, f.Payload)
+			data, err := ask(c.server.ctx, f.Payload)
 			c.result(f, data, err)
 		}}
 	}
 	return route{keeps: true, answer: func(c *conn, f wire.Frame) {
-		if !c.refuseIfNoMaster(f) {
+		if !h.refuseIfNoMaster(c, f) {
 			c.relay(f, ask)
 		}
 	}}
@@ -117,44 +120,44 @@ func (c *conn) relay(f wire.Frame, ask func(context.Context, []byte) ([]byte, er
 
 // refuseIfNoMaster replies with an error and returns true if this node is a worker that
 // isn't connected to its master.
-func (c *conn) refuseIfNoMaster(f wire.Frame) bool {
-	if c.server.commands.Connected == nil {
+func (h *Commands) refuseIfNoMaster(c *conn, f wire.Frame) bool {
+	if h.Connected == nil {
 		return false
 	}
-	err := c.server.commands.Connected()
+	err := h.Connected()
 	if err != nil {
 		c.result(f, nil, err)
 	}
 	return err != nil
 }
 
-func dapi(c *conn, f wire.Frame) {
-	if c.refuseIfNoMaster(f) {
+func (h *Commands) dapi(c *conn, f wire.Frame) {
+	if h.refuseIfNoMaster(c, f) {
 		return
 	}
 	c.startTask(f, textQueued, func(ctx context.Context) {
-		c.apiError(ctx, c.server.commands.DAPI(ctx, c.name(), f.Payload, c.deliverAPI(ctx)))
+		c.apiError(ctx, h.DAPI(ctx, c.name(), f.Payload, c.deliverAPI(ctx)))
 	})
 }
 
 // forward handles dapi_fwd, whose payload is "NODE request".
-func forward(c *conn, f wire.Frame) {
+func (h *Commands) forward(c *conn, f wire.Frame) {
 	node, request, ok := bytes.Cut(f.Payload, []byte{' '})
 	if !ok {
 		c.result(f, nil, errors.New("node and request expected"))
 		return
 	}
-	if c.unknownNode(f, string(node)) {
+	if h.unknownNode(c, f, string(node)) {
 		return
 	}
 	c.startTask(f, textForwarded, func(ctx context.Context) {
-		c.apiError(ctx, c.server.commands.Forward(ctx, c.name(), string(node), request, c.deliverAPI(ctx)))
+		c.apiError(ctx, h.Forward(ctx, c.name(), string(node), request, c.deliverAPI(ctx)))
 	})
 }
 
 // unknownNode replies with error 3022 and returns true if node isn't connected.
-func (c *conn) unknownNode(f wire.Frame, node string) bool {
-	if known := c.server.commands.Known; known == nil || known(node) {
+func (h *Commands) unknownNode(c *conn, f wire.Frame, node string) bool {
+	if known := h.Known; known == nil || known(node) {
 		return false
 	}
 	c.result(f, nil, fault.New(fault.UnknownNode, nil))
@@ -165,12 +168,12 @@ func (c *conn) unknownNode(f wire.Frame, node string) bool {
 // daemon on the master. It delivers the daemon's answer as a new request with the
 // command "ok" or "err", because Wazuh's C programs understand nothing else
 // (docs/protocol/local-socket.md#requests-from-the-node).
-func sendSync(c *conn, f wire.Frame, first string) {
-	if c.refuseIfNoMaster(f) {
+func (h *Commands) sendSync(c *conn, f wire.Frame, first string) {
+	if h.refuseIfNoMaster(c, f) {
 		return
 	}
 	c.startTask(f, first, func(ctx context.Context) {
-		data, err := c.server.commands.Sync(ctx, c.name(), f.Payload)
+		data, err := h.Sync(ctx, c.name(), f.Payload)
 		if ctx.Err() != nil {
 			return
 		}
@@ -192,13 +195,13 @@ func plain(err error) string {
 
 // sendFile rejects the send_file command, which doesn't work in Wazuh either: it never
 // completes there (docs/protocol/local-socket.md#requests-from-clients).
-func sendFile(c *conn, f wire.Frame) {
+func (h *Commands) sendFile(c *conn, f wire.Frame) {
 	_, node, ok := bytes.Cut(f.Payload, []byte{' '})
 	if !ok || bytes.IndexByte(node, ' ') >= 0 {
 		c.result(f, nil, errors.New("path and node expected"))
 		return
 	}
-	if c.refuseIfNoMaster(f) || c.unknownNode(f, string(node)) {
+	if h.refuseIfNoMaster(c, f) || h.unknownNode(c, f, string(node)) {
 		return
 	}
 	c.result(f, nil, fault.New(fault.SendRequest, "files are not sent for local programs"))

@@ -59,10 +59,15 @@ func (r *Runner) nodesFor(ctx context.Context, call *contract.Call) ([]string, e
 		return nil, fault.New(fault.NotRunningAPI, nil)
 	case kind == dapi.LocalAny:
 		return []string{r.cfg.Node}, nil
-	case kind == dapi.LocalMaster && r.cfg.TestudoMaster != nil && r.cfg.TestudoMaster():
+	case kind == dapi.LocalMaster && r.isWorker() && r.cfg.TestudoMaster():
 		return nil, nil
 	}
 	return r.cfg.Nodes(ctx)
+}
+
+// isWorker reports whether this node is a worker at the moment.
+func (r *Runner) isWorker() bool {
+	return r.cfg.TestudoMaster != nil && (r.cfg.IsMaster == nil || !r.cfg.IsMaster())
 }
 
 // reply is the outcome of a call. Unless it has an error, it must be passed to

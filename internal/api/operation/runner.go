@@ -42,6 +42,9 @@ type Config struct {
 	// TestudoMaster reports whether this worker's master is a Testudo node, which needs
 	// no list of nodes for the functions that it runs itself. It may be nil.
 	TestudoMaster func() bool
+	// IsMaster reports whether this node is the master itself; TestudoMaster isn't called
+	// then. It may be nil.
+	IsMaster func() bool
 
 	Experimental bool          // experimental_features of api.yaml
 	Timeout      time.Duration // intervals.request_timeout of api.yaml; 0 means 10 s

@@ -71,7 +71,7 @@ func (r *Runner) await(ctx context.Context, q *request, paths []string) []functi
 	unknown := func(reason string) []functions.Arrival {
 		return []functions.Arrival{{Name: result.UnknownNode, Status: functions.Pending, Reason: "the master can't tell: " + reason}}
 	}
-	if master := r.cfg.TestudoMaster; master != nil && !master() {
+	if r.isWorker() && !r.cfg.TestudoMaster() {
 		return unknown("it isn't a Testudo node, or isn't connected")
 	}
 	_ = request.Args.Set("paths", paths) // encoding strings can't fail

@@ -68,14 +68,20 @@ type WorkerConfig struct {
 type Service struct {
 	cfg     Config
 	started time.Time
-	meter   meter
+	meter   *meter
 
 	mu   sync.Mutex // held during a survey
 	last *Cluster   // the latest survey to which the master contributed; may be nil
 }
 
 // New returns the Service of a node. The caller must call Run.
-func New(cfg Config) *Service { return &Service{cfg: cfg, started: time.Now()} }
+func New(cfg Config) *Service { return &Service{cfg: cfg, started: time.Now(), meter: new(meter)} }
+
+// With returns a Service for another role of the same node. It shares the start time and
+// the samples of s, whose Run serves both.
+func (s *Service) With(cfg Config) *Service {
+	return &Service{cfg: cfg, started: s.started, meter: s.meter}
+}
 
 // Functions returns the functions through which the nodes ask each other.
 func (s *Service) Functions() []dapi.Function {

@@ -78,6 +78,17 @@ func (w *Worker) Send(record []byte) {
 // Counts returns how many records the master has confirmed, and how many were dropped.
 func (w *Worker) Counts() (sent, dropped uint64) { return w.sent.Load(), w.dropped.Load() }
 
+// Drain removes and returns the records that no master has confirmed, for a node that has
+// become the master itself. It must not be called during a session.
+func (w *Worker) Drain() [][]byte {
+	records := w.unconfirmed.records
+	w.unconfirmed = batch{}
+	for b := w.next(); len(b.records) > 0; b = w.next() {
+		records = append(records, b.records...)
+	}
+	return records
+}
+
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context) {
 	return func(ctx context.Context) {

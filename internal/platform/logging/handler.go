@@ -1,10 +1,12 @@
 package logging
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -20,6 +22,24 @@ type (
 // "Worker w1" or "Local Server". The default is "Cluster".
 func Tag(v string) slog.Attr { return slog.Any("tag", tagValue(v)) }
 
+// TagVar is a [Tag] that can change, for all loggers that have it. The zero value is the
+// default tag. It is safe for concurrent use.
+type TagVar struct{ tag atomic.Pointer[string] }
+
+// Set changes the tag.
+func (v *TagVar) Set(tag string) { v.tag.Store(&tag) }
+
+// String returns the current tag, or "" for the default.
+func (v *TagVar) String() string {
+	if tag := v.tag.Load(); tag != nil {
+		return *tag
+	}
+	return ""
+}
+
+// Attr returns the attribute that tags each record with the value that v has then.
+func (v *TagVar) Attr() slog.Attr { return slog.Any("tag", v) }
+
 // Task returns the attribute that names the current activity, such as "Integrity
 // check". The default is "Main".
 func Task(v string) slog.Attr { return slog.Any("task", taskValue(v)) }
@@ -34,8 +54,9 @@ type handler struct {
 	count func(level string)
 
 	tag, task string
-	group     string // key prefix: the names of the open groups, each followed by a dot
-	fixed     []byte // attributes added by WithAttrs, already formatted
+	tagVar    *TagVar // unless it is nil, it replaces tag
+	group     string  // key prefix: the names of the open groups, each followed by a dot
+	fixed     []byte  // attributes added by WithAttrs, already formatted
 }
 
 var buffers = sync.Pool{New: func() any { return new(make([]byte, 0, 512)) }}
@@ -105,7 +126,10 @@ func (h *handler) appendAttr(dst []byte, group string, a slog.Attr) []byte {
 	if a.Value.Kind() == slog.KindAny {
 		switch v := a.Value.Any().(type) {
 		case tagValue:
-			h.tag = string(v)
+			h.tag, h.tagVar = string(v), nil
+			return dst
+		case *TagVar:
+			h.tagVar = v
 			return dst
 		case taskValue:
 			h.task = string(v)
@@ -149,10 +173,11 @@ func (h *handler) appendText(dst []byte, r slog.Record, level string, attrs []by
 }
 
 func (h *handler) tagName() string {
-	if h.tag == "" {
-		return "Cluster"
+	tag := h.tag
+	if h.tagVar != nil {
+		tag = h.tagVar.String()
 	}
-	return h.tag
+	return cmp.Or(tag, "Cluster")
 }
 
 func (h *handler) taskName() string {

@@ -73,14 +73,41 @@ func (list Conditions) Measure(m Samples) {
 
 // Board holds a node's current health problems, each as a [Condition]. It is safe for
 // concurrent use. A nil *Board discards all conditions.
-type Board struct {
+type Board struct{ *conditionSet }
+
+// conditionSet is the state that a Board shares with its scopes.
+type conditionSet struct {
 	mu         sync.Mutex
 	conditions map[string]Condition
+	raisedBy   map[string]*Board // has the same keys as conditions
 }
 
 // NewBoard returns an empty board.
 func NewBoard() *Board {
-	return &Board{conditions: make(map[string]Condition)}
+	return &Board{&conditionSet{conditions: make(map[string]Condition), raisedBy: make(map[string]*Board)}}
+}
+
+// Scope returns another handle of the same board, for components that stop before the
+// node does. Its ClearOwn removes the conditions that they leave behind.
+func (b *Board) Scope() *Board {
+	if b == nil {
+		return nil
+	}
+	return &Board{b.conditionSet}
+}
+
+// ClearOwn removes the conditions that were last raised through b.
+func (b *Board) ClearOwn() {
+	if b == nil {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for name, by := range b.raisedBy {
+		if by == b {
+			b.clearLocked(name)
+		}
+	}
 }
 
 // Raise adds a condition. If one with this name exists, Raise updates it but keeps its
@@ -99,6 +126,7 @@ func (b *Board) Raise(name string, severity Severity, detail, remedy string) {
 		return
 	}
 	b.conditions[name] = Condition{Name: name, Detail: detail, Remedy: remedy, Severity: severity, Since: since}
+	b.raisedBy[name] = b
 }
 
 // makeRoomLocked tries to make room on a full board for a new condition of the given
@@ -113,7 +141,7 @@ func (b *Board) makeRoomLocked(severity Severity) bool {
 	if last.Severity >= Critical {
 		return false
 	}
-	delete(b.conditions, last.Name)
+	b.clearLocked(last.Name)
 	return true
 }
 
@@ -124,7 +152,12 @@ func (b *Board) Clear(name string) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.clearLocked(name)
+}
+
+func (b *Board) clearLocked(name string) {
 	delete(b.conditions, name)
+	delete(b.raisedBy, name)
 }
 
 // All returns a copy of the raised conditions, sorted by descending severity and then

@@ -84,4 +84,15 @@ func (f *family) delete(value string) {
 	}
 }
 
+// resetGauges sets all series to zero if they are gauges.
+func (f *family) resetGauges() {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	for _, series := range f.series {
+		if gauge, ok := series.(prometheus.Gauge); ok {
+			gauge.Set(0)
+		}
+	}
+}
+
 func validUTF8(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }

@@ -102,6 +102,18 @@ func (r *Registry) Delete(g Gauge, value string) {
 	}
 }
 
+// ResetGauges sets the gauges of the given sets to zero, for a component that has stopped.
+func (r *Registry) ResetGauges(sets ...*MetricSet) {
+	if r == nil {
+		return
+	}
+	for _, set := range sets {
+		for _, m := range set.metrics {
+			r.family(m).resetGauges()
+		}
+	}
+}
+
 // Handler returns a handler that serves the metrics in the formats of Prometheus.
 func (r *Registry) Handler() http.Handler {
 	return promhttp.HandlerFor(r.gatherer, promhttp.HandlerOpts{Registry: r.gatherer})

@@ -1,0 +1,99 @@
+package node
+
+import (
+	"context"
+	"errors"
+
+	"testudo/internal/agents/control"
+	"testudo/internal/agents/enrolment"
+	"testudo/internal/agents/enrolport"
+	"testudo/internal/agents/registrar"
+	"testudo/internal/installation/agent"
+)
+
+// This file holds the calls that are made of the current role on behalf of agents.
+
+// Register implements enrolport.Registrar. If the role ends during a request, the next one
+// gets it. That is safe, because a key that may not have been delivered can be replaced.
+func (s *roleSwitch) Register(ctx context.Context, request enrolment.Request, from string) (enrolport.Registration, error) {
+	for {
+		callCtx, call, err := s.enter(ctx)
+		if err != nil {
+			return nil, enrolment.NoMaster()
+		}
+		made, err := call.registrar.Register(callCtx, request, from)
+		call.done()
+		if err == nil {
+			return registration{made, s, call.role}, nil
+		}
+		if !call.hasEnded() || ctx.Err() != nil {
+			return nil, err
+		}
+	}
+}
+
+// registration is a new agent's registration, which may outlast the role that made it.
+type registration struct {
+	*registrar.Registration
+	roles *roleSwitch
+	role  *role
+}
+
+// Lost implements enrolport.Registration. After a change of role it does nothing: the key
+// stays held until the agent asks again.
+func (r registration) Lost(ctx context.Context) {
+	ctx, call := r.roles.reenter(ctx, r.role)
+	if call == nil {
+		return
+	}
+	defer call.done()
+	if call.worker != nil {
+		call.worker.keys.Forget(r.Entry.ID) // the worker has already added the key to its own client.keys
+	}
+	r.Registration.Lost(ctx)
+}
+
+// answerEnrolment returns the reply to a message on the enrolment socket.
+func (s *roleSwitch) answerEnrolment(ctx context.Context, message []byte) []byte {
+	ctx, call, err := s.enter(ctx)
+	if err != nil {
+		return enrolment.Answer{Refusal: enrolment.Refused(enrolment.CodeInternal)}.JSON()
+	}
+	defer call.done()
+	return call.registrar.Answer(ctx, message)
+}
+
+// newAgentGroups assigns an agent its first group, as the current role does.
+type newAgentGroups struct {
+	roles  *roleSwitch
+	own    *control.MasterGroups
+	mayAsk bool // a worker asks its master; otherwise it fails with errors.ErrUnsupported
+}
+
+// Assign implements control.Groups and remote.Groups.
+func (g newAgentGroups) Assign(ctx context.Context, id agent.ID, sum string) (string, error) {
+	return withRole(ctx, g.roles, func(ctx context.Context, r *role) (string, error) {
+		switch {
+		case r.master != nil:
+			return g.own.Assign(ctx, id, sum)
+		case g.mayAsk:
+			return r.worker.groups.Assign(ctx, id, sum)
+		}
+		return "", errors.ErrUnsupported
+	})
+}
+
+// expectedAgents returns the agents that have just enrolled at this worker, whose keys may
+// still be missing from the client.keys that the master sends.
+func (n *Node) expectedAgents() map[agent.ID]bool {
+	if w := n.roles.latest().worker; w != nil && w.keys != nil && n.isWorker() {
+		return w.keys.Expected()
+	}
+	return nil
+}
+
+// keysArrived reports whether client.keys is the master's.
+func (n *Node) keysArrived() bool {
+	r := n.roles.latest()
+	return !r.hasEnded() && (r.master != nil || r.hasFiles())
+}

@@ -1,0 +1,130 @@
+package node
+
+import (
+	"context"
+	"fmt"
+
+	"testudo/internal/agents/upgrade"
+	"testudo/internal/api/dapi"
+	"testudo/internal/api/localsock"
+	"testudo/internal/api/survey"
+	"testudo/internal/installation/fault"
+)
+
+// This file holds the calls that listeners and services make of the current role. A call
+// that only the other role can answer was routed before a change, and fails with
+// errRoleChanged.
+
+// Call implements dapi.Caller.
+func (s *roleSwitch) Call(ctx context.Context, request *dapi.Request) (answer dapi.Answer) {
+	ctx, call, err := s.enter(ctx)
+	if err != nil {
+		answer.Err = fault.From(err)
+		return answer
+	}
+	defer call.done()
+	if answer = call.requests.Call(ctx, request); answer.Err != nil && call.hasEnded() {
+		answer.Err = errRoleChanged()
+	}
+	return answer
+}
+
+// sendAnswer sends the answer of the distributed API to a local program.
+type sendAnswer = func(answer ...[]byte) error
+
+// handle implements localsock.Commands.DAPI.
+func (s *roleSwitch) handle(ctx context.Context, client string, request []byte, send sendAnswer) error {
+	return s.answer(ctx, send, func(ctx context.Context, r *role, send sendAnswer) error {
+		return r.commands.DAPI(ctx, client, request, send)
+	})
+}
+
+// forward implements localsock.Commands.Forward.
+func (s *roleSwitch) forward(ctx context.Context, client, node string, request []byte, send sendAnswer) error {
+	return s.answer(ctx, send, func(ctx context.Context, r *role, send sendAnswer) error {
+		if r.master == nil {
+			return errRoleChanged()
+		}
+		return r.commands.Forward(ctx, client, node, request, send)
+	})
+}
+
+// answer is like withRole, but leaves the role before the answer is sent, so that a slow
+// client can't delay a change of role.
+func (s *roleSwitch) answer(ctx context.Context, send sendAnswer, f func(context.Context, *role, sendAnswer) error) error {
+	ctx, call, err := s.enter(ctx)
+	if err != nil {
+		return err
+	}
+	defer call.done()
+	err = f(ctx, call.role, func(answer ...[]byte) error {
+		call.leave()
+		return send(answer...)
+	})
+	if err != nil && !call.left && call.hasEnded() {
+		return errRoleChanged()
+	}
+	return err
+}
+
+// query is a command of the local socket that both roles have.
+type query = func(ctx context.Context, payload []byte) ([]byte, error)
+
+// query returns a command that runs the one that pick selects from the current role's.
+func (s *roleSwitch) query(pick func(*localsock.Commands) query) query {
+	return func(ctx context.Context, payload []byte) ([]byte, error) {
+		return withRole(ctx, s, func(ctx context.Context, r *role) ([]byte, error) { return pick(&r.commands)(ctx, payload) })
+	}
+}
+
+// hash implements localsock.Commands.Hash.
+func (s *roleSwitch) hash(ctx context.Context) ([]byte, error) {
+	return withRole(ctx, s, func(ctx context.Context, r *role) ([]byte, error) { return r.commands.Hash(ctx) })
+}
+
+// askMaster sends a worker's request to a daemon on the master.
+func (s *roleSwitch) askMaster(ctx context.Context, client string, request []byte) ([]byte, error) {
+	return withRole(ctx, s, func(ctx context.Context, r *role) ([]byte, error) {
+		if r.worker == nil {
+			return nil, errRoleChanged()
+		}
+		return r.worker.daemons.Ask(ctx, client, request)
+	})
+}
+
+// askTaskManager sends a message to the master's manager of upgrade tasks.
+func (s *roleSwitch) askTaskManager(ctx context.Context, message []byte) ([]byte, error) {
+	return withRole(ctx, s, func(ctx context.Context, r *role) ([]byte, error) {
+		if r.master != nil {
+			return r.master.tasks.Answer(ctx, message), nil
+		}
+		return r.worker.daemons.Ask(ctx, "upgrades", fmt.Appendf(nil, `{"daemon_name":%q,"message":%s}`, upgrade.TaskDaemon, message))
+	})
+}
+
+// nodeNames returns the names of the master and the connected workers.
+func (s *roleSwitch) nodeNames(ctx context.Context) ([]string, error) {
+	return withRole(ctx, s, func(ctx context.Context, r *role) ([]string, error) { return r.nodeNames(ctx) })
+}
+
+// masterIsTestudo reports whether this node is a worker that is connected to a Testudo
+// master.
+func (s *roleSwitch) masterIsTestudo() bool {
+	w := s.latest().worker
+	return w != nil && w.requests.MasterIsTestudo()
+}
+
+// Cluster implements page.Survey.
+func (s *roleSwitch) Cluster(ctx context.Context) (*survey.Cluster, error) {
+	return withRole(ctx, s, func(ctx context.Context, r *role) (*survey.Cluster, error) { return r.survey.Cluster(ctx) })
+}
+
+// Files implements page.Survey.
+func (s *roleSwitch) Files(ctx context.Context, q survey.FileQuery, basic bool) (survey.Files, error) {
+	return withRole(ctx, s, func(ctx context.Context, r *role) (survey.Files, error) { return r.survey.Files(ctx, q, basic) })
+}
+
+// Log implements page.Survey.
+func (s *roleSwitch) Log(ctx context.Context, node, about string) ([]string, error) {
+	return withRole(ctx, s, func(ctx context.Context, r *role) ([]string, error) { return r.survey.Log(ctx, node, about) })
+}

@@ -1,0 +1,141 @@
+package node
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/wakeup"
+)
+
+// roleWait is how long a call waits for the next role.
+const roleWait = 2 * time.Second
+
+// errRoleChanged is the error of a call that found no role, or whose role has ended.
+func errRoleChanged() *fault.Error { return fault.From(ledger.ErrDeposed) }
+
+// roleSwitch connects the parts that outlive roles with the current role. The zero value
+// has no role. It is safe for concurrent use.
+type roleSwitch struct {
+	last atomic.Pointer[role]
+
+	mu        sync.Mutex
+	serving   *role // nil between two roles
+	published wakeup.Broadcast
+}
+
+// latest returns the role that was published last, for reading its state. It may have
+// ended. It is nil only before New has built the first role.
+func (s *roleSwitch) latest() *role { return s.last.Load() }
+
+// publish passes new and waiting calls to r.
+func (s *roleSwitch) publish(r *role) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.serving = r
+	s.last.Store(r)
+	s.published.Notify()
+}
+
+// withdraw passes no more calls to r, and cancels those under way.
+func (s *roleSwitch) withdraw(r *role) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.serving == r {
+		s.serving = nil
+	}
+	r.end()
+}
+
+// roleCall is one call of a role, which isn't closed until the call leaves.
+type roleCall struct {
+	*role
+	cancel func()
+	left   bool
+}
+
+// enter begins a call of the current role. Between two roles it waits for up to roleWait.
+// The returned context also ends with the role. The caller must call done.
+func (s *roleSwitch) enter(ctx context.Context) (context.Context, *roleCall, error) {
+	var timeout <-chan time.Time
+	for {
+		r, published := s.count(nil)
+		if r != nil {
+			ctx, call := r.begin(ctx)
+			return ctx, call, nil
+		}
+		if timeout == nil {
+			timeout = time.After(roleWait)
+		}
+		select {
+		case <-published:
+		case <-timeout:
+			return ctx, nil, errRoleChanged()
+		case <-ctx.Done():
+			return ctx, nil, context.Cause(ctx)
+		}
+	}
+}
+
+// reenter begins another call of r, like enter. The call is nil if r has been withdrawn.
+func (s *roleSwitch) reenter(ctx context.Context, r *role) (context.Context, *roleCall) {
+	if r, _ = s.count(r); r == nil {
+		return ctx, nil
+	}
+	return r.begin(ctx)
+}
+
+// count counts a call of the serving role and returns that role. If there is none, or
+// only isn't nil and another one serves, it returns a channel that the next publish closes.
+func (s *roleSwitch) count(only *role) (*role, <-chan struct{}) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.serving == nil || only != nil && s.serving != only {
+		return nil, s.published.Next()
+	}
+	s.serving.calls.Add(1)
+	return s.serving, nil
+}
+
+// begin returns the context and the handle of a call that has been counted.
+func (r *role) begin(ctx context.Context) (context.Context, *roleCall) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	stop := context.AfterFunc(r.life, func() { cancel(errRoleChanged()) })
+	return ctx, &roleCall{role: r, cancel: func() { stop(); cancel(nil) }}
+}
+
+// leave lets the role close although the call isn't done. The call must not use the role
+// afterwards.
+func (c *roleCall) leave() {
+	if !c.left {
+		c.left = true
+		c.calls.Done()
+	}
+}
+
+// done ends the call.
+func (c *roleCall) done() {
+	c.leave()
+	c.cancel()
+}
+
+// hasEnded reports whether the role has been withdrawn. An error of the call may then be
+// due to that, whatever it says.
+func (r *role) hasEnded() bool { return r.life.Err() != nil }
+
+// withRole calls f with the current role; see enter. If the role ends meanwhile, it
+// replaces f's error with one that tells the client to repeat its request.
+func withRole[T any](ctx context.Context, s *roleSwitch, f func(context.Context, *role) (T, error)) (result T, err error) {
+	ctx, call, err := s.enter(ctx)
+	if err != nil {
+		return result, err
+	}
+	defer call.done()
+	if result, err = f(ctx, call.role); err != nil && call.hasEnded() {
+		err = errRoleChanged()
+	}
+	return result, err
+}

@@ -1,0 +1,161 @@
+package node
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"testudo/internal/agents/control"
+	"testudo/internal/agents/keystore"
+	"testudo/internal/agents/registrar"
+	"testudo/internal/api/dapi"
+	"testudo/internal/cluster/agentgroups"
+	"testudo/internal/cluster/agentinfo"
+	"testudo/internal/cluster/integrity"
+	"testudo/internal/cluster/member"
+	"testudo/internal/cluster/sendsync"
+	"testudo/internal/cluster/session"
+	"testudo/internal/files/bundle"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/node/filecheck"
+)
+
+// workerRole holds the parts that only a worker has. See masterRole for their other ends.
+type workerRole struct {
+	files      *integrity.Worker
+	keys       *keystore.Local // nil if enrolment is external
+	requests   *dapi.Worker
+	daemons    *sendsync.Worker // sends requests to the master's daemons
+	enrolments *sendsync.Watch  // sends enrolment requests to the master
+	groups     *control.WorkerGroups
+	member     *member.Worker
+}
+
+// sendSyncMargin is added to the master's own timeout to get the time that a worker
+// waits for a reply from a daemon on the master.
+const sendSyncMargin = time.Minute
+
+// buildWorker makes r a worker's role.
+func (n *Node) buildWorker(ctx context.Context, r *role) error {
+	daemons := sendsync.NewWorker(sendsync.WorkerConfig{Timeout: n.cfg.Testudo.SendSync.AnswerTime + sendSyncMargin, Log: n.log})
+	r.worker = &workerRole{daemons: daemons, enrolments: daemons.NewWatch(), groups: &control.WorkerGroups{Ask: daemons.Ask}}
+	n.stepDown(ctx)
+	n.workerFiles(r)
+	api, err := n.workerAPI(r)
+	if err != nil {
+		return err
+	}
+	n.workerCluster(r, slices.Concat(n.workerAgents(), []member.Exchange{r.worker.files}, api, n.workerSightings()))
+	n.workerKeys(r)
+	return nil
+}
+
+// stepDown removes what the node has kept as the master, in this run or an earlier one.
+func (n *Node) stepDown(ctx context.Context) {
+	if n.agents.store != nil {
+		n.agents.store.Follow()
+	}
+	n.forgetOtherNodes(ctx)
+	if err := integrity.ForgetReleased(n.home); err != nil {
+		n.log.Warn("Can't delete the copies of files that this node kept as a master; delete them by hand.", "error", err)
+	}
+	if err := n.states.SetHeld(ctx, nil); err != nil && ctx.Err() == nil {
+		n.log.Warn("'testudo files' may still show a change that this node held back as a master.", "error", err)
+	}
+}
+
+// workerFiles builds the worker's end of the synchronisation of files.
+func (n *Node) workerFiles(r *role) {
+	w, cfg := r.worker, n.cfg
+	com, set := cfg.Intervals.Communication, cfg.Testudo
+	c := integrity.WorkerConfig{
+		Node: cfg.Cluster.NodeName, Interval: cfg.Intervals.Worker.SyncIntegrity, Rescan: cfg.Intervals.Master.RecalculateIntegrity,
+		ReceiveTimeout: com.TimeoutReceivingFile, Level: com.CompressLevel, Watch: set.Integrity.Watch,
+		Package: bundle.Limits{
+			Members: set.Limits.ManifestFiles + 1, MemberBytes: int64(set.Limits.BundleBytes), TotalBytes: int64(set.Limits.BundleBytes),
+		},
+		Limits: n.manifestLimits(), Checker: filecheck.New(cfg, false),
+		Home: n.home, States: n.states, Health: r.board, Metrics: n.metrics, Log: n.log,
+	}
+	if cfg.EnrolmentEmbedded() {
+		c.Ahead = integrity.Ahead{Path: home.KeysPath, Is: func() bool { return w.keys.Ahead() }}
+	}
+	if n.agents.store != nil {
+		c.BackupAgents = n.agents.store.Backup
+	}
+	w.files = integrity.NewWorker(c, n.tree)
+	r.hasFiles = w.files.Ready
+}
+
+// workerKeys builds the registrar, which forwards enrolment requests to the master. Its
+// task is added after the cluster's, so that it stops before the connection closes.
+func (n *Node) workerKeys(r *role) {
+	if !n.cfg.EnrolmentEmbedded() {
+		return
+	}
+	w := r.worker
+	w.keys = keystore.OpenLocal(n.home)
+	w.keys.Log = n.log
+	forwarder := registrar.NewWorker(registrar.WorkerConfig{
+		Ask: w.enrolments.Ask, Learn: w.keys.Learn,
+		MasterHolds: func() bool { return w.daemons.PeerHas(session.FeatureEnrol) },
+		Settings:    n.authSettings(), Log: n.log, Metrics: n.metrics,
+	})
+	r.registrar = forwarder
+	r.group.Add("new keys", func(ctx context.Context) error { return n.keepNewKeys(ctx, w.keys) })
+	r.group.Add("enrolment", forwarder.Run)
+}
+
+// keepNewKeys puts newly enrolled keys back into client.keys whenever synchronisation
+// overwrites it with an older version from the master. It uses the file watcher if the
+// node has one, and otherwise polls every second.
+func (n *Node) keepNewKeys(ctx context.Context, local *keystore.Local) error {
+	changed := make(chan struct{}, 1)
+	if n.agents.watcher == nil {
+		return local.Run(ctx, nil)
+	}
+	watching := make(chan struct{})
+	go func() {
+		defer close(watching)
+		if err := n.agents.watcher.Watch(ctx, changed); err != nil && ctx.Err() == nil {
+			n.log.Warn("Can't watch client.keys for changes", "error", err)
+		}
+	}()
+	err := local.Run(ctx, changed)
+	<-watching
+	return err
+}
+
+// workerAgents returns the worker's ends of agent-info and agent-groups.
+func (n *Node) workerAgents() []member.Exchange {
+	own := n.cfg.Intervals.Worker
+	return []member.Exchange{
+		agentinfo.NewWorker(agentinfo.WorkerConfig{
+			Node: n.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: pushInterval,
+		}, n.agents.infoSource()),
+		agentgroups.NewWorker(agentgroups.WorkerConfig{
+			Timeout: own.TimeoutAgentGroups, Mismatches: own.AgentGroupsMismatchLimit,
+		}, n.agents.groupSink()),
+	}
+}
+
+// workerCluster builds the part that connects to the master and runs the exchanges.
+func (n *Node) workerCluster(r *role, exchanges []member.Exchange) {
+	w, cfg := r.worker, n.cfg
+	own, set := cfg.Intervals.Worker, cfg.Testudo
+	w.member = member.NewWorker(member.WorkerConfig{
+		Hello: session.Hello{
+			Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker), Version: set.Version,
+		},
+		Master: cfg.Cluster.MasterAddress(), Port: cfg.Cluster.Port,
+		Session:   n.sessionConfig(int64(set.Limits.BundleBytes)),
+		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry,
+		Log: n.log, Metrics: n.metrics,
+	}, exchanges...)
+	r.group.Add("integrity", w.files.Run)
+	r.group.Add("cluster", w.member.Run)
+}
+
+// isConnected reports whether the worker has a session with a master.
+func (w *workerRole) isConnected() bool { return !w.member.Connected().IsZero() }

@@ -1,0 +1,61 @@
+package node
+
+import (
+	"time"
+
+	"testudo/internal/api/alertapi"
+	"testudo/internal/api/dapi"
+	"testudo/internal/api/functions"
+	"testudo/internal/api/localsock"
+	"testudo/internal/api/securityapi"
+	"testudo/internal/api/survey"
+	"testudo/internal/cluster/integrity"
+	"testudo/internal/cluster/member"
+	"testudo/internal/cluster/nodeinfo"
+	"testudo/internal/cluster/why"
+	"testudo/internal/installation/fault"
+)
+
+// workerAPI builds a worker's handlers for requests from local programs. It returns the
+// components that need the connection to the master.
+func (n *Node) workerAPI(r *role) ([]member.Exchange, error) {
+	w := r.worker
+	nodes := nodeinfo.NewWorker(nodeinfo.WorkerConfig{Tree: integrity.NewReader(n.tree), Items: n.cfg.Items})
+	reasons := n.workerWhy(r)
+	r.survey = n.newSurvey(r, nil, &survey.WorkerConfig{Link: w.link, MasterIsTestudo: func() bool { return w.requests.MasterIsTestudo() }})
+	registry, err := n.functionRegistry(r, functions.Deps{
+		Nodes: nodes, Parts: []functions.Part{securityapi.New(nil, nil), alertapi.Functions{Store: n.api.alerts}, r.survey},
+	})
+	if err != nil {
+		return nil, err
+	}
+	w.requests = dapi.NewWorker(n.requestsConfig(), registry)
+	r.requests, r.nodeNames = w.requests, nodes.Names
+	r.commands = localsock.Commands{
+		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget,
+		DAPI: w.requests.Handle, Relayed: true,
+		Connected: func() error {
+			if w.isConnected() {
+				return nil
+			}
+			return fault.New(fault.NotConnected, nil)
+		},
+	}
+	return []member.Exchange{nodes, w.requests, w.daemons, n.tokens, reasons}, nil
+}
+
+// workerWhy builds a worker's handlers for `ctl why` and `ctl forget`.
+func (n *Node) workerWhy(r *role) *why.Worker {
+	w := r.worker
+	c := why.WorkerConfig{
+		Name: n.cfg.Cluster.NodeName, Link: w.link, InStep: w.files.Ready, Board: r.board, Started: time.Now(),
+		Components: n.metrics, Health: r.clusterHealth,
+	}
+	if n.cfg.EnrolmentEmbedded() && n.cfg.Auth.RemoteEnrollment {
+		c.Enrolment = w.enrolments
+	}
+	return why.NewWorker(c)
+}
+
+// link returns the state of the connection to the master.
+func (w *workerRole) link() why.Link { return w.member }
