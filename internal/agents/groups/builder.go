@@ -61,6 +61,10 @@ type Config struct {
 	// agent.conf, and is required if CheckConf is set. path is relative to the
 	// installation directory.
 	Released func(path string) (content []byte, ok bool)
+	// Excluded reports whether files of this name aren't synchronised. An elected master
+	// sets it to keep them out of merged.mg, because the next master won't have them. It
+	// may be nil.
+	Excluded func(name string) bool
 }
 
 // Builder keeps the merged.mg files of a master up to date.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"path"
+	"slices"
 	"time"
 
 	"testudo/internal/platform/logging"
@@ -57,6 +59,9 @@ func (s *scan) readGroup(name string) (*tree, error) {
 	before := s.trees[name]
 	t, err := readTree(s.shared, name, before, s.now.Add(-s.settled))
 	if err == nil {
+		if s.cfg.Excluded != nil {
+			t.files = slices.DeleteFunc(t.files, func(f file) bool { return s.cfg.Excluded(path.Base(f.name)) })
+		}
 		err = s.vetConf(name, t)
 	}
 	if err != nil {

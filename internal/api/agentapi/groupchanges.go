@@ -49,6 +49,7 @@ func (x *Changes) createGroup(ctx context.Context, c *dapi.Call, a createArgs) (
 	case err != nil:
 		return nil, fault.Wrap(fault.FileUnreadable, sharedDir+"/"+a.Group, err)
 	}
+	c.Wrote(sharedDir + "/" + a.Group)
 	if db, err := x.memberships(); err == nil {
 		x.ensureRow(ctx, db, a.Group)
 	}
@@ -114,6 +115,7 @@ func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroups
 			r.Fail(fault.Wrap(fault.FileUnreadable, sharedDir+"/"+name, err), fault.TextID(name))
 		default:
 			gone = append(gone, name)
+			c.Wrote(sharedDir + "/" + name)
 			x.deleteRow(ctx, name)
 		}
 	}

@@ -80,6 +80,7 @@ func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArg
 	if err := x.replaceConf(group, a.Data); err != nil {
 		return nil, err
 	}
+	c.Wrote(path.Join(sharedDir, group, confFile))
 	return messageResult("Agent configuration was successfully updated")
 }
 

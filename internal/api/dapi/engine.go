@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/result"
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/runners"
@@ -163,6 +164,9 @@ func (e *engine) origin(r *Request) result.Origin {
 // failed returns the outcome for an error on this node. It logs an error that has no
 // Wazuh error number, because the answer hides the text of such an error.
 func (e *engine) failed(r *Request, err error) result.Outcome {
+	if e.elected() && errors.Is(err, context.Canceled) { // the term has ended, or else nobody reads the answer
+		err = ledger.ErrDeposed
+	}
 	if _, numbered := fault.As(err); !numbered && !errors.Is(err, context.Canceled) && !errors.Is(err, errAskerGone) {
 		e.refusals.Log(e.cfg.Log, slog.LevelError, "Error in distributed API: "+logging.Quote(err.Error()),
 			slog.String("function", logging.Cut(r.Function.Key())))

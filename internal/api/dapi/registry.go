@@ -22,6 +22,8 @@ type Call struct {
 	User         string
 	Nodes        []string // names of the cluster's nodes, as listed in the request
 	Broadcasting bool     // the request is for all nodes
+
+	written []string // see Wrote
 }
 
 // MaySeeClusterKey reports whether the user may change this node's configuration. Nobody

@@ -78,10 +78,22 @@ func (e *engine) runWithTimeout(ctx context.Context, j *job, f *Function, releas
 	e.running.Go(func() {
 		defer release()
 		if f == nil {
-			done <- e.fallBack(ctx, j)
+			o := e.fallBack(ctx, j)
+			if e.elected() && j.Type == LocalMaster { // an unknown function may have changed files
+				o = e.settle(ctx, j, o, nil)
+			}
+			done <- o
 			return
 		}
-		done <- e.call(ctx, j, f)
+		c := &Call{
+			Node: e.cfg.Node, Master: e.master, Permissions: j.Permissions, User: j.User,
+			Nodes: j.Nodes, Broadcasting: j.Broadcasting,
+		}
+		o := e.call(ctx, j, f, c)
+		if e.mustSettle(f, o) {
+			o = e.settle(ctx, j, o, c.written)
+		}
+		done <- o
 	})
 	var why error
 	select {
@@ -101,7 +113,7 @@ func (e *engine) runWithTimeout(ctx context.Context, j *job, f *Function, releas
 }
 
 // call calls f and converts its result, error or panic into an outcome.
-func (e *engine) call(ctx context.Context, j *job, f *Function) (o result.Outcome) {
+func (e *engine) call(ctx context.Context, j *job, f *Function, c *Call) (o result.Outcome) {
 	defer func() {
 		if p := recover(); p != nil {
 			e.cfg.Log.Error("Error in distributed API: a function panicked: "+logging.Quote(fmt.Sprint(p)),
@@ -109,10 +121,6 @@ func (e *engine) call(ctx context.Context, j *job, f *Function) (o result.Outcom
 			o = result.Outcome{Err: e.origin(j.Request).Blame(errPanic)}
 		}
 	}()
-	c := &Call{
-		Node: e.cfg.Node, Master: e.master, Permissions: j.Permissions, User: j.User,
-		Nodes: j.Nodes, Broadcasting: j.Broadcasting,
-	}
 	r, err := f.run(ctx, c, j.Args)
 	if err != nil {
 		return e.failed(j.Request, causeOf(ctx, err))

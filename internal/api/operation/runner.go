@@ -143,7 +143,7 @@ func (r *Runner) run(ctx context.Context, q *request) (*Answer, error) {
 // fail returns the answer for an operation's error. It logs an error that has no number,
 // because the answer hides the text of such an error.
 func (r *Runner) fail(op *contract.Operation, err error) *Answer {
-	_, numbered := errors.AsType[*fault.Error](err)
+	_, numbered := fault.As(err)
 	if _, refused := errors.AsType[*refusal](err); !numbered && !refused && !errors.Is(err, context.Canceled) {
 		r.failures.Log(r.cfg.Log, slog.LevelError, "An API request failed: "+logging.Quote(err.Error()), slog.String("operation", op.String()))
 	}

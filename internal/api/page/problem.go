@@ -39,7 +39,7 @@ func (h *Handler) explain(err error) *problem {
 	if p, ok := errors.AsType[*problem](err); ok {
 		return p
 	}
-	f, ok := errors.AsType[*fault.Error](err)
+	f, ok := fault.As(err)
 	switch {
 	case !ok:
 		h.logFailure(err)
@@ -47,6 +47,8 @@ func (h *Handler) explain(err error) *problem {
 	case f.Code == fault.NotConnected:
 		return &problem{http.StatusServiceUnavailable, h.cfg.Node + " can’t reach the master.",
 			"This page needs the master, and returns when it is back. The overview shows what " + h.cfg.Node + " knows."}
+	case f.Code == fault.MasterChanged:
+		return &problem{http.StatusServiceUnavailable, "The master has changed.", "Try again in a few seconds."}
 	case f.Code == fault.APITimeout:
 		return &problem{http.StatusServiceUnavailable, "A node didn’t answer in time.", "The overview shows which nodes answer."}
 	case f.Code == fault.PermissionDenied:

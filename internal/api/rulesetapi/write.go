@@ -158,6 +158,7 @@ func (a *API) storeFile(c *dapi.Call, k *kind, args *uploadArgs) error {
 	if err := atomicfile.Write(root, t.relPath, []byte(args.Content), o); err != nil {
 		return t.writeError(err)
 	}
+	c.Wrote(path.Join(k.userDir, t.relPath))
 	return nil
 }
 
@@ -238,13 +239,13 @@ func (a *API) remove(c *dapi.Call, k *kind, args deleteArgs) (result.Result, err
 	}
 	r := &result.Affected{AllMsg: k.deleted, NoneMsg: k.notDeleted}
 	shown := pathOf(args.Directory, name)
-	if err := a.unlink(k, args.Directory, name); err != nil {
+	if err := a.unlink(c, k, args.Directory, name); err != nil {
 		return failFile(r, shown, err)
 	}
 	return r, r.Add(shown)
 }
 
-func (a *API) unlink(k *kind, dir, name string) error {
+func (a *API) unlink(c *dapi.Call, k *kind, dir, name string) error {
 	t, err := a.resolveTarget(k, dir, name)
 	if err != nil {
 		return err
@@ -276,6 +277,7 @@ func (a *API) unlink(k *kind, dir, name string) error {
 	if err := root.Remove(t.relPath); err != nil {
 		return fault.Wrap(fault.UploadKept, nil, err)
 	}
+	c.Wrote(path.Join(k.userDir, t.relPath))
 	return syncDirectory(root, path.Dir(t.relPath))
 }
 

@@ -1,10 +1,135 @@
 package integrity
 
-import "context"
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
 
-// Adopt makes the home equal to the ledger's files. It does nothing without a ledger.
-func (m *Master) Adopt(context.Context) error { return nil }
+	"testudo/internal/files/filetree"
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/ledger"
+)
 
-// Commit scans the master's files at once, and returns when the ledger has them. It
-// fails if one of paths is held back.
-func (m *Master) Commit(context.Context, ...string) error { return nil }
+// adoptStage is the prefix of the directory in which Adopt collects files. No node has
+// such a name.
+const adoptStage = "queue/cluster/.adopt-"
+
+// Adopt begins a term. The first master of a ledger imports its files. Any later master
+// makes its files equal to the ledger's, except client.keys, and first saves local edits
+// in backup/undone. Call Adopt once, before Run. Without a ledger it does nothing.
+func (m *Master) Adopt(ctx context.Context) error {
+	c := m.local.committer
+	if c == nil {
+		return nil
+	}
+	scan, err := m.local.tree.Scan(ctx)
+	switch {
+	case err != nil:
+	case ledger.IsImported(c.lease, ledger.Files):
+		err = c.restore(ctx, scan)
+	default:
+		err = c.importFiles(ctx, scan)
+	}
+	if err != nil {
+		return fmt.Errorf("adopt the synchronised files: %w", err)
+	}
+	m.history = c.history()
+	saveHistory(m.cfg.Home, m.history, m.local.log)
+	return nil
+}
+
+// importFiles fills the ledger with the files that pass the gate.
+func (c *committer) importFiles(ctx context.Context, scan *filetree.Scan) error {
+	g := c.local.gate.pass(ctx, scan)
+	if g == nil {
+		return ctx.Err()
+	}
+	files := noFiles(c.lease)
+	p, err := c.local.propose(ctx, files, g)
+	if err != nil {
+		return err
+	}
+	records := append(make([]ledger.Record, 0, 1+len(p.changes)), ledger.Record{Key: idKey, Value: []byte(rand.Text())})
+	for _, change := range p.changes {
+		records = append(records, change.Record)
+	}
+	if err := ledger.Import(ctx, c.lease, ledger.Files, records); err != nil {
+		return err
+	}
+	c.files, c.unsettled = files.after(p), p.unsettled
+	return nil
+}
+
+// restore makes the home equal to the ledger. It leaves unreadable files alone: the gate
+// reports them, and workers get their committed version.
+func (c *committer) restore(ctx context.Context, scan *filetree.Scan) error {
+	l := c.local
+	files, err := readCommitted(c.lease, l.cfg.Items)
+	if err != nil {
+		return err
+	}
+	d := manifest.Compare(files.manifest, scan.Manifest)
+	d.Extra = withoutPath(d.Extra, keysFile)
+	d.Missing = scan.Spare(manifest.Difference{Extra: d.Missing}).Extra
+	if !d.Empty() {
+		if err := c.install(ctx, files, scan.Manifest, d); err != nil {
+			return err
+		}
+		c.received.set(files.manifest)
+		l.log.Info(fmt.Sprintf("Updated this node's files from the ledger: %d created, %d replaced, %d deleted.", len(d.Missing), len(d.Shared), len(d.Extra)))
+	}
+	c.files = files
+	l.gate.inherit(files)
+	return nil
+}
+
+// install applies d to the home, which has the files in own.
+func (c *committer) install(ctx context.Context, files *committedFiles, own *manifest.Manifest, d manifest.Difference) error {
+	l := c.local
+	stage, err := l.tree.NewStage(adoptStage + rand.Text())
+	if err != nil {
+		return err
+	}
+	defer stage.Close()
+	for _, e := range slices.Concat(d.Missing, d.Shared) {
+		if err := stageCommitted(ctx, stage, files, e); err != nil {
+			return fmt.Errorf("copy %s from the ledger: %w", e.Path, err)
+		}
+	}
+	received := c.received.get()
+	if received == nil || loadHistory(l.cfg.Home) != c.history() {
+		received = manifest.Empty() // nothing is known to be a mere old version, so save all
+	}
+	undoer{home: l.cfg.Home, tree: l.tree, log: l.log}.save(findEdits(received, own, d), l.cfg.Node)
+	applied, err := stage.Apply(ctx, d)
+	if err == nil && len(applied.Problems) > 0 {
+		err = fmt.Errorf("write %s: %w", applied.Problems[0].Path, applied.Problems[0].Err)
+	}
+	return err
+}
+
+func stageCommitted(ctx context.Context, stage *filetree.Stage, files *committedFiles, e manifest.Entry) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	content, err := files.open(ctx, e)
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	_, err = stage.Put(e.Path, content)
+	return err
+}
+
+// inherit makes the committed files the last accepted state, so that the gate finds
+// neither a loss nor a broken file in what an earlier master has released. It forgets
+// client.keys, which the key store is about to rewrite from the ledger.
+func (g *gate) inherit(files *committedFiles) {
+	g.guard.accepted, g.guard.keysLost = files.manifest, false
+	selected := func(string) bool { return false }
+	if g.cfg.Checker != nil {
+		selected = g.cfg.Checker.Select()
+	}
+	g.copies.inherit(files, selected)
+}

@@ -23,6 +23,7 @@ type Ahead struct {
 type aheadTracker struct {
 	Ahead
 	masterDigest atomic.Pointer[manifest.Digest] // digest of the master's latest version
+	appended     atomic.Bool                     // the worker has appended to that version
 
 	// These fields cache the last result of forComparison, with the worker's manifest
 	// and the master's digest that it was built from.
@@ -44,6 +45,7 @@ func (a *aheadTracker) forComparison(own *manifest.Manifest) *manifest.Manifest 
 	if !found || entry.Digest == *given || !a.Is() {
 		return own
 	}
+	a.appended.Store(true)
 	if a.source != own || a.digest != *given {
 		entries := slices.Clone(own.Entries())
 		for i := range entries {
@@ -58,6 +60,14 @@ func (a *aheadTracker) forComparison(own *manifest.Manifest) *manifest.Manifest 
 		a.source, a.digest, a.result = own, *given, m
 	}
 	return a.result
+}
+
+// isEdited reports whether the file in own differs from the master's version although
+// the worker hasn't appended to it.
+func (a *aheadTracker) isEdited(own *manifest.Manifest) bool {
+	given := a.masterDigest.Load()
+	entry, found := own.Lookup(a.Path)
+	return given != nil && found && entry.Digest != *given && !a.appended.Load() && !a.Is()
 }
 
 // inStep is called when m is known to equal the master's manifest. It takes the
@@ -84,6 +94,7 @@ func (a *aheadTracker) applied(diff manifest.Difference, problems []filetree.Pro
 		if i := slices.IndexFunc(list, is); i >= 0 {
 			digest := list[i].Digest
 			a.masterDigest.Store(&digest)
+			a.appended.Store(false)
 		}
 	}
 	if slices.ContainsFunc(diff.Extra, is) {

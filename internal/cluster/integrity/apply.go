@@ -135,6 +135,9 @@ func (c *workerSession) move(ctx context.Context, log *slog.Logger, stage *filet
 	if err := c.rescue(ctx, log, stage, diff); err != nil {
 		return false, err
 	}
+	if err := c.saveEdits(ctx, log, diff); err != nil {
+		return false, err
+	}
 	applied, err := stage.Apply(ctx, diff)
 	if err != nil {
 		if ctx.Err() == nil {
@@ -144,10 +147,11 @@ func (c *workerSession) move(ctx context.Context, log *slog.Logger, stage *filet
 	}
 	log.Debug("Updating local files: End.")
 	c.w.ahead.applied(diff, applied.Problems)
+	c.w.recordReceived(diff, applied.Problems)
 	c.recordFiles(diff, applied.Problems)
 	if len(applied.Problems) == 0 {
-		c.caughtUp.Store(true)
-		c.w.rescued = manifest.Digest{}
+		c.catchUp()
+		c.w.rescued, c.w.undone = manifest.Digest{}, manifest.Digest{}
 		c.w.cfg.Health.Clear(condApply)
 		if taken > 0 && diff.Empty() {
 			c.w.ready.Store(true) // this worker has all files; only the master's digests for them are wrong

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io/fs"
 	"maps"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/ledger"
 )
 
 // Arrival tells whether a worker has a change.
@@ -27,7 +29,8 @@ const awaitInterval = 10 * time.Millisecond
 // must not have it either. Await returns the workers that are connected at the end,
 // sorted by name.
 func (m *Master) Await(ctx context.Context, paths []string) []Arrival {
-	g, err := m.local.publish(ctx, paths)
+	last := m.local.rescan(ctx)
+	g, err := last.offered, m.local.checkOffered(last, paths)
 	tick := time.NewTicker(awaitInterval)
 	defer tick.Stop()
 	for {
@@ -77,50 +80,66 @@ func (c *masterSession) lacks(g *generation, paths []string) string {
 	return ""
 }
 
-// scanned is the outcome of a scan that Await has asked for.
+// scanned is the outcome of a scan that Await or Commit has asked for.
 type scanned struct {
-	scan    *filetree.Scan // nil if the scan failed
-	offered *generation    // what the workers are offered after it; may be nil
+	scan    *filetree.Scan
+	offered *generation // what the workers are offered after it
+	err     error       // why the scan, or the commit of its changes, failed
 }
 
-// publish makes the master scan its files at once. It returns the resulting generation,
-// or an error if that doesn't have paths as they are on the disk.
-func (l *localTree) publish(ctx context.Context, paths []string) (*generation, error) {
-	errNoScan := errors.New("the master hasn't been able to scan its files yet")
-	done := make(chan scanned, 1)
-	select {
-	case l.scanNow <- done:
-	case <-ctx.Done():
-		return nil, errNoScan
+var errNoScan = errors.New("the master hasn't been able to scan its files yet")
+
+// rescan makes the master scan its files at once. With a ledger, it also waits for the
+// commit.
+func (l *localTree) rescan(ctx context.Context) scanned {
+	var stopped <-chan struct{}
+	if l.committer != nil {
+		stopped = l.stopped
 	}
-	var last scanned
-	select {
-	case last = <-done:
-	case <-ctx.Done():
-	}
-	scan, g := last.scan, last.offered
-	if scan == nil || g == nil {
-		return nil, errNoScan
-	}
-	for file, reason := range g.withheld {
-		if isBelow(file, paths) {
-			return nil, errors.New(file + " on the master: " + reason)
+	done, ask := make(chan scanned, 1), l.scanNow
+	for {
+		select {
+		case ask <- done:
+			ask = nil
+		case last := <-done:
+			return last
+		case <-stopped:
+			return scanned{err: ledger.ErrDeposed}
+		case <-ctx.Done():
+			return scanned{err: errNoScan}
 		}
 	}
-	if file := firstBelow(manifest.Compare(scan.Manifest, g.manifest), paths); file != "" {
-		return nil, errors.New("the master holds back the change of " + file)
+}
+
+// checkOffered returns an error unless the workers are offered paths as the scan found
+// them.
+func (l *localTree) checkOffered(last scanned, paths []string) error {
+	if last.err != nil {
+		return last.err
+	}
+	g := last.offered
+	for file, reason := range g.withheld {
+		if isBelow(file, paths) {
+			return errors.New(file + " on the master: " + reason)
+		}
+	}
+	if file := firstBelow(manifest.Compare(last.scan.Manifest, g.manifest), paths); file != "" {
+		return errors.New("the master holds back the change of " + file)
 	}
 	for _, path := range paths {
 		if err := l.checkCovered(g, path); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return g, nil
+	return nil
 }
 
 // checkCovered returns an error if the cluster never synchronises path, for example
 // because of its extension.
 func (l *localTree) checkCovered(g *generation, path string) error {
+	if _, err := l.cfg.Home.Lstat(path); l.committer != nil && errors.Is(err, fs.ErrNotExist) {
+		return nil // a deletion is complete if the ledger doesn't have the path
+	}
 	file, err := l.tree.OpenFile(path)
 	if err == nil {
 		_ = file.Close() // nothing was read

@@ -1,12 +1,15 @@
 package integrity
 
 import (
+	"context"
 	"errors"
+	"io"
 	"io/fs"
 	"log/slog"
 	"path"
 	"strings"
 	"sync"
+	"time"
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/atomicfile"
@@ -29,6 +32,10 @@ type copies struct {
 
 	mu    sync.Mutex
 	files map[string]released
+	// A new master doesn't copy the files that an earlier one has released. Those that
+	// inherited lists are read from the ledger instead.
+	inherited map[string]bool
+	ledger    *committedFiles
 }
 
 // released describes a version of a file that the master has approved for sending to
@@ -59,6 +66,40 @@ func (c *copies) load(accepted *manifest.Manifest) {
 	})
 }
 
+// inherit makes the selected files of the ledger the last good versions, and deletes all
+// other copies.
+func (c *copies) inherit(files *committedFiles, selected func(path string) bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for file, r := range c.files {
+		if !hasContent(files.manifest, r.Entry) {
+			c.removeLocked(file)
+		}
+	}
+	c.ledger, c.inherited = files, map[string]bool{}
+	for _, e := range files.manifest.Entries() {
+		if _, saved := c.files[e.Path]; !saved && selected(e.Path) && e.Size <= maxChecked {
+			c.files[e.Path], c.inherited[e.Path] = released{e, e.Digest}, true
+		}
+	}
+}
+
+// saveInherited writes the inherited versions of held-back files to copiesDir, where the
+// operator looks for them.
+func (c *copies) saveInherited(held map[string]string) {
+	for file := range held {
+		c.mu.Lock()
+		r, inherited := c.files[file], c.inherited[file]
+		c.mu.Unlock()
+		if !inherited {
+			continue
+		}
+		if content, ok := c.read(file); ok {
+			c.save(r, content)
+		}
+	}
+}
+
 func (c *copies) lookup(file string) (released, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -74,12 +115,29 @@ func (c *copies) read(file string) ([]byte, bool) {
 	if !ok {
 		return nil, false
 	}
-	content, err := c.home.ReadFile(path.Join(copiesDir, file))
+	content, err := c.contentLocked(r.Entry)
 	if err != nil || manifest.DigestOf(content) != r.Digest {
 		c.removeLocked(file)
 		return nil, false
 	}
 	return content, true
+}
+
+// fetchTimeout limits the wait for an inherited file that only another master has.
+const fetchTimeout = 2 * time.Second
+
+func (c *copies) contentLocked(e manifest.Entry) ([]byte, error) {
+	if !c.inherited[e.Path] {
+		return c.home.ReadFile(path.Join(copiesDir, e.Path))
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
+	defer cancel()
+	f, err := c.ledger.open(ctx, e)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return io.ReadAll(f)
 }
 
 // save replaces the copy of a file. On failure it deletes the old copy, which would
@@ -98,6 +156,7 @@ func (c *copies) save(r released, content []byte) {
 		return
 	}
 	c.files[r.Path] = r
+	delete(c.inherited, r.Path)
 }
 
 // prune deletes the copies that aren't needed. It forgets all copies if the directory
@@ -107,7 +166,7 @@ func (c *copies) prune(needed func(file string) bool) {
 	defer c.mu.Unlock()
 	_, err := c.home.Stat(copiesDir)
 	for file := range c.files {
-		if err != nil || !needed(file) {
+		if err != nil && !c.inherited[file] || !needed(file) {
 			c.removeLocked(file)
 		}
 	}
@@ -116,6 +175,7 @@ func (c *copies) prune(needed func(file string) bool) {
 // removeLocked deletes a copy and the directories that become empty.
 func (c *copies) removeLocked(file string) {
 	delete(c.files, file)
+	delete(c.inherited, file)
 	for file != "." && c.home.Remove(path.Join(copiesDir, file)) == nil {
 		file = path.Dir(file)
 	}

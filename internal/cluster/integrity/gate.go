@@ -179,6 +179,7 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 			g.copies.save(in.versions[c.Path], c.Content)
 		}
 	}
+	g.copies.saveInherited(held)
 	g.guard.save()
 	g.report.update(ctx, lost, lostFiles, in.broken)
 	return g.publish(scan, in, held)

@@ -3,6 +3,7 @@ package integrity
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -29,6 +30,8 @@ type generation struct {
 	withheld map[string]string // reason for each path that is unreadable or held back; workers keep their copies
 	standIns edits             // saved copies that manifest lists for held-back or converted files; nil omits a file
 	at       time.Time         // when the master noticed that its files had changed
+
+	committed *committedFiles // the contents of all files but client.keys; nil without a ledger
 }
 
 func (g *generation) spare(d manifest.Difference) manifest.Difference {
@@ -45,10 +48,11 @@ func (g *generation) spare(d manifest.Difference) manifest.Difference {
 // localTree tracks the master's own files. It scans them at the start, periodically,
 // and when the file watcher reports a change.
 type localTree struct {
-	cfg  MasterConfig
-	tree Tree
-	gate *gate
-	log  *slog.Logger
+	cfg       MasterConfig
+	tree      Tree
+	gate      *gate
+	log       *slog.Logger
+	committer *committer // nil without a ledger
 
 	started    time.Time
 	absent     absentWorkers
@@ -57,6 +61,7 @@ type localTree struct {
 	last       lastScan // the last scan, if reusable (no file held back or unreadable); only run uses it
 	throttle   scanThrottle
 	scanNow    chan chan<- scanned // requests for a scan that must not be skipped or delayed
+	stopped    chan struct{}       // closed when run has returned
 
 	mu      sync.Mutex
 	current *generation
@@ -64,8 +69,15 @@ type localTree struct {
 }
 
 func (l *localTree) run(ctx context.Context) error {
+	defer close(l.stopped)
 	wake := make(chan struct{}, 1)
 	g, ctx := errgroup.WithContext(ctx)
+	if c := l.committer; c != nil {
+		if c.files == nil {
+			return errors.New("the master must adopt the ledger's files before it runs")
+		}
+		g.Go(func() error { return c.run(ctx) })
+	}
 	if l.cfg.Watch {
 		g.Go(func() error { return follow(ctx, l.tree, &l.throttle, wake) })
 	}
@@ -77,22 +89,50 @@ func (l *localTree) loop(ctx context.Context, wake <-chan struct{}) error {
 	period := time.NewTicker(l.cfg.Recalculate)
 	defer period.Stop()
 	announced := slog.LevelInfo
-	var asker chan<- scanned
+	var askers []chan<- scanned
 	for {
-		scan := l.recalculate(ctx, announced)
-		if asker != nil {
-			asker <- scanned{scan, l.latest()}
-			asker = nil
-		}
+		l.answer(ctx, askers, l.recalculate(ctx, announced))
+		askers = nil
 		select {
-		case asker = <-l.scanNow:
-			announced, l.last = slog.LevelDebug, lastScan{}
+		case asker := <-l.scanNow:
+			askers, announced, l.last = l.moreAskers(asker), slog.LevelDebug, lastScan{}
 		case <-period.C:
 			announced = slog.LevelInfo
 		case <-wake:
 			announced = slog.LevelDebug
 		case <-ctx.Done():
 			return nil
+		}
+	}
+}
+
+// moreAskers returns first and all other waiting requests, so that one scan serves them.
+func (l *localTree) moreAskers(first chan<- scanned) []chan<- scanned {
+	askers := []chan<- scanned{first}
+	for {
+		select {
+		case asker := <-l.scanNow:
+			askers = append(askers, asker)
+		default:
+			return askers
+		}
+	}
+}
+
+// answer sends askers the outcome of a scan, which is nil if it failed.
+func (l *localTree) answer(ctx context.Context, askers []chan<- scanned, scan *filetree.Scan) {
+	if len(askers) > 0 && scan != nil && l.committer != nil {
+		l.committer.answerWhenCommitted(askers)
+		return
+	}
+	if len(askers) > 0 && l.committer != nil && ctx.Err() != nil {
+		return // the term has ended, which the askers learn from l.stopped
+	}
+	for _, asker := range askers {
+		if scan == nil {
+			asker <- scanned{err: errNoScan}
+		} else {
+			asker <- scanned{scan: scan, offered: l.latest()}
 		}
 	}
 }
@@ -124,9 +164,14 @@ func (l *localTree) recalculate(ctx context.Context, level slog.Level) *filetree
 	l.last = lastScan{}
 	next := l.gate.pass(ctx, scan)
 	if next == nil {
-		return scan
+		return nil
 	}
-	l.accept(next, began)
+	next.at = began
+	if l.committer != nil {
+		l.committer.offer(ctx, scan, next)
+	} else {
+		l.accept(next)
+	}
 	if len(next.withheld) == 0 {
 		l.last = lastScan{scan, began}
 	}
@@ -151,13 +196,15 @@ func (l *localTree) report(scan *filetree.Scan) {
 	l.cfg.Health.Raise(condUnreadable, status.Warning, text, "make the file readable for the node's user, or take it out of the synchronised directories")
 }
 
-func (l *localTree) accept(next *generation, noticed time.Time) {
+// accept publishes next, unless it equals the current generation. It returns the
+// generation that is current then.
+func (l *localTree) accept(next *generation) *generation {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	next.number, next.at = 1, noticed
+	next.number = 1
 	if old := l.current; old != nil {
 		if old.manifest.Sum() == next.manifest.Sum() && maps.Equal(next.withheld, old.withheld) && len(next.standIns) == len(old.standIns) {
-			return
+			return old
 		}
 		next.number = old.number + 1
 	}
@@ -165,13 +212,14 @@ func (l *localTree) accept(next *generation, noticed time.Time) {
 	l.cfg.States.Set(l.cfg.Node, ownRows(l.cfg.Node, next))
 	l.cfg.States.SetNode(filestate.NodeState{
 		Node: l.cfg.Node, Role: "master", Version: l.cfg.Version, Connected: true, ConnectedSince: l.started,
-		LastCheck: noticed, LastSync: noticed, InStepSince: noticed, Files: next.manifest.Len(), ManifestSum: next.manifest.Sum(),
+		LastCheck: next.at, LastSync: next.at, InStepSince: next.at, Files: next.manifest.Len(), ManifestSum: next.manifest.Sum(),
 	})
 	l.cfg.Metrics.Set(manifestFiles, float64(next.manifest.Len()))
 	l.absent.refresh(next)
 	for wake := range l.waiting {
 		wakeup.Notify(wake)
 	}
+	return next
 }
 
 func reasons(scan *filetree.Scan) map[string]string {
@@ -180,7 +228,7 @@ func reasons(scan *filetree.Scan) map[string]string {
 	}
 	m := make(map[string]string, len(scan.Unreadable)+len(scan.Directories))
 	for _, p := range scan.Unreadable {
-		m[p.Path] = "unreadable: " + p.Err.Error()
+		m[p.Path] = reasonUnreadable + p.Err.Error()
 	}
 	for _, p := range scan.Directories {
 		m[p.Path] = "unreadable directory: " + p.Err.Error()
@@ -217,10 +265,15 @@ type releasedTree struct {
 
 // OpenFile implements Tree.
 func (p releasedTree) OpenFile(path string) (io.ReadCloser, error) {
-	if p.local.latest().standIns[path] == nil {
-		return p.Tree.OpenFile(path)
+	return p.local.openReleased(p.local.latest(), path)
+}
+
+// openReleased opens a file of g: the one on disk, or its last good copy.
+func (l *localTree) openReleased(g *generation, path string) (io.ReadCloser, error) {
+	if g.standIns[path] == nil {
+		return l.tree.OpenFile(path)
 	}
-	content, ok := p.local.gate.copies.read(path)
+	content, ok := l.gate.copies.read(path)
 	if !ok {
 		return nil, fs.ErrNotExist
 	}

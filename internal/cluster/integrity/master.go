@@ -50,6 +50,9 @@ type MasterConfig struct {
 	// Ledger, unless it is nil, receives each generation before the workers do. Call
 	// Master.Adopt before Master.Run then.
 	Ledger ledger.Lease
+	// Lineage is the ledger's lineage. It must change whenever the ledger may have lost
+	// acknowledged changes; workers then save what this master removes.
+	Lineage uint64
 	// KeysChanged commits hand edits of client.keys. With a Ledger, it is called before
 	// workers get another version of that file. It may be nil.
 	KeysChanged func(ctx context.Context) error
@@ -66,6 +69,8 @@ type Master struct {
 	cfg   MasterConfig
 	local *localTree
 	pack  packer
+	// history is set by Adopt, and empty without a ledger.
+	history string
 
 	mu      sync.Mutex
 	workers map[string]*masterSession // connected workers by name
@@ -77,7 +82,10 @@ func NewMaster(cfg MasterConfig, tree Tree, spool *bundle.Spool) *Master {
 	log := cfg.Log.With(logging.Task(taskLocal))
 	l := &localTree{
 		cfg: cfg, tree: tree, log: log, started: time.Now(), absent: absentWorkers{states: cfg.States},
-		scanNow: make(chan chan<- scanned), waiting: make(map[chan<- struct{}]struct{}),
+		scanNow: make(chan chan<- scanned), waiting: make(map[chan<- struct{}]struct{}), stopped: make(chan struct{}),
+	}
+	if cfg.Ledger != nil {
+		l.committer = newCommitter(l)
 	}
 	l.gate = newGate(&l.cfg, tree, log)
 	return &Master{cfg: cfg, local: l, pack: packer{tree: releasedTree{tree, l}, spool: spool}, workers: make(map[string]*masterSession)}
@@ -115,6 +123,8 @@ type masterSession struct {
 	leftOut  logging.Recurring // files that are too large or unreadable
 	unsteady atomic.Int32      // number of consecutive packages from which files had to be left out
 
+	historyTold sync.Once
+
 	mu         sync.Mutex
 	status     Status
 	faults     status.Tracker     // failures since the worker was last in step
@@ -151,6 +161,7 @@ func (c *masterSession) run(ctx context.Context) {
 	defer c.left()
 	c.arrival.Do(c.arrived)
 	defer c.m.local.subscribe(c.changed)()
+	c.tellHistory(ctx)
 	for {
 		select {
 		case <-c.changed:
@@ -221,6 +232,7 @@ func (c *masterSession) check(ctx context.Context, d *session.Delivery) {
 		return
 	}
 	defer upload.Close()
+	c.tellHistory(ctx)
 	g := c.m.local.latest()
 	if g == nil {
 		log.Debug("The master hasn't scanned its files yet.")
@@ -338,7 +350,9 @@ func (c *masterSession) sync(ctx context.Context, g *generation, diff manifest.D
 	log.Info(fmt.Sprintf("Files to create in worker: %d | Files to update in worker: %d | Files to delete in worker: %d",
 		len(diff.Missing), len(diff.Shared), len(diff.Extra)))
 	large := c.s.PeerHas(session.FeatureLarge)
-	p, err := c.m.pack.pack(ctx, diff, c.limit.current, large)
+	source := c.m.pack
+	source.committed = g.committed
+	p, err := source.pack(ctx, diff, c.limit.current, large)
 	if err != nil {
 		c.syncFailed(ctx, log, err)
 		return

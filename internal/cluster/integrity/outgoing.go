@@ -18,9 +18,10 @@ import (
 
 // Reasons for leaving a file out of a package, as shown to operators.
 const (
-	reasonTooLarge = "too large: %d bytes, the package limit is %d"
-	reasonName     = "its name is not allowed in a package"
-	reasonChanged  = "changed while it was read; the next round sends it"
+	reasonTooLarge   = "too large: %d bytes, the package limit is %d"
+	reasonName       = "its name is not allowed in a package"
+	reasonChanged    = "changed while it was read; the next round sends it"
+	reasonUnreadable = "unreadable: " // followed by the error
 )
 
 // Files are compressed in batches of up to batchFiles files or batchBytes bytes, while
@@ -34,8 +35,9 @@ const (
 
 // packer builds packages from the master's files.
 type packer struct {
-	tree  Tree
-	spool *bundle.Spool
+	tree      Tree
+	spool     *bundle.Spool
+	committed *committedFiles // the source of all files but client.keys; nil without a ledger
 }
 
 // outgoing is a package of files to be sent to a worker. It holds the worker's changed
@@ -259,6 +261,12 @@ func (p *packer) compressAll(ctx context.Context, b *batch) error {
 // enrol.
 func (p *packer) get(ctx context.Context, e *manifest.Entry) (*bundle.Packed, error) {
 	return p.spool.Get(ctx, e.Digest, func() (io.ReadCloser, error) {
+		if p.committed != nil && e.Path != keysFile {
+			// If no master has the content, the disk may. The spool verifies the digest.
+			if f, err := p.committed.open(ctx, *e); err == nil {
+				return f, nil
+			}
+		}
 		f, err := p.tree.OpenFile(e.Path)
 		if err != nil || e.Size == manifest.SizeUnknown {
 			return f, err
@@ -284,5 +292,5 @@ func reasonOf(err error) string {
 	if errors.As(err, &spool) {
 		return spool.Error()
 	}
-	return "unreadable: " + err.Error()
+	return reasonUnreadable + err.Error()
 }

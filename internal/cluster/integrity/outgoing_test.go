@@ -49,7 +49,7 @@ func newPacker(t *testing.T) (*packer, folder) {
 	}
 	t.Cleanup(func() { _ = spool.Close(); _ = root.Close() })
 	f := folder{dir: t.TempDir()}
-	return &packer{f, spool}, f
+	return &packer{tree: f, spool: spool}, f
 }
 
 // written writes a package and returns the paths of the files that it contains, and the

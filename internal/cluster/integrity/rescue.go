@@ -31,7 +31,7 @@ type damage struct {
 // replace, in case the worker has the only copy. It does so in two cases:
 //   - most of the worker's keys or files would be lost;
 //   - it is the first package of a connection, and the master may be new or restored
-//     from a backup.
+//     from a backup. That doesn't apply to a failover.
 //
 // If rescue fails, the package must not be applied. The caller must hold w.apply.
 func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *filetree.Stage, diff manifest.Difference) error {
@@ -41,7 +41,7 @@ func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *fil
 	if w.cfg.Home == nil || own == nil {
 		return nil
 	}
-	first := !c.caughtUp.Load()
+	first := c.mayHaveLostData()
 	d := w.assess(own, stage, diff, first)
 	if d.files.Len() == 0 || !first && !d.most || d.files.Sum() == w.rescued {
 		return nil

@@ -69,11 +69,18 @@ type Worker struct {
 
 	rescued     manifest.Digest        // digest of the files last archived before being lost, so that a retry doesn't archive them again; guarded by apply
 	lossArchive atomic.Pointer[string] // path of the archive of lost files, while a health warning (condLost) names it
+
+	history  atomic.Pointer[string] // the content of historyFile, once catchUp has written it
+	received baseline               // kept only on a standby
+	undone   manifest.Digest        // sum of the files when edits were last saved, so that a retry doesn't save them again; guarded by apply
 }
 
 // NewWorker returns a Worker for the tree.
 func NewWorker(cfg WorkerConfig, tree Tree) *Worker {
-	return &Worker{cfg: cfg, tree: tree, wake: make(chan struct{}, 1), ahead: aheadTracker{Ahead: cfg.Ahead}, state: ownState{states: cfg.States}}
+	return &Worker{
+		cfg: cfg, tree: tree, wake: make(chan struct{}, 1), ahead: aheadTracker{Ahead: cfg.Ahead}, state: ownState{states: cfg.States},
+		received: baseline{home: cfg.Home, log: cfg.Log},
+	}
 }
 
 // Run watches the worker's own files until ctx ends, so that local changes are reverted
@@ -100,6 +107,7 @@ type workerSession struct {
 	caughtUp      atomic.Bool     // on this connection, the files have matched the master's or a package was applied
 
 	mu         sync.Mutex
+	history    string             // as told by an elected master
 	applying   int                // number of packages announced or being applied
 	asked      time.Time          // start of the latest check that sent metadata
 	waiting    bool               // the master hasn't answered "no differences" to the latest metadata yet
@@ -113,10 +121,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	c := &workerSession{w: w, s: s}
 	mux.Handle(cmdInStep, c.inStep)
 	mux.HandleDelivery(cmdSync, c.receive)
-	mux.Handle(cmdChanged, func(context.Context, *session.Session, []byte) (session.Reply, error) {
-		wakeup.Notify(w.wake)
-		return session.OK("Thanks"), nil
-	})
+	mux.Handle(cmdChanged, c.changed)
 	return c.run
 }
 
@@ -285,7 +290,8 @@ func (c *workerSession) recordInStep(log *slog.Logger, own *manifest.Manifest, b
 	w.cfg.Health.Clear(condApply)
 	recordRound(w.cfg.Metrics, "in_step", time.Since(began))
 	w.ready.Store(true)
-	c.caughtUp.Store(true)
+	c.catchUp()
+	w.recordBaseline(own)
 	w.forgetLoss()
 	w.ahead.inStep(own)
 	epoch := w.cfg.States.Epoch()

@@ -1,0 +1,246 @@
+package integrity
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	"testudo/internal/files/filetree"
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	condUncommitted = "files-not-replicated"
+
+	// commitPause is the delay before a failed commit is repeated.
+	commitPause = 2 * time.Second
+	// maxCommitScans is how often Commit scans while the files in question keep changing.
+	maxCommitScans = 10
+)
+
+// Commit scans the master's files at once, and returns when the ledger has them. It also
+// proves that this node was still the master when the call began. Without a ledger it
+// does nothing.
+//
+// Held-back files keep their committed version. That is an error only for the given
+// files and directories. The error is ledger.ErrDeposed, fault.NotReplicated or that of
+// ctx.
+func (m *Master) Commit(ctx context.Context, paths ...string) error {
+	if m.cfg.Ledger == nil {
+		return nil
+	}
+	if err := m.cfg.Ledger.Commit(ctx); err != nil {
+		return err
+	}
+	for scans := 1; ; scans++ {
+		last := m.local.rescan(ctx)
+		if last.err == nil && last.offered.isUnsettled(paths) && scans < maxCommitScans {
+			continue
+		}
+		switch err := m.local.checkOffered(last, paths); {
+		case err == nil || errors.Is(err, ledger.ErrDeposed):
+			return err
+		case ctx.Err() != nil:
+			return ctx.Err()
+		default:
+			return fault.Wrap(fault.NotReplicated, err.Error(), err)
+		}
+	}
+}
+
+// isUnsettled reports whether g lacks a change to one of paths because the file changed
+// while it was read. Without paths, any file but client.keys counts.
+func (g *generation) isUnsettled(paths []string) bool {
+	for file, reason := range g.withheld {
+		changing := reason == reasonChanged || reason == reasonUnreadable+filetree.ErrChanging.Error()
+		if changing && file != keysFile && (len(paths) == 0 || isBelow(file, paths)) {
+			return true
+		}
+	}
+	return false
+}
+
+// committer stands between the gate and the workers of an elected master. It commits
+// each generation to the ledger and only then publishes it. Commits run in a goroutine
+// of their own, so that client.keys reaches the workers during a long transfer.
+type committer struct {
+	local    *localTree
+	lease    ledger.Lease
+	work     chan struct{} // signalled when the ledger lacks a change
+	asked    chan struct{} // signalled when waiting has grown
+	failed   logging.Recurring
+	received baseline
+
+	// Only the scanning goroutine uses these two fields.
+	keys       *manifest.Entry // the version of client.keys that workers get; nil if none
+	keysFailed logging.Recurring
+
+	mu        sync.Mutex
+	files     *committedFiles
+	unsettled map[string]string // the files that the last commit had to leave out
+	scan      *filetree.Scan    // the latest scan
+	passed    *generation       // what the gate made of that scan; nil before the first
+	waiting   []chan<- scanned  // answered when passed, or a later generation, is committed
+}
+
+func newCommitter(l *localTree) *committer {
+	return &committer{
+		local: l, lease: l.cfg.Ledger, work: make(chan struct{}, 1), asked: make(chan struct{}, 1),
+		received: baseline{home: l.cfg.Home, log: l.log},
+	}
+}
+
+// offer takes a generation that has passed the gate. It publishes client.keys at once,
+// and has run commit the other files.
+func (c *committer) offer(ctx context.Context, scan *filetree.Scan, g *generation) {
+	c.confirmKeys(ctx, g)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.scan, c.passed = scan, g
+	if _, behind := c.publishLocked(); behind || len(c.unsettled) > 0 {
+		wakeup.Notify(c.work)
+	}
+}
+
+// confirmKeys has the key store commit the version of client.keys in g, in case it was
+// edited by hand. If that fails, it withholds the version.
+func (c *committer) confirmKeys(ctx context.Context, g *generation) {
+	l := c.local
+	var keys *manifest.Entry
+	if e, ok := g.manifest.Lookup(keysFile); ok {
+		keys = &e
+	}
+	same := c.passed != nil && (keys == nil && c.keys == nil || keys != nil && c.keys != nil && keys.Digest == c.keys.Digest)
+	if same || l.cfg.KeysChanged == nil || keys == nil && g.withheld[keysFile] != "" {
+		c.keys = keys
+		return
+	}
+	err := l.cfg.KeysChanged(ctx)
+	if err == nil {
+		c.keys = keys
+		c.keysFailed.Recovered(l.log, "Workers get client.keys again.")
+		return
+	}
+	if ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) {
+		c.keysFailed.Fail(l.log, slog.LevelError, "Can't replicate client.keys; workers keep their version.", slog.Any("error", err))
+	}
+	g.manifest = edits{keysFile: nil}.apply(g.manifest)
+	g.withheld[keysFile], g.standIns[keysFile] = "not replicated: "+err.Error(), nil
+}
+
+// publishLocked offers the workers the committed files and the latest client.keys. behind
+// reports whether the latest generation has changes that the ledger lacks.
+func (c *committer) publishLocked() (published *generation, behind bool) {
+	g := *c.passed
+	g.committed = c.files
+	behind = !c.files.changesTo(&g).Empty()
+	if behind || len(g.withheld) > 0 {
+		g.manifest = c.files.manifest
+		if keys, ok := c.passed.manifest.Lookup(keysFile); ok {
+			g.manifest = edits{keysFile: &keys}.apply(g.manifest)
+		}
+		g.withheld, g.standIns = maps.Clone(g.withheld), maps.Clone(g.standIns)
+		maps.Copy(g.withheld, c.unsettled)
+		for path := range g.withheld {
+			if e, ok := c.files.manifest.Lookup(path); ok {
+				g.standIns[path] = &e
+			}
+		}
+	}
+	return c.local.accept(&g), behind
+}
+
+// answerWhenCommitted sends the outcome of committing the latest generation to askers.
+func (c *committer) answerWhenCommitted(askers []chan<- scanned) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.waiting = append(c.waiting, askers...)
+	wakeup.Notify(c.asked)
+}
+
+// run commits generations until ctx ends. Those that pass the gate during a commit
+// become one commit.
+func (c *committer) run(ctx context.Context) error {
+	defer c.local.cfg.Health.Clear(condUncommitted)
+	work := c.work
+	var retry <-chan time.Time
+	for {
+		c.received.set(c.files.manifest)
+		select {
+		case <-work:
+		case <-retry:
+		case <-c.asked:
+		case <-ctx.Done():
+			return nil
+		}
+		c.mu.Lock()
+		askers, scan, g := c.waiting, c.scan, c.passed
+		c.waiting = nil
+		c.mu.Unlock()
+		published, err := c.commit(ctx, g)
+		if ctx.Err() != nil {
+			return nil
+		}
+		c.report(err)
+		for _, asker := range askers {
+			asker <- scanned{scan: scan, offered: published, err: err}
+		}
+		if work, retry = c.work, nil; err != nil {
+			work, retry = nil, time.After(commitPause)
+		}
+	}
+}
+
+// commit commits what g changes, and returns the generation that workers get then.
+func (c *committer) commit(ctx context.Context, g *generation) (*generation, error) {
+	files := c.files // only this goroutine changes the field
+	p, err := c.local.propose(ctx, files, g)
+	if err != nil {
+		return nil, err
+	}
+	if len(p.changes) > 0 {
+		if err := c.lease.Commit(ctx, p.changes...); err != nil {
+			return nil, err
+		}
+		files = files.after(p)
+	}
+	c.mu.Lock()
+	c.files, c.unsettled = files, p.unsettled
+	published, _ := c.publishLocked()
+	c.mu.Unlock()
+	// The askers want to know about g, but a later generation may have been published.
+	outcome := generation{number: published.number, manifest: files.manifest, withheld: maps.Clone(g.withheld)}
+	maps.Copy(outcome.withheld, p.unsettled)
+	if keys, ok := g.manifest.Lookup(keysFile); ok {
+		outcome.manifest = edits{keysFile: &keys}.apply(files.manifest)
+	}
+	return &outcome, nil
+}
+
+// report tells the operator about the outcome of a commit.
+func (c *committer) report(err error) {
+	l := c.local
+	if err == nil {
+		c.failed.Recovered(l.log, "Changed files are replicated again.")
+		l.cfg.Health.Clear(condUncommitted)
+		return
+	}
+	if errors.Is(err, ledger.ErrDeposed) {
+		return // the node logs the end of its term
+	}
+	remedy := "check the free disk space of the master-eligible nodes, and 'testudo ctl masters'"
+	if errors.Is(err, ledger.ErrTooLarge) {
+		remedy = "undo the change, and repeat it with at most 100,000 files at a time"
+	}
+	text := "Can't replicate changed files, so workers don't get them: " + err.Error()
+	c.failed.Fail(l.log, slog.LevelError, text+". To go on: "+remedy+".")
+	l.cfg.Health.Raise(condUncommitted, status.Warning, text, remedy)
+}

@@ -1,0 +1,204 @@
+package integrity
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/ledger"
+)
+
+// The table ledger.Files has one record for each synchronised file except client.keys.
+// The key is the file's path. The value is, with big-endian numbers:
+//
+//	 1 byte   length of the header, at least 80; a later release may append fields
+//	64 bytes  digest
+//	 8 bytes  size
+//	 8 bytes  modification time in Unix seconds, as an IEEE 754 number
+//	the rest  the content, unless Record.Content names it
+//
+// Keys that start with a slash aren't files. Readers skip those that they don't know.
+const (
+	recordHeader = manifest.DigestSize + 8 + 8
+	// idKey is the key of a random text that tells this ledger from that of another
+	// cluster.
+	idKey = "/id"
+)
+
+// Contents travel in the log up to these sizes, and otherwise through ledger.Contents.
+const (
+	maxInlineFile   = 32 << 10
+	maxInlineCommit = 1 << 20
+)
+
+// encodeHeader returns the value of a file's record without the content.
+func encodeHeader(e manifest.Entry) []byte {
+	value := append(make([]byte, 0, 1+recordHeader), recordHeader)
+	value = append(value, e.Digest[:]...)
+	value = binary.BigEndian.AppendUint64(value, uint64(e.Size))
+	return binary.BigEndian.AppendUint64(value, math.Float64bits(e.ModTime))
+}
+
+// decodeRecord returns the entry of a file, without its ItemKey, and the content that the
+// record holds.
+func decodeRecord(r ledger.Record) (e manifest.Entry, content []byte, err error) {
+	if len(r.Value) == 0 || r.Value[0] < recordHeader || len(r.Value) <= int(r.Value[0]) {
+		return e, nil, fmt.Errorf("the ledger's record of %q is cut off", r.Key)
+	}
+	header, content := r.Value[1:], r.Value[1+int(r.Value[0]):]
+	e = manifest.Entry{
+		Path: r.Key, Digest: manifest.Digest(header),
+		Size:    int64(binary.BigEndian.Uint64(header[manifest.DigestSize:])),
+		ModTime: math.Float64frombits(binary.BigEndian.Uint64(header[manifest.DigestSize+8:])),
+	}
+	if isInline := r.Content.IsZero(); e.Size < 0 || isInline && e.Size != int64(len(content)) || !isInline && r.Content != e.Digest {
+		return e, nil, fmt.Errorf("the ledger's record of %q doesn't match its content", r.Key)
+	}
+	return e, content, nil
+}
+
+// committedFiles is the ledger's files at one time. It is immutable, so a package for a
+// worker stays whole while later generations are committed.
+type committedFiles struct {
+	manifest *manifest.Manifest
+	inline   map[string][]byte // the contents that the records hold, by path
+	contents ledger.Contents
+}
+
+// noFiles returns the files of an empty ledger.
+func noFiles(lease ledger.Lease) *committedFiles {
+	return &committedFiles{manifest: manifest.Empty(), inline: map[string][]byte{}, contents: lease.Contents()}
+}
+
+// readCommitted returns the ledger's files. It skips those that items doesn't
+// synchronise; they stay in the ledger for a master that does.
+func readCommitted(lease ledger.Lease, items manifest.Items) (*committedFiles, error) {
+	f := noFiles(lease)
+	var entries []manifest.Entry
+	for r := range lease.All(ledger.Files) {
+		item, refused := items.Match(r.Key)
+		if refused != nil || r.Key == keysFile {
+			continue
+		}
+		e, content, err := decodeRecord(r)
+		if err != nil {
+			return nil, err
+		}
+		e.ItemKey = item.Key
+		entries = append(entries, e)
+		if r.Content.IsZero() {
+			f.inline[e.Path] = content
+		}
+	}
+	var err error
+	f.manifest, err = manifest.New(entries)
+	return f, err
+}
+
+// open returns the content of one of the files.
+func (f *committedFiles) open(ctx context.Context, e manifest.Entry) (io.ReadCloser, error) {
+	if content, ok := f.inline[e.Path]; ok {
+		return io.NopCloser(bytes.NewReader(content)), nil
+	}
+	return f.contents.Open(ctx, e.Digest)
+}
+
+// after returns the files as they are once p is committed.
+func (f *committedFiles) after(p *proposal) *committedFiles {
+	next := &committedFiles{manifest: p.edits.apply(f.manifest), inline: maps.Clone(f.inline), contents: f.contents}
+	for _, c := range p.changes {
+		delete(next.inline, c.Key)
+		if !c.Delete && c.Content.IsZero() {
+			next.inline[c.Key] = c.Value[1+recordHeader:]
+		}
+	}
+	return next
+}
+
+// changesTo returns what must be committed for the ledger to have the files of g. Files
+// that g withholds keep their committed version.
+func (f *committedFiles) changesTo(g *generation) manifest.Difference {
+	d := g.spare(manifest.Compare(g.manifest, f.manifest))
+	d.Missing = withoutPath(d.Missing, keysFile)
+	return d
+}
+
+// proposal is one commit that is being prepared.
+type proposal struct {
+	changes   []ledger.Change
+	edits     edits             // the same changes, for a manifest
+	unsettled map[string]string // files left out because they have changed since the scan: path to reason
+	inline    int64             // bytes of content in changes
+}
+
+// errUnsettled is returned for a file that isn't what the scan found.
+var errUnsettled = errors.New(reasonChanged)
+
+// propose reads the files that g changes, and stores the large ones in the ledger's
+// contents.
+func (l *localTree) propose(ctx context.Context, base *committedFiles, g *generation) (*proposal, error) {
+	d := base.changesTo(g)
+	p := &proposal{edits: edits{}, unsettled: map[string]string{}}
+	for _, e := range d.Extra {
+		p.changes, p.edits[e.Path] = append(p.changes, ledger.Delete(ledger.Files, e.Path)), nil
+	}
+	for _, entries := range [][]manifest.Entry{d.Missing, d.Shared} {
+		for _, e := range entries {
+			if err := ctx.Err(); err != nil {
+				return nil, err
+			}
+			f, err := l.openReleased(g, e.Path)
+			if err == nil {
+				err = p.add(e, f, base.contents)
+				_ = f.Close() // the file was only read
+			} else {
+				err = errUnsettled // the next scan reports the file if it is unreadable
+			}
+			if errors.Is(err, errUnsettled) {
+				p.unsettled[e.Path] = reasonChanged
+			} else if err != nil {
+				return nil, fmt.Errorf("copy %s: %w", e.Path, err)
+			}
+		}
+	}
+	return p, nil
+}
+
+// add adds the record of one file. It ignores bytes that were appended since the scan.
+func (p *proposal) add(e manifest.Entry, r io.Reader, contents ledger.Contents) error {
+	r = io.LimitReader(r, e.Size)
+	change := ledger.Put(ledger.Files, e.Path, encodeHeader(e))
+	if e.Size <= maxInlineFile && p.inline+e.Size <= maxInlineCommit {
+		content, err := io.ReadAll(r)
+		if err != nil || manifest.DigestOf(content) != e.Digest {
+			return errUnsettled
+		}
+		change.Value = append(change.Value, content...)
+		p.inline += e.Size
+	} else {
+		change.Content = e.Digest
+		if err := contents.Put(e.Digest, r); errors.Is(err, ledger.ErrMismatch) {
+			return errUnsettled
+		} else if err != nil {
+			return err
+		}
+	}
+	p.changes, p.edits[e.Path] = append(p.changes, change), &e
+	return nil
+}
+
+// withoutPath returns entries without the one for a path. It doesn't modify entries.
+func withoutPath(entries []manifest.Entry, path string) []manifest.Entry {
+	for i := range entries {
+		if entries[i].Path == path {
+			return append(entries[:i:i], entries[i+1:]...)
+		}
+	}
+	return entries
+}

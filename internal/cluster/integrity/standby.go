@@ -1,0 +1,89 @@
+package integrity
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+
+	"testudo/internal/files/filetree"
+	"testudo/internal/files/manifest"
+)
+
+// standby reports whether this worker is a standby, and the name of its master.
+func (w *Worker) standby() (master string, ok bool) {
+	if w.cfg.Standby == nil || w.cfg.Home == nil {
+		return "", false
+	}
+	return w.cfg.Standby()
+}
+
+// saveEdits saves the local edits of a standby that diff is about to undo. The caller
+// must hold w.apply.
+func (c *workerSession) saveEdits(ctx context.Context, log *slog.Logger, diff manifest.Difference) error {
+	c.mu.Lock()
+	w, own := c.w, c.own
+	c.mu.Unlock()
+	master, ok := w.standby()
+	if !ok || own == nil {
+		return nil
+	}
+	received := w.received.get()
+	if received == nil { // this node has only just become a standby
+		if received = w.recorded.Load(); received == nil {
+			return nil // it has never been in step, so rescue saves its files
+		}
+		w.received.set(received)
+	}
+	changes := slices.Concat(diff.Extra, diff.Shared, diff.Missing)
+	replacesKeys := slices.ContainsFunc(changes, func(e manifest.Entry) bool { return e.Path == keysFile })
+	if replacesKeys && len(changes) == 1 && !w.ahead.isEdited(own) {
+		return nil
+	}
+	scan, err := w.tree.Scan(ctx) // a file may have been edited since the check
+	if err != nil {
+		return err
+	}
+	found := findEdits(received, scan.Manifest, diff)
+	if keys, there := scan.Manifest.Lookup(keysFile); there && replacesKeys && w.ahead.isEdited(scan.Manifest) {
+		found.written = append(found.written, keys)
+	}
+	if sum := scan.Manifest.Sum(); len(found.written)+len(found.deleted) > 0 && sum != w.undone {
+		undoer{home: w.cfg.Home, tree: w.tree, log: log}.save(found, master)
+		w.undone = sum
+	}
+	return nil
+}
+
+// recordReceived adds the files that a standby has got from its master to its baseline.
+func (w *Worker) recordReceived(diff manifest.Difference, problems []filetree.Problem) {
+	if _, ok := w.standby(); !ok {
+		return
+	}
+	changes := edits{}
+	for i, e := range slices.Concat(diff.Extra, diff.Shared, diff.Missing) {
+		if !isEditable(e.Path) {
+			continue
+		}
+		if changes[e.Path] = &e; i < len(diff.Extra) {
+			changes[e.Path] = nil
+		}
+	}
+	for _, p := range problems {
+		delete(changes, p.Path)
+	}
+	if received := w.received.get(); received != nil && len(changes) > 0 {
+		w.received.set(changes.apply(received))
+	}
+}
+
+// recordBaseline is called when own equals the master's files. A plain worker deletes the
+// baseline from its time as a standby, which would soon be out of date.
+func (w *Worker) recordBaseline(own *manifest.Manifest) {
+	if w.cfg.Standby == nil || w.cfg.Home == nil {
+		return
+	}
+	if _, ok := w.standby(); !ok {
+		own = nil
+	}
+	w.received.set(own)
+}
