@@ -134,6 +134,7 @@ func (s *Service) SetUsers(users *userdb.Store, hasher *password.Hasher) {
 	}
 	s.role.Store(next)
 	s.verdicts.expire()
+	s.cfg.Board.Clear(keyCondition) // the new role may not need the key, or has another one
 }
 
 // master returns nil on a worker.

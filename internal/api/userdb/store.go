@@ -94,6 +94,7 @@ func (s *Store) Close() {
 	defer func() { <-s.lock }()
 	s.closed = true
 	s.closeDB()
+	s.cfg.Board.Clear(condition) // the node may go on as a worker
 }
 
 // Read returns the current content. It is cheap unless a file has changed, and includes
