@@ -15,10 +15,12 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/node"
+	"testudo/internal/ops/ctl"
 )
 
 // apiPasswordCmd implements "testudo api password", which sets a user's password without
-// logging in. It writes to rbac.db directly, which a running node notices.
+// logging in. It writes to rbac.db directly, which a running node notices. On a
+// master-eligible node it asks the elected master instead.
 type apiPasswordCmd struct {
 	homeFlag
 	User      string `arg:"" help:"Name of the user, such as wazuh."`
@@ -34,24 +36,18 @@ func (c *apiPasswordCmd) Run(e *env) error {
 		return err
 	}
 	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // a broken setting must not prevent a reset
-	if cfg.Cluster.Role == config.Worker {
-		return fmt.Errorf("%s is a worker, and only the master has the API's users; run this on %s", dir, cfg.Cluster.MasterAddress())
+	var text string
+	switch _, elected, roleErr := ctl.FindRole(e.ctx, cfg); {
+	case errors.Is(roleErr, ctl.ErrStoppedMember):
+		err = fmt.Errorf("%w, so its copy of the users doesn't count; start it, or run this on another master-eligible node", roleErr)
+	case roleErr != nil:
+		err = roleErr
+	case elected:
+		text, err = c.setThroughNode(e, ctl.New(dir))
+	default:
+		text, err = c.setInFile(e, cfg)
 	}
-	hasher := node.NewHasher(cfg)
-	if c.WazuhHash {
-		hasher = password.New(password.Config{Shared: func() bool { return true }})
-	}
-	if created, err := userdb.CreateWithFile(e.ctx, usersConfig(cfg, hasher)); err != nil {
-		return fmt.Errorf("%w; run this as root or as the account of the node", err)
-	} else if created {
-		fmt.Fprintf(e.err, "Created the API's users; their first passwords are in %s.\n", filepath.Join(dir, userdb.PasswordsFile))
-	}
-	store := userdb.New(usersConfig(cfg, hasher))
-	defer store.Close()
-	text, err := c.reset(e, store, hasher)
-	if failure, ok := errors.AsType[*fault.Error](err); ok && failure.Err != nil {
-		return fmt.Errorf("can't use the API's users: %w", failure.Err)
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 	if !c.Random {
@@ -68,20 +64,67 @@ func (c *apiPasswordCmd) Run(e *env) error {
 	return err
 }
 
-// reset gets a new password, stores it and returns it.
-func (c *apiPasswordCmd) reset(e *env, store *userdb.Store, hasher *password.Hasher) (string, error) {
-	noUser := fmt.Errorf("the API has no user %q; its administrator is called %s", c.User, userdb.DefaultUsers[0])
-	if db, err := store.Read(e.ctx); err != nil {
-		return "", err
-	} else if db.User(c.User) == nil {
-		return "", noUser // before asking for a password
+// setThroughNode has the elected master commit a new password, and returns it.
+func (c *apiPasswordCmd) setThroughNode(e *env, client *ctl.Client) (string, error) {
+	if c.WazuhHash {
+		return "", errors.New("--wazuh-hash is for the return to Wazuh, which has no election; run 'testudo ctl masters disable' first")
 	}
-	text, err := c.newPassword(e)
+	id, found, err := client.FindUser(e.ctx, c.User)
+	if err != nil {
+		return "", fmt.Errorf("ask the master for the API's users: %w", err)
+	} else if !found {
+		return "", c.errNoUser()
+	}
+	text, err := c.acceptablePassword(e)
 	if err != nil {
 		return "", err
 	}
-	if securityapi.CheckPassword(text) != nil {
-		return "", errors.New("a password needs 8 to 64 characters, with a lower-case letter, an upper-case letter, a digit and a symbol; nothing was changed")
+	if err := client.SetPassword(e.ctx, id, text); err != nil {
+		return "", fmt.Errorf("the master hasn't confirmed the password, so run this again: %w", err)
+	}
+	return text, nil
+}
+
+// setInFile writes a new password to a master's rbac.db, and returns it.
+func (c *apiPasswordCmd) setInFile(e *env, cfg *config.Config) (string, error) {
+	if cfg.Cluster.Role == config.Worker {
+		return "", fmt.Errorf("%s is a worker, and only the master has the API's users; run this on %s", cfg.Home, cfg.Cluster.MasterAddress())
+	}
+	hasher := node.NewHasher(cfg)
+	if c.WazuhHash {
+		hasher = password.New(password.Config{Shared: func() bool { return true }})
+	}
+	if created, err := userdb.CreateWithFile(e.ctx, usersConfig(cfg, hasher)); err != nil {
+		return "", fmt.Errorf("%w; run this as root or as the account of the node", err)
+	} else if created {
+		fmt.Fprintf(e.err, "Created the API's users; their first passwords are in %s.\n", filepath.Join(cfg.Home, userdb.PasswordsFile))
+	}
+	store := userdb.New(usersConfig(cfg, hasher))
+	defer store.Close()
+	text, err := c.reset(e, store, hasher)
+	if failure, ok := errors.AsType[*fault.Error](err); ok && failure.Err != nil {
+		return "", fmt.Errorf("can't use the API's users: %w", failure.Err)
+	}
+	if err == nil && ctl.IsEligible(cfg) {
+		fmt.Fprintln(e.err, "This password counts only if this node founds the cluster. If it joins other masters, run this again when it is running.")
+	}
+	return text, err
+}
+
+func (c *apiPasswordCmd) errNoUser() error {
+	return fmt.Errorf("the API has no user %q; its administrator is called %s", c.User, userdb.DefaultUsers[0])
+}
+
+// reset gets a new password, stores it and returns it.
+func (c *apiPasswordCmd) reset(e *env, store *userdb.Store, hasher *password.Hasher) (string, error) {
+	if db, err := store.Read(e.ctx); err != nil {
+		return "", err
+	} else if db.User(c.User) == nil {
+		return "", c.errNoUser() // before asking for a password
+	}
+	text, err := c.acceptablePassword(e)
+	if err != nil {
+		return "", err
 	}
 	hash, err := hasher.Hash(e.ctx, text)
 	if err != nil {
@@ -94,7 +137,16 @@ func (c *apiPasswordCmd) reset(e *env, store *userdb.Store, hasher *password.Has
 		return userdb.ErrNotFound
 	})
 	if errors.Is(err, userdb.ErrNotFound) {
-		err = noUser
+		err = c.errNoUser()
+	}
+	return text, err
+}
+
+// acceptablePassword gets a new password, and checks that it is strong enough.
+func (c *apiPasswordCmd) acceptablePassword(e *env) (string, error) {
+	text, err := c.newPassword(e)
+	if err == nil && securityapi.CheckPassword(text) != nil {
+		err = errors.New("a password needs 8 to 64 characters, with a lower-case letter, an upper-case letter, a digit and a symbol; nothing was changed")
 	}
 	return text, err
 }

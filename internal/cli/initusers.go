@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node"
+	"testudo/internal/ops/ctl"
 )
 
 // usersConfig returns the configuration of a master's user database for a command. If the
@@ -24,8 +25,11 @@ func usersConfig(cfg *config.Config, hasher *password.Hasher) userdb.Config {
 	return node.UsersConfig(cfg, hasher, uid, gid)
 }
 
-// needsUsers reports whether init should create the API's users.
-func needsUsers(cfg *config.Config) bool { return cfg.Cluster.Role == config.Master && cfg.ServesAPI() }
+// needsUsers reports whether init should create the API's users. A node that has joined an
+// election gets them from the ledger.
+func needsUsers(cfg *config.Config) bool {
+	return cfg.Cluster.Role == config.Master && cfg.ServesAPI() && !ctl.HasElectionState(cfg.Home)
+}
 
 // createUsers creates the API's users on a master that serves the API and has none. It
 // adds the database to the report, and returns the passwords.
