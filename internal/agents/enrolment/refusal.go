@@ -46,6 +46,9 @@ const (
 	CodeTooMany     = 9013 // never returned by Testudo
 	CodeGroups      = 9014
 	CodeWorker      = 9015
+	// CodeMasterChanged says that the master lost its office, and that the request may or
+	// may not have been carried out. Wazuh doesn't have this code.
+	CodeMasterChanged = 9090
 )
 
 // codeTexts maps error codes to Wazuh's messages. It is never modified.
@@ -65,6 +68,8 @@ var codeTexts = map[int]string{
 	CodeTooMany:     "Maximum number of agents reached",
 	CodeGroups:      "Invalid Group(s) Name(s)",
 	CodeWorker:      "Cannot execute this request on a worker node",
+
+	CodeMasterChanged: "The master has changed; repeat the request",
 }
 
 // Refusal is the error that a client receives when its request is refused.

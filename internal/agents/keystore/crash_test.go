@@ -180,7 +180,7 @@ func TestAppend_FileMovedAway(t *testing.T) {
 		t.Error(o.result, o.err)
 	}
 	// Retrying an addition that was already written returns the same entry.
-	if p, err := s.try([]*op{o}); err != nil || o.result.ID != "003" || len(p.fresh.lines) != 0 {
+	if p, err := s.try(t.Context(), []*op{o}); err != nil || o.result.ID != "003" || len(p.fresh.lines) != 0 {
 		t.Error(o.result, o.err, err)
 	}
 	if err := s.Close(); err != nil {

@@ -36,6 +36,10 @@ type Addition struct {
 	// Replace lists entries to remove together with this addition. An entry that has
 	// been removed or changed since the caller read it is ignored.
 	Replace []Entry
+
+	// Groups lists the agent's groups. Only a store with a ledger uses it: it commits
+	// them together with the key.
+	Groups []string
 }
 
 var (

@@ -126,7 +126,7 @@ func (s *Store) logBad(bad []int) {
 
 // reload rereads client.keys if another program has changed it. The caller must hold
 // the lock on the file (see withLock).
-func (s *Store) reload() error {
+func (s *Store) reload(ctx context.Context) error {
 	touched, err := s.file.modified()
 	if err != nil {
 		return fmt.Errorf("stat %s: %w", keysPath, err)
@@ -157,6 +157,12 @@ func (s *Store) reload() error {
 	if s.unreadable != nil {
 		return s.unreadable
 	}
+	if s.o.Ledger != nil {
+		if accepted, err := s.commitEdit(ctx, t); !accepted {
+			s.untidy = false
+			return err
+		}
+	}
 	s.highest = max(s.highest, m.Highest, t.highest)
 	if t.highest < s.highest && m.Highest < s.highest {
 		if err := s.writeMark(s.highest); err != nil {
@@ -178,12 +184,16 @@ func (s *Store) reload() error {
 // refresh is the periodic check of client.keys. It locks the file only if there is one
 // of these things to do:
 //   - reload the file
+//   - restore it from the replicated keys
 //   - repair its formatting
 //   - add a missing final newline, so that crash recovery doesn't remove the last key
 //   - record a new highest id in the state file, so that no id is reused after a crash
 func (s *Store) refresh(ctx context.Context) {
+	restore := s.needsRestoring() // noticed earlier, so an editor has had time to finish
 	touched, err := s.file.modified()
 	switch {
+	case restore && s.unreadable == nil:
+		err = s.withLock(ctx, s.restore)
 	case err != nil || touched || s.file.missing:
 		err = s.withLock(ctx, s.reload)
 	case s.unreadable != nil:
@@ -193,7 +203,7 @@ func (s *Store) refresh(ctx context.Context) {
 	case s.file.unterminated:
 		err = s.withLock(ctx, s.endLine)
 	case s.marked && s.highest > s.markedHighest:
-		err = s.withLock(ctx, func() error { return s.writeMark(s.highest) })
+		err = s.withLock(ctx, func(context.Context) error { return s.writeMark(s.highest) })
 	}
 	switch {
 	case err == nil:
@@ -206,29 +216,29 @@ func (s *Store) refresh(ctx context.Context) {
 }
 
 // withLock calls do while holding the lock on client.keys.
-func (s *Store) withLock(ctx context.Context, do func() error) error {
+func (s *Store) withLock(ctx context.Context, do func(context.Context) error) error {
 	release, err := s.o.lock(ctx, s.root)
 	if err != nil {
 		return err
 	}
 	defer release()
-	return do()
+	return do(ctx)
 }
 
 // endLine appends the missing final newline to client.keys; markOpen explains why that
 // matters. If the file has changed since it was read, endLine reloads it instead.
-func (s *Store) endLine() error {
+func (s *Store) endLine(ctx context.Context) error {
 	if touched, err := s.file.modified(); err == nil && !touched {
 		if err := s.file.endLine(); !errors.Is(err, errMoved) {
 			return err
 		}
 	}
-	return s.reload()
+	return s.reload(ctx)
 }
 
 // tidy rewrites a file that an editor has saved in a form that Wazuh 4.7.5 misreads. It
 // skips a file that is still changing.
-func (s *Store) tidy() error {
+func (s *Store) tidy(ctx context.Context) error {
 	seen := s.file.seen
 	text, err := s.file.read()
 	if clean := agent.CleanKeys(text); err == nil && filetree.Unchanged(seen, s.file.seen) && clean != text {
@@ -237,7 +247,7 @@ func (s *Store) tidy() error {
 		}
 	}
 	s.file.forget()
-	return errors.Join(err, s.reload())
+	return errors.Join(err, s.reload(ctx))
 }
 
 // writeMark updates the state file (markPath): it records that the store is open, and

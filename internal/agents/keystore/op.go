@@ -14,6 +14,7 @@ type op struct {
 	remove  string // id to remove, if add is nil
 	purge   bool
 	refresh bool // only reload the file; the fields above are unused
+	confirm bool // only take part in a commit to the ledger; see Store.Confirm
 
 	result Entry
 	err    error
@@ -34,13 +35,16 @@ func (o *op) run(p *plan, purge bool) {
 	switch {
 	case o.add != nil && p.contains(done):
 		o.result = done
-	case o.refresh:
+	case !o.changes():
 	case o.add != nil:
 		o.result, o.err = p.add(o.add, purge)
 	default:
 		o.result, o.err = p.remove(o.remove, purge || o.purge)
 	}
 }
+
+// changes reports whether the operation asks to add or remove an entry.
+func (o *op) changes() bool { return !o.refresh && !o.confirm }
 
 // submit queues an operation and waits for its result.
 func (s *Store) submit(ctx context.Context, o *op) (Entry, error) {

@@ -52,6 +52,8 @@ type Store struct {
 	o         Options
 	root      confine.Dir
 	ops       *commit.Queue[*op]
+	errClosed error // ErrClosed, or an error that wraps it
+	takeover  takeover
 	closeOnce sync.Once
 	closeErr  error
 	emptied   atomic.Bool // this store removed the last agent
@@ -75,20 +77,25 @@ type Store struct {
 
 	unreadable error // why the file can't be parsed; while set, nothing is written to it
 	untidy     bool  // the file has CRs, extra blanks or the like; see agent.CleanKeys
+
+	// Only a store with a ledger uses these fields.
+	serial   uint64 // the last serial number given to a line
+	rejected error  // why the file's content isn't committed; see commitEdit
 }
 
 // Open reads client.keys in the installation directory root, which must stay open as
-// long as the store. It changes client.keys only to remove a partial last line after a
-// crash.
+// long as the store. Without a ledger, it changes client.keys only to remove a partial
+// last line after a crash.
 func Open(root confine.Dir, o Options) (*Store, error) {
-	if o.Ledger != nil {
-		return nil, errors.ErrUnsupported
-	}
 	o = o.withDefaults()
 	s := &Store{
 		o: o, root: root, file: keysFile{root: root, o: o},
-		ops: commit.New[*op](o.MaxQueued, ErrClosed, ErrBusy),
+		errClosed: ErrClosed,
 	}
+	if o.Ledger != nil {
+		s.errClosed, s.file.o.NoSync = errTermOver, true
+	}
+	s.ops = commit.New[*op](o.MaxQueued, s.errClosed, ErrBusy)
 	release, err := o.lock(context.Background(), root)
 	if err != nil {
 		return nil, err
@@ -99,9 +106,10 @@ func Open(root confine.Dir, o Options) (*Store, error) {
 		return nil, err
 	}
 	s.presence = p
-	if err := s.load(alone); err != nil {
+	if err := s.open(alone); err != nil {
+		s.file.forget()
 		s.presence.f.Close()
-		return nil, fmt.Errorf("read %s: %w", keysPath, err)
+		return nil, err
 	}
 	return s, nil
 }
@@ -111,7 +119,7 @@ func Open(root confine.Dir, o Options) (*Store, error) {
 func (s *Store) Close() error {
 	s.closeOnce.Do(func() {
 		s.ops.Close()
-		s.closeErr = errors.Join(s.unmark(), s.presence.f.Close())
+		s.closeErr = errors.Join(s.syncReplicated(), s.unmark(), s.presence.f.Close())
 		s.file.forget()
 	})
 	return s.closeErr
@@ -121,7 +129,7 @@ func (s *Store) Close() error {
 // returns a *ConflictError if the id, name or address is taken, which can happen even
 // if the caller has just checked. It can also fail with ErrEntry, ErrNoID, ErrBusy,
 // ErrClosed, the context's error or an I/O error. Once the write has begun, Add waits
-// for it even if ctx ends.
+// for it even if ctx ends. After ledger.ErrDeposed the entry may or may not exist.
 func (s *Store) Add(ctx context.Context, a Addition) (Entry, error) {
 	if err := a.check(); err != nil {
 		return Entry{}, err
@@ -145,7 +153,8 @@ func (s *Store) Remove(ctx context.Context, id string, purge bool) (Entry, error
 }
 
 // Refresh rereads the file if another program has changed it. If the file is missing,
-// the store keeps its entries and recreates the file with the next change.
+// the store keeps its entries and recreates the file with the next change. With a
+// ledger, Refresh commits the edit, or returns ErrRejected.
 func (s *Store) Refresh(ctx context.Context) error {
 	if _, err := s.submit(ctx, &op{refresh: true}); err != nil {
 		return fmt.Errorf("check client.keys: %w", err)
@@ -199,5 +208,5 @@ func (s *Store) Each(f func(Entry) bool) {
 
 // Unclean reports whether an earlier store ended without Close, and if so when
 // client.keys was last written. Agents that enrolled just before that time may not have
-// received their keys.
+// received their keys. After a takeover, modified is the time of the newest enrolment.
 func (s *Store) Unclean() (modified time.Time, unclean bool) { return s.modified, s.unclean }

@@ -23,6 +23,7 @@ const (
 type line struct {
 	text                                  string // without the newline
 	added                                 int64  // enrolment time in Unix seconds; 0 if unknown
+	serial                                uint64 // identifies the line in the ledger; 0 if it isn't there
 	idEnd, nameEnd, addressEnd, secretEnd uint16
 	kind                                  kind
 }

@@ -50,15 +50,19 @@ func (s *Store) commit(ctx context.Context, batch []*op) {
 	release, err := s.o.lock(ctx, s.root)
 	if err != nil {
 		if ctx.Err() != nil {
-			err = ErrClosed
+			err = s.errClosed
 		}
 		answer(batch, err)
 		return
 	}
 	defer release()
+	if s.o.Ledger != nil {
+		s.answerReplicated(ctx, batch)
+		return
+	}
 	for tries := 1; len(batch) > 0; tries++ {
 		var p *plan
-		if p, err = s.try(batch); err == nil {
+		if p, err = s.try(ctx, batch); err == nil {
 			answer(batch, nil)
 			return
 		}
@@ -94,8 +98,8 @@ func splitAdditions(batch []*op) (additions, others []*op) {
 }
 
 // try reloads the file, applies the batch to it and writes the result.
-func (s *Store) try(batch []*op) (*plan, error) {
-	if err := s.reload(); err != nil {
+func (s *Store) try(ctx context.Context, batch []*op) (*plan, error) {
+	if err := s.reload(ctx); err != nil {
 		return nil, err
 	}
 	p := newPlan(s.t, s.highest, s.o.Now())
@@ -156,12 +160,16 @@ func (s *Store) noteTimes(err error) {
 	s.timestampFailures.Recovered(s.o.Log, "Writing the agents' enrolment times works again.")
 }
 
-func (s *Store) append(p *plan) error {
-	size := 0
-	for i := range p.fresh.lines {
-		size += len(p.fresh.lines[i].text) + 1
+// textSize returns the number of bytes that lines take in the file.
+func textSize(lines []line) (size int) {
+	for i := range lines {
+		size += len(lines[i].text) + 1
 	}
-	data := make([]byte, 0, size)
+	return size
+}
+
+func (s *Store) append(p *plan) error {
+	data := make([]byte, 0, textSize(p.fresh.lines))
 	for i := range p.fresh.lines {
 		data = append(append(data, p.fresh.lines[i].text...), '\n')
 	}

@@ -68,6 +68,7 @@ func (m *Master) admit(ctx context.Context, w candidate) (keystore.Entry, *denia
 	start := time.Now()
 	entry, replaced, denied := m.place(ctx, w)
 	if denied != nil {
+		denied = m.confirmDenial(ctx, w, denied)
 		recordRegistration(m.cfg.Metrics, denied.outcome, start)
 		m.logDenial(w, denied)
 		return entry, denied
@@ -85,7 +86,9 @@ func (m *Master) admit(ctx context.Context, w candidate) (keystore.Entry, *denia
 			changes = append(changes, deletion(old))
 		}
 	}
-	m.rows.apply(ctx, append(changes, m.insertion(entry, w))...)
+	insertion := m.insertion(entry, w)
+	insertion.insert.Committed = m.cfg.Keys.Replicated()
+	m.rows.apply(ctx, append(changes, insertion)...)
 	recordRegistration(m.cfg.Metrics, "ok", start)
 	m.updateGauges()
 	m.logNewAgent(w, entry, replaced)
@@ -224,6 +227,9 @@ func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, pat
 		}
 		h = nil // we can't wait for confirmation, so assume the likely case: the key was delivered
 	}
+	if h != nil && m.awaitsReport(old) {
+		h = nil
+	}
 	existing, err := m.state(ctx, old)
 	if h != nil {
 		switch {
@@ -239,7 +245,7 @@ func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, pat
 	}
 	m.stateFailures.Recovered(m.log, "Agent states can be read from the agent database again.")
 	existing.KeyHash = hash
-	replace, why := w.force.Decide(existing, w.hash, time.Now().Unix())
+	replace, why := w.force.Decide(m.sinceTakeover(old, existing), w.hash, time.Now().Unix())
 	return verdict{replace: replace, why: why}
 }
 
@@ -268,7 +274,7 @@ func (m *Master) add(ctx context.Context, w candidate, replace []keystore.Entry)
 	}
 	entry, err := m.cfg.Keys.Add(ctx, keystore.Addition{
 		Entry: keystore.Entry{ID: w.id, Name: w.name, Address: w.address.Stored, Secret: secret},
-		Asked: w.address.Asked, Replace: replace,
+		Asked: w.address.Asked, Replace: replace, Groups: w.groups,
 	})
 	m.reportKeyWrite(err)
 	if err != nil {

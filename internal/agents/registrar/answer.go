@@ -10,6 +10,7 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/status"
 )
 
@@ -51,7 +52,7 @@ func (m *Master) dispatch(ctx context.Context, data []byte, from string) enrolme
 	case enrolment.FunctionGet:
 		entry, exists := m.cfg.Keys.ByID(id)
 		if !exists {
-			return refused(enrolment.CodeUnknownID)
+			return m.unknownID(ctx)
 		}
 		return answerOf(entry, entry.Address)
 	case enrolment.FunctionConfirm:
@@ -96,6 +97,8 @@ func (m *Master) answerRemove(ctx context.Context, id string, purge bool, from s
 		return enrolment.Answer{Text: enrolment.TextRemoved}
 	case errors.Is(err, keystore.ErrUnknown):
 		return refused(enrolment.CodeUnknownID)
+	case errors.Is(err, ledger.ErrDeposed):
+		return refused(enrolment.CodeMasterChanged)
 	}
 	m.refusals.Log(m.log, slog.LevelError, "Can't remove an agent.", slog.String("agent", id), slog.Any("err", err))
 	return refused(enrolment.CodeInternal)
@@ -172,13 +175,13 @@ func (m *Master) confirm(ids string) enrolment.Answer {
 func (m *Master) answerRenew(ctx context.Context, id string) enrolment.Answer {
 	entry, exists := m.cfg.Keys.ByID(id)
 	if !exists {
-		return refused(enrolment.CodeUnknownID)
+		return m.unknownID(ctx)
 	}
 	switch kept, err := m.renewHold(ctx, entry); {
 	case err != nil:
 		return refused(enrolment.CodeInternal)
 	case !kept:
-		return refused(enrolment.CodeUnknownID)
+		return m.unknownID(ctx)
 	}
 	return enrolment.Answer{Text: textConfirmed}
 }
@@ -230,7 +233,7 @@ func (m *Master) insertion(e keystore.Entry, w candidate) change {
 func (m *Master) reportKeyWrite(err error) {
 	const name = "keys-not-written"
 	_, passing := errors.AsType[*keystore.ConflictError](err)
-	for _, known := range []error{context.Canceled, context.DeadlineExceeded, keystore.ErrClosed, keystore.ErrBusy, keystore.ErrEntry, agent.ErrKeysUnreadable} {
+	for _, known := range []error{context.Canceled, context.DeadlineExceeded, keystore.ErrClosed, keystore.ErrBusy, keystore.ErrEntry, agent.ErrKeysUnreadable, ledger.ErrDeposed} {
 		passing = passing || errors.Is(err, known)
 	}
 	switch {

@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/logging"
 )
 
@@ -66,6 +67,9 @@ func noKey(w candidate, err error) *denial {
 }
 
 func internalError(w candidate, err error) *denial {
+	if errors.Is(err, ledger.ErrDeposed) {
+		return &denial{port: enrolment.Refused(enrolment.CodeMasterChanged), code: enrolment.CodeMasterChanged, outcome: "error"}
+	}
 	return &denial{port: enrolment.InternalError(w.name), code: enrolment.CodeInternal, outcome: "error", why: err.Error()}
 }
 

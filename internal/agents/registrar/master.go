@@ -31,6 +31,10 @@ type Keys interface {
 	Len() int
 	Each(f func(keystore.Entry) bool)
 	Unclean() (modified time.Time, unclean bool)
+	Replicated() bool
+	Confirm(ctx context.Context) error
+	TookOver() (at time.Time, ok bool)
+	Inherited(id string) bool
 }
 
 // MasterConfig configures a Master.
@@ -68,8 +72,12 @@ func NewMaster(cfg MasterConfig) *Master {
 	cfg.Log = cfg.Log.With(logging.Task("Enrolment"))
 	m := &Master{cfg: cfg, log: cfg.Log, holds: newHoldSet(maxHolds)}
 	m.rows = newRowWriter(cfg)
-	m.loadJournal()
-	m.loadHolds()
+	if _, tookOver := cfg.Keys.TookOver(); tookOver {
+		m.discardSaved()
+	} else {
+		m.loadJournal()
+		m.loadHolds()
+	}
 	m.holdAfterCrash()
 	m.updateGauges()
 	return m

@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -182,8 +183,14 @@ func (w *Worker) renewIfLate(ctx context.Context, id string, asked time.Time) er
 	return enrolment.NoMaster() // refuse the agent: the master is too slow for a retry to help
 }
 
+// ask sends a message to the master. If the master answers that it has been deposed, ask
+// returns ledger.ErrDeposed, so that the caller tries again with the next master.
 func (w *Worker) ask(ctx context.Context, m enrolment.Message) ([]byte, error) {
-	return w.cfg.Ask(ctx, askClient, m.Envelope())
+	data, err := w.cfg.Ask(ctx, askClient, m.Envelope())
+	if err == nil && isMasterChanged(data) {
+		return nil, ledger.ErrDeposed
+	}
+	return data, err
 }
 
 var errNoFeature = errors.New("the master is unreachable or doesn't support held registrations")

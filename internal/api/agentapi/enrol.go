@@ -45,6 +45,8 @@ func (x *Changes) askEnrolment(ctx context.Context, request enrolment.Message, r
 		return enrolment.Answer{}, fault.Wrap(fault.RegistrarAbsent, nil, err)
 	case err != nil:
 		return enrolment.Answer{}, fault.Wrap(fault.SocketTalk, enrolSocket, err)
+	case answer.Refusal != nil && answer.Refusal.Code == enrolment.CodeMasterChanged:
+		return enrolment.Answer{}, fault.New(fault.MasterChanged, nil)
 	case answer.Refusal != nil:
 		return enrolment.Answer{}, refusal(answer.Refusal)
 	}

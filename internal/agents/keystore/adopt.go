@@ -1,0 +1,182 @@
+package keystore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"slices"
+	"time"
+
+	"testudo/internal/agents/agentrecord"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/ledger"
+)
+
+// takeover describes the keys that a store has adopted from an earlier term. It doesn't
+// change after Open.
+type takeover struct {
+	at     time.Time // zero if the store has read its keys from client.keys
+	serial uint64    // the highest serial number among the adopted lines
+}
+
+// TookOver returns when Open adopted the keys of an earlier term from the ledger. It
+// returns false if the store has no ledger, or has imported client.keys into it.
+func (s *Store) TookOver() (at time.Time, ok bool) { return s.takeover.at, !s.takeover.at.IsZero() }
+
+// Inherited reports whether the agent with the given id was added in an earlier term.
+func (s *Store) Inherited(id string) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	at := s.t.ids.find(s.t.lines, id, nil)
+	return at >= 0 && s.takeover.serial > 0 && s.t.lines[at].serial <= s.takeover.serial
+}
+
+// open fills the store: from the ledger if that has the keys, otherwise from client.keys.
+func (s *Store) open(alone bool) error {
+	if s.o.Ledger != nil && ledger.IsImported(s.o.Ledger, ledger.Keys) {
+		if err := s.adopt(); err != nil {
+			return fmt.Errorf("write the replicated keys to %s: %w", keysPath, err)
+		}
+		return nil
+	}
+	if err := s.load(alone); err != nil {
+		return fmt.Errorf("read %s: %w", keysPath, err)
+	}
+	if s.o.Ledger == nil {
+		return nil
+	}
+	if s.unreadable != nil {
+		return fmt.Errorf("%w; repair the file before it is replicated", s.unreadable)
+	}
+	changes := append(s.numberLines(s.t.lines), agentrecord.PutHighest(s.highest))
+	records := make([]ledger.Record, len(changes))
+	for i, c := range changes {
+		records[i] = c.Record
+	}
+	return ledger.Import(context.Background(), s.o.Ledger, ledger.Keys, records)
+}
+
+// adopt makes the store and its files equal to the ledger. The lines that client.keys
+// has already keep their order, so a standby's up-to-date file isn't rewritten.
+func (s *Store) adopt() error {
+	text, err := s.file.read()
+	if err != nil {
+		return err
+	}
+	committed := s.committedLines()
+	s.takeover = takeover{at: time.Now(), serial: s.serial}
+	s.t, _ = parseTable(text)
+	equal := !s.file.missing && !s.file.unterminated && !s.t.untidy
+	if absent := matchLines(s.t.lines, committed); len(absent) > 0 || slices.ContainsFunc(s.t.lines, isUncommitted) {
+		equal = false
+		if err := s.replaceTable(text, absent); err != nil {
+			return err
+		}
+	}
+	s.highest = min(max(agentrecord.Highest(s.o.Ledger), s.t.highest), maxID)
+	if _, err := readMark(s.root); err != nil { // the ledger has all that the state file said
+		if err := s.root.Remove(markPath); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	if err := s.writeMark(s.highest); err != nil {
+		return err
+	}
+	s.cleanTemporary()
+	s.emptied.Store(s.t.live == 0)
+	s.noteTimes(s.o.rewriteTimestamps(s.root, s.t))
+	if equal {
+		return nil
+	}
+	return s.file.rewrite(s.t)
+}
+
+// committedLines returns the ledger's lines, oldest first, with only their text, serial
+// number and enrolment time. It also treats the end of the earlier term as a crash after
+// the newest enrolment; see Unclean.
+func (s *Store) committedLines() (lines []line) {
+	for r := range s.o.Ledger.All(ledger.Keys) {
+		if l, ok := agentrecord.ParseLine(r); ok {
+			lines = append(lines, line{text: l.Text.Reveal(), serial: l.Serial, added: l.Added})
+			s.serial = max(s.serial, l.Serial)
+		}
+	}
+	slices.SortFunc(lines, func(a, b line) int { return cmp.Compare(a.serial, b.serial) })
+	for _, l := range slices.Backward(lines) {
+		if l.added > 0 {
+			s.modified, s.unclean = time.Unix(l.added, 0), true
+			break
+		}
+	}
+	return lines
+}
+
+// replaceTable drops the lines of s.t that the ledger lacks, and appends the ledger's
+// lines that s.t lacks (absent). If that drops a key which the ledger doesn't list as
+// removed, it first saves text, the content of the file.
+func (s *Store) replaceTable(text string, absent []line) error {
+	old, t := s.t, newTable(len(s.t.lines)+len(absent))
+	for _, l := range old.lines {
+		if !isUncommitted(l) {
+			t.add(l)
+		}
+	}
+	wasRemoved := map[string]bool{}
+	for _, record := range absent {
+		l := parseLine(record.text)
+		l.serial, l.added = record.serial, record.added
+		t.add(l)
+		if l.kind == removed {
+			wasRemoved[l.text[:l.idEnd]] = true
+		}
+	}
+	s.t = t
+	if slices.ContainsFunc(old.lines, func(l line) bool { return l.kind == live && isUncommitted(l) && !wasRemoved[l.id()] }) {
+		name, err := s.saveUndone(text)
+		if err != nil {
+			return err
+		}
+		s.o.Log.Warn("This node's client.keys had keys that the masters have removed or never got; it is replaced by the replicated keys.",
+			slog.String("copy", name))
+	}
+	return nil
+}
+
+// parseLine parses one line that has no newline.
+func parseLine(text string) line {
+	key, hasKey, _ := agent.ParseKey(text) // a malformed line is kept as a comment
+	return lineOf(agent.KeyLine{Clean: text, Key: key, HasKey: hasKey && len(text) <= maxLine})
+}
+
+func isUncommitted(l line) bool { return l.serial == 0 }
+
+// matchLines gives each of lines the serial number and enrolment time of a line in known
+// with the same text, if there is one. It returns the lines of known that are left over.
+func matchLines(lines, known []line) (left []line) {
+	same := 0
+	for ; same < min(len(lines), len(known)) && lines[same].text == known[same].text; same++ {
+		lines[same].serial, lines[same].added = known[same].serial, known[same].added
+	}
+	lines, known = lines[same:], known[same:]
+	byText := make(map[string][]int, len(known)) // a file may repeat a line
+	for i := range known {
+		byText[known[i].text] = append(byText[known[i].text], i)
+	}
+	matched := make([]bool, len(known))
+	for i := range lines {
+		l := &lines[i]
+		if at := byText[l.text]; len(at) > 0 {
+			l.serial, l.added = known[at[0]].serial, known[at[0]].added
+			matched[at[0]], byText[l.text] = true, at[1:]
+		}
+	}
+	for i := range known {
+		if !matched[i] {
+			left = append(left, known[i])
+		}
+	}
+	return left
+}
