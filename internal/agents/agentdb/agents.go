@@ -27,7 +27,8 @@ type NewAgent struct {
 // InsertAgent adds an agent that has never connected. It returns a QueryError if the id
 // is taken. There is one exception, on a master: if FollowAgent has just added the
 // agent from client.keys, the first InsertAgent for that id updates the existing row
-// instead.
+// instead. On an elected master, both methods give the agent the groups that the ledger
+// has for it.
 func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 	return s.write(ctx, true, func(t *tx) error {
 		if t.isProvisional(a.ID) {
@@ -71,7 +72,7 @@ func (t *tx) insertAgent(a NewAgent) error {
 		status: agent.NeverConnected, keepalive: nullTime, addedAt: a.DateAdd,
 	})
 	t.invalidateGroupsHash()
-	return nil
+	return t.assignCommitted(a.ID)
 }
 
 // unknownNode is the node_name of an agent that has never connected.
@@ -101,14 +102,23 @@ func (s *Store) RenameAgent(ctx context.Context, id agent.ID, name string) error
 
 // DeleteAgent removes an agent with its labels and group memberships.
 func (s *Store) DeleteAgent(ctx context.Context, id agent.ID) error {
-	return s.write(ctx, true, func(t *tx) error {
-		if err := t.exec("DELETE FROM agent WHERE id = ?1", int64(id)); err != nil {
-			return err
-		}
-		t.remove(id)
-		t.invalidateGroupsHash()
-		return t.setProvisional(id, false)
-	})
+	return s.writeGroups(ctx, func(t *tx) error { return t.deleteAgent(id) })
+}
+
+// DeleteRemovedAgent is like DeleteAgent, for an agent whose key the key store has just
+// removed. It leaves the ledger alone: that commit has deleted the agent's groups, and
+// the id may have a new agent's groups by now.
+func (s *Store) DeleteRemovedAgent(ctx context.Context, id agent.ID) error {
+	return s.write(ctx, true, func(t *tx) error { return t.deleteAgent(id) })
+}
+
+func (t *tx) deleteAgent(id agent.ID) error {
+	if err := t.exec("DELETE FROM agent WHERE id = ?1", int64(id)); err != nil {
+		return err
+	}
+	t.remove(id)
+	t.invalidateGroupsHash()
+	return t.setProvisional(id, false)
 }
 
 // UpdateKeepalive sets an agent's last keep-alive to now, stores its connection status,

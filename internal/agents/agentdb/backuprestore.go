@@ -22,7 +22,7 @@ const restoreLimit = 64 << 30
 // "". If saveFirst is set, it first backs up the current database with the tag
 // pre_restore. The backup is unpacked, checked and upgraded in a temporary directory
 // and then swapped in atomically. Writes wait during the swap; reads continue or are
-// retried.
+// retried. An elected master keeps its groups and memberships.
 //
 // Restore returns ErrNoBackup, a file system error, or the error that Open would return
 // for a damaged, too new or foreign file. After an error the database is unchanged.
@@ -82,7 +82,7 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 	return s.runExclusive(ctx, func(ctx context.Context) error {
 		err := s.reopen(ctx, func() error { return swap(s.o.Path, fresh, old) })
 		if err == nil {
-			return nil
+			return s.adoptAfterRestore(ctx)
 		}
 		if _, missing := os.Stat(old); missing != nil {
 			return err // the swap didn't happen, so there is nothing to undo

@@ -14,6 +14,9 @@
 // column sync_status is "syncreq" until then. The master sends changed groups to the
 // workers; the column group_sync_status is "syncreq" until then.
 //
+// An elected master commits changes of groups and memberships to the ledger before it
+// stores them (replicate.go), and begins its term by adopting the ledger's (adopt.go).
+//
 // Two frequent changes are written to an agent's row with a delay, in a "flush":
 // keep-alives, which go to a journal table first (journal.go), and some changes of
 // sync_status (flush.go).

@@ -21,6 +21,9 @@ var (
 	ErrSetGroups = errors.New("not all groups could be set")
 )
 
+// insertMissingGroup inserts a group unless it exists.
+const insertMissingGroup = "INSERT INTO `group` (name) SELECT ?1 WHERE NOT EXISTS (SELECT 1 FROM `group` WHERE name = ?1)"
+
 // Groups returns the page [{"name":…},…] of all groups in order of creation.
 func (s *Store) Groups(ctx context.Context) (Page, error) {
 	return s.rows(ctx, "SELECT name FROM `group` ORDER BY id")
@@ -50,8 +53,12 @@ func (s *Store) InsertGroup(ctx context.Context, name string) error {
 	if err := agent.CheckGroupName(name); err != nil {
 		return fmt.Errorf("insert group: %w", err)
 	}
-	return s.write(ctx, true, func(t *tx) error {
-		return t.exec("INSERT INTO `group` (name) VALUES (?1)", name)
+	return s.writeGroups(ctx, func(t *tx) error {
+		if err := t.exec("INSERT INTO `group` (name) VALUES (?1)", name); err != nil {
+			return err
+		}
+		t.noteGroup(name, true)
+		return nil
 	})
 }
 

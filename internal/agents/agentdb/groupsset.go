@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -58,7 +59,10 @@ func (s *Store) SetGroups(ctx context.Context, change GroupChange) error {
 	var failed error
 	for part := range slices.Chunk(change.Data, setBatch) {
 		var batchErr error
-		err := s.write(ctx, true, func(t *tx) (err error) {
+		err := s.writeGroups(ctx, func(t *tx) (err error) {
+			if t.termOver {
+				return ledger.ErrDeposed
+			}
 			g := newGroupWriter(t, change.Mode, change.Sync)
 			for i := range part {
 				if err := g.set(&part[i]); err != nil {
@@ -322,7 +326,7 @@ func (s *Store) DeleteGroup(ctx context.Context, name string) error {
 		sync = syncReq
 	}
 	for more := true; more; {
-		err := s.write(ctx, true, func(t *tx) (err error) {
+		err := s.writeGroups(ctx, func(t *tx) (err error) {
 			more, err = t.shrinkGroup(name, sync)
 			return asQueryError(err)
 		})
@@ -371,5 +375,9 @@ func (t *tx) shrinkGroup(name, sync string) (more bool, err error) {
 	if len(members) == setBatch {
 		return true, nil
 	}
-	return false, t.exec("DELETE FROM `group` WHERE id = ?1", group)
+	if err := t.exec("DELETE FROM `group` WHERE id = ?1", group); err != nil {
+		return false, err
+	}
+	t.noteGroup(name, false)
+	return false, nil
 }

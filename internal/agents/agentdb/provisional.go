@@ -108,5 +108,8 @@ func (t *tx) enrolProvisional(a NewAgent) error {
 		r.group = *a.Group
 		t.invalidateGroupsHash()
 	}
+	if err := t.assignCommitted(a.ID); err != nil {
+		return err
+	}
 	return t.setProvisional(a.ID, false)
 }

@@ -90,7 +90,8 @@ func (s *Store) idPage(ctx context.Context, after agent.ID, limit int64, match f
 // SQL runs one statement and ignores any text after it. It returns the rows as JSON
 // objects and stops after the row that exceeds 64 KiB. A statement that writes fails
 // with ErrWriteRefused unless both write and Options.AllowWrites are set. The statement
-// can't access other files, change settings or control transactions.
+// can't access other files, change settings or control transactions. On an elected
+// master, one that changes groups fails with ErrReplicated.
 func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, error) {
 	if endsTransaction(statement) {
 		return newPager().page(), nil
@@ -128,7 +129,7 @@ func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, er
 				return err
 			}
 			guard.flushed = true
-			if err := run(c); err != nil {
+			if err := s.keepingGroups(c, run); err != nil {
 				return err
 			}
 			return emptyJournal(c) // the statement may have changed or dropped the table

@@ -2,25 +2,60 @@ package agentdb
 
 import (
 	"context"
-	"errors"
+	"fmt"
 
 	"testudo/internal/installation/ledger"
 )
 
+// term is the store's latest term as an elected master.
+type term struct {
+	lease ledger.Lease // nil once the term is over
+}
+
 // Lead makes the store a master's. lease is nil for a master that isn't elected. Run
 // must be running, unless lease is nil and the store is a master's already.
+//
+// With a lease, Lead makes the groups and memberships equal to the ledger's, or imports
+// them if the ledger has none yet. From then on, every change of groups is committed to
+// the ledger first. Call Lead after the directories in etc/shared and the agents' rows
+// are up to date.
 func (s *Store) Lead(ctx context.Context, lease ledger.Lease) error {
-	if lease != nil {
-		return errors.ErrUnsupported
-	}
-	if s.master.Load() {
+	if lease == nil && s.master.Load() && s.term.Load() == nil {
 		return nil
 	}
-	return s.runExclusive(ctx, func(ctx context.Context) error {
+	return s.runExclusive(ctx, func(uncancelled context.Context) error {
 		s.master.Store(true)
-		return s.db.Load().Write(ctx, s.loadProvisional)
+		if err := s.db.Load().Write(uncancelled, s.loadProvisional); err != nil {
+			return err
+		}
+		if lease == nil {
+			s.term.Store(nil)
+			return nil
+		}
+		s.term.Store(&term{})
+		if err := s.adopt(ctx, lease); err != nil {
+			return fmt.Errorf("adopt the replicated groups: %w", err)
+		}
+		s.term.Store(&term{lease})
+		return nil
 	})
 }
 
-// Follow makes the store a worker's. It doesn't wait for the writer.
-func (s *Store) Follow() { s.master.Store(false) }
+// Follow makes the store a worker's. It doesn't wait for the writer. After a term as an
+// elected master, SetGroups fails with ledger.ErrDeposed until the next Lead, so that a
+// late request of that term isn't acknowledged without a commit.
+func (s *Store) Follow() {
+	s.master.Store(false)
+	if s.term.Load() != nil {
+		s.term.Store(&term{})
+	}
+}
+
+// lease returns the lease of the current term, or nil. over is true if the store has had
+// a lease, and has neither another one nor become a plain master.
+func (s *Store) lease() (lease ledger.Lease, over bool) {
+	if t := s.term.Load(); t != nil {
+		return t.lease, t.lease == nil
+	}
+	return nil, false
+}

@@ -76,7 +76,8 @@ type Store struct {
 	db   atomic.Pointer[sqlitedb.DB] // replaced by reopen
 	seed maphash.Seed
 
-	master atomic.Bool // the current role; see Options.Master
+	master atomic.Bool          // the current role; see Options.Master
+	term   atomic.Pointer[term] // nil unless the store has been an elected master
 
 	ops     *commit.Queue[*op]
 	close   func() error

@@ -2,6 +2,7 @@ package agentdb
 
 import (
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -24,6 +25,10 @@ type tx struct {
 	provisional    map[agent.ID]bool // "provisional" marks set (true) or removed; see provisionalAgents
 	groupsChanged  bool              // the global group hash may have changed
 	reload         bool              // reload all in-memory records after the commit
+
+	lease     ledger.Lease    // nil unless this is an elected master
+	termOver  bool            // this was an elected master; see Store.Follow
+	groupRows []ledger.Change // the groups that were inserted or deleted; only with a lease
 }
 
 func newTx(s *Store) *tx {
@@ -40,6 +45,8 @@ func (t *tx) reset() {
 	clear(t.provisional)
 	t.records = t.records[:0]
 	t.groupsChanged, t.reload = false, false
+	t.lease, t.termOver = t.s.lease()
+	t.groupRows = nil
 	t.journal.reset(t.s.journal.lastNumber)
 }
 

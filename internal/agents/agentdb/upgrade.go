@@ -200,7 +200,7 @@ func rewriteGroups(c *sqlitedb.Conn, id agent.ID, names []string) error {
 		return err
 	}
 	for priority, name := range names {
-		err := sqlitedb.Exec(c, "INSERT INTO `group` (name) SELECT ?1 WHERE NOT EXISTS (SELECT 1 FROM `group` WHERE name = ?1)", name)
+		err := sqlitedb.Exec(c, insertMissingGroup, name)
 		if err == nil {
 			err = sqlitedb.Exec(c, "INSERT INTO belongs (id_agent, id_group, priority) SELECT ?1, id, ?2 FROM `group` WHERE name = ?3", id, priority, name)
 		}

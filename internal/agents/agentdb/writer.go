@@ -30,6 +30,7 @@ type op struct {
 
 	durable    bool // the commit must be synced to disk
 	needsNewTx bool // must be the first operation of its transaction
+	replicated bool // may change groups; see writeGroups
 
 	err error // the result
 }
@@ -98,6 +99,7 @@ func (s *Store) writeLoop(ctx context.Context) error {
 			batch = append(batch, probe)
 		}
 		batch = s.ops.Fill(batch)
+		s.groupsLast(batch)
 		for rest := batch; len(rest) > 0; {
 			rest = s.commit(ctx, rest)
 		}
@@ -132,9 +134,15 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 	t.reset()
 	ran, began := 0, time.Now()
 	defer func() { s.recordMetrics(batch[:len(batch)-len(rest)], len(rest), time.Since(began)) }()
+	var proposed bool // the transaction's changes were passed to the ledger
+	var ledgerErr error
 	err := s.db.Load().WriteThen(context.WithoutCancel(ctx), level, func(c *sqlitedb.Conn) (err error) {
 		t.c = c
 		ran, err = t.runAll(batch)
+		if proposed = err == nil && t.lease != nil && batch[0].replicated; proposed {
+			ledgerErr = t.replicate(ctx)
+			return ledgerErr
+		}
 		return err
 	}, func(*sqlitedb.Conn) {
 		s.journal.publish(&t.journal)
@@ -151,6 +159,13 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 		batch[ran].err = fmt.Errorf("operation panicked: %v", panicked.value)
 		batch[ran].Finish()
 		return append(batch[:ran:ran], batch[ran+1:]...)
+	case err != nil && proposed:
+		if ledgerErr == nil {
+			ledgerErr = resign(t.lease, err)
+		}
+		for _, o := range batch[:ran] {
+			o.err = ledgerErr
+		}
 	case err != nil:
 		if ran == 0 {
 			ran = len(batch) // the transaction could not even begin
@@ -204,6 +219,9 @@ func (t *tx) runBatch(batch []*op) (ran int, err error) {
 	t.time = started.Unix()
 	for i, o := range batch {
 		if i > 0 && (o.needsNewTx || o.exclusive != nil || time.Since(started) > batchTime) {
+			return i, nil
+		}
+		if t.lease != nil && o.replicated != batch[0].replicated {
 			return i, nil
 		}
 		if !o.Start() {

@@ -28,6 +28,9 @@ type MasterConfig struct {
 	Early time.Duration
 	// Patience is how long a worker may take to store one message; 0 means 2 minutes.
 	Patience time.Duration
+	// TookOver says that another node was the master before. It isn't known what that
+	// node has sent, so every worker gets all groups when it first connects.
+	TookOver bool
 
 	Log *slog.Logger
 }
@@ -140,13 +143,13 @@ func (m *Master) find(worker string) *workerLink {
 //
 // When a worker connects to this process for the first time, it isn't known what it
 // missed. A Testudo worker then gets a full sync; a Wazuh 4.7.5 worker is left to
-// compare checksums.
+// compare checksums, except after a takeover.
 func (m *Master) arrived(c *workerLink) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.workers[c] = struct{}{}
 	had, known := m.away[c.s.Name()]
-	c.setHistory(known, had < m.settled)
+	c.setHistory(known, had < m.settled || !known && m.cfg.TookOver)
 	delete(m.away, c.s.Name())
 	for i := range m.open { // this worker must confirm them too; the next message repeats their changes
 		m.open[i].workers = append(slices.Clip(m.open[i].workers), c)

@@ -1,0 +1,232 @@
+package agentdb
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+	"path"
+	"slices"
+
+	"testudo/internal/agents/agentrecord"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/sqlitedb"
+)
+
+const (
+	sharedDir    = "etc/shared"
+	groupDirMode = 0o770
+
+	// addedSlack is by how many seconds a row's date_add may differ from the enrolment
+	// time. A standby notes when the key arrives, which is normally a moment later.
+	addedSlack = 60
+)
+
+// adopt makes the database and the ledger agree. It must run inside runExclusive.
+func (s *Store) adopt(ctx context.Context, lease ledger.Lease) error {
+	var own groupTables
+	imported := ledger.IsImported(lease, ledger.Members)
+	err := s.read(ctx, func(c *sqlitedb.Conn) (err error) {
+		if !imported {
+			own, err = readGroupTables(c)
+			return err
+		}
+		names, err := readGroupNames(c)
+		own.names = slices.Sorted(maps.Values(names))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if !imported {
+		return importGroups(ctx, lease, own)
+	}
+	if err := s.commitNewGroups(ctx, lease, own.names); err != nil {
+		return err
+	}
+	var used map[string]bool
+	o := &op{fn: func(t *tx) (err error) {
+		if used, err = t.adoptGroups(lease); err == nil {
+			err = t.adoptRegistrations(lease)
+		}
+		return asQueryError(err)
+	}}
+	if s.commit(ctx, []*op{o}); o.err != nil {
+		return o.err
+	}
+	return s.makeGroupDirs(lease, used)
+}
+
+// importGroups fills the ledger's tables. The memberships come last, so their import
+// marks both as complete.
+func importGroups(ctx context.Context, lease ledger.Lease, own groupTables) error {
+	groups := make([]ledger.Record, 0, len(own.names))
+	for _, name := range own.names {
+		groups = append(groups, agentrecord.PutGroup(name).Record)
+	}
+	if err := ledger.Import(ctx, lease, ledger.Groups, groups); err != nil {
+		return err
+	}
+	members := make([]ledger.Record, 0, len(own.members))
+	for _, id := range slices.Sorted(maps.Keys(own.members)) {
+		members = append(members, agentrecord.SetGroups(id, own.members[id]).Record)
+	}
+	return ledger.Import(ctx, lease, ledger.Members, members)
+}
+
+// commitNewGroups commits those of the named groups that have a directory but no record.
+// The earlier master replicated the directory and stopped before it inserted the row.
+func (s *Store) commitNewGroups(ctx context.Context, lease ledger.Lease, names []string) error {
+	var changes []ledger.Change
+	for _, name := range names {
+		if _, known := lease.Get(ledger.Groups, name); known {
+			continue
+		}
+		if _, err := os.Stat(s.groupDir(name)); err == nil || name == agent.DefaultGroup {
+			changes = append(changes, agentrecord.PutGroup(name))
+		}
+	}
+	if len(changes) == 0 {
+		return nil
+	}
+	return lease.Commit(ctx, changes...)
+}
+
+func (s *Store) groupDir(name string) string { return s.homePath(path.Join(sharedDir, name)) }
+
+// adoptGroups makes the groups and all agents' memberships equal to the ledger's. It
+// returns the groups that have members.
+func (t *tx) adoptGroups(lease ledger.Lease) (used map[string]bool, err error) {
+	var all []assignment
+	for r := range t.s.roster.after(beforeAll) {
+		all = append(all, assignment{id: r.id})
+	}
+	used, lists := map[string]bool{}, map[string]*groupList{}
+	for i := range all {
+		text := agentrecord.Groups(lease, all[i].id)
+		if lists[text] == nil {
+			lists[text] = &groupList{names: agentrecord.GroupNames(text)}
+			for _, name := range lists[text].names {
+				used[name] = true
+			}
+		}
+		all[i].list = lists[text]
+	}
+	wanted := maps.Clone(used)
+	for r := range lease.All(ledger.Groups) {
+		if agent.CheckGroupName(r.Key) == nil {
+			wanted[r.Key] = true
+		}
+	}
+	if err := t.insertMissingGroups(slices.Sorted(maps.Keys(wanted))); err != nil {
+		return nil, err
+	}
+	for part := range slices.Chunk(all, relationBatch) {
+		if failed, err := t.assign(part); failed != nil || err != nil {
+			return nil, errors.Join(failed, err)
+		}
+	}
+	return used, t.deleteGroupsExcept(wanted)
+}
+
+// deleteGroupsExcept deletes the rows of all other groups, which must have no members.
+func (t *tx) deleteGroupsExcept(wanted map[string]bool) error {
+	names, err := readGroupNames(t.c)
+	if err != nil {
+		return err
+	}
+	for number, name := range names {
+		if wanted[name] {
+			continue
+		}
+		if err := t.exec("DELETE FROM `group` WHERE id = ?1", number); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// makeGroupDirs creates the missing directories of the ledger's groups that are in use.
+// A group's files are replicated a moment after its row and its first members, and
+// without a directory the group would be deleted with these memberships.
+func (s *Store) makeGroupDirs(lease ledger.Lease, used map[string]bool) error {
+	for name := range used {
+		if _, exists := lease.Get(ledger.Groups, name); !exists {
+			continue // deleted while an agent enrolled into it
+		}
+		if _, err := os.Stat(s.groupDir(name)); !errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err := os.MkdirAll(s.groupDir(name), groupDirMode); err != nil {
+			return err
+		}
+		s.log.Warn("A group has members but no replicated files; its directory is created empty.", slog.String("group", name))
+	}
+	return nil
+}
+
+// registration is an agent's key and enrolment time in the ledger.
+type registration struct {
+	key    agent.Key
+	serial uint64
+	added  int64
+}
+
+// adoptRegistrations corrects the keys and enrolment times in the agents' rows. A worker
+// keeps a row when its agent gets another key, and doesn't know the enrolment times.
+func (t *tx) adoptRegistrations(lease ledger.Lease) error {
+	committed := map[agent.ID]registration{}
+	for r := range lease.All(ledger.Keys) {
+		line, _ := agentrecord.ParseLine(r)
+		key, ok, _ := agent.ParseKey(line.Text.Reveal()) // other records and malformed lines have no key
+		if first, repeated := committed[key.ID]; ok && !key.Removed && (!repeated || line.Serial < first.serial) {
+			committed[key.ID] = registration{key, line.Serial, line.Added}
+		}
+	}
+	var rekeyed, redated []registration
+	err := sqlitedb.Select(t.c, "SELECT id, internal_key, date_add FROM agent WHERE id > 0", func(st *sqlitedb.Stmt) error {
+		r, ok := committed[agent.ID(st.ColumnInt64(0))]
+		if ok && st.ColumnText(1) != r.key.Secret.Reveal() {
+			rekeyed = append(rekeyed, r)
+		}
+		if off := st.ColumnInt64(2) - r.added; r.added > 0 && max(off, -off) > addedSlack {
+			redated = append(redated, r)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for _, r := range rekeyed {
+		err := t.exec("UPDATE agent SET internal_key = ?2, register_ip = ?3 WHERE id = ?1", int64(r.key.ID), r.key.Secret.Reveal(), r.key.Address)
+		if err != nil {
+			return err
+		}
+	}
+	for _, r := range redated {
+		if err := t.execInts("UPDATE agent SET date_add = ?2 WHERE id = ?1", int64(r.key.ID), r.added); err != nil {
+			return err
+		}
+		if edited := t.edit(r.key.ID); edited != nil {
+			edited.addedAt = r.added
+		}
+	}
+	return nil
+}
+
+// adoptAfterRestore gives a restored database the ledger's groups, if this is an elected
+// master. It must run inside runExclusive.
+func (s *Store) adoptAfterRestore(ctx context.Context) error {
+	lease, _ := s.lease()
+	if lease == nil {
+		return nil
+	}
+	if err := s.adopt(ctx, lease); err != nil {
+		return resign(lease, err)
+	}
+	s.log.Warn("Groups and memberships are replicated, so the backup's are not restored; 'testudo ctl masters restore' restores them.")
+	return nil
+}
