@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
 )
 
@@ -83,7 +84,7 @@ func (e *env) checkText(cfg *config.Config, problems []config.Problem, settings 
 		fmt.Fprintf(e.err, "testudo: the configuration of %s has %s\n", cfg.Home, plural(count, "error"))
 		return nil
 	}
-	what := fmt.Sprintf("%s %s of cluster %s", configuredRole(cfg), cfg.Cluster.NodeName, cfg.Cluster.Name)
+	what := fmt.Sprintf("%s %s of cluster %s", ctl.ConfiguredRole(cfg), cfg.Cluster.NodeName, cfg.Cluster.Name)
 	fmt.Fprintf(e.out, "The configuration of %s is valid: %s.\n", cfg.Home, what)
 	return nil
 }

@@ -56,9 +56,10 @@ type root struct {
 	DB     dbCmd     `cmd:"" group:"Node" name:"db" help:"Back up, restore and check a node's agent database."`
 	Alerts alertsCmd `cmd:"" group:"Node" help:"Verify the checksums of old alerts and archives."`
 
-	Ctl   ctlCmd   `cmd:"" group:"Cluster" help:"Show the cluster's nodes, health and problems."`
-	Files filesCmd `cmd:"" group:"Cluster" help:"Show the synchronisation state of files on each node."`
-	API   apiCmd   `cmd:"" group:"Cluster" name:"api" help:"Use and administer the HTTP API."`
+	Ctl     ctlCmd     `cmd:"" group:"Cluster" help:"Show the cluster's nodes, health and problems."`
+	Files   filesCmd   `cmd:"" group:"Cluster" help:"Show the synchronisation state of files on each node."`
+	Witness witnessCmd `cmd:"" group:"Cluster" help:"Vote in the election of the master, as the third machine of a site with two nodes."`
+	API     apiCmd     `cmd:"" group:"Cluster" name:"api" help:"Use and administer the HTTP API."`
 
 	Agents agentsCmd `cmd:"" group:"Agents" help:"Manage agents, their keys and their groups."`
 	Groups groupsCmd `cmd:"" group:"Agents" help:"List, create and remove groups of agents."`

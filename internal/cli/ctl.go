@@ -25,6 +25,8 @@ type ctlCmd struct {
 	Why    ctlWhyCmd    `cmd:"" help:"Explain why a node is behind or disconnected, and what to do. The exit code is 3 if it isn't healthy."`
 	Watch  ctlWatchCmd  `cmd:"" help:"Show the cluster's state and refresh it until Ctrl-C."`
 	Forget ctlForgetCmd `cmd:"" help:"Make the master forget a worker that has left permanently."`
+
+	Masters ctlMastersCmd `cmd:"" help:"Show and change the nodes that elect the master."`
 }
 
 // asControl returns the arguments after "ctl" if they use cluster_control's options, as

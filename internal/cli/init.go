@@ -14,6 +14,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/textfile"
 )
 
@@ -215,7 +216,7 @@ func readSmall(name string) ([]byte, error) {
 func initSummary(dir string, r home.Report, cfg *config.Config, users []userdb.Credential) string {
 	c := &cfg.Cluster
 	var b strings.Builder
-	fmt.Fprintf(&b, "Home of %s %s: %s\n", configuredRole(cfg), c.NodeName, dir)
+	fmt.Fprintf(&b, "Home of %s %s: %s\n", ctl.ConfiguredRole(cfg), c.NodeName, dir)
 	shipped := 0
 	for _, name := range r.Created {
 		if strings.HasPrefix(name, "ruleset/") && !strings.HasSuffix(name, "/") {

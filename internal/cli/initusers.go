@@ -28,7 +28,7 @@ func usersConfig(cfg *config.Config, hasher *password.Hasher) userdb.Config {
 // needsUsers reports whether init should create the API's users. A node that has joined an
 // election gets them from the ledger.
 func needsUsers(cfg *config.Config) bool {
-	return cfg.Cluster.Role == config.Master && cfg.ServesAPI() && !ctl.HasElectionState(cfg.Home)
+	return cfg.Cluster.Role == config.Master && cfg.ServesAPI() && !ctl.HasJoined(cfg)
 }
 
 // createUsers creates the API's users on a master that serves the API and has none. It

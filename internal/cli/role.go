@@ -9,14 +9,6 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
-// configuredRole returns what can be said about a node's role without asking the node.
-func configuredRole(cfg *config.Config) string {
-	if ctl.IsEligible(cfg) {
-		return "master-eligible node"
-	}
-	return string(cfg.Cluster.Role)
-}
-
 // isWorker reports whether the node in dir is known to be a worker at the moment.
 func isWorker(ctx context.Context, dir string) bool {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)

@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 
+	"testudo/internal/cluster/follow"
 	"testudo/internal/cluster/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/confine"
 )
 
 // ErrStoppedMember is returned by FindRole for a master-eligible node that isn't running.
@@ -18,13 +21,28 @@ var ErrStoppedMember = errors.New("the node is master-eligible and isn't running
 // RoleEligible stands for the role of a master-eligible node that can't be asked.
 const RoleEligible = "eligible"
 
-// HasElectionState reports whether the node in dir has joined an election.
-func HasElectionState(dir string) bool { return replica.HasState(filepath.Join(dir, home.MastersDir)) }
+// SavedMasters returns the master-eligible nodes that the node in dir last learned of.
+func SavedMasters(dir string) []follow.Master {
+	root, err := confine.Open(dir)
+	if err != nil {
+		return nil
+	}
+	defer root.Close()
+	return follow.NewWorker(follow.WorkerConfig{Home: root}).Masters()
+}
+
+// HasJoined reports whether a node has joined an election. A former master that has lost
+// its state still counts, because it joins again when it starts.
+func HasJoined(cfg *config.Config) bool {
+	isOwn := func(m follow.Master) bool { return m.Name == cfg.Cluster.NodeName }
+	return replica.HasState(filepath.Join(cfg.Home, home.MastersDir)) ||
+		cfg.Cluster.Role == config.Master && slices.ContainsFunc(SavedMasters(cfg.Home), isOwn)
+}
 
 // IsEligible reports whether an election, and not ossec.conf, decides a node's role.
 func IsEligible(cfg *config.Config) bool {
 	_, listed := cfg.OwnMasterEntry()
-	return !cfg.Cluster.Disabled && (listed || HasElectionState(cfg.Home))
+	return !cfg.Cluster.Disabled && (listed || HasJoined(cfg))
 }
 
 // FindRole returns a node's real role, and whether an election has decided it. It asks a
@@ -43,8 +61,16 @@ func FindRole(ctx context.Context, cfg *config.Config) (role config.Role, electe
 		return config.Role(running.Type), true, nil
 	case !fault.Has(err, fault.NotRunning):
 		return "", true, err
-	case HasElectionState(cfg.Home):
+	case HasJoined(cfg):
 		return "", true, ErrStoppedMember
 	}
 	return cfg.Cluster.Role, false, nil
+}
+
+// ConfiguredRole returns the words for a node's role that are true without asking it.
+func ConfiguredRole(cfg *config.Config) string {
+	if IsEligible(cfg) {
+		return "master-eligible node"
+	}
+	return string(cfg.Cluster.Role)
 }

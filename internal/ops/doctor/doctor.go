@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
 	"testudo/internal/node"
+	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
 )
 
@@ -63,6 +64,9 @@ type exam struct {
 	client   *ctl.Client
 	timeout  time.Duration // the timeout for one request to the node
 	stuck    bool          // the node accepts connections but doesn't answer
+
+	eligible bool            // an election decides the node's role
+	election failover.Report // set by the "masters" check; empty unless the node answers
 }
 
 // checks lists all checks in the order in which they run. Checks that depend on the
@@ -75,6 +79,7 @@ var checks = []struct {
 	{"configuration", (*exam).configuration, false},
 	{"key", (*exam).key, false},
 	{"process", (*exam).process, false},
+	{"masters", (*exam).masters, true},
 	{"sockets", (*exam).sockets, true},
 	{"ports", (*exam).ports, true},
 	{"enrolment", (*exam).enrolment, true},
@@ -132,6 +137,9 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 	x.cfg, x.problems = home.ReadConfig(dir, as)
 	x.cfg, x.problems = node.ReadAgain(ctx, x.cfg, x.problems)
 	x.Node, x.Role = x.cfg.Cluster.NodeName, string(x.cfg.Cluster.Role)
+	if x.eligible = ctl.IsEligible(x.cfg); x.eligible {
+		x.Role = ctl.RoleEligible // until the node tells its role
+	}
 	var left []string
 	for _, c := range checks {
 		if ctx.Err() != nil {
@@ -184,8 +192,9 @@ func (x *exam) fail(remedy, format string, args ...any) {
 // answers reports whether a node runs and answers requests.
 func (x *exam) answers() bool { return x.Running && !x.stuck }
 
-// isWorker reports whether the node is configured as a worker.
-func (x *exam) isWorker() bool { return x.cfg.Cluster.Role == config.Worker }
+// isWorker reports whether the node is a worker. A master-eligible node counts as one only
+// if it has said so.
+func (x *exam) isWorker() bool { return x.Role == string(config.Worker) }
 
 // configuration reports the errors and warnings from loading the configuration.
 func (x *exam) configuration(context.Context) {
@@ -207,7 +216,7 @@ func (x *exam) configuration(context.Context) {
 		x.fail("Edit etc/ossec.conf; "+node.EnableHint(x.cfg)+".", "The cluster is disabled: no node runs with this configuration.")
 	}
 	if len(x.Findings) == n {
-		x.fine("The configuration is valid: %s %s of cluster %s.", x.Role, x.Node, x.cfg.Cluster.Name)
+		x.fine("The configuration is valid: %s %s of cluster %s.", ctl.ConfiguredRole(x.cfg), x.Node, x.cfg.Cluster.Name)
 	}
 }
 
@@ -260,6 +269,9 @@ func (x *exam) process(ctx context.Context) {
 		cfg, err = x.client.Config(asking)
 		cancel()
 		x.stuck = fault.Has(err, fault.RequestTimeout) || errors.Is(err, ctl.ErrClosed)
+		if x.eligible && err == nil {
+			x.Role = cfg.Type
+		}
 	}
 	switch {
 	case errors.Is(err, ctl.ErrClosed):
@@ -304,8 +316,8 @@ func (x *exam) node(ctx context.Context) {
 	n := len(x.Findings)
 	for _, r := range reports {
 		for _, f := range r.Findings {
-			if f.Kind != "" {
-				continue // the "cluster" check reports absent and rejected nodes
+			if f.Kind != "" || f.Election {
+				continue // the "cluster" and "masters" checks report these
 			}
 			remedy := f.Remedy
 			if remedy == "" {
@@ -319,10 +331,12 @@ func (x *exam) node(ctx context.Context) {
 			}
 		}
 	}
-	if len(x.Findings) == n && len(reports) > 0 && len(why.Lost(reports)) == 0 {
+	if len(x.Findings) == n && len(reports) > 0 && len(why.Lost(reports)) == 0 && !slices.ContainsFunc(reports[0].Findings, isElectionProblem) {
 		x.fine("%s", reports[0].Summary)
 	}
 }
+
+func isElectionProblem(f why.Finding) bool { return f.Election && f.Severity != why.Note }
 
 // mayRead returns an error if this user can't read a file. A missing file is no error.
 func mayRead(path string) error {

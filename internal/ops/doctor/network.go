@@ -113,14 +113,19 @@ func (x *exam) dial(ctx context.Context, network, address string) error {
 	return conn.Close()
 }
 
-// ports checks the cluster and metrics ports. On a worker, which has no cluster port,
-// it checks that the master's port is reachable.
+// ports checks the cluster and metrics ports. On a plain worker, which has no cluster
+// port, it checks that the master's port is reachable.
 func (x *exam) ports(ctx context.Context) {
 	cluster := &x.cfg.Cluster
 	port := strconv.Itoa(cluster.Port)
-	if x.isWorker() {
+	switch known := x.knownMasters(); {
+	case x.eligible:
+		x.port(ctx, "cluster", x.eligibleAddress(), Error, "Stop the other program, or give this node another port under masters in "+config.SettingsPath+".")
+	case x.isWorker() && len(known) > 0:
+		x.anyMaster(ctx, known)
+	case x.isWorker():
 		x.master(ctx, net.JoinHostPort(cluster.MasterAddress(), port))
-	} else if !cluster.Disabled {
+	case !cluster.Disabled:
 		x.port(ctx, "cluster", net.JoinHostPort(cluster.BindAddr, port), Error,
 			"Stop the other program, or set another <port> on all nodes of the cluster.")
 	}

@@ -45,7 +45,7 @@ func (x *exam) limits(context.Context) {
 	if x.cfg.AgentDBEmbedded() {
 		need += set.AgentDB.Connections
 	}
-	if !x.isWorker() {
+	if !x.isWorker() || x.eligible {
 		need += set.Limits.Connections
 	}
 	if x.cfg.EnrolmentEmbedded() && x.cfg.Auth.RemoteEnrollment {

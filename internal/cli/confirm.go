@@ -1,0 +1,45 @@
+package cli
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+)
+
+// yesFlag is the --yes flag of a command that asks before it does harm.
+type yesFlag struct {
+	Yes bool `help:"Don't ask."`
+}
+
+var errNotConfirmed = errors.New("not confirmed, so nothing was changed; answer yes, or give --yes")
+
+// confirm writes the explanation to standard error. Unless --yes is given, it then asks
+// the question and fails if the next line of standard input isn't "yes".
+func (f yesFlag) confirm(e *env, explanation, question string) error {
+	fmt.Fprint(e.err, explanation)
+	if f.Yes {
+		return nil
+	}
+	fmt.Fprintf(e.err, "\n%s Type yes to go on: ", question)
+	answer := make(chan string, 1)
+	go func() { // after an interrupt, this ends with the process
+		line, _ := bufio.NewReader(io.LimitReader(os.Stdin, 1<<10)).ReadString('\n') // an error is no "yes"
+		answer <- line
+	}()
+	select {
+	case line := <-answer:
+		if !strings.HasSuffix(line, "\n") {
+			fmt.Fprintln(e.err)
+		}
+		if strings.TrimSpace(line) != "yes" {
+			return errNotConfirmed
+		}
+		return nil
+	case <-e.ctx.Done():
+		fmt.Fprintln(e.err)
+		return e.ctx.Err()
+	}
+}

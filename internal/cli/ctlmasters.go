@@ -1,0 +1,202 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"testudo/internal/node/failover"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/screen"
+)
+
+// ctlMastersCmd groups the subcommands of "testudo ctl masters" (docs/failover.md).
+type ctlMastersCmd struct {
+	Status   mastersStatusCmd   `cmd:"" default:"withargs" help:"Show the master, and each member's role, term, lag and health. The exit code is 3 if there is a problem."`
+	Add      mastersAddCmd      `cmd:"" help:"Make a worker master-eligible, without stopping it."`
+	Remove   mastersRemoveCmd   `cmd:"" help:"Remove a member from the election. A node stays a plain worker."`
+	Transfer mastersTransferCmd `cmd:"" help:"Make another member the master. Nothing is lost."`
+	Promote  mastersPromoteCmd  `cmd:"" help:"Make this node the master although it has no majority."`
+	Disable  mastersDisableCmd  `cmd:"" help:"End the election on this node: its role comes from ossec.conf again."`
+	Backup   mastersBackupCmd   `cmd:"" help:"Save the replicated keys, groups, files and users in a file."`
+	Restore  mastersRestoreCmd  `cmd:"" help:"Replace the replicated keys, groups, files and users with a backup."`
+}
+
+// mastersFlags are the flags of all subcommands of "testudo ctl masters".
+type mastersFlags struct{ nodeFlags }
+
+// ask sends a request to the node.
+func (f *mastersFlags) ask(e *env, request failover.Request) (failover.Report, error) {
+	client, dir, err := f.client()
+	if err != nil {
+		return failover.Report{}, err
+	}
+	report, err := client.Masters(e.ctx, request)
+	return report, withRemedy(err, dir)
+}
+
+// run sends a request, and prints its outcome and the resulting members.
+func (f *mastersFlags) run(e *env, request failover.Request) error {
+	report, err := f.ask(e, request)
+	if err != nil {
+		return err
+	}
+	return f.print(e, report)
+}
+
+func (f *mastersFlags) print(e *env, report failover.Report) error {
+	switch {
+	case f.JSON:
+		return writeJSON(e.out, report)
+	case report.Message == "":
+		return e.print(ctl.MastersText(report, time.Now(), screen.New(e.out).Width()))
+	}
+	return e.print(ctl.OutcomeText(report, time.Now(), screen.New(e.out).Width()))
+}
+
+type mastersStatusCmd struct{ mastersFlags }
+
+// Run shows the election as the node sees it.
+func (c *mastersStatusCmd) Run(e *env) error {
+	report, err := c.ask(e, failover.Request{Op: failover.OpStatus})
+	if err == nil {
+		err = c.print(e, report)
+	}
+	if err == nil && !ctl.AreMastersWell(report) {
+		return codeError(exitUnhealthy)
+	}
+	return err
+}
+
+type mastersAddCmd struct {
+	mastersFlags
+	Node    string `arg:"" optional:"" name:"node" help:"Name of a connected Testudo worker, or of a removed witness. Default: this master itself."`
+	Address string `placeholder:"HOST[:PORT]" help:"Where the other members reach the node. Default: the address from which it has connected, and the cluster's port."`
+}
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*mastersAddCmd) Help() string {
+	return "Run this on the master. The first add begins the election and creates etc/masters.key, which each new member needs a copy of. " +
+		"The command returns when the node has caught up. A standby takes over by itself only if there are at least three members."
+}
+
+// Run adds the node and waits until it has caught up.
+func (c *mastersAddCmd) Run(e *env) error {
+	return c.run(e, failover.Request{Op: failover.OpAdd, Name: c.Node, Address: c.Address})
+}
+
+type mastersRemoveCmd struct {
+	mastersFlags
+	Node string `arg:"" name:"node" help:"Name of the member. It doesn't have to be running."`
+}
+
+// Run removes the member.
+func (c *mastersRemoveCmd) Run(e *env) error {
+	return c.run(e, failover.Request{Op: failover.OpRemove, Name: c.Node})
+}
+
+type mastersTransferCmd struct {
+	mastersFlags
+	Node string `arg:"" name:"node" help:"Name of the standby that becomes the master."`
+}
+
+// Run hands the master's role over.
+func (c *mastersTransferCmd) Run(e *env) error {
+	return c.run(e, failover.Request{Op: failover.OpTransfer, Name: c.Node})
+}
+
+type mastersPromoteCmd struct {
+	mastersFlags
+	Force bool `help:"Accept that acknowledged changes may be lost. Without it, the command only explains."`
+	yesFlag
+}
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*mastersPromoteCmd) Help() string {
+	return "Use this if the master of two nodes has failed, or if a majority is lost for good. Run it on the surviving node with the newest log. " +
+		"It shows the logs of the nodes that answer and what may be lost, and asks before it changes anything."
+}
+
+// Run explains the risks, asks, and promotes the node.
+func (c *mastersPromoteCmd) Run(e *env) error {
+	report, err := c.ask(e, failover.Request{Op: failover.OpStatus})
+	if err != nil {
+		return err
+	}
+	s := report.Replica
+	switch {
+	case s == nil || s.Removed:
+		return fmt.Errorf("%s isn't master-eligible, so it can't be promoted", report.Node)
+	case s.Master != "" && s.Majority:
+		return fmt.Errorf("%s is the master and has a majority; to choose another master, use 'testudo ctl masters transfer NODE'", s.Master)
+	}
+	explanation := ctl.PromotionText(s, time.Now(), screen.New(e.err).Width())
+	if !c.Force {
+		fmt.Fprint(e.err, explanation)
+		return errors.New("nothing was changed; to promote this node, repeat the command with --force")
+	}
+	if err := c.confirm(e, explanation, "Promote "+printable(s.Name)+"?"); err != nil {
+		return err
+	}
+	return c.run(e, failover.Request{Op: failover.OpPromote, Force: true})
+}
+
+type mastersDisableCmd struct{ mastersFlags }
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*mastersDisableCmd) Help() string {
+	return "Run this on a removed node, or on the master after removing all other members. " +
+		"First delete the list \"masters\" in its etc/testudo.yaml, and set <node_type> in its etc/ossec.conf to the role that it has."
+}
+
+// Run ends the election on the node.
+func (c *mastersDisableCmd) Run(e *env) error {
+	return c.run(e, failover.Request{Op: failover.OpDisable})
+}
+
+type mastersBackupCmd struct {
+	mastersFlags
+	File string `arg:"" placeholder:"FILE" help:"The new file. The node writes it, so choose a directory that its account may write, such as backup in the home."`
+}
+
+// Run has the node write a backup.
+func (c *mastersBackupCmd) Run(e *env) error {
+	path, err := absolutePath(c.File)
+	if err != nil {
+		return err
+	}
+	report, err := c.ask(e, failover.Request{Op: failover.OpBackup, File: path})
+	switch {
+	case err != nil:
+		return err
+	case c.JSON:
+		return writeJSON(e.out, report)
+	}
+	return e.print(printable(report.Message) + "\n")
+}
+
+type mastersRestoreCmd struct {
+	mastersFlags
+	File string `arg:"" placeholder:"FILE" help:"The backup. The node reads it, so its account needs access."`
+	yesFlag
+}
+
+// Run asks, and has the node restore a backup.
+func (c *mastersRestoreCmd) Run(e *env) error {
+	path, err := absolutePath(c.File)
+	if err != nil {
+		return err
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		return fmt.Errorf("look for the backup: %w", err)
+	}
+	explanation := fmt.Sprintf("The keys, groups, synchronised files and users of the whole cluster become those in %s,\n"+
+		"a file of %s. Later changes are lost: agents that have enrolled since then must enrol again.\n",
+		path, info.ModTime().Format(time.DateTime))
+	if err := c.confirm(e, explanation, "Restore it?"); err != nil {
+		return err
+	}
+	return c.run(e, failover.Request{Op: failover.OpRestore, File: path})
+}

@@ -1,0 +1,97 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"path/filepath"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/node"
+	"testudo/internal/node/failover"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+// witnessCmd implements "testudo witness" (docs/failover.md).
+type witnessCmd struct {
+	Dir     string   `required:"" placeholder:"DIR" help:"Directory for the witness's state. It is created if necessary."`
+	Name    string   `required:"" placeholder:"NAME" help:"Name of the witness, unique in its cluster."`
+	Address string   `required:"" placeholder:"ADDR" help:"HOST or HOST:PORT at which the master-eligible nodes reach the witness. The default port is 1516."`
+	Join    []string `required:"" placeholder:"ADDR" help:"Addresses of master-eligible nodes, separated by commas."`
+	Listen  string   `placeholder:"HOST:PORT" help:"Where to listen. Default: all addresses, and the port of --address."`
+	Cluster string   `default:"wazuh" help:"Name of the cluster, as in the nodes' ossec.conf."`
+	KeyFile string   `placeholder:"FILE" help:"A copy of the nodes' etc/masters.key. Default: masters.key in --dir."`
+	Metrics string   `placeholder:"HOST:PORT" help:"Listen address for metrics and health checks. Default: none."`
+	Debug   int      `short:"d" type:"counter" help:"Log more; -dd even more."`
+}
+
+// defaultClusterPort is the port of an address that has none.
+const defaultClusterPort = 1516
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*witnessCmd) Help() string {
+	return "A witness needs no home and serves no agents. Its directory holds a copy of the replicated state, including the agents' keys. " +
+		"It logs to standard error. Use the same command line for every start."
+}
+
+// settings validates the flags and returns them as the witness's settings.
+func (c *witnessCmd) settings() (cfg failover.WitnessConfig, err error) {
+	cfg = failover.WitnessConfig{
+		Dir: c.Dir, Cluster: c.Cluster, Name: c.Name, KeyFile: cmp.Or(c.KeyFile, filepath.Join(c.Dir, filepath.Base(home.MastersKeyPath))),
+	}
+	if err := config.CheckWorkerName(c.Name); err != nil {
+		return cfg, fmt.Errorf("--name: %w", err)
+	}
+	if cfg.Address, err = config.MasterAddress(c.Address, defaultClusterPort); err != nil {
+		return cfg, fmt.Errorf("--address: %w", err)
+	}
+	_, port, _ := net.SplitHostPort(cfg.Address) // MasterAddress has validated it
+	cfg.Listen = cmp.Or(c.Listen, net.JoinHostPort("0.0.0.0", port))
+	if _, _, err := net.SplitHostPort(cfg.Listen); err != nil {
+		return cfg, fmt.Errorf("--listen must be HOST:PORT: %w", err)
+	}
+	if len(c.Join) == 0 || c.Dir == "" {
+		return cfg, errors.New("--dir and --join can't be empty")
+	}
+	cfg.Join = make([]string, len(c.Join))
+	for i, text := range c.Join {
+		if cfg.Join[i], err = config.MasterAddress(text, defaultClusterPort); err != nil {
+			return cfg, fmt.Errorf("--join: %w", err)
+		}
+	}
+	return cfg, nil
+}
+
+// Run runs the witness until a signal ends it.
+func (c *witnessCmd) Run(e *env) (err error) {
+	cfg, err := c.settings()
+	if err != nil {
+		return usageError{text: err.Error()}
+	}
+	level := new(slog.LevelVar)
+	level.Set(logging.Level(c.Debug))
+	log, err := logging.Open(logging.Options{Stderr: true, Level: level})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, log.Close()) }()
+	cfg.Log, cfg.Metrics, cfg.Board = log.Logger(), node.NewRegistry(c.Name, "witness"), status.NewBoard()
+	status.Publish(cfg.Metrics, "conditions", cfg.Board.All)
+	tasks := lifecycle.New(cfg.Log)
+	if c.Metrics != "" {
+		server := &status.Server{Registry: cfg.Metrics, Board: cfg.Board, Log: cfg.Log}
+		listener, err := server.Listen(e.ctx, c.Metrics)
+		if err != nil {
+			return err
+		}
+		tasks.Add("metrics", func(ctx context.Context) error { return server.Serve(ctx, listener) })
+	}
+	tasks.Add("witness", func(ctx context.Context) error { return failover.RunWitness(ctx, cfg) })
+	return tasks.Run(e.ctx)
+}

@@ -1,0 +1,49 @@
+package ctl
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// EnrolmentSettings holds a node's active <auth> section and its enrolment password. It
+// can only be compared, so that the password isn't printed by accident.
+type EnrolmentSettings struct{ values map[string]string }
+
+// Format implements fmt.Formatter. It hides the settings.
+func (EnrolmentSettings) Format(f fmt.State, _ rune) { fmt.Fprint(f, "(enrolment settings)") }
+
+// EnrolmentSettings returns the settings with which a connected node enrols agents.
+func (c *Client) EnrolmentSettings(ctx context.Context, node string) (EnrolmentSettings, error) {
+	args := arguments{"node_id": node, "component": "auth", "config": "auth"}
+	affected, err := c.call(ctx, "wazuh.manager", "get_config", "distributed_master", args)
+	if err != nil {
+		return EnrolmentSettings{}, err
+	}
+	var active struct {
+		Auth     map[string]json.RawMessage `json:"auth"`
+		Password string                     `json:"authd.pass"`
+	}
+	if len(affected.Items) != 1 || json.Unmarshal(affected.Items[0], &active) != nil {
+		return EnrolmentSettings{}, errors.New("the answer to get_config has no enrolment settings")
+	}
+	values := map[string]string{"the password": active.Password}
+	for _, option := range []string{"disabled", "use_password", "use_source_ip", "purge", "force", "agents", "ssl_verify_host"} {
+		values["<"+option+">"] = string(active.Auth[option])
+	}
+	return EnrolmentSettings{values}, nil
+}
+
+// Differences returns the names of the settings that decide an enrolment and differ in
+// other, such as "<force>" or "the password".
+func (s EnrolmentSettings) Differences(other EnrolmentSettings) (names []string) {
+	for name, value := range s.values {
+		if other.values[name] != value {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}

@@ -1,0 +1,191 @@
+package ctl
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/cluster/follow"
+	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/why"
+	"testudo/internal/installation/fault"
+	"testudo/internal/node/failover"
+	"testudo/internal/platform/screen"
+)
+
+// ErrNoElections is returned by Client.Masters if the node lacks the command.
+var ErrNoElections = errors.New("the node runs Wazuh or an older Testudo, which can't elect a master")
+
+// mastersTimeout is longer than the node's own limit, whose error says more.
+const mastersTimeout = failover.CommandTime + time.Minute
+
+// Masters sends a request about the master-eligible nodes, and waits until it is done.
+func (c *Client) Masters(ctx context.Context, request failover.Request) (report failover.Report, err error) {
+	argument, err := json.Marshal(request)
+	if err != nil {
+		return report, fmt.Errorf("encode the request: %w", err)
+	}
+	patient := *c
+	if request.Op != failover.OpStatus {
+		patient.options.ResultTime = mastersTimeout
+	}
+	answer, err := patient.ask(ctx, "t_masters", argument)
+	if why.IsUnknown(err) {
+		return report, ErrNoElections
+	}
+	if f, ok := errors.AsType[*fault.Error](err); ok && f.Code == fault.Unspecified {
+		if text, ok := f.Extra.(string); ok { // a refusal, not the internal error that its number means
+			return report, errors.New(text)
+		}
+	}
+	if err != nil {
+		return report, err
+	}
+	if err := json.Unmarshal(answer, &report); err != nil {
+		return report, fmt.Errorf("read the answer about the masters: %w", err)
+	}
+	return report, nil
+}
+
+// MastersText formats a report for "testudo ctl masters", with times relative to now.
+func MastersText(r failover.Report, now time.Time, width int) string {
+	election := why.DescribeElection(r.Replica)
+	if election == nil {
+		return outsiderText(r, width)
+	}
+	var b strings.Builder
+	fmt.Fprintln(&b, printable(election.Summary))
+	if !election.Since.IsZero() {
+		fmt.Fprintf(&b, "Since: %s\n", formatMoment(now, election.Since))
+	}
+	for _, line := range election.Effects {
+		fmt.Fprintln(&b, line)
+	}
+	if election.Remedy != "" {
+		fmt.Fprintf(&b, "To do: %s\n", election.Remedy)
+	}
+	writeMembers(&b, r.Replica, now, width)
+	if changes := r.Replica.Changes; len(changes) > 1 {
+		b.WriteString("\n" + changesTable(changes, now, width))
+	}
+	return b.String()
+}
+
+// OutcomeText formats the report on a change: its outcome, and the members afterwards.
+func OutcomeText(r failover.Report, now time.Time, width int) string {
+	var b strings.Builder
+	fmt.Fprintln(&b, printable(r.Message))
+	if r.Replica != nil && !r.Replica.Removed {
+		writeMembers(&b, r.Replica, now, width)
+	}
+	return b.String()
+}
+
+// writeMembers writes the table of members, and a warning if their number is unfortunate.
+func writeMembers(b *strings.Builder, s *replica.Status, now time.Time, width int) {
+	if len(s.Members) == 0 {
+		return
+	}
+	b.WriteString("\n" + membersTable(s.Members, now, width))
+	if f, ok := why.CheckMemberCount(len(s.Members)); !ok && s.Master != "" {
+		b.WriteByte('\n')
+		writeFinding(b, f, now)
+	}
+}
+
+// outsiderText describes a node that takes no part in an election.
+func outsiderText(r failover.Report, width int) string {
+	name := printable(r.Node)
+	var text string
+	switch {
+	case r.Replica != nil:
+		text = fmt.Sprintf("%s was removed from the master-eligible nodes, and is a plain worker. 'testudo ctl masters add %[1]s' on the master adds it again.\n", name)
+	case len(r.Masters) > 0:
+		text = name + " is a plain worker. The master is elected among these nodes; run this command on one of them for details.\n"
+	case r.Mode == failover.ModeSingle:
+		return name + " is the master by its configuration, and no other node can take over. See 'testudo ctl masters add --help'.\n"
+	default:
+		return name + " is a plain worker, and knows of no election: its master is fixed.\n"
+	}
+	if len(r.Masters) > 0 {
+		text += "\n" + listTable(r.Masters, width)
+	}
+	return text
+}
+
+func listTable(list []follow.Master, width int) string {
+	rows := make([][]string, len(list))
+	for i, m := range list {
+		rows[i] = []string{m.Name, "eligible", m.Address}
+		if m.Witness {
+			rows[i][1] = "witness"
+		}
+	}
+	return screen.Table([]screen.Column{{Title: "node"}, {Title: "role"}, {Title: "address"}}, rows, width)
+}
+
+func membersTable(members []replica.Member, now time.Time, width int) string {
+	rows := make([][]string, len(members))
+	for i, m := range members {
+		votes, term, lag := "no", "-", "-"
+		if m.Voter {
+			votes = "yes"
+		}
+		if m.Reachable {
+			term, lag = strconv.FormatUint(m.Term, 10), strconv.FormatUint(m.Lag, 10)
+		}
+		rows[i] = []string{m.Name, memberRole(m), votes, m.Address, term, lag, Ago(now, m.LastContact), memberHealth(m)}
+	}
+	return screen.Table([]screen.Column{
+		{Title: "node"}, {Title: "role"}, {Title: "votes"}, {Title: "address", Optional: true}, {Title: "term", Right: true},
+		{Title: "lag", Right: true}, {Title: "contact", Right: true}, {Title: "health"},
+	}, rows, width)
+}
+
+func memberRole(m replica.Member) string {
+	switch {
+	case m.Witness:
+		return string(replica.StateWitness)
+	case m.State == "":
+		return "-"
+	}
+	return string(m.State)
+}
+
+func memberHealth(m replica.Member) string {
+	switch {
+	case !m.Reachable:
+		return "no answer"
+	case m.Problem != "":
+		return m.Problem
+	}
+	return "well"
+}
+
+// changesTable lists the last changes of master, the newest first.
+func changesTable(changes []replica.Change, now time.Time, width int) string {
+	rows := make([][]string, len(changes))
+	for i, c := range changes {
+		rows[len(rows)-1-i] = []string{c.Master, strconv.FormatUint(c.Term, 10), Ago(now, c.Time) + " ago", c.Reason}
+	}
+	return screen.Table([]screen.Column{{Title: "master"}, {Title: "term", Right: true}, {Title: "took over", Right: true}, {Title: "reason"}}, rows, width)
+}
+
+// AreMastersWell reports whether an election, if there is one, has a master and only
+// healthy members.
+func AreMastersWell(r failover.Report) bool {
+	election := why.DescribeElection(r.Replica)
+	if election == nil {
+		return true
+	}
+	for _, m := range r.Replica.Members {
+		if !m.Reachable || m.Problem != "" {
+			return false
+		}
+	}
+	return election.ChangesPossible
+}

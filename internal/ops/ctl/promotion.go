@@ -1,0 +1,71 @@
+package ctl
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/cluster/replica"
+	"testudo/internal/platform/screen"
+)
+
+// PromotionText shows the members' logs, and explains what a forced promotion of the node
+// with the status s may lose.
+func PromotionText(s *replica.Status, now time.Time, width int) string {
+	var b strings.Builder
+	name := printable(s.Name)
+	own, _ := s.Member(s.Name)
+	fmt.Fprintf(&b, "%s\nA forced promotion makes %s the only member and the master, with the state that it has.\n", logsTable(s.Members, now, width), name)
+	var silent []string
+	newest := own
+	for _, m := range s.Members {
+		switch {
+		case !m.Reachable:
+			silent = append(silent, printable(m.Name))
+		case compareLogs(m, newest) > 0:
+			newest = m
+		}
+	}
+	switch {
+	case newest.Name == own.Name:
+	case newest.Witness:
+		fmt.Fprintf(&b, "!! The witness %s has a newer log. The changes that %s lacks will be lost.\n", printable(newest.Name), name)
+	default:
+		fmt.Fprintf(&b, "!! %s has a newer log. Promote that node instead, or the changes that %s lacks will be lost.\n", printable(newest.Name), name)
+	}
+	if len(silent) == 0 {
+		return b.String()
+	}
+	others := strings.Join(silent, ", ")
+	fmt.Fprintf(&b, " ! Keys, groups, files and users that were acknowledged but haven't reached %s will be lost.\n", name)
+	if !own.LastContact.IsZero() {
+		fmt.Fprintf(&b, "   Its last contact with a master was at %s.\n", formatMoment(now, own.LastContact))
+	}
+	fmt.Fprintf(&b, " ! No answer from %s. If a master still runs there, both sides acknowledge changes until they\n"+
+		"   meet, and then the changes of the other side are dropped. Make sure that those nodes are stopped.\n", others)
+	return b.String()
+}
+
+// compareLogs orders members by how new their logs are.
+func compareLogs(a, b replica.Member) int {
+	return cmp.Or(cmp.Compare(a.Lineage, b.Lineage), cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.LastIndex, b.LastIndex))
+}
+
+// logsTable lists the members, the newest log first.
+func logsTable(members []replica.Member, now time.Time, width int) string {
+	members = slices.SortedStableFunc(slices.Values(members), func(a, b replica.Member) int { return compareLogs(b, a) })
+	rows := make([][]string, len(members))
+	for i, m := range members {
+		log, lag := "-", "-"
+		if m.Reachable {
+			log, lag = fmt.Sprintf("%d (term %d)", m.LastIndex, m.LastTerm), strconv.FormatUint(m.Lag, 10)
+		}
+		rows[i] = []string{m.Name, memberRole(m), log, lag, Ago(now, m.LastContact), memberHealth(m)}
+	}
+	return screen.Table([]screen.Column{
+		{Title: "node"}, {Title: "role"}, {Title: "last entry", Right: true}, {Title: "lag", Right: true}, {Title: "contact", Right: true}, {Title: "health"},
+	}, rows, width)
+}
