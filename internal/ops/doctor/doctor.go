@@ -79,7 +79,7 @@ var checks = []struct {
 	{"configuration", (*exam).configuration, false},
 	{"key", (*exam).key, false},
 	{"process", (*exam).process, false},
-	{"masters", (*exam).masters, true},
+	{"masters", (*exam).masters, false},
 	{"sockets", (*exam).sockets, true},
 	{"ports", (*exam).ports, true},
 	{"enrolment", (*exam).enrolment, true},
