@@ -57,7 +57,7 @@ func (n *Node) addAPI(o Options) error {
 func (n *Node) localCommands(r *role) localsock.Commands {
 	calls := &n.roles
 	c := localsock.Commands{
-		Config: r.clusterSection, Status: n.metrics.MarshalJSON,
+		Config: r.clusterSection, Status: n.metrics.MarshalJSON, Masters: n.failover.Handle,
 		Nodes:  calls.query(func(c *localsock.Commands) query { return c.Nodes }),
 		Health: calls.query(func(c *localsock.Commands) query { return c.Health }),
 		Why:    calls.query(func(c *localsock.Commands) query { return c.Why }),

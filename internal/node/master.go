@@ -28,9 +28,10 @@ import (
 type masterRole struct {
 	spool     *bundle.Spool
 	files     *integrity.Master
-	builder   *groups.Builder   // nil unless this node writes merged.mg
-	keys      *keystore.Store   // nil if enrolment is external
-	registrar *registrar.Master // nil if enrolment is external
+	settle    func(context.Context, ...string) error // waits for the ledger; nil without an election
+	builder   *groups.Builder                        // nil unless this node writes merged.mg
+	keys      *keystore.Store                        // nil if enrolment is external
+	registrar *registrar.Master                      // nil if enrolment is external
 	users     *userdb.Store
 	hasher    *password.Hasher
 	reports   *agentinfo.Master
@@ -44,7 +45,7 @@ type masterRole struct {
 // buildMaster makes r the master's role.
 func (n *Node) buildMaster(ctx context.Context, r *role, spec roleSpec) error {
 	r.master = &masterRole{listener: spec.workers}
-	if err := n.takeOver(ctx, r, spec.lease); err != nil {
+	if err := n.takeOver(ctx, r, spec); err != nil {
 		return err
 	}
 	agents := n.masterAgents(r)
@@ -52,16 +53,17 @@ func (n *Node) buildMaster(ctx context.Context, r *role, spec roleSpec) error {
 	if err != nil {
 		return err
 	}
-	return n.masterCluster(ctx, r, slices.Concat(agents, []member.Exchange{r.master.files}, api, n.masterSightings()))
+	return n.masterCluster(ctx, r, slices.Concat(agents, []member.Exchange{r.master.files, n.failover.Announcer()}, api, n.masterSightings()))
 }
 
 // takeOver opens the master's stores. With a lease, each adopts the ledger, which is why
 // the order matters: the rows of agents and groups follow the files and keys, and
 // memberships need those rows. Nothing is served before the last step has succeeded.
-func (n *Node) takeOver(ctx context.Context, r *role, lease ledger.Lease) error {
+func (n *Node) takeOver(ctx context.Context, r *role, spec roleSpec) error {
+	lease := spec.lease
 	// Until the keys are imported, client.keys may be damaged by accident like any file.
 	replicated := lease != nil && ledger.IsImported(lease, ledger.Keys)
-	if err := n.masterFiles(r); err != nil {
+	if err := n.masterFiles(ctx, r, spec); err != nil {
 		return err
 	}
 	if err := n.masterKeys(r, lease); err != nil {
@@ -77,13 +79,12 @@ func (n *Node) takeOver(ctx context.Context, r *role, lease ledger.Lease) error 
 			return fmt.Errorf("take over the agents' groups: %w", err)
 		}
 	}
-	n.masterUsers(r)
-	return nil
+	return n.masterUsers(ctx, r, lease)
 }
 
 // masterFiles builds the master's end of the synchronisation of files, and the builder of
 // the groups' merged.mg.
-func (n *Node) masterFiles(r *role) (err error) {
+func (n *Node) masterFiles(ctx context.Context, r *role, spec roleSpec) (err error) {
 	m, cfg := r.master, n.cfg
 	own, com, set := cfg.Intervals.Master, cfg.Intervals.Communication, cfg.Testudo
 	if m.spool, err = bundle.OpenSpool(n.home, spoolDir, int64(set.Integrity.CacheBytes), com.CompressLevel); err != nil {
@@ -97,6 +98,10 @@ func (n *Node) masterFiles(r *role) (err error) {
 		HoldShrink: set.Integrity.HoldShrink, ShrinkRatio: set.Integrity.ShrinkRatio, Decision: n.states.TakeShrinkDecision, Held: n.states.SetHeld,
 		KeysRemoved: func() bool { return m.keys != nil && m.keys.Emptied() },
 		Home:        n.home, States: n.states, Health: r.board, Metrics: n.metrics, Log: n.log,
+	}
+	if spec.lease != nil {
+		c.Ledger, c.Lineage = spec.lease, spec.lineage
+		c.KeysChanged = func(ctx context.Context) error { return m.keys.Refresh(ctx) }
 	}
 	if set.Integrity.HoldBroken {
 		c.Checker = filecheck.New(cfg, !n.mergesAlone())
@@ -113,6 +118,13 @@ func (n *Node) masterFiles(r *role) (err error) {
 	}
 	m.files = integrity.NewMaster(c, n.tree, m.spool)
 	r.hasFiles = m.files.Ready
+	if spec.lease == nil {
+		return nil
+	}
+	m.settle = m.files.Commit
+	if err := m.files.Adopt(ctx); err != nil {
+		return fmt.Errorf("take over the files: %w", err)
+	}
 	return nil
 }
 
@@ -131,13 +143,23 @@ func (n *Node) masterKeys(r *role, lease ledger.Lease) (err error) {
 
 // masterUsers prepares the API's users. The database is opened when a request first needs
 // it, so a cluster without an API never gets one.
-func (n *Node) masterUsers(r *role) {
+func (n *Node) masterUsers(ctx context.Context, r *role, lease ledger.Lease) error {
 	m := r.master
 	m.hasher = newHasher(n.cfg, n.options.PasswordCost)
 	c := UsersConfig(n.cfg, m.hasher, n.options.UID, n.options.GID)
-	c.Log, c.Board = n.log, r.board
+	c.Ledger, c.Log, c.Board = lease, n.log, r.board
 	m.users = userdb.New(c)
+	if lease != nil {
+		if err := m.users.Adopt(ctx); err != nil {
+			return fmt.Errorf("take over the API's users: %w", err)
+		}
+		r.group.Add("API users", func(ctx context.Context) error {
+			m.users.Watch(ctx)
+			return nil
+		})
+	}
 	n.tokens.SetUsers(m.users, m.hasher)
+	return nil
 }
 
 // masterAgents builds the registrar, which issues keys to new agents, and returns the

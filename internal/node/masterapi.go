@@ -44,7 +44,9 @@ func (n *Node) masterAPI(r *role) ([]member.Exchange, error) {
 		return nil, err
 	}
 	nodes := func() []string { return nodeNames(cfg.Cluster.NodeName, m.members()) }
-	requests := dapi.NewMaster(n.requestsConfig(), registry, agentNodes{n.eachNode()}, nodes)
+	requestsConfig := n.requestsConfig()
+	requestsConfig.Settle = m.settle
+	requests := dapi.NewMaster(requestsConfig, registry, agentNodes{n.eachNode()}, nodes)
 	r.requests, r.nodeNames = requests, m.nodes.Names
 	r.commands = localsock.Commands{
 		Nodes: m.nodes.GetNodes, Health: m.nodes.GetHealth, Hash: m.nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget,

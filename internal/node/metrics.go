@@ -21,7 +21,9 @@ import (
 	"testudo/internal/api/localsock"
 	"testudo/internal/cluster/filestate"
 	"testudo/internal/cluster/integrity"
+	"testudo/internal/cluster/masterport"
 	"testudo/internal/cluster/member"
+	"testudo/internal/cluster/replica"
 	"testudo/internal/cluster/session"
 	"testudo/internal/platform/status"
 )
@@ -44,7 +46,8 @@ var (
 func NewRegistry(name, role string) *status.Registry {
 	r := status.NewRegistry("testudo")
 	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, dapi.Metrics, auth.Metrics, localsock.Metrics, journal.Metrics, daily.Metrics, agentless.Metrics,
-		agentdb.Metrics, wdb.Metrics, census.Metrics, reconcile.Metrics, groups.Metrics, registrar.Metrics, enrolport.Metrics, httpapi.Metrics)
+		agentdb.Metrics, wdb.Metrics, census.Metrics, reconcile.Metrics, groups.Metrics, registrar.Metrics, enrolport.Metrics, httpapi.Metrics,
+		replica.Metrics, masterport.Metrics)
 	r.Set(nodeInfo, 1, name, role)
 	return r
 }

@@ -29,6 +29,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/upkeep"
+	"testudo/internal/node/failover"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -88,6 +89,7 @@ type Node struct {
 	standIns []string // uninstalled daemons whose pid files the API needs; see missingDaemons
 	pidFiles []string // daemons whose pid files this node has written
 
+	failover *failover.Controller
 	roles    roleSwitch
 	isMaster atomic.Bool // the role that the node has, or is building
 	hadFiles atomic.Bool // an earlier role had the cluster's files
@@ -106,10 +108,9 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	if n.metrics == nil {
 		n.metrics = NewRegistry(cfg.Cluster.NodeName, string(cfg.Cluster.Role))
 	}
-	first := roleSpec{master: cfg.Cluster.Role != config.Worker}
-	n.setMaster(first.master)
+	n.setMaster(cfg.Cluster.Role != config.Worker)
 	n.log = o.Log.With(n.tag.Attr())
-	n.group, n.runRoles = lifecycle.New(n.log), n.runRole
+	n.group, n.runRoles = lifecycle.New(n.log), n.runChosenRoles
 	defer func() {
 		if err != nil {
 			n.Close()
@@ -126,6 +127,10 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	}
 	if n.key, err = wire.NewKey(cfg.Cluster.Key.Reveal()); err != nil {
 		return n, fmt.Errorf("cluster key: %w", err)
+	}
+	first, err := n.addFailover(ctx)
+	if err != nil {
+		return n, err
 	}
 	n.addAudit(o)
 	n.addTokens()
@@ -186,6 +191,9 @@ func (n *Node) Run(ctx context.Context) error {
 func (n *Node) Close() {
 	if r := n.roles.latest(); r != nil {
 		n.closeRole(r) // still open if it never ran
+	}
+	if n.failover != nil {
+		n.failover.Close()
 	}
 	if err := n.http.close(); err != nil {
 		n.log.Error("Closing the logs of the API failed", "error", err)

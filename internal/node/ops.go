@@ -12,6 +12,7 @@ import (
 func (n *Node) publish() {
 	r := n.metrics
 	n.publishRole()
+	status.Publish(r, "masters", n.failover.Report)
 	status.Publish(r, "local_socket", n.api.server.Stats) // docs/protocol/local-socket.md#connections
 	status.Publish(r, "enrolment", n.enrolmentStatus)
 	if n.http.server != nil {

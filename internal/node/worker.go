@@ -46,7 +46,7 @@ func (n *Node) buildWorker(ctx context.Context, r *role) error {
 	if err != nil {
 		return err
 	}
-	n.workerCluster(r, slices.Concat(n.workerAgents(), []member.Exchange{r.worker.files}, api, n.workerSightings()))
+	n.workerCluster(r, slices.Concat(n.workerAgents(), []member.Exchange{r.worker.files, n.failover.Follower()}, api, n.workerSightings()))
 	n.workerKeys(r)
 	return nil
 }
@@ -75,7 +75,7 @@ func (n *Node) workerFiles(r *role) {
 		Package: bundle.Limits{
 			Members: set.Limits.ManifestFiles + 1, MemberBytes: int64(set.Limits.BundleBytes), TotalBytes: int64(set.Limits.BundleBytes),
 		},
-		Limits: n.manifestLimits(), Checker: filecheck.New(cfg, false),
+		Limits: n.manifestLimits(), Checker: filecheck.New(cfg, false), Standby: n.standbyOf,
 		Home: n.home, States: n.states, Health: r.board, Metrics: n.metrics, Log: n.log,
 	}
 	if cfg.EnrolmentEmbedded() {
@@ -148,7 +148,7 @@ func (n *Node) workerCluster(r *role, exchanges []member.Exchange) {
 		Hello: session.Hello{
 			Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker), Version: set.Version,
 		},
-		Master: cfg.Cluster.MasterAddress(), Port: cfg.Cluster.Port,
+		Master: cfg.Cluster.MasterAddress(), Port: cfg.Cluster.Port, Finder: n.failover.Follower(),
 		Session:   n.sessionConfig(int64(set.Limits.BundleBytes)),
 		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry,
 		Log: n.log, Metrics: n.metrics,

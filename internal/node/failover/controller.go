@@ -20,10 +20,14 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Role describes a role for Config.RunRole. Only an elected master has more than Master.
+// RunRole runs a role until ctx ends. The previous role has ended before.
+type RunRole func(ctx context.Context, role Role) error
+
+// Role describes a role of the node. Only an elected master has more than Master.
 type Role struct {
 	Master  bool
 	Lease   ledger.Lease
+	Lineage uint64
 	Workers net.Listener // the workers' connections; nil if the role opens the port itself
 	Adopted func()       // to be called once all stores have adopted the ledger
 }
@@ -34,8 +38,6 @@ type Config struct {
 	Home confine.Dir
 	// Reload reads the node's configuration files again.
 	Reload func() (*config.Config, error)
-	// RunRole runs a role until ctx ends. The previous role has ended before.
-	RunRole func(ctx context.Context, role Role) error
 	// Workers returns the connected workers, or nil unless this node is the master.
 	Workers func() []member.Member
 
@@ -111,24 +113,26 @@ func (c *Controller) FirstRole() Role {
 
 // Run runs roles until ctx ends. It fails if the election or a role without a lease
 // fails. An elected master that fails resigns instead, so that another node takes over.
-func (c *Controller) Run(ctx context.Context) (err error) {
+func (c *Controller) Run(ctx context.Context, run RunRole) (err error) {
 	defer c.Close() // at once, because a master hands over only now
 	var lease *replica.Lease
 	for ctx.Err() == nil && err == nil {
-		lease, err = c.runRole(ctx, lease)
+		lease, err = c.runRole(ctx, run, lease)
 	}
 	return err
 }
 
 // runRole runs the role for lease, which may be nil, until there is a reason to change
 // it. It returns the lease for the next role.
-func (c *Controller) runRole(ctx context.Context, lease *replica.Lease) (next *replica.Lease, err error) {
+func (c *Controller) runRole(ctx context.Context, run RunRole, lease *replica.Lease) (next *replica.Lease, err error) {
 	role := c.FirstRole()
 	var deposed <-chan struct{}
 	if lease != nil {
-		workers := c.election.Load().port.Lead(lease.Term())
+		e := c.election.Load()
+		workers := e.port.Lead(lease.Term())
 		defer func() { _ = workers.Close() }()
-		role, deposed = Role{Master: true, Lease: lease, Workers: workers, Adopted: lease.Ready}, lease.Done()
+		role = Role{Master: true, Lease: lease, Lineage: e.replica.Status().Lineage, Workers: workers, Adopted: lease.Ready}
+		deposed = lease.Done()
 	} else if role.Master {
 		c.announcer.Set(nil)
 	}
@@ -137,7 +141,7 @@ func (c *Controller) runRole(ctx context.Context, lease *replica.Lease) (next *r
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	ended := make(chan error, 1)
-	go func() { ended <- c.cfg.RunRole(running, role) }()
+	go func() { ended <- run(running, role) }()
 	var between *step
 	select {
 	case err = <-ended:
