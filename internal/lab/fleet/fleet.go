@@ -10,7 +10,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -21,10 +23,19 @@ import (
 // grace is how long a node may take to exit after SIGTERM before it is killed.
 const grace = 10 * time.Second
 
+// clusterName is the name of every fleet's cluster.
+const clusterName = "fleet"
+
 // Options configures New.
 type Options struct {
 	// Workers is the number of workers. There is always one master.
 	Workers int
+	// Masters is the number of nodes that are master-eligible, at most Workers+1. They
+	// come first, and all nodes are then named node1, node2 and so on. With 0 there is no
+	// election, and the names are master, worker1, worker2 and so on.
+	Masters int
+	// Witness adds a witness to the master-eligible nodes; see Fleet.Witness.
+	Witness bool
 	// Dir is an existing directory in which the nodes are installed; empty for a new
 	// temporary one.
 	Dir string
@@ -51,6 +62,8 @@ type Fleet struct {
 	temporary bool
 	program   string
 	nodes     []*Node
+	witness   *Node // nil without Options.Witness
+	master    atomic.Pointer[Node]
 	password  string          // of APIUser
 	life      context.Context // all node processes stop when this context ends
 	end       context.CancelFunc
@@ -95,31 +108,66 @@ func TempDir() string {
 	return "/tmp"
 }
 
+// portsPerNode is the number of ports in a Node that are its own.
+const portsPerNode = 5
+
+// plan returns the nodes of the fleet, followed by the witness if there is one.
+func (f *Fleet) plan(ctx context.Context) ([]*Node, error) {
+	o, count := f.options, f.options.Workers+1
+	if o.Masters > count || o.Witness && o.Masters == 0 {
+		return nil, fmt.Errorf("%d nodes can't have %d master-eligible ones and witness=%t", count, o.Masters, o.Witness)
+	}
+	if o.Witness {
+		count++
+	}
+	ports, err := FreePorts(ctx, portsPerNode*count)
+	if err != nil {
+		return nil, err
+	}
+	nodes := make([]*Node, count)
+	for i := range nodes {
+		own := ports[portsPerNode*i:]
+		n := &Node{
+			Name: fmt.Sprintf("worker%d", i), Role: "worker", Port: ports[0], ElectionPort: own[0], Eligible: i < o.Masters,
+			Metrics: loopback(own[1]), EnrolPort: own[2], AgentPort: own[3], fleet: f, program: f.program,
+		}
+		if o.API {
+			n.APIPort = own[4]
+		}
+		if i == 0 {
+			n.Name, n.Role = "master", "master"
+		}
+		if o.Masters > 0 {
+			n.Name = fmt.Sprintf("node%d", i+1)
+		}
+		if i > o.Workers {
+			n.Name, n.Role = roleWitness, roleWitness
+		}
+		n.Home, nodes[i] = filepath.Join(f.dir, n.Name), n
+	}
+	return nodes, nil
+}
+
 func (f *Fleet) makeHomes(ctx context.Context) error {
-	count := f.options.Workers + 1
-	ports, err := FreePorts(ctx, 1+4*count)
+	nodes, err := f.plan(ctx)
 	if err != nil {
 		return err
 	}
-	key := ""
-	for i := range count {
-		n := &Node{
-			Name: "master", Role: "master", Port: ports[0],
-			Metrics: loopback(ports[1+4*i]), EnrolPort: ports[2+4*i], AgentPort: ports[3+4*i], fleet: f,
+	f.master.Store(nodes[0])
+	key, mastersKey := "", newMastersKey()
+	for i, n := range nodes {
+		if n.Role == roleWitness {
+			return f.makeWitness(n, mastersKey)
 		}
-		if f.options.API {
-			n.APIPort = ports[4+4*i]
-		}
-		if i > 0 {
-			n.Name, n.Role = fmt.Sprintf("worker%d", i), "worker"
-		}
-		n.Home = filepath.Join(f.dir, n.Name)
 		spec := home.Spec{
-			Role: n.Role, Name: n.Name, Cluster: "fleet", Key: key, Port: n.Port, Bind: "127.0.0.1", Metrics: n.Metrics,
+			Role: n.Role, Name: n.Name, Cluster: clusterName, Key: key, Port: n.Port, Bind: "127.0.0.1", Metrics: n.Metrics,
 			EnrolPort: n.EnrolPort, EnrolBind: "127.0.0.1", AgentPort: n.AgentPort, AgentBind: "127.0.0.1", APIPort: n.APIPort,
 		}
 		if i > 0 {
 			spec.Master = "127.0.0.1"
+		}
+		if n.Eligible { // a plain worker learns the list from the master
+			spec.Masters, spec.MastersKey = masterEntries(nodes), mastersKey
 		}
 		report, err := home.Init(n.Home, spec, false)
 		if len(report.Created) > 0 {
@@ -154,14 +202,26 @@ func (f *Fleet) prepare(n *Node) error {
 // Dir returns the directory in which the nodes are installed.
 func (f *Fleet) Dir() string { return f.dir }
 
-// Nodes returns the master followed by the workers, in order.
+// Nodes returns the first master followed by the other nodes, in order. A witness isn't
+// among them.
 func (f *Fleet) Nodes() []*Node { return f.nodes }
 
-// Master returns the master node.
-func (f *Fleet) Master() *Node { return f.nodes[0] }
+// Master returns the master that WaitMaster found last, or else the first node.
+func (f *Fleet) Master() *Node { return f.master.Load() }
 
-// Workers returns all nodes except the master.
-func (f *Fleet) Workers() []*Node { return f.nodes[1:] }
+// Workers returns all nodes except Master.
+func (f *Fleet) Workers() []*Node {
+	master := f.Master()
+	return slices.DeleteFunc(slices.Clone(f.nodes), func(n *Node) bool { return n == master })
+}
+
+// processes returns the nodes and the witness.
+func (f *Fleet) processes() []*Node {
+	if f.witness == nil {
+		return f.nodes
+	}
+	return append(slices.Clone(f.nodes), f.witness)
+}
 
 // Homes returns the home directories of nodes.
 func Homes(nodes []*Node) []string {
@@ -174,9 +234,9 @@ func Homes(nodes []*Node) []string {
 
 // Start starts all nodes and waits until they are ready. A worker is ready after its
 // first complete sync with the master. ready, if not nil, is called for each node as it
-// becomes ready, never concurrently.
+// becomes ready, never concurrently. With Options.Masters, Start ends with WaitMembers.
 func (f *Fleet) Start(ctx context.Context, ready func(n *Node)) error {
-	for _, n := range f.nodes {
+	for _, n := range f.processes() {
 		if err := n.Start(); err != nil {
 			return err
 		}
@@ -194,7 +254,10 @@ func (f *Fleet) Start(ctx context.Context, ready func(n *Node)) error {
 			return err
 		})
 	}
-	return g.Wait()
+	if err := g.Wait(); err != nil || f.options.Masters == 0 {
+		return err
+	}
+	return f.WaitMembers(ctx)
 }
 
 // Close stops all processes and waits for them. It then removes the nodes' directories,
@@ -202,7 +265,7 @@ func (f *Fleet) Start(ctx context.Context, ready func(n *Node)) error {
 func (f *Fleet) Close() error {
 	f.end()
 	var errs []error
-	for _, n := range f.nodes {
+	for _, n := range f.processes() {
 		if p := n.current(); p != nil {
 			<-p.ended
 		}
@@ -213,7 +276,7 @@ func (f *Fleet) Close() error {
 	if f.temporary {
 		errs = append(errs, os.RemoveAll(f.dir))
 	} else {
-		for _, n := range f.nodes {
+		for _, n := range f.processes() {
 			errs = append(errs, os.RemoveAll(n.Home), removeFile(n.outputPath()))
 		}
 	}

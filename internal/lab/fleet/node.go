@@ -33,7 +33,7 @@ const (
 // Node is one node of a fleet. Its methods may be called from any goroutine.
 type Node struct {
 	Name    string
-	Role    string // "master" or "worker"
+	Role    string // as configured: "master", "worker" or "witness"
 	Home    string
 	Port    int    // cluster port, the same for all nodes
 	Metrics string // host:port of /metrics, /readyz and /status
@@ -42,10 +42,14 @@ type Node struct {
 	AgentPort int // where agents connect
 	APIPort   int // the HTTPS API on 127.0.0.1; 0 without Options.API
 
+	Eligible     bool // it is one of Options.Masters
+	ElectionPort int  // where it listens if it is, or later becomes, master-eligible
+
 	fleet *Fleet
 
-	mu   sync.Mutex
-	last *process // the most recent process, running or not; nil before the first Start
+	mu      sync.Mutex
+	program string   // the executable for the next Start
+	last    *process // the most recent process, running or not; nil before the first Start
 }
 
 // process is one run of a node.
@@ -82,9 +86,19 @@ func (n *Node) Start() error {
 	return nil
 }
 
+// SetProgram sets the executable that the next Start runs, as an upgrade does.
+func (n *Node) SetProgram(path string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.program = path
+}
+
 func (n *Node) command(output *os.File) *exec.Cmd {
 	args := append([]string{"node", "--home", n.Home, "-r", "-q"}, n.fleet.options.Flags...)
-	cmd := exec.CommandContext(n.fleet.life, n.fleet.program, args...) //nolint:gosec // this very program
+	if n.Role == roleWitness {
+		args = n.witnessArguments()
+	}
+	cmd := exec.CommandContext(n.fleet.life, n.program, args...) //nolint:gosec // this very program
 	cmd.Args[0] = "testudo"
 	cmd.Dir = n.Home
 	cmd.Env = environment()

@@ -1,0 +1,149 @@
+package fleet
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"testudo/internal/cluster/replica"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/lab/poll"
+	"testudo/internal/node/failover"
+)
+
+const roleWitness = "witness"
+
+// ElectionAddress returns the host:port at which the other masters reach the node.
+func (n *Node) ElectionAddress() string { return loopback(n.ElectionPort) }
+
+// Witness returns the witness, or nil without Options.Witness. It serves no agents, and
+// its Home holds only its state.
+func (f *Fleet) Witness() *Node { return f.witness }
+
+func newMastersKey() config.Secret {
+	var key [32]byte
+	rand.Read(key[:])
+	return config.Secret(hex.EncodeToString(key[:]))
+}
+
+// masterEntries returns the list "masters" for testudo.yaml.
+func masterEntries(nodes []*Node) (list []config.MasterEntry) {
+	for _, n := range nodes {
+		if n.Eligible || n.Role == roleWitness {
+			list = append(list, config.MasterEntry{Name: n.Name, Address: n.ElectionAddress(), Witness: !n.Eligible})
+		}
+	}
+	return list
+}
+
+func (f *Fleet) makeWitness(n *Node, key config.Secret) error {
+	if err := os.Mkdir(n.Home, 0o750); err != nil {
+		return fmt.Errorf("make the directory of the witness: %w", err)
+	}
+	f.witness = n
+	return os.WriteFile(filepath.Join(n.Home, filepath.Base(home.MastersKeyPath)), []byte(key.Reveal()+"\n"), 0o600)
+}
+
+func (n *Node) witnessArguments() []string {
+	join := make([]string, n.fleet.options.Masters)
+	for i := range join {
+		join[i] = n.fleet.nodes[i].ElectionAddress()
+	}
+	return []string{
+		"witness", "--dir", n.Home, "--name", n.Name, "--cluster", clusterName, "--metrics", n.Metrics,
+		"--address", n.ElectionAddress(), "--listen", n.ElectionAddress(), "--join", strings.Join(join, ","),
+	}
+}
+
+// Election returns what the node knows about the masters, from its /status.
+func (n *Node) Election(ctx context.Context) (failover.Report, error) {
+	var page struct {
+		Masters failover.Report `json:"masters"`
+	}
+	body, err := n.Get(ctx, "/status")
+	if err != nil {
+		return page.Masters, err
+	}
+	if err := json.Unmarshal(body, &page); err != nil {
+		return page.Masters, fmt.Errorf("read the status of %s: %w", n.Name, err)
+	}
+	return page.Masters, nil
+}
+
+// WaitMaster waits until a node is the elected master and ready, and returns it. From then
+// on Master returns it too. The nodes in except aren't asked; name a frozen one there.
+func (f *Fleet) WaitMaster(ctx context.Context, except ...*Node) (*Node, error) {
+	var master *Node
+	err := poll.UntilTrue(ctx, readyInterval, func() bool {
+		master, _ = f.findMaster(ctx, except)
+		return master != nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("wait for the election of a master: %w", err)
+	}
+	return master, nil
+}
+
+// findMaster returns the ready master of the highest term and its status, or nil.
+func (f *Fleet) findMaster(ctx context.Context, except []*Node) (master *Node, status replica.Status) {
+	for _, n := range f.nodes {
+		if n.PID() == 0 || slices.Contains(except, n) {
+			continue
+		}
+		r, err := n.Election(ctx)
+		if err == nil && r.Role == string(config.Master) && r.Replica != nil && r.Replica.State == replica.StateMaster && r.Replica.Term >= status.Term {
+			master, status = n, *r.Replica
+		}
+	}
+	if master == nil {
+		return nil, status
+	}
+	if _, err := master.Get(ctx, "/readyz"); err != nil {
+		return nil, status
+	}
+	f.master.Store(master)
+	return master, status
+}
+
+// WaitMembers is like WaitMaster, but also waits until the cluster survives the master's
+// loss as well as it can: all of Options.Masters and the witness are in contact with the
+// master, and they vote, unless they are only two.
+func (f *Fleet) WaitMembers(ctx context.Context) error {
+	members := slices.DeleteFunc(slices.Clone(f.processes()), func(n *Node) bool { return !n.Eligible && n != f.witness })
+	var missing string
+	err := poll.UntilTrue(ctx, readyInterval, func() bool {
+		master, status := f.findMaster(ctx, nil)
+		if missing = "no node is the master"; master == nil {
+			return false
+		}
+		for _, n := range members {
+			m, _ := status.Member(n.Name)
+			if n != master && (!m.Reachable || !m.Voter && len(members) > 2 || !n.follows(ctx, master)) {
+				missing = fmt.Sprintf("%s doesn't follow %s: %+v%s", n.Name, master.Name, m, n.tail())
+				return false
+			}
+		}
+		return true
+	})
+	if err != nil {
+		return fmt.Errorf("wait for the master-eligible nodes: %w; %s", err, missing)
+	}
+	return nil
+}
+
+// follows reports whether the node itself says that it is a standby of master. The
+// master's view may still be that of the node's previous process.
+func (n *Node) follows(ctx context.Context, master *Node) bool {
+	if n.Role == roleWitness {
+		return n.PID() != 0 // its status has no report
+	}
+	r, err := n.Election(ctx)
+	return err == nil && r.Replica != nil && r.Replica.State == replica.StateStandby && r.Replica.Master == master.Name
+}
