@@ -130,6 +130,7 @@ func TestCluster_MasterAsksOnlyTestudoWorkers(t *testing.T) {
 type fakeLink struct{ connected time.Time }
 
 func (l *fakeLink) Connected() time.Time  { return l.connected }
+func (*fakeLink) Through() string         { return "" }
 func (*fakeLink) MasterAddress() string   { return "192.0.2.1:1516" }
 func (*fakeLink) Problem() status.Problem { return status.Problem{Text: "refused"} }
 

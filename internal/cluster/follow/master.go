@@ -17,8 +17,10 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// resendTime is the pause after a list that a worker didn't confirm.
-const resendTime = 5 * time.Second
+const (
+	resendTime       = 5 * time.Second // pause after a request that the peer didn't confirm
+	introductionTime = 5 * time.Second // how long a new worker may take to name its features
+)
 
 // Announcer is the master's end of the exchange. It is safe for concurrent use.
 type Announcer struct {
@@ -93,13 +95,14 @@ func (a *Announcer) announce(ctx context.Context, s *session.Session) {
 			continue
 		}
 		_, err := s.Request(ctx, commandList, message{Masters: list}.encode())
-		if err == nil {
+		switch {
+		case err == nil:
 			confirmed = version
-		} else if ctx.Err() == nil && !errors.Is(err, session.ErrClosed) {
+		case ctx.Err() != nil, errors.Is(err, session.ErrClosed):
+			return
+		default:
 			failures.Fail(s.Log(), slog.LevelWarn, "Can't send the list of masters; the worker may not find the next master",
 				slog.String("error", logging.Cut(err.Error())))
-		}
-		if err != nil {
 			lifecycle.Sleep(ctx, resendTime)
 		}
 	}
@@ -113,6 +116,12 @@ func (a *Announcer) Invite(ctx context.Context, worker, address string) error {
 	a.mu.Unlock()
 	if f == nil {
 		return fmt.Errorf("no worker named %s is connected; start it, or check the name with 'testudo ctl nodes'", worker)
+	}
+	select { // a worker names its features a moment after its hello
+	case <-f.asked:
+	case <-time.After(introductionTime - time.Since(f.s.Opened())):
+	case <-ctx.Done():
+		return fmt.Errorf("invite %s: %w", worker, ctx.Err())
 	}
 	if !f.s.PeerHas(feature) {
 		return fmt.Errorf("%s can't become a master: it runs Wazuh or an older Testudo; upgrade it first", worker)

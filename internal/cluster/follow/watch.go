@@ -80,14 +80,12 @@ type view struct {
 	session *session.Session // nil before the hello is accepted, and between attempts
 	all     targets
 
-	probed     bool      // the node of the route has been probed
-	failing    time.Time // since when its probes fail; zero if the latest didn't
+	failing    time.Time // since when the probes of the route's node fail; zero if the latest didn't
 	doubtSince time.Time // since when a relay looks better than the route
 }
 
 // noteOwn records a probe of the node that the route leads to.
 func (v *view) noteOwn(t target) {
-	v.probed = true
 	relays := t.Role == masterport.Standby
 	if v.route.Term == 0 && (relays || t.Role == masterport.Master) || v.route.Through != "" && relays {
 		v.route = t.route()
@@ -111,8 +109,9 @@ func (v *view) lost() bool {
 // choose returns a better node than that of the route, and why. The reason is nil if the
 // worker should stay.
 func (v *view) choose() (target, error) {
-	if v.route.Term == 0 && v.session != nil && !v.probed {
-		return target{}, nil // any master may be the one that the worker is connected to
+	own := v.all.index(v.route.Address)
+	if v.route.Term == 0 && own >= 0 && v.all[own].Role == "" && v.all[own].err == nil {
+		return target{}, nil // until the route is probed, any master may be the one that it leads to
 	}
 	lost := v.lost()
 	master, found := v.all.best(masterport.Master)

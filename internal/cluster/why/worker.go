@@ -19,6 +19,7 @@ import (
 type Link interface {
 	Connected() time.Time
 	MasterAddress() string
+	Through() string // the node that relays the connection, if any
 	Problem() status.Problem
 }
 
@@ -152,7 +153,12 @@ func (w *Worker) Report() Report {
 func (w *Worker) addLink(r *Report) {
 	link := w.cfg.Link()
 	if since := link.Connected(); !since.IsZero() {
-		r.add(Finding{Severity: Note, Since: optionalTime(since), Text: "It is connected to its master."})
+		f := Finding{Severity: Note, Since: optionalTime(since), Text: "It is connected to its master."}
+		if relay := link.Through(); relay != "" {
+			f.Text = "It is connected through " + relay + ", because it can't reach its master directly."
+			f.Remedy = "Check the network between this node and the master's address in 'testudo ctl masters'."
+		}
+		r.add(f)
 		return
 	}
 	t := link.Problem()

@@ -18,10 +18,12 @@ import (
 type link struct {
 	connected time.Time
 	problem   status.Problem
+	through   string
 }
 
 func (l link) Connected() time.Time    { return l.connected }
 func (l link) MasterAddress() string   { return "192.0.2.1:1516" }
+func (l link) Through() string         { return l.through }
 func (l link) Problem() status.Problem { return l.problem }
 
 func worker(l link, inStep bool, board *status.Board) *Worker {
@@ -62,6 +64,13 @@ func TestWorker_Enrolment(t *testing.T) {
 		if r.State != c.state || found != (c.want != "") || found && !(finding{Warning, c.want, 0, "", " "}).in(r) {
 			t.Errorf("%s: %+v", name, r)
 		}
+	}
+}
+
+func TestWorker_NamesItsRelay(t *testing.T) {
+	r := worker(link{connected: began, through: "b"}, true, nil).Report()
+	if r.State != Well || !(finding{Note, "It is connected through b,", 0, "", " "}).in(r) {
+		t.Errorf("%+v", r)
 	}
 }
 
