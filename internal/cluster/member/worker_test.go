@@ -302,7 +302,7 @@ func TestDialText(t *testing.T) {
 func TestWorker_GivesTheMasterTimeToRestart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		lines := peertest.NewLines()
-		w := &Worker{cfg: WorkerConfig{Log: lines.Logger(), Retry: 10 * time.Second}}
+		w := NewWorker(WorkerConfig{Log: lines.Logger(), Retry: 10 * time.Second})
 		w.explain(syscall.ECONNRESET, &attempt{welcome: true})
 		for want := range 2 {
 			time.Sleep(20 * time.Second)
