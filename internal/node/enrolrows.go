@@ -35,6 +35,14 @@ type agentTable interface {
 	InsertGroup(ctx context.Context, name string) error
 }
 
+// embeddedTable is the agentTable of this node's own database.
+type embeddedTable struct{ *agentdb.Store }
+
+// DeleteAgent deletes the row of an agent whose key the registrar has removed.
+func (t embeddedTable) DeleteAgent(ctx context.Context, id agent.ID) error {
+	return t.DeleteRemovedAgent(ctx, id)
+}
+
 // registrarAgents implements registrar.Agents on top of an agentTable.
 type registrarAgents struct {
 	table agentTable
@@ -55,7 +63,7 @@ func (n *Node) registrarAgents() registrar.Agents {
 		e.removeInventory = func(ctx context.Context, id agent.ID) error { return external.RemoveFiles(ctx, []agent.ID{id}) }
 		return e
 	}
-	e.table = n.agents.store
+	e.table = embeddedTable{n.agents.store}
 	e.removeInventory, e.removeOrphan = n.removeInventory, n.agents.inventory.RemoveOrphan
 	return e
 }
@@ -107,6 +115,9 @@ func (e registrarAgents) Insert(ctx context.Context, a registrar.NewAgent) error
 		if _, err := e.removeOrphan(ctx, a.ID); err != nil {
 			return fmt.Errorf("remove the database of an earlier agent %v: %w", a.ID, err)
 		}
+	}
+	if a.Committed {
+		a.Groups = nil // the database takes them from the ledger, without another commit
 	}
 	secret := a.Key.Reveal()
 	row := agentdb.NewAgent{ID: a.ID, Name: a.Name, DateAdd: a.Added, RegisterIP: &a.RegisterIP, InternalKey: &secret}

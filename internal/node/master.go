@@ -169,7 +169,9 @@ func (n *Node) masterAgents(r *role) []member.Exchange {
 	if store := n.agents.store; store != nil {
 		r.group.Add("groups of releases before 4.4", func(ctx context.Context) error { return store.RunGroupImport(ctx, n.agents.ready) })
 	}
+	var tookOver bool
 	if m.keys != nil {
+		_, tookOver = m.keys.TookOver()
 		host, err := os.Hostname()
 		if err != nil {
 			n.log.Warn("Can't read the host name; an agent may be able to enrol under it", "error", err)
@@ -183,7 +185,7 @@ func (n *Node) masterAgents(r *role) []member.Exchange {
 	}
 	m.reports = agentinfo.NewMaster(agentinfo.MasterConfig{Timeout: own.TimeoutAgentInfo}, n.agents.infoSink())
 	m.groups = agentgroups.NewMaster(agentgroups.MasterConfig{
-		StartDelay: own.AgentGroupStartDelay, Interval: own.SyncAgentGroups, Early: pushInterval, Log: n.log,
+		StartDelay: own.AgentGroupStartDelay, Interval: own.SyncAgentGroups, Early: pushInterval, TookOver: tookOver, Log: n.log,
 	}, n.agents.groupSource())
 	r.group.Add("groups to workers", m.groups.Run)
 	return []member.Exchange{m.reports, m.groups}

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/registrar"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -82,6 +83,8 @@ func describeRefusal(err error) error {
 		return err
 	case r.Code == enrolment.CodeUnknownID:
 		return ErrUnknown
+	case r.Code == enrolment.CodeMasterChanged:
+		return ledger.ErrDeposed
 	case r.Code == 0:
 		return fmt.Errorf("refused: %q", r.Text)
 	}

@@ -97,7 +97,7 @@ func (m *Master) answerRemove(ctx context.Context, id string, purge bool, from s
 		return enrolment.Answer{Text: enrolment.TextRemoved}
 	case errors.Is(err, keystore.ErrUnknown):
 		return refused(enrolment.CodeUnknownID)
-	case errors.Is(err, ledger.ErrDeposed):
+	case m.termEnded(ctx, err):
 		return refused(enrolment.CodeMasterChanged)
 	}
 	m.refusals.Log(m.log, slog.LevelError, "Can't remove an agent.", slog.String("agent", id), slog.Any("err", err))
@@ -178,6 +178,8 @@ func (m *Master) answerRenew(ctx context.Context, id string) enrolment.Answer {
 		return m.unknownID(ctx)
 	}
 	switch kept, err := m.renewHold(ctx, entry); {
+	case err != nil && m.termEnded(ctx, err):
+		return refused(enrolment.CodeMasterChanged)
 	case err != nil:
 		return refused(enrolment.CodeInternal)
 	case !kept:

@@ -53,6 +53,9 @@ func (m *Master) awaitsReport(e keystore.Entry) bool {
 // confirmDenial returns d if this node is still the master. A deposed master may have
 // decided from old keys or groups.
 func (m *Master) confirmDenial(ctx context.Context, w candidate, d *denial) *denial {
+	if d.code == enrolment.CodeInternal && m.termEnded(ctx, nil) {
+		return internalError(w, ledger.ErrDeposed)
+	}
 	if d.conflictID == "" && d.code != enrolment.CodeGroups {
 		return d
 	}
@@ -66,12 +69,18 @@ func (m *Master) confirmDenial(ctx context.Context, w candidate, d *denial) *den
 // master.
 func (m *Master) unknownID(ctx context.Context) enrolment.Answer {
 	switch err := m.cfg.Keys.Confirm(ctx); {
-	case errors.Is(err, ledger.ErrDeposed):
+	case err != nil && m.termEnded(ctx, err):
 		return refused(enrolment.CodeMasterChanged)
 	case err != nil:
 		return refused(enrolment.CodeInternal)
 	}
 	return refused(enrolment.CodeUnknownID)
+}
+
+// termEnded reports whether a request has failed with err because this master's term is
+// over. The end of a term also cancels the requests under way.
+func (m *Master) termEnded(ctx context.Context, err error) bool {
+	return errors.Is(err, ledger.ErrDeposed) || m.cfg.Keys.Replicated() && errors.Is(ctx.Err(), context.Canceled)
 }
 
 // isMasterChanged reports whether data is the answer of a deposed master.
