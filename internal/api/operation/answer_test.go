@@ -138,7 +138,9 @@ func TestProblem(t *testing.T) {
 			t.Errorf("status %d\n got %swant %s", a.Status, got, test.want)
 		}
 	}
-	for code, status := range map[fault.Code]int{fault.GroupAbsent: 404, fault.ContentType: 406, fault.Busy: 429, fault.NotConnected: 500} {
+	for code, status := range map[fault.Code]int{
+		fault.GroupAbsent: 404, fault.ContentType: 406, fault.Busy: 429, fault.NotConnected: 500, fault.MasterChanged: 503, fault.NotReplicated: 503,
+	} {
 		if a := Problem(fault.New(code, nil)); a.Status != status || a.Code != int(code) {
 			t.Errorf("error %d has the status %d", a.Code, a.Status)
 		}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"testing"
+
+	"testudo/internal/installation/ledger"
 )
 
 func TestError_Printed(t *testing.T) {
@@ -95,5 +97,15 @@ func TestCodes_OfTheUpgradeModule(t *testing.T) {
 	}
 	if Code(1900).Text() != "Code 1900" {
 		t.Error("1900 is treated as an upgrade error")
+	}
+}
+
+func TestFrom_ADeposedMaster(t *testing.T) {
+	cause := fmt.Errorf("add key: %w", ledger.ErrDeposed)
+	for _, err := range []error{cause, Wrap(RegisterFailed, "text", cause), &Error{Code: SocketTalk, Err: cause}} {
+		received := Parse(From(err).JSON())
+		if received.Code != MasterChanged || !errors.Is(received, ledger.ErrDeposed) {
+			t.Errorf("%v arrives as %v", err, received)
+		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,6 +25,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/faultnet"
@@ -47,9 +49,12 @@ type Cluster struct {
 	Package bundle.Limits     // limits on the file archives that workers accept; set before StartWorker
 	Checker integrity.Checker // validates synchronised files on all nodes; nil disables validation
 	Rescue  bool              // workers keep a backup of files before deleting them
+	// ChangeMaster, unless it is nil, modifies the configuration of each master.
+	ChangeMaster func(*integrity.MasterConfig)
 
-	key   *wire.Key
-	nodes map[string]*Node
+	key    *wire.Key
+	master atomic.Pointer[string] // the name of the node that was last started as the master
+	nodes  map[string]*Node
 }
 
 // New returns a cluster with the default configuration and no nodes.
@@ -69,15 +74,17 @@ func New(t *testing.T) *Cluster {
 // Node is a master or worker. Its directory is kept when it stops, so it can be
 // restarted.
 type Node struct {
-	Name   string
-	Alias  string // node name to announce instead of Name, if not empty
-	Home   string
-	Master *integrity.Master // set on the master
-	Worker *integrity.Worker // set on a worker
-	Tree   *filetree.Tree
-	Store  *States
-	Board  *status.Board
-	Log    *Lines
+	Name    string
+	Alias   string          // node name to announce instead of Name, if not empty
+	Standby atomic.Bool     // as a worker, the node is master-eligible; needs Cluster.Rescue
+	Ahead   integrity.Ahead // set before StartWorker
+	Home    string
+	Master  *integrity.Master // set on the master
+	Worker  *integrity.Worker // set on a worker
+	Tree    *filetree.Tree
+	Store   *States
+	Board   *status.Board
+	Log     *Lines
 
 	cluster *Cluster
 	cancel  context.CancelFunc
@@ -104,7 +111,19 @@ func (c *Cluster) Node(name string) *Node {
 // StartMaster starts the master.
 func (c *Cluster) StartMaster() *Node {
 	c.T.Helper()
-	n := c.Node(MasterName)
+	return c.Elect(MasterName, nil)
+}
+
+// Elect stops the master, and starts or restarts the named node in its place. lease may
+// be nil.
+func (c *Cluster) Elect(name string, lease ledger.Lease) *Node {
+	c.T.Helper()
+	if old := c.nodes[c.masterName()]; old != nil {
+		old.Stop()
+	}
+	n := c.Node(name)
+	n.Stop()
+	c.master.Store(&name)
 	root, tree, ctx := n.begin()
 	com, own := c.Config.Intervals.Communication, c.Config.Intervals.Master
 	spool, err := bundle.OpenSpool(root, "queue/cluster/.spool", 1<<30, com.CompressLevel)
@@ -112,14 +131,21 @@ func (c *Cluster) StartMaster() *Node {
 		c.T.Fatal(err)
 	}
 	n.close = append(n.close, func() { _ = spool.Close() })
-	n.Master = integrity.NewMaster(integrity.MasterConfig{
+	cfg := integrity.MasterConfig{
 		Node: n.Name, Version: "4.7.5", Items: c.Config.Items, Recalculate: own.RecalculateIntegrity, MaxLocked: own.MaxLockedIntegrityTime,
 		ReceiveTimeout: com.TimeoutReceivingFile, MaxZip: com.MaxZipSize, MinZip: com.MinZipSize,
 		Tolerance: com.ZipLimitTolerance, Level: com.CompressLevel,
 		Limits:  manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
 		Checker: c.Checker, HoldShrink: true, ShrinkRatio: 0.5, Decision: n.Store.takeDecision, Held: n.Store.SetHeld,
-		Home: root, States: n.Store, Health: n.Board, Log: n.logger(),
-	}, tree, spool)
+		Ledger: lease, Home: root, States: n.Store, Health: n.Board, Log: n.logger(),
+	}
+	if c.ChangeMaster != nil {
+		c.ChangeMaster(&cfg)
+	}
+	n.Master = integrity.NewMaster(cfg, tree, spool)
+	if err := n.Master.Adopt(ctx); err != nil {
+		c.T.Fatal(err)
+	}
 	master := member.NewMaster(member.MasterConfig{
 		NodeName: n.Name, Cluster: "wazuh", Version: "4.7.5", Session: c.session(root, n),
 		Limits:     member.AdmissionLimits{Connections: 100, PerAddress: 100, StrangersPerAddress: 50},
@@ -135,6 +161,13 @@ func (c *Cluster) StartMaster() *Node {
 	return n
 }
 
+func (c *Cluster) masterName() string {
+	if name := c.master.Load(); name != nil {
+		return *name
+	}
+	return MasterName
+}
+
 // StartWorker starts a worker.
 func (c *Cluster) StartWorker(name string) *Node {
 	c.T.Helper()
@@ -148,8 +181,10 @@ func (c *Cluster) StartWorker(name string) *Node {
 	n.Worker = integrity.NewWorker(integrity.WorkerConfig{
 		Node: name, Interval: own.SyncIntegrity, ReceiveTimeout: com.TimeoutReceivingFile, Level: com.CompressLevel,
 		Package: c.Package, Checker: c.Checker, Home: archives,
-		Limits: manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
-		States: n.Store, Health: n.Board, Log: n.logger(),
+		Standby: func() (string, bool) { return c.masterName(), n.Standby.Load() },
+		Ahead:   n.Ahead,
+		Limits:  manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
+		States:  n.Store, Health: n.Board, Log: n.logger(),
 	}, tree)
 	host := c.Network.Host("10.0.1." + name)
 	dial := c.Faults.Dialer(host.DialContext)

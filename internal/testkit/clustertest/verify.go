@@ -25,7 +25,7 @@ func (c *Cluster) WaitEqual(limit time.Duration) {
 	// Poll less often than Wait does: waiting on the fake clock costs nothing, but each
 	// poll hashes all files.
 	c.poll(limit, 500*time.Millisecond, func() string {
-		want := c.manifest(MasterName)
+		want := c.manifest(c.masterName())
 		for name := range c.nodes {
 			if d := manifest.Compare(want, c.manifest(name)); !d.Empty() {
 				return fmt.Sprintf("%s differs: %s", name, describe(d))
@@ -103,7 +103,7 @@ func (c *Cluster) Verify(expected ...string) {
 
 func (c *Cluster) verifyStopped(expected []string) {
 	c.T.Helper()
-	want := c.manifest(MasterName)
+	want := c.manifest(c.masterName())
 	for name, n := range c.nodes {
 		if d := manifest.Compare(want, c.manifest(name)); !d.Empty() {
 			c.T.Errorf("%s differs from the master: %s", name, describe(d))

@@ -1,0 +1,39 @@
+package groups
+
+import (
+	"testing"
+
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/agent"
+)
+
+func TestBuilder_TheNextMasterWritesNothing(t *testing.T) {
+	items := manifest.DefaultItems()
+	first, second := newFixture(t), newFixture(t)
+	for _, w := range []*fixture{first, second} {
+		w.cfg.Excluded = items.Excluded
+		w.source.set("default,web")
+		if err := w.root.MkdirAll("queue/alerts", 0o750); err != nil {
+			t.Fatal(err)
+		}
+		if err := WriteCommands(w.root, keepOwner, ""); err != nil {
+			t.Fatal(err)
+		}
+	}
+	written := []string{"default/agent.conf", "web/agent.conf", "web/agent.conf~", "web/sub/list.txt", "web/sub/list.tmp", "web/ossec.conf"}
+	for _, name := range written {
+		first.put(sharedDir+"/"+name, "content of "+name)
+	}
+	first.scan()
+
+	for _, name := range append(written, "default/merged.mg", "web/merged.mg") {
+		if _, err := items.Match(sharedDir + "/" + name); err == nil {
+			second.put(sharedDir+"/"+name, first.read(sharedDir+"/"+name))
+		}
+	}
+	multigroup := multiDir + "/" + agent.GroupHash("default,web") + "/" + mergedName
+	second.put(multigroup, first.read(multigroup))
+	if r := second.scan(); r.Written > 0 || r.Groups != 2 || r.Multigroups != 1 {
+		t.Errorf("got %+v, want two groups, one multigroup and nothing written", r)
+	}
+}

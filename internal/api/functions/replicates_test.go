@@ -1,0 +1,24 @@
+package functions
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestTable_WritersWaitForTheLedger guards against a function that changes replicated
+// state but is answered before the commit.
+func TestTable_WritersWaitForTheLedger(t *testing.T) {
+	verbs := []string{"add", "assign", "create", "delete", "edit", "remove", "set", "update", "upload"}
+	others := map[string]bool{"wazuh.manager.update_ossec_conf": false, "wazuh.security.wrapper_revoke_tokens": true}
+	for _, f := range fullRegistry(t).Functions() {
+		verb, _, _ := strings.Cut(f.Name, "_")
+		want, listed := others[f.Key()]
+		if !listed {
+			want = slices.Contains(verbs, verb)
+		}
+		if f.Replicates() != want {
+			t.Errorf("%s: Replicates is %t", f.Key(), f.Replicates())
+		}
+	}
+}
