@@ -45,7 +45,7 @@ func (c *committer) importFiles(ctx context.Context, scan *filetree.Scan) error 
 	if g == nil {
 		return ctx.Err()
 	}
-	files := noFiles(c.lease)
+	files := &committedFiles{manifest: manifest.Empty(), inline: map[string][]byte{}, contents: c.lease.Contents()}
 	p, err := c.local.propose(ctx, files, g)
 	if err != nil {
 		return err

@@ -9,6 +9,8 @@ import (
 	"io"
 	"maps"
 	"math"
+	"slices"
+	"strings"
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/ledger"
@@ -47,7 +49,7 @@ func encodeHeader(e manifest.Entry) []byte {
 
 // decodeRecord returns the entry of a file, without its ItemKey, and the content that the
 // record holds.
-func decodeRecord(r ledger.Record) (e manifest.Entry, content []byte, err error) {
+func decodeRecord(r *ledger.Record) (e manifest.Entry, content []byte, err error) {
 	if len(r.Value) == 0 || r.Value[0] < recordHeader || len(r.Value) <= int(r.Value[0]) {
 		return e, nil, fmt.Errorf("the ledger's record of %q is cut off", r.Key)
 	}
@@ -71,17 +73,17 @@ type committedFiles struct {
 	contents ledger.Contents
 }
 
-// noFiles returns the files of an empty ledger.
-func noFiles(lease ledger.Lease) *committedFiles {
-	return &committedFiles{manifest: manifest.Empty(), inline: map[string][]byte{}, contents: lease.Contents()}
-}
-
 // readCommitted returns the ledger's files. It skips those that items doesn't
 // synchronise; they stay in the ledger for a master that does.
 func readCommitted(lease ledger.Lease, items manifest.Items) (*committedFiles, error) {
-	f := noFiles(lease)
-	var entries []manifest.Entry
+	var records []*ledger.Record // pointers are much faster to sort
 	for r := range lease.All(ledger.Files) {
+		records = append(records, &r)
+	}
+	slices.SortFunc(records, func(a, b *ledger.Record) int { return strings.Compare(a.Key, b.Key) })
+	f := &committedFiles{inline: make(map[string][]byte, len(records)), contents: lease.Contents()}
+	entries := make([]manifest.Entry, 0, len(records))
+	for _, r := range records {
 		item, refused := items.Match(r.Key)
 		if refused != nil || r.Key == keysFile {
 			continue
