@@ -70,6 +70,7 @@ func (n *Node) takeOver(ctx context.Context, r *role, spec roleSpec) error {
 		return err
 	}
 	if replicated {
+		n.agents.store.Follow() // drops the lease if this node also had the previous term
 		if err := n.agents.reconciler.Sync(ctx); err != nil {
 			return fmt.Errorf("update the agent database: %w", err)
 		}

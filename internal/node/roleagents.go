@@ -57,7 +57,7 @@ func (r registration) Lost(ctx context.Context) {
 func (s *roleSwitch) answerEnrolment(ctx context.Context, message []byte) []byte {
 	ctx, call, err := s.enter(ctx)
 	if err != nil {
-		return enrolment.Answer{Refusal: enrolment.Refused(enrolment.CodeInternal)}.JSON()
+		return enrolment.Answer{Refusal: enrolment.Refused(enrolment.CodeMasterChanged)}.JSON()
 	}
 	defer call.done()
 	return call.registrar.Answer(ctx, message)

@@ -3,9 +3,7 @@ package keystore
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"slices"
 	"time"
@@ -76,12 +74,14 @@ func (s *Store) adopt() error {
 			return err
 		}
 	}
-	s.highest = min(max(agentrecord.Highest(s.o.Ledger), s.t.highest), maxID)
-	if _, err := readMark(s.root); err != nil { // the ledger has all that the state file said
-		if err := s.root.Remove(markPath); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	m, err := readMark(s.root)
+	if err != nil { // the ledger makes up for a damaged state file
+		if err := s.root.Remove(markPath); err != nil {
 			return err
 		}
 	}
+	// This node has seen higher ids than the ledger if that was restored from a backup.
+	s.highest = min(max(agentrecord.Highest(s.o.Ledger), s.t.highest, m.Highest), maxID)
 	if err := s.writeMark(s.highest); err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func (s *Store) commitEdit(ctx context.Context, t *table) (accepted bool, err er
 	for i := range left {
 		changes = append(changes, agentrecord.DeleteLine(left[i].serial))
 	}
-	if t.highest > s.highest {
+	if t.highest > agentrecord.Highest(s.o.Ledger) {
 		changes = append(changes, agentrecord.PutHighest(t.highest))
 	}
 	if len(changes) > 0 {

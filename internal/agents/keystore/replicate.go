@@ -90,7 +90,7 @@ func (s *Store) writeReplicated(ctx context.Context, p *plan, batch []*op) error
 	} else {
 		changes = s.numberLines(p.fresh.lines)
 	}
-	if p.highest > s.highest {
+	if p.highest > agentrecord.Highest(s.o.Ledger) {
 		changes = append(changes, agentrecord.PutHighest(p.highest))
 	}
 	if err := s.o.Ledger.Commit(ctx, append(changes, s.groupChanges(p, batch)...)...); err != nil {

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/status"
 )
 
@@ -149,17 +150,29 @@ const hostName = "manager-host"
 
 func newFixture(t testing.TB, tweaks ...option) *fixture {
 	t.Helper()
+	return openFixture(t, newHome(t), newFakeDatabase(), tweaks...)
+}
+
+// newHome creates an installation directory with the groups "default" and "web".
+func newHome(t testing.TB) string {
+	t.Helper()
 	dir := t.TempDir()
 	for _, sub := range []string{"etc/shared/default", "etc/shared/web", "queue/db", "queue/sockets", "var/run"} {
 		if err := os.MkdirAll(filepath.Join(dir, sub), 0o750); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return openFixture(t, dir, newFakeDatabase(), tweaks...)
+	return dir
 }
 
 // openFixture starts a master in the existing installation directory dir.
 func openFixture(t testing.TB, dir string, db *fakeDatabase, tweaks ...option) *fixture {
+	t.Helper()
+	return openElected(t, dir, db, nil, tweaks...)
+}
+
+// openElected is like openFixture, for a master with a lease.
+func openElected(t testing.TB, dir string, db *fakeDatabase, lease ledger.Lease, tweaks ...option) *fixture {
 	t.Helper()
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -173,7 +186,7 @@ func openFixture(t testing.TB, dir string, db *fakeDatabase, tweaks ...option) *
 	for _, f := range tweaks {
 		f(&cfg)
 	}
-	if w.keys, err = keystore.Open(root, keystore.Options{NoSync: true, Purge: cfg.Settings.Purge, CheckInterval: -1}); err != nil {
+	if w.keys, err = keystore.Open(root, keystore.Options{NoSync: true, Purge: cfg.Settings.Purge, CheckInterval: -1, Ledger: lease}); err != nil {
 		t.Fatal(err)
 	}
 	cfg.Keys = w.keys

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/agents/inventory"
 	"testudo/internal/agents/taskdb"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -212,6 +213,9 @@ func (s *Server) rows(p agentdb.Page, err error) reply {
 // okOrFail returns "ok" if err is nil. Otherwise it logs err and returns text as the
 // error reply.
 func (s *Server) okOrFail(err error, text string) reply {
+	if errors.Is(err, ledger.ErrDeposed) {
+		text = ledger.ErrDeposed.Error() // the change may have been made
+	}
 	if err != nil {
 		s.o.Log.Debug("A request on the database socket failed.", "reply", text, "err", err)
 		return fail(text)

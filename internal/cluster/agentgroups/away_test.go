@@ -50,6 +50,21 @@ func TestMaster_WorkerThatWasAway(t *testing.T) {
 	}
 }
 
+// The earlier master may have died before it sent a change, so a new master sends all
+// groups at once, also to a 4.7.5 worker.
+func TestMaster_AfterATakeover(t *testing.T) {
+	for _, plain := range []bool{false, true} {
+		inBubble(t, func(t *testing.T) {
+			src, behind := newSource(), newSink(1)
+			src.set(1, "web")
+			m, _ := runMaster(t, src, func(c *MasterConfig) { c.StartDelay, c.TookOver = time.Minute, true })
+			pairtest.Connect(t, "w1", plain, pairtest.Of(m.Offer), pairtest.Of(NewWorker(WorkerConfig{}, behind).Offer))
+			pairtest.Quiet(time.Second)
+			behind.same(t, src)
+		})
+	}
+}
+
 // A worker can have two reasons for a full sync: the master has never seen it, and it
 // has missed changes. It still gets only one.
 func TestMaster_StrangerThatHasMissedSomething(t *testing.T) {

@@ -1,0 +1,157 @@
+package keystore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/ledgertest"
+)
+
+func keysOfAgents(count int) string {
+	var text strings.Builder
+	for id := 1; id <= count; id++ {
+		fmt.Fprintf(&text, "%03d agent%d any key%d\n", id, id, id)
+	}
+	return text.String()
+}
+
+func TestLedger_CommitsAnEditByHand(t *testing.T) {
+	var l ledgertest.Ledger
+	m := elect(t, &l, "001 a any aa\n002 b any bb\n", Options{})
+	write(t, m.dir, keysPath, "001 a any aa\n050 hand any hh\n")
+	must(t, m.Refresh(t.Context()))
+	write(t, m.dir, keysPath, "001 a any aa\n")
+	must(t, m.Refresh(t.Context()))
+
+	next := elect(t, &l, "", Options{})
+	wantFile(t, next.dir, keysPath, "001 a any aa\n")
+	if e := mustAdd(t, next.Store, newcomer("c", "any")); e.ID != "051" {
+		t.Errorf("the next agent got id %s", e.ID)
+	}
+	write(t, m.dir, keysPath, "001 a any aa\n060 late any ll\n")
+	for range 2 {
+		if err := m.Refresh(t.Context()); !errors.Is(err, ledger.ErrDeposed) {
+			t.Errorf("an edit at the former master: %v", err)
+		}
+	}
+}
+
+func TestLedger_AnAccidentDoesNotWipeTheKeys(t *testing.T) {
+	all := keysOfAgents(30)
+	const missing = "no file"
+	for _, tt := range []struct {
+		name, text      string
+		refresh         error
+		restored, saved bool
+	}{
+		{"emptied", "", ErrRejected, true, false},
+		{"only a comment", "# oops\n", ErrRejected, true, true},
+		{"cut off", all[:50], ErrRejected, true, true},
+		{"deleted", missing, nil, true, false},
+		{"unreadable", "not a key\n", agent.ErrKeysUnreadable, false, false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var l ledgertest.Ledger
+				m := elect(t, &l, all, Options{CheckInterval: time.Second})
+				defer m.stop()
+				write(t, m.dir, keysPath, tt.text)
+				if tt.text == missing {
+					must(t, os.Remove(filepath.Join(m.dir, keysPath)))
+				}
+				if err := m.Refresh(t.Context()); !errors.Is(err, tt.refresh) || m.Len() != 30 || m.Emptied() {
+					t.Errorf("Refresh: %v; %d agents", err, m.Len())
+				}
+				time.Sleep(2 * time.Second) // simulated time
+				synctest.Wait()
+				if restored := m.text(t) == all; restored != tt.restored {
+					t.Errorf("restored = %v", restored)
+				}
+				if saved := m.undone(t); slices.Equal(saved, []string{tt.text}) != tt.saved {
+					t.Errorf("saved copies: %q", saved)
+				}
+				next := elect(t, &l, "", Options{})
+				defer next.stop()
+				wantFile(t, next.dir, keysPath, all)
+			})
+		})
+	}
+}
+
+func TestLedger_AnEnrolmentRestoresAnEmptiedFile(t *testing.T) {
+	var l ledgertest.Ledger
+	m := elect(t, &l, "001 a any aa\n", Options{})
+	write(t, m.dir, keysPath, "")
+	mustAdd(t, m.Store, newcomer("b", "any"))
+	wantFile(t, m.dir, keysPath, "001 a any aa\n002 b any key-of-b\n")
+	must(t, m.Refresh(t.Context()))
+}
+
+// busyLease calls during, once, in the middle of a commit.
+type busyLease struct {
+	ledger.Lease
+	during func()
+}
+
+func (b *busyLease) Commit(ctx context.Context, changes ...ledger.Change) error {
+	if during := b.during; during != nil {
+		b.during = nil
+		during()
+	}
+	return b.Lease.Commit(ctx, changes...)
+}
+
+func TestLedger_AnEditDuringACommit(t *testing.T) {
+	const edited = "001 a any zz\n"
+	for _, tt := range []struct {
+		name, path, want string
+		saved            []string
+	}{
+		{"in place", keysPath, edited + "002 b any key-of-b\n", nil},
+		{"by a rename", "etc/new", "001 a any aa\n002 b any key-of-b\n", []string{edited}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			var l ledgertest.Ledger
+			root, dir := homeInMemory(t)
+			write(t, dir, keysPath, "001 a any aa\n")
+			must(t, root.Chtimes(keysPath, time.Unix(1, 0), time.Unix(1, 0))) // so that the edit changes the time
+			lease := &busyLease{Lease: l.Elect()}
+			s, _ := start(t, root, Options{Ledger: lease})
+			lease.during = func() {
+				if err := errors.Join(root.WriteFile(tt.path, []byte(edited), newMode), root.Rename(tt.path, keysPath)); err != nil {
+					t.Error(err)
+				}
+			}
+			mustAdd(t, s, newcomer("b", "any"))
+			must(t, s.Refresh(t.Context()))
+			wantFile(t, dir, keysPath, tt.want)
+			if saved := (elected{dir: dir}).undone(t); !slices.Equal(saved, tt.saved) {
+				t.Errorf("saved copies: %q", saved)
+			}
+			wantFile(t, elect(t, &l, tt.want, Options{}).dir, keysPath, tt.want)
+		})
+	}
+}
+
+func TestLedger_BoundsTheSavedCopies(t *testing.T) {
+	var l ledgertest.Ledger
+	now := time.Unix(1e9, 0)
+	m := elect(t, &l, "", Options{Now: func() time.Time { now = now.Add(time.Second); return now }})
+	for i := range maxUndone + 2 {
+		_, err := m.saveUndone(fmt.Sprint(i))
+		must(t, err)
+	}
+	if saved := m.undone(t); len(saved) != maxUndone || saved[0] != "2" {
+		t.Errorf("saved copies: %q", saved)
+	}
+}

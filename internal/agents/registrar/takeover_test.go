@@ -1,0 +1,156 @@
+package registrar
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/agents/agentrecord"
+	"testudo/internal/agents/enrolment"
+	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/ledgertest"
+)
+
+// elect starts a term in a new home. The new master has rows for the agents 1 to known,
+// which have never connected to it.
+func elect(t *testing.T, l *ledgertest.Ledger, known agent.ID, tweaks ...option) *fixture {
+	t.Helper()
+	db := newFakeDatabase()
+	for id := agent.ID(1); id <= known; id++ {
+		db.setState(id, enrolment.Existing{Known: true, Status: agent.NeverConnected, AddedAt: ago(24 * time.Hour)})
+	}
+	return openElected(t, newHome(t), db, l.Elect(), tweaks...)
+}
+
+func TestElected_AnEnrolmentIsOneCommit(t *testing.T) {
+	var l ledgertest.Ledger
+	lease := l.Elect()
+	w := openElected(t, newHome(t), newFakeDatabase(), lease)
+	before := l.Commits()
+	w.enrol(t, line("aa", "G:'web,default'"))
+	row, _ := w.db.row(1)
+	if n := l.Commits() - before; n != 1 || agentrecord.Groups(lease, 1) != "web,default" || !row.Committed {
+		t.Errorf("%d commits, groups %q, row %+v", n, agentrecord.Groups(lease, 1), row)
+	}
+}
+
+func TestElected_ADeposedMasterSaysToRepeat(t *testing.T) {
+	var l ledgertest.Ledger
+	w := elect(t, &l, 0)
+	w.enrol(t, line("aa"))
+	l.Elect()
+	const text = "The master has changed; repeat the request"
+	for _, request := range []string{line("new"), line("aa"), line("new", "G:'nowhere'")} {
+		if got := w.refused(t, request); got != text {
+			t.Errorf("%s: %s", request, got)
+		}
+	}
+	for _, message := range []string{
+		`{"function":"add","arguments":{"name":"aa","ip":"any"}}`, `{"function":"remove","arguments":{"id":"001"}}`,
+		`{"function":"remove","arguments":{"id":"009"}}`, `{"function":"get","arguments":{"id":"009"}}`,
+	} {
+		if got := w.send(t, message); got != `{"error":9090,"message":"`+text+`"}` {
+			t.Errorf("%s: %s", message, got)
+		}
+	}
+}
+
+// The first master commits a key but can't answer. The worker asks the next master, which
+// replaces that key.
+func TestElected_AWorkerRepeatsItsRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l ledgertest.Ledger
+		lease := l.Elect()
+		master := openElected(t, newHome(t), newFakeDatabase(), lease)
+		lease.LoseNextAnswer()
+		asked := 0
+		worker := NewWorker(WorkerConfig{Ask: func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+			if asked++; asked == 2 {
+				master = elect(t, &l, 1)
+			}
+			return master.AnswerWorker(ctx, "w1", []byte(`{"function":"add","arguments":{"name":"aa","ip":"any"}}`)), nil
+		}})
+		reg, err := worker.Register(t.Context(), request(t, line("aa")), "192.0.2.7")
+		if err != nil || reg.Entry.ID != "002" || master.keys.Len() != 1 {
+			t.Errorf("registration %+v, error %v, %d keys", reg, err, master.keys.Len())
+		}
+	})
+}
+
+func TestElected_ProtectsAgentsOfUnknownState(t *testing.T) {
+	never := enrolment.Existing{Status: agent.NeverConnected}
+	stale := enrolment.Existing{Status: agent.Disconnected, DisconnectedAt: 1}
+	impatient := enrolment.Force{Enabled: true, DisconnectedEnabled: true}
+	for _, tt := range []struct {
+		name, agent string
+		state       enrolment.Existing
+		force       enrolment.Force
+		after       time.Duration // since the takeover
+		replaced    bool
+	}{
+		{"never seen here", "old", never, enrolment.DefaultForce(), 59 * time.Minute, false},
+		{"left this node long ago", "old", stale, enrolment.DefaultForce(), 59 * time.Minute, false},
+		{"unseen for disconnected_time", "old", never, enrolment.DefaultForce(), time.Hour, true},
+		{"its worker may still report", "old", never, impatient, 0, false},
+		{"no worker has reported it", "old", never, impatient, reportTime, true},
+		{"the operator forces it", "old", never, replaceAll(), 0, true},
+		{"the last key, before the reports", "last", never, enrolment.DefaultForce(), 0, false},
+		{"the last key, after the reports", "last", never, enrolment.DefaultForce(), reportTime, true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var l ledgertest.Ledger
+				first := elect(t, &l, 0)
+				for _, name := range []string{"old", "last"} {
+					first.enrol(t, line(name))
+					time.Sleep(2 * crashWindow) // simulated time
+				}
+				time.Sleep(time.Second)
+				first.stop()
+				next := elect(t, &l, 2, withForce(tt.force))
+				tt.state.Known = true
+				next.db.setState(1, tt.state)
+				time.Sleep(tt.after)
+				if _, err := next.Register(t.Context(), request(t, line(tt.agent)), "192.0.2.7"); (err == nil) != tt.replaced {
+					t.Errorf("error %v, want replaced = %v", err, tt.replaced)
+				}
+			})
+		})
+	}
+}
+
+func TestElected_IgnoresWhatItSavedInAnEarlierTerm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l ledgertest.Ledger
+		first := elect(t, &l, 0)
+		first.enrol(t, line("aa"))
+		time.Sleep(2 * crashWindow) // simulated time
+		first.enrol(t, line("bb"))
+		first.stop()
+		saved := map[string]string{
+			journalPath: `[{"id":"001","groups":["web"]}]`,
+			heldPath:    `[{"id":"001","since":"` + time.Now().Format(time.RFC3339) + `"}]`,
+		}
+		for name, text := range saved {
+			if err := os.WriteFile(filepath.Join(first.dir, name), []byte(text), heldMode); err != nil {
+				t.Fatal(err)
+			}
+		}
+		again := openElected(t, first.dir, first.db, l.Elect())
+		time.Sleep(reportTime)
+		if row, _ := again.db.row(1); len(row.Groups) > 0 || !strings.HasPrefix(again.refused(t, line("aa")), "Duplicate agent name") {
+			t.Errorf("row %+v", row)
+		}
+		for name := range saved {
+			if _, err := again.root.Stat(name); !errors.Is(err, fs.ErrNotExist) {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+	})
+}
