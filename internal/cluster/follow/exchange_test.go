@@ -111,18 +111,16 @@ func TestInvite(t *testing.T) {
 	})
 }
 
-var invalidMessages = []string{
-	``, `{}`, `{"masters":null}`, `[]`,
-	`{"masters":[{"name":"a","address":"no port"}]}`,
-	`{"masters":[{"address":"a:1"}]}`,
-	`{"masters":[{"name":"a\nERROR","address":"a:1"}]}`,
-	`{"masters":[],"address":"\u001b"}`,
-	`{"masters":[` + strings.Repeat(`{"name":"a","address":"a:1"},`, maxMasters) + `{"name":"a","address":"a:1"}]}`,
-	`{"masters":[]}` + strings.Repeat(" ", maxMessage),
-}
-
 func TestInvalidMessages(t *testing.T) {
-	for _, text := range invalidMessages {
+	for _, text := range []string{
+		``, `{}`, `{"masters":null}`, `[]`,
+		`{"masters":[{"name":"a","address":"no port"}]}`,
+		`{"masters":[{"address":"a:1"}]}`,
+		`{"masters":[{"name":"a\nERROR","address":"a:1"}]}`,
+		`{"masters":[],"address":"\u001b"}`,
+		`{"masters":[` + strings.Repeat(`{"name":"a","address":"a:1"},`, maxMasters) + `{"name":"a","address":"a:1"}]}`,
+		`{"masters":[]}` + strings.Repeat(" ", maxMessage),
+	} {
 		if m, err := parseMessage([]byte(text)); err == nil {
 			t.Errorf("%.80s is accepted as %v", text, m)
 		}

@@ -42,7 +42,7 @@ func (w *Worker) Find(ctx context.Context, configured string) (member.Route, err
 		if all != nil {
 			route, err = w.search(ctx, all, changed)
 		}
-		if err == nil {
+		if err == nil || ctx.Err() != nil {
 			w.searchBegan = time.Time{}
 		}
 		if !errors.Is(err, errChanged) {

@@ -64,7 +64,7 @@ type Worker struct {
 	// Only Find and Watch use the following fields, and they never run at the same time.
 	configured  string        // the master's address in the node's configuration
 	better      *member.Route // what Watch has found for the next Find
-	searchBegan time.Time     // when Find was first called after it last succeeded
+	searchBegan time.Time     // since when Find has found nothing
 	turn        int           // rotates the attempts among nodes that might be the master
 }
 

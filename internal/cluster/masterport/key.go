@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 )
 
 // KeyPath is the path of the masters' key in a home.
@@ -27,9 +28,10 @@ type Key [keySize]byte
 // Format implements fmt.Formatter. It keeps the secret out of logs and errors.
 func (Key) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "(secret)") }
 
-// CreateKey writes a new random key to path, with mode 0640. If the file exists, it
-// changes nothing and returns an error that wraps fs.ErrExist. After a crash the file is
-// whole or absent.
+// CreateKey writes a new random key to path, with mode 0640 and the group of its
+// directory, so that the node can read a key that root has created. If the file exists,
+// CreateKey changes nothing and returns an error that wraps fs.ErrExist. After a crash the
+// file is whole or absent.
 func CreateKey(path string) (Key, error) {
 	var key Key
 	_, _ = rand.Read(key[:]) // never fails
@@ -48,6 +50,11 @@ func createFile(path, text string) error {
 		return err
 	}
 	defer func() { _ = os.Remove(f.Name()) }()
+	if info, err := os.Stat(dir); err == nil {
+		if owner, ok := info.Sys().(*syscall.Stat_t); ok {
+			_ = f.Chown(-1, int(owner.Gid)) // without the permission, the key keeps the group of its creator
+		}
+	}
 	_, err = f.WriteString(text)
 	if err = errors.Join(err, f.Chmod(keyMode), f.Sync(), f.Close()); err != nil {
 		return err
@@ -71,7 +78,7 @@ func ReadKey(path string) (Key, error) {
 		return Key{}, fmt.Errorf("the masters' key %s: %w; %s", path, fs.ErrNotExist, remedy)
 	}
 	if err != nil {
-		return Key{}, fmt.Errorf("read the masters' key: %w", err)
+		return Key{}, fmt.Errorf("read the masters' key: %w; give it the group of its directory and mode 0640", err)
 	}
 	defer func() { _ = f.Close() }()
 	text, err := io.ReadAll(io.LimitReader(f, maxKeyFile))

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -34,6 +35,21 @@ func TestCreateKey(t *testing.T) {
 	}
 	if got := fmt.Sprintf("%v %x %d", key, key, key); got != "(secret) (secret) (secret)" {
 		t.Errorf("the key is printed as %s", got)
+	}
+}
+
+func TestCreateKeyTakesTheGroupOfItsDirectory(t *testing.T) {
+	const group = 4242
+	dir := t.TempDir()
+	if err := os.Chown(dir, -1, group); err != nil {
+		t.Skip("needs the permission to change a group")
+	}
+	path := filepath.Join(dir, "masters.key")
+	if _, err := CreateKey(path); err != nil {
+		t.Fatal(err)
+	}
+	if info, err := os.Stat(path); err != nil || info.Sys().(*syscall.Stat_t).Gid != group {
+		t.Errorf("the file: %+v, %v", info, err)
 	}
 }
 
