@@ -37,6 +37,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.files()
 		c.sockets()
 		c.enrolment()
+		c.masters()
 		c.ruleset()
 		c.notifications()
 		c.httpAPI(time.Now())

@@ -34,7 +34,10 @@ func writtenPaths(cfg *config.Config) []string {
 	if cfg.EnrolmentEmbedded() || cfg.ListenerEmbedded() || cfg.AnalysisEmbedded() {
 		paths = append(paths, "queue/sockets/")
 	}
-	if cfg.EnrolmentEmbedded() && cfg.Cluster.Role != config.Worker {
+	if isEligible(cfg) {
+		paths = append(paths, home.MastersDir+"/")
+	}
+	if cfg.EnrolmentEmbedded() && (cfg.Cluster.Role != config.Worker || isEligible(cfg)) {
 		paths = append(paths, home.KeysPath, home.RunDir+"/testudo-keys.lock", home.RunDir+"/testudo-keys.open")
 	}
 	if cfg.ListenerEmbedded() && cfg.Remote.Secure != nil {

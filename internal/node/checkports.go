@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/api/httpapi"
 	"testudo/internal/installation/config"
+	"testudo/internal/node/failover"
 )
 
 // wantedPort is a port that a node opens at start-up.
@@ -49,8 +50,8 @@ func wantedPorts(cfg *config.Config) (ports []wantedPort) {
 			add(setting, "services.listener", "udp", line.IPv6, line.Address())
 		}
 	}
-	if cfg.Cluster.Role != config.Worker {
-		add("cluster.port", "", "tcp", true, net.JoinHostPort(cfg.Cluster.BindAddr, strconv.Itoa(cfg.Cluster.Port)))
+	if cfg.Cluster.Role != config.Worker || isEligible(cfg) {
+		add("cluster.port", "", "tcp", true, failover.ListenAddress(cfg))
 	}
 	if host := cfg.Testudo.Enrolment.Address; cfg.EnrolmentEmbedded() && cfg.Auth.RemoteEnrollment {
 		add("auth.port", "services.enrolment", "tcp", cfg.Auth.IPv6 || host != "", net.JoinHostPort(host, strconv.Itoa(cfg.Auth.Port)))

@@ -7,6 +7,9 @@ import (
 // ready reports whether the node can serve agents. A node that has had the cluster's files
 // stays ready through changes of its role, even if no master is left.
 func (n *Node) ready() bool {
+	if !n.hadFiles.Load() && n.isStranded() {
+		n.hadFiles.Store(true)
+	}
 	// Files first: partsReady depends on the groups in etc/shared.
 	return (n.hadFiles.Load() || n.roles.latest().hasFiles()) && n.partsReady()
 }

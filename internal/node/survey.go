@@ -28,7 +28,7 @@ func (n *Node) newSurvey(r *role, master *survey.MasterConfig, worker *survey.Wo
 
 // vitals returns what the node's components know for a survey.
 func (n *Node) vitals() survey.Vitals {
-	v := survey.Vitals{Conditions: n.board.All()}
+	v := survey.Vitals{Conditions: n.board.All(), Election: n.election(), Eligible: n.knownEligible()}
 	if port := n.listenerStatus().Port; port != nil {
 		v.Agents = port.Agents
 	}

@@ -55,7 +55,7 @@ func (c *cluster) electionTask() (t task, ok bool) {
 		t.Text, t.Steps = []string{e.Summary}, []step{{Text: e.Remedy}}
 	case len(c.Candidates()) > 0:
 		t.Steps = []step{
-			{"The master is elected. To see whether there is one, run this on " + nodeList(c.Candidates()) + ":", "testudo ctl masters"},
+			{"The master is elected. To see whether there is one, run this on one of " + nodeList(c.Candidates()) + ":", "testudo ctl masters"},
 			{"If there is, see how the attempts to connect end. On " + c.Here + ":", "testudo ctl why"},
 		}
 	default:
@@ -82,7 +82,7 @@ func (c *cluster) memberTasks() (tasks []task) {
 	}
 	for _, f := range e.Warnings {
 		if n := c.Find(f.Node); n == nil && !c.Partial || n != nil && n.State != why.Gone {
-			tasks = append(tasks, withFindings(task{Tone: warn, Title: f.Node + " is missing from the election"}, []why.Finding{f}))
+			tasks = append(tasks, withFindings(task{Tone: warn, Title: f.Node + ", a member of the election, needs attention"}, []why.Finding{f}))
 		}
 	}
 	return tasks

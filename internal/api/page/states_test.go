@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -12,6 +13,7 @@ import (
 
 	"testudo/internal/api/survey"
 	"testudo/internal/cli"
+	"testudo/internal/cluster/replica"
 	"testudo/internal/cluster/why"
 	"testudo/internal/platform/status"
 )
@@ -20,6 +22,15 @@ func loseMaster(w *world) {
 	w.cluster.NoMaster = &survey.Outage{Address: "192.0.2.1:1516", Since: hourAgo(), Reason: "the connection is refused"}
 	w.cluster.Nodes[0] = survey.Node{Name: "mgr-01", Master: true, State: why.Unknown}
 	w.cluster.Nodes[2] = survey.Node{Name: "mgr-03", State: why.Unknown}
+}
+
+// elect makes mgr-01 the elected master. The silent members don't answer it.
+func elect(w *world, silent ...string) {
+	s := &replica.Status{Name: "mgr-01", State: replica.StateMaster, Master: "mgr-01", Term: 4, Since: hourAgo(), Reason: "mgr-02 stopped", Majority: true}
+	for _, name := range []string{"mgr-01", "mgr-02", "mgr-03", "site-b", "site-c"} {
+		s.Members = append(s.Members, replica.Member{Name: name, Address: "192.0.2.9:1516", Voter: true, Reachable: !slices.Contains(silent, name)})
+	}
+	w.cluster.Nodes[0].Vitals.Election = why.DescribeElection(s)
 }
 
 func loseWorker(w *world) {
@@ -143,6 +154,21 @@ var clusterStates = []struct {
 		},
 		"/page/nodes/mgr-01": {"mgr-01 can’t be reached from mgr-02.", "What to do"},
 		"/page/nodes/mgr-03": {"mgr-03 may or may not work."},
+	}},
+	{"an elected master", func(w *world) { elect(w) }, map[string][]string{
+		"/": {"mgr-01 is the master, in term 4. Reason for the last change: mgr-02 stopped. It took over 1 h ago.", "mgr-02 Standby Works", "!ossec.conf"},
+	}},
+	{"members of the election are down", func(w *world) { elect(w, "mgr-03", "site-c"); loseWorker(w) }, map[string][]string{
+		"/": {"The standby mgr-03 (192.0.2.9:1516) doesn't answer", "testudo ctl masters remove mgr-03", "site-c, a member of the election, needs attention"},
+	}},
+	{"no majority", func(w *world) {
+		loseMaster(w)
+		w.cluster.Nodes[1].Vitals.Election = why.DescribeElection(&replica.Status{Name: "mgr-02", Members: []replica.Member{{Voter: true}, {Voter: true}, {Voter: true}}})
+	}, map[string][]string{
+		"/": {"mgr-02 doesn't reach a majority, 2 of 3 voters", why.StillWorks, "!no other node takes its place"},
+	}},
+	{"a plain worker has lost an elected master", func(w *world) { loseMaster(w); w.cluster.Nodes[1].Vitals.Eligible = []string{"mgr-01", "mgr-03"} }, map[string][]string{
+		"/": {"The master is elected. To see whether there is one, run this on one of mgr-01 and mgr-03", "!no other node takes its place"},
 	}},
 	{"a Wazuh worker", func(w *world) { w.cluster.Nodes[2].Testudo, w.cluster.Nodes[2].Vitals = false, nil }, map[string][]string{
 		"/":                  {"All three nodes are connected and have the same files.", "mgr-03 Worker Connected 1,200 no data no data In step"},

@@ -126,7 +126,7 @@ func memberWarnings(s *replica.Status) (warnings []Finding) {
 				Text:   fmt.Sprintf("%s %s (%s) doesn't answer the master.", kind, m.Name, m.Address),
 				Remedy: fmt.Sprintf("Start it or repair the network. If it has left for good, run 'testudo ctl masters remove %s'.", m.Name),
 			}
-			if isLastMajority {
+			if isLastMajority && m.Voter {
 				f.Text += " If one more voter fails, there is no master."
 			}
 			warnings = append(warnings, f)

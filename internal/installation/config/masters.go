@@ -23,16 +23,6 @@ const MastersSetting = "masters"
 // maxMasters is the maximum length of the list of masters.
 const maxMasters = 9
 
-// EligibleAddress returns the address on which a master-eligible node listens: bind_addr
-// and the port of its own entry, or the cluster's port if it has none.
-func (c *Config) EligibleAddress() string {
-	port := strconv.Itoa(c.Cluster.Port)
-	if own, listed := c.OwnMasterEntry(); listed {
-		_, port, _ = net.SplitHostPort(own.Address) // Load has validated it
-	}
-	return net.JoinHostPort(c.Cluster.BindAddr, port)
-}
-
 // OwnMasterEntry returns this node's entry in the list of masters, if it has one.
 func (c *Config) OwnMasterEntry() (entry MasterEntry, listed bool) {
 	for _, entry := range c.Testudo.Masters {

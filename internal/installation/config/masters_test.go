@@ -35,9 +35,6 @@ func TestMasters_GetTheClustersPort(t *testing.T) {
 	if diff := cmp.Diff(want, c.Testudo.Masters); diff != "" || problems != "" {
 		t.Errorf("masters (-want +got):\n%s%s", diff, problems)
 	}
-	if got := c.EligibleAddress(); got != "0.0.0.0:1700" {
-		t.Errorf("the node listens on %s", got)
-	}
 	if !slices.ContainsFunc(c.Explain(), func(s Setting) bool {
 		return s.Path == "masters.w" && s.Value == `"[2001:db8::5]:1700" witness` && strings.HasSuffix(s.Source, "testudo.yaml:7")
 	}) {

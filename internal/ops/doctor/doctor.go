@@ -20,7 +20,6 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
 	"testudo/internal/node"
-	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
 )
 
@@ -65,8 +64,7 @@ type exam struct {
 	timeout  time.Duration // the timeout for one request to the node
 	stuck    bool          // the node accepts connections but doesn't answer
 
-	eligible bool            // an election decides the node's role
-	election failover.Report // set by the "masters" check; empty unless the node answers
+	eligible bool // an election decides the node's role
 }
 
 // checks lists all checks in the order in which they run. Checks that depend on the

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -26,6 +25,7 @@ func (x *exam) masters(ctx context.Context) {
 	if !x.eligible {
 		return
 	}
+	var s *replica.Status
 	if x.answers() {
 		asking, cancel := context.WithTimeout(ctx, x.timeout)
 		report, err := x.client.Masters(asking, failover.Request{Op: failover.OpStatus})
@@ -33,13 +33,12 @@ func (x *exam) masters(ctx context.Context) {
 		if err != nil {
 			x.fail("See logs/cluster.log, then restart the node.", "The node doesn't report on the election: %s.", err)
 		}
-		x.election = report
+		s = report.Replica
 	}
 	x.mastersKey()
-	s := x.election.Replica
 	election := why.DescribeElection(s)
 	if election == nil {
-		x.listedCount()
+		x.ownEntry(s != nil)
 		return
 	}
 	for _, f := range election.Findings() {
@@ -81,13 +80,13 @@ func (x *exam) mastersKey() {
 	}
 }
 
-// listedCount checks the length of the list in testudo.yaml, for a node that can't tell
-// the real members.
-func (x *exam) listedCount() {
+// ownEntry checks the list in testudo.yaml of a node that is stopped or was removed, and so
+// can't tell the real members.
+func (x *exam) ownEntry(removed bool) {
 	if _, listed := x.cfg.OwnMasterEntry(); !listed {
 		return
 	}
-	if x.election.Replica != nil {
+	if removed {
 		x.warn("Delete its entry, and run 'testudo ctl masters disable'. To add it again, run 'testudo ctl masters add "+x.Node+"' on the master.",
 			"This node was removed from the election, but %s still lists it.", config.SettingsPath)
 	} else if f, ok := why.CheckMemberCount(len(x.cfg.Testudo.Masters)); !ok {
@@ -161,17 +160,6 @@ func (x *exam) compareEnrolment(ctx context.Context, members []replica.Member) {
 	if len(equal) > 0 {
 		x.fine("The enrolment settings are the same on %s.", strings.Join(equal, ", "))
 	}
-}
-
-// eligibleAddress returns the address on which a master-eligible node listens.
-func (x *exam) eligibleAddress() string {
-	if s := x.election.Replica; s != nil {
-		own, _ := s.Member(s.Name)
-		if _, port, err := net.SplitHostPort(own.Address); err == nil {
-			return net.JoinHostPort(x.cfg.Cluster.BindAddr, port)
-		}
-	}
-	return x.cfg.EligibleAddress()
 }
 
 // knownMasters returns the master-eligible nodes that a plain worker would try.

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/node/failover"
 )
 
 // dialTimeout is the timeout for dialling a socket or port.
@@ -120,7 +121,7 @@ func (x *exam) ports(ctx context.Context) {
 	port := strconv.Itoa(cluster.Port)
 	switch known := x.knownMasters(); {
 	case x.eligible:
-		x.port(ctx, "cluster", x.eligibleAddress(), Error, "Stop the other program, or give this node another port under masters in "+config.SettingsPath+".")
+		x.port(ctx, "cluster", failover.ListenAddress(x.cfg), Error, "Stop the other program, or give this node another port under masters in "+config.SettingsPath+".")
 	case x.isWorker() && len(known) > 0:
 		x.anyMaster(ctx, known)
 	case x.isWorker():

@@ -18,6 +18,7 @@ import (
 var checkOfSetting = map[string]string{
 	"cluster": "ports", "metrics": "ports", "auth": "enrolment", "enrolment": "enrolment", "remote": "agents",
 	"ruleset": "analysis", "files": "files", "sockets": "sockets", "databases": "databases", "content": "content", "api": "api",
+	"masters": "masters",
 }
 
 // start adds the problems that `testudo node -t` finds, so that the two commands never
