@@ -87,7 +87,6 @@ func TestInvite(t *testing.T) {
 		worker := w.startWorker(func(cfg *WorkerConfig) {
 			cfg.Invited = func(_ context.Context, i Invitation) error { got <- i; return <-answers }
 		})
-		synctest.Wait()
 		want := func(name, text string) {
 			w.Helper()
 			if err := a.Invite(w.Context(), name, "w1:1517"); (err == nil) != (text == "") || err != nil && !strings.Contains(err.Error(), text) {
@@ -95,19 +94,19 @@ func TestInvite(t *testing.T) {
 			}
 		}
 		answers <- nil
-		want("w1", "")
+		want("w1", "") // while the worker is still connecting
 		if i := <-got; !reflect.DeepEqual(i, Invitation{Address: "w1:1517", Masters: three}) {
 			w.Errorf("the invitation is %+v", i)
 		}
 		answers <- errors.New("etc/masters.key is missing;\ncopy it")
-		want("w1", "w1 can't become a master: etc/masters.key is missing; copy it")
-		want("w1", "invite w1") // times out
+		want("w1", "etc/masters.key is missing; copy it")
+		want("w1", "send the invitation") // times out
 		want("w1", "the previous request is still running")
 		answers <- nil
-		want("w2", "no worker named w2 is connected")
+		want("w2", "it isn't connected")
 		worker.stop()
 		synctest.Wait()
-		want("w1", "no worker named w1 is connected")
+		want("w1", "it isn't connected")
 	})
 }
 

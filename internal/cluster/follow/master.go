@@ -28,17 +28,12 @@ type Announcer struct {
 	list    []Master
 	version int // counts the changes of list; 0 before the first Set
 	changed wakeup.Broadcast
-	workers map[string]*follower // by name
-}
-
-// follower is the session of one worker.
-type follower struct {
-	s     *session.Session
-	asked chan struct{} // closed when the worker has asked for the list
+	workers map[string]*session.Session // by name
+	asked   wakeup.Broadcast            // a worker has asked for the list
 }
 
 // NewMaster returns the master's end of the exchange. It sends nothing before the first Set.
-func NewMaster() *Announcer { return &Announcer{workers: make(map[string]*follower)} }
+func NewMaster() *Announcer { return &Announcer{workers: make(map[string]*session.Session)} }
 
 // Set replaces the list, and sends it to the workers if it has changed. An empty list says
 // that the cluster has one fixed master, and makes the workers delete their saved lists.
@@ -54,8 +49,8 @@ func (a *Announcer) Set(list []Master) {
 
 // Offer implements member.Exchange.
 func (a *Announcer) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	f := &follower{s: s, asked: make(chan struct{})}
-	ask := sync.OnceFunc(func() { close(f.asked) })
+	asked := make(chan struct{})
+	ask := sync.OnceFunc(func() { close(asked) })
 	mux.Offer(feature)
 	mux.HandleControl(commandFollow, func(context.Context, *session.Session, []byte) (session.Reply, error) {
 		ask()
@@ -64,16 +59,19 @@ func (a *Announcer) Offer(s *session.Session, mux *session.Mux) func(context.Con
 	return func(ctx context.Context) {
 		name := s.Worker().Name
 		a.mu.Lock()
-		a.workers[name] = f
+		a.workers[name] = s
 		a.mu.Unlock()
 		select {
-		case <-f.asked:
+		case <-asked:
+			a.mu.Lock()
+			a.asked.Notify()
+			a.mu.Unlock()
 			a.announce(ctx, s)
 		case <-ctx.Done():
 		}
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		if a.workers[name] == f {
+		if a.workers[name] == s {
 			delete(a.workers, name)
 		}
 	}
@@ -109,31 +107,45 @@ func (a *Announcer) announce(ctx context.Context, s *session.Session) {
 }
 
 // Invite asks a connected worker to become a master-eligible node with the given address.
-// It returns the error of the worker's WorkerConfig.Invited, as text.
+// If the worker's WorkerConfig.Invited fails, the error has the same text. The errors leave
+// it to the caller to name the worker.
 func (a *Announcer) Invite(ctx context.Context, worker, address string) error {
-	a.mu.Lock()
-	f, list := a.workers[worker], a.list
-	a.mu.Unlock()
-	if f == nil {
-		return fmt.Errorf("no worker named %s is connected; start it, or check the name with 'testudo ctl nodes'", worker)
+	s, list := a.awaitWorker(ctx, worker)
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case s == nil:
+		return errors.New("it isn't connected; start it, or check its name with 'testudo ctl nodes'")
+	case !s.PeerHas(feature):
+		return errors.New("it runs Wazuh or an older Testudo; upgrade it first")
 	}
-	select { // a worker names its features a moment after its hello
-	case <-f.asked:
-	case <-time.After(introductionTime - time.Since(f.s.Opened())):
-	case <-ctx.Done():
-		return fmt.Errorf("invite %s: %w", worker, ctx.Err())
-	}
-	if !f.s.PeerHas(feature) {
-		return fmt.Errorf("%s can't become a master: it runs Wazuh or an older Testudo; upgrade it first", worker)
-	}
-	refusal, err := f.s.Request(ctx, commandInvite, message{Masters: list, Address: address}.encode())
+	refusal, err := s.Request(ctx, commandInvite, message{Masters: list, Address: address}.encode())
 	switch {
 	case err != nil:
-		return fmt.Errorf("invite %s: %w", worker, err)
+		return fmt.Errorf("send the invitation: %w", err)
 	case len(refusal) > 0:
-		return fmt.Errorf("%s can't become a master: %s", worker, printable(refusal))
+		return errors.New(printable(refusal))
 	}
 	return nil
+}
+
+// awaitWorker returns a worker's session, or nil, and the list. The master lists a worker a
+// moment before it knows its features, so awaitWorker waits up to introductionTime for them.
+func (a *Announcer) awaitWorker(ctx context.Context, name string) (*session.Session, []Master) {
+	ctx, cancel := context.WithTimeout(ctx, introductionTime)
+	defer cancel()
+	for {
+		a.mu.Lock()
+		s, list, asked := a.workers[name], a.list, a.asked.Next()
+		a.mu.Unlock()
+		if s != nil && s.PeerIsTestudo() || ctx.Err() != nil {
+			return s, list
+		}
+		select {
+		case <-asked:
+		case <-ctx.Done():
+		}
+	}
 }
 
 // printable returns the beginning of a worker's text, on one line.

@@ -15,7 +15,7 @@ import (
 
 // ErrWrongKey means that a peer's certificate wasn't made with this node's key and
 // cluster name.
-var ErrWrongKey = errors.New("the nodes differ in " + KeyPath + " or in the cluster's name")
+var ErrWrongKey = errors.New("the nodes differ in the masters' key or in the cluster's name")
 
 // newTLSConfig returns the settings for both ends of a connection between masters. Every
 // holder of the key derives the same certificate authority, and issues its own certificate.

@@ -13,9 +13,6 @@ import (
 	"syscall"
 )
 
-// KeyPath is the path of the masters' key in a home.
-const KeyPath = "etc/masters.key"
-
 const (
 	keySize    = 32
 	keyMode    = 0o640

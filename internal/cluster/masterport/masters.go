@@ -107,7 +107,7 @@ func (p *Port) refuseHandshake(v *visitor, err error) {
 	case v.ctx.Err() != nil:
 	case errors.Is(err, ErrWrongKey), isNetwork && alert.Op == "remote error":
 		p.refuse(v, "key", slog.LevelWarn, "Refused a node that connects as a master: "+ErrWrongKey.Error(),
-			slog.String("hint", "if it belongs to this cluster, copy the key to it and restart it"))
+			slog.String("hint", "if it belongs to this cluster, copy etc/masters.key to it and restart it"))
 	default:
 		p.refuse(v, "handshake", slog.LevelDebug, "A TLS handshake on the cluster port failed", slog.String("error", logging.Cut(err.Error())))
 	}
