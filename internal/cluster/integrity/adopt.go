@@ -9,6 +9,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/logging"
 )
 
 // adoptStage is the prefix of the directory in which Adopt collects files. No node has
@@ -69,6 +70,11 @@ func (c *committer) restore(ctx context.Context, scan *filetree.Scan) error {
 	if err != nil {
 		return err
 	}
+	if l.cfg.Lineage > 1 && loadHistory(l.cfg.Home) != c.history() {
+		if files, err = c.replaceLost(ctx, files, scan.Manifest); err != nil {
+			return err
+		}
+	}
 	d := manifest.Compare(files.manifest, scan.Manifest)
 	d.Extra = withoutPath(d.Extra, keysFile)
 	d.Missing = scan.Spare(manifest.Difference{Extra: d.Missing}).Extra
@@ -82,6 +88,43 @@ func (c *committer) restore(ctx context.Context, scan *filetree.Scan) error {
 	c.files = files
 	l.gate.inherit(files)
 	return nil
+}
+
+// replaceLost commits this node's own version, from own, of each file whose content no
+// master has. That can happen only to the first master of a lineage, which could
+// otherwise never begin its term.
+func (c *committer) replaceLost(ctx context.Context, files *committedFiles, own *manifest.Manifest) (*committedFiles, error) {
+	lost, replacements := edits{}, edits{}
+	var older []string
+	for _, e := range files.manifest.Entries() {
+		if content, err := files.open(ctx, e); err == nil {
+			_ = content.Close() // nothing was read
+			continue
+		}
+		lost[e.Path], replacements[e.Path] = &manifest.Entry{Path: e.Path}, nil
+		if mine, ok := own.Lookup(e.Path); ok {
+			replacements[e.Path] = &mine
+		}
+		if !hasContent(own, e) {
+			older = append(older, e.Path)
+		}
+	}
+	if len(lost) == 0 {
+		return files, nil
+	}
+	base := *files
+	base.manifest = lost.apply(files.manifest) // without their digests, so that each counts as changed
+	p, err := c.local.propose(ctx, &base, &generation{manifest: replacements.apply(files.manifest)})
+	if err == nil {
+		err = c.lease.Commit(ctx, p.changes...)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("replace lost files: %w", err)
+	}
+	for _, path := range older {
+		c.local.log.Warn("The last change to " + logging.Quote(path) + " was lost in the forced promotion; repeat it.")
+	}
+	return files.after(p), nil
 }
 
 // install applies d to the home, which has the files in own.

@@ -163,6 +163,26 @@ func TestAdopt_WorkersSaveFilesOnlyForAnotherLineage(t *testing.T) {
 	}
 }
 
+func TestAdopt_AForcedPromotionSurvivesLostContents(t *testing.T) {
+	elected(t, func(t *testing.T, c *clustertest.Cluster, l *ledgertest.Ledger) {
+		first, large := c.Node("1"), strings.Repeat("x", 40_000)
+		for _, path := range []string{ruleA, ruleB, someList} {
+			first.Write(path, large+path)
+		}
+		c.Elect("1", l.Elect())
+
+		second := c.Node("2")
+		second.Write(ruleA, large+ruleA)
+		second.Write(ruleB, "older")
+		c.ChangeMaster = func(cfg *integrity.MasterConfig) { cfg.Lineage = 2 }
+		c.Elect("2", &hookedLease{Lease: l.Elect(), lostContents: true})
+		if second.Log.Count("was lost in the forced promotion") != 2 {
+			t.Errorf("want two files logged as lost: %q", second.Log.All())
+		}
+		has(t, c.Elect("3", l.Elect()), map[string]string{ruleA: large + ruleA, ruleB: "older", someList: ""})
+	})
+}
+
 func TestStandby_SavesLocalEdits(t *testing.T) {
 	elected(t, func(t *testing.T, c *clustertest.Cluster, l *ledgertest.Ledger) {
 		const merged = "etc/shared/default/merged.mg"

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -59,6 +60,7 @@ type hookedLease struct {
 	ledger.Lease
 	beforeCommit atomic.Pointer[func(ctx context.Context) error]
 	beforePut    atomic.Pointer[func()]
+	lostContents bool // Open fails for all files
 }
 
 func (h *hookedLease) Commit(ctx context.Context, changes ...ledger.Change) error {
@@ -80,6 +82,9 @@ func (h *hookedLease) Put(digest manifest.Digest, r io.Reader) error {
 }
 
 func (h *hookedLease) Open(ctx context.Context, digest manifest.Digest) (io.ReadCloser, error) {
+	if h.lostContents {
+		return nil, fs.ErrNotExist
+	}
 	return h.Lease.Contents().Open(ctx, digest)
 }
 
