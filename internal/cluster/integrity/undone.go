@@ -1,6 +1,7 @@
 package integrity
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"io/fs"
@@ -36,10 +37,11 @@ type undoer struct {
 // save copies edited files to a new directory and logs them. A file that can't be copied
 // is logged as lost: the edit was never acknowledged, and must not stop the update.
 func (u undoer) save(found localEdits, master string) {
+	master = cmp.Or(logging.Quote(master), "which 'testudo ctl masters' names")
 	lines := 0
 	report := func(file, outcome string) {
 		if lines++; lines <= maxUndoneLines {
-			u.log.Warn(fmt.Sprintf("Undoing a local change to %s; %s. Make the change on the master, %s.", logging.Quote(file), outcome, logging.Quote(master)))
+			u.log.Warn(fmt.Sprintf("Undoing a local change to %s; %s. Make the change on the master, %s.", logging.Quote(file), outcome, master))
 		}
 	}
 	dir := undonePrefix + time.Now().UTC().Format("20060102T150405.000Z")

@@ -45,6 +45,7 @@ func layout() []directory {
 		{".", 0o750, false},
 		{"backup", 0o750, true},
 		{backupDir, 0o750, true},
+		{"backup/undone", 0o750, true},
 		{"bin", 0o750, false},
 		{"etc", 0o770, true},
 		{"etc/decoders", 0o770, true},
