@@ -12,12 +12,14 @@ import (
 	"testing"
 
 	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/agentrecord"
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/inventory"
 	"testudo/internal/agents/registrar"
 	"testudo/internal/agents/wdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/testkit/ledgertest"
 )
 
 // serveDatabase stands in for an external wazuh-db: it serves the node's agent database
@@ -78,6 +80,30 @@ func TestEnrolRows(t *testing.T) {
 			}
 			checkRows(t, n, store)
 		})
+	}
+}
+
+// The key store commits a new agent's groups. Writing the rows needs no further commit,
+// and deleting a replaced agent's row leaves its successor's groups in the ledger.
+func TestEnrolRows_OnAnElectedMaster(t *testing.T) {
+	ln, port := listenOnFreePort(t)
+	ln.Close()
+	n := run(t, enrolmentHome(t, "m", config.Master, port))
+	awaitReady(t, n)
+	var l ledgertest.Ledger
+	ctx, lease, rows := t.Context(), l.Elect(), n.registrarAgents()
+	err := errors.Join(rows.Insert(ctx, newcomer(7)), n.agents.store.Lead(ctx, lease), lease.Commit(ctx, agentrecord.SetGroups(7, "default")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, successor := l.Commits(), newcomer(7, "default")
+	successor.Committed = true
+	if err := errors.Join(rows.Delete(ctx, 7, ""), rows.Insert(ctx, successor)); err != nil {
+		t.Fatal(err)
+	}
+	page, err := n.agents.store.GroupsOfAgent(ctx, 7)
+	if err != nil || string(page.JSON) != `["default"]` || l.Commits() != before {
+		t.Errorf("groups %s, error %v, %d commits", page.JSON, err, l.Commits()-before)
 	}
 }
 
