@@ -15,6 +15,12 @@ func IsImported(l Lease, table Table) bool {
 	return ok
 }
 
+// Reimport returns the change after which IsImported is false again. It serves a forced
+// promotion of a node that lacks contents of the table.
+func Reimport(table Table) Change {
+	return Delete(imported, string(table))
+}
+
 // Import makes records the content of a table, in as many commits as it takes. It also
 // deletes what an interrupted import has left.
 func Import(ctx context.Context, l Lease, table Table, records []Record) error {

@@ -1,0 +1,241 @@
+package replica
+
+import (
+	"archive/tar"
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/ledger"
+)
+
+// A backup is a tar archive with these members, in this order.
+const (
+	backupHeaderName = "backup.json"
+	backupTablesName = "tables"
+	backupContents   = "contents/" // followed by the digest
+)
+
+const (
+	backupVersion = 1
+	// stageBytes is the size at which a restore starts another entry.
+	stageBytes = 1 << 20
+)
+
+type backupHeader struct {
+	Version int     `json:"version"`
+	Lineage lineage `json:"lineage"`
+	Term    uint64  `json:"term"`
+	Tables  string  `json:"tables"` // their digest
+}
+
+// Backup writes the tables and the contents that they name. The result holds secrets. At
+// the master it has every acknowledged change; at another node, all that the node has.
+func (r *Replica) Backup(ctx context.Context, w io.Writer) error {
+	id, in := r.current()
+	if in == nil || len(in.servers()) == 0 {
+		return errors.New("this node has no copy of the ledger")
+	}
+	lease := in.leading().currentLease()
+	if lease != nil {
+		if err := lease.Commit(ctx); err != nil {
+			return err
+		}
+	}
+	t := in.machine.clone()
+	if lease == nil {
+		if err := t.replay(in.disk.store); err != nil {
+			return err
+		}
+	}
+	t.discardStaged()
+	if err := in.fetch(ctx, digests(t.all())); err != nil {
+		return fmt.Errorf("this node lacks replicated files: %w", err)
+	}
+	return r.writeBackup(w, backupHeader{Lineage: id.Lineage, Term: in.raft.CurrentTerm()}, t)
+}
+
+func (r *Replica) writeBackup(w io.Writer, header backupHeader, t *tables) error {
+	var encoded bytes.Buffer
+	if err := t.write(&encoded); err != nil {
+		return err
+	}
+	header.Version, header.Tables = backupVersion, manifest.DigestOf(encoded.Bytes()).String()
+	text, err := json.Marshal(header)
+	if err != nil {
+		return err
+	}
+	archive := tar.NewWriter(w)
+	if err := addToArchive(archive, backupHeaderName, int64(len(text)), bytes.NewReader(text)); err != nil {
+		return err
+	}
+	if err := addToArchive(archive, backupTablesName, int64(encoded.Len()), &encoded); err != nil {
+		return err
+	}
+	for _, d := range digests(t.all()) {
+		// The first pass finds the size, which comes first in the archive.
+		var size int64
+		err := r.readContent(d, func(f io.Reader) (err error) {
+			size, err = io.Copy(io.Discard, f)
+			return err
+		})
+		if err == nil {
+			err = r.readContent(d, func(f io.Reader) error { return addToArchive(archive, backupContents+d.String(), size, f) })
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return archive.Close()
+}
+
+func (r *Replica) readContent(d digest, read func(io.Reader) error) error {
+	f, err := r.contents.Open(d)
+	if err != nil {
+		return err
+	}
+	return errors.Join(read(f), f.Close())
+}
+
+func addToArchive(archive *tar.Writer, name string, size int64, data io.Reader) error {
+	if err := archive.WriteHeader(&tar.Header{Name: name, Size: size, Mode: fileMode}); err != nil {
+		return err
+	}
+	_, err := io.Copy(archive, data)
+	return err
+}
+
+// readBackup verifies a whole backup, and stores its contents.
+func (r *Replica) readBackup(ctx context.Context, from io.Reader) (header backupHeader, t *tables, err error) {
+	archive := tar.NewReader(from)
+	if member, err := archive.Next(); err != nil || member.Name != backupHeaderName {
+		return header, nil, errors.New("it wasn't written by 'testudo ctl masters backup'")
+	}
+	if err := json.NewDecoder(archive).Decode(&header); err != nil {
+		return header, nil, err
+	}
+	if header.Version != backupVersion {
+		return header, nil, fmt.Errorf("it has version %d, which this release can't read", header.Version)
+	}
+	if _, err := archive.Next(); err != nil {
+		return header, nil, fmt.Errorf("the tables are missing: %w", err)
+	}
+	encoded, err := io.ReadAll(archive)
+	if err != nil || manifest.DigestOf(encoded).String() != header.Tables {
+		return header, nil, errors.New("the tables are damaged")
+	}
+	if t, err = readTables(bytes.NewReader(encoded)); err != nil {
+		return header, nil, err
+	}
+	if err := r.storeContents(ctx, archive); err != nil {
+		return header, nil, err
+	}
+	if named := digests(t.all()); len(named) > 0 {
+		err = r.contents.Sync(named...)
+	}
+	return header, t, err
+}
+
+func (r *Replica) storeContents(ctx context.Context, archive *tar.Reader) error {
+	for ctx.Err() == nil {
+		member, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		d, err := manifest.ParseDigest(strings.TrimPrefix(member.Name, backupContents))
+		if err == nil {
+			err = r.contents.Put(d, archive)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", member.Name, err)
+		}
+	}
+	return ctx.Err()
+}
+
+// Restore replaces the ledger with a backup, wholly or not at all. The members stay as they
+// are. On the master it ends the term, so that the owners of the tables adopt them again.
+// On a node without a copy of the ledger it founds a cluster, unless a master answers.
+func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
+	id, in := r.current()
+	lease := in.leading().currentLease()
+	if lease == nil {
+		if id.Witness || len(membersOf(id, in)) > 0 {
+			return errors.New("this node isn't the master; restore the backup there")
+		}
+		if r.checkNoMaster(ctx) != nil {
+			return errors.Join(errors.New("the cluster has a master; restore the backup there"), ctx.Err())
+		}
+	}
+	header, t, err := r.readBackup(ctx, from)
+	if err != nil {
+		return fmt.Errorf("can't read the backup: %w", err)
+	}
+	reason := "an operator restored a backup on " + id.Name
+	if lease != nil {
+		return lease.restore(ctx, t, reason)
+	}
+	return r.do(ctx, func(id identity) error {
+		if _, in := r.current(); len(membersOf(id, in)) > 0 {
+			return errors.New("this node has joined a cluster meanwhile; restore the backup on the master")
+		}
+		if id.Lineage.supersedes(header.Lineage) {
+			header.Lineage = id.Lineage
+		}
+		delete(t.records, tableRemoved)
+		r.reason = reason
+		return r.replace(id.successor(header.Lineage.next()), t, header.Term+termGap)
+	})
+}
+
+// restore stages the tables in many entries, and switches to them in one.
+func (s *Lease) restore(ctx context.Context, t *tables, reason string) error {
+	l := s.l
+	if err := l.takeTurn(ctx); err != nil {
+		return err
+	}
+	defer l.endTurn()
+	if err := l.commit(kindDiscard); err != nil {
+		return err
+	}
+	if err := s.stage(ctx, t); err != nil {
+		_ = l.commit(kindDiscard) // the next term does it otherwise
+		return err
+	}
+	if s.ctx.Err() != nil {
+		return ledger.ErrDeposed
+	}
+	s.end(errors.New(reason))
+	defer l.callElection(reason)
+	// Changes that were decided from the old tables must not follow the switch.
+	if err := l.waitFor(l.ctx, checkInterval, l.isIdle); err != nil {
+		return ledger.ErrDeposed
+	}
+	return l.commit(kindRestore)
+}
+
+func (s *Lease) stage(ctx context.Context, t *tables) error {
+	var batch []ledger.Change
+	size := 0
+	for c := range t.all() {
+		if isOwn(c.Table) {
+			continue
+		}
+		if size > 0 && size+c.Size() > stageBytes {
+			if err := s.commit(ctx, kindStage, batch); err != nil {
+				return err
+			}
+			batch, size = batch[:0], 0
+		}
+		batch, size = append(batch, c), size+c.Size()
+	}
+	return s.commit(ctx, kindStage, batch)
+}

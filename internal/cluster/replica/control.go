@@ -1,0 +1,207 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/lifecycle"
+)
+
+// The operations of ProtocolControl. All but the first two are for the leader.
+const (
+	opReport   = "report"
+	opRemoved  = "removed" // tells Node that it was removed
+	opJoin     = "join"
+	opAllow    = "allow"
+	opRemove   = "remove"
+	opTransfer = "transfer"
+	opMember   = "member"
+)
+
+const (
+	// commandTimeout limits the leader's work on one request.
+	commandTimeout = 30 * time.Second
+	// masterTimeout is how long a command waits for an election.
+	masterTimeout = 5 * time.Second
+)
+
+type controlRequest struct {
+	Cluster string
+	Op      string
+	Name    string
+	Node    report
+}
+
+type controlResponse struct {
+	Node report // the node that answers
+
+	Error     string
+	NotLeader bool // ask the leader, which may have changed
+	Pending   bool // the error may go away
+	Removed   bool // the joining node was removed
+}
+
+// ask sends a request to a node.
+func (r *Replica) ask(ctx context.Context, address string, request controlRequest) (controlResponse, error) {
+	request.Cluster = r.cfg.Cluster
+	var response controlResponse
+	err := r.control.call(ctx, address, &request, &response, nil)
+	return response, err
+}
+
+func (r *Replica) askReport(ctx context.Context, address string) (report, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	response, err := r.ask(ctx, address, controlRequest{Op: opReport})
+	if err == nil && response.Error != "" {
+		err = errors.New(response.Error)
+	}
+	return response.Node, err
+}
+
+func (r *Replica) answerControl(ctx context.Context, request *controlRequest, _ io.Reader) controlResponse {
+	if request.Cluster != r.cfg.Cluster {
+		return controlResponse{Error: fmt.Sprintf("the node belongs to cluster %q", r.cfg.Cluster)}
+	}
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+	defer cancel()
+	err := r.execute(ctx, request)
+	response := controlResponse{Node: r.report()}
+	if err != nil {
+		response.Error = err.Error()
+		response.NotLeader = errors.Is(err, ledger.ErrDeposed)
+		response.Pending = request.Op == opMember
+		response.Removed = errors.Is(err, errRemoved)
+	}
+	return response
+}
+
+func (r *Replica) execute(ctx context.Context, request *controlRequest) error {
+	switch request.Op {
+	case opReport:
+		return nil
+	case opRemoved:
+		return r.becomeRemoved(ctx, request.Node.ID)
+	}
+	_, in := r.current()
+	l := in.leading()
+	if l == nil || !l.begun.Load() {
+		return ledger.ErrDeposed
+	}
+	switch request.Op {
+	case opJoin:
+		return l.admit(ctx, request.Node)
+	case opAllow:
+		return l.commit(kindChange, ledger.Delete(tableRemoved, request.Name))
+	case opRemove:
+		return l.remove(ctx, request.Name)
+	case opTransfer:
+		return l.transfer(ctx, request.Name)
+	case opMember:
+		return l.checkMember(ctx, request.Name)
+	}
+	return fmt.Errorf("the master doesn't know the operation %q; upgrade it", request.Op)
+}
+
+// transfer hands over at an operator's request, and waits for the successor's lease.
+func (l *leadership) transfer(ctx context.Context, name string) error {
+	switch s, known := findServer(l.in.servers(), withName(name)); {
+	case name != "" && !known:
+		return fmt.Errorf("%q isn't a member", name)
+	case isWitness(s.ID):
+		return fmt.Errorf("%s is a witness and can't become the master", name)
+	case l.currentLease() == nil:
+		return ledger.ErrDeposed
+	case name == l.in.id.Name:
+		return l.commit(kindChange)
+	}
+	if err := l.handOver(ctx, name, "an operator transferred the role from "+l.in.id.Name); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, masterTimeout)
+	defer cancel()
+	for lifecycle.Sleep(ctx, 5*checkInterval) {
+		leader, ok := l.in.leader()
+		if !ok {
+			continue
+		}
+		if peer, _ := l.in.r.askReport(ctx, leader.Address); peer.State != StateMaster {
+			continue
+		}
+		if leader.name() == l.in.id.Name || name != "" && leader.name() != name {
+			return fmt.Errorf("the hand-over failed, and %s was elected", leader.name())
+		}
+		return nil
+	}
+	return errors.New("the hand-over has begun, but no master was elected in time")
+}
+
+// command has the leader execute an operation. It waits for an election under way.
+func (r *Replica) command(ctx context.Context, op, name string) error {
+	request := controlRequest{Cluster: r.cfg.Cluster, Op: op, Name: name}
+	obstacle, lastAnswer := ErrNoMaster, time.Now()
+	for time.Since(lastAnswer) < masterTimeout {
+		switch response, answered := r.askLeader(ctx, request); {
+		case !answered || response.NotLeader:
+		case response.Error == "":
+			return nil
+		case !response.Pending:
+			return errors.New(response.Error)
+		case ctx.Err() == nil:
+			obstacle, lastAnswer = errors.New(response.Error), time.Now()
+		}
+		if isClosed(r.stopped) {
+			return ErrClosed
+		}
+		if !lifecycle.Sleep(ctx, retryDelay/2) {
+			return fmt.Errorf("%w: %w", obstacle, ctx.Err())
+		}
+	}
+	return ErrNoMaster
+}
+
+func (r *Replica) askLeader(ctx context.Context, request controlRequest) (response controlResponse, answered bool) {
+	id, in := r.current()
+	if in.leading() != nil {
+		return r.answerControl(ctx, &request, nil), true
+	}
+	leader, known := in.leader()
+	if !known {
+		leader.Address = leaderAddress(id, r.gather(ctx, r.contacts(true)))
+	}
+	if leader.Address == "" {
+		return response, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout+callTimeout)
+	defer cancel()
+	response, err := r.ask(ctx, leader.Address, request)
+	return response, err == nil
+}
+
+// Allow lets a removed node join again. Like the other commands it works at any node, and
+// returns ErrNoMaster if none is elected within five seconds.
+func (r *Replica) Allow(ctx context.Context, name string) error {
+	return r.command(ctx, opAllow, name)
+}
+
+// Remove removes a member, which deletes its copy of the ledger. If that is the master, it
+// hands over first. Remove refuses if the remaining voters would have no majority.
+func (r *Replica) Remove(ctx context.Context, name string) error {
+	return r.command(ctx, opRemove, name)
+}
+
+// Transfer makes a member the master, and returns when it has the lease. With an empty name
+// it chooses the most suitable standby.
+func (r *Replica) Transfer(ctx context.Context, name string) error {
+	return r.command(ctx, opTransfer, name)
+}
+
+// WaitMember waits until a node has joined and caught up. If ctx ends first, the error says
+// what was in the way.
+func (r *Replica) WaitMember(ctx context.Context, name string) error {
+	return r.command(ctx, opMember, name)
+}

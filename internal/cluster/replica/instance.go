@@ -1,0 +1,277 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"testudo/internal/files/manifest"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	// electionTimeout is how long a follower waits for the leader, and the leader for a
+	// majority. Raft stretches the followers' wait to up to three times as long.
+	electionTimeout = 400 * time.Millisecond
+	// commitNotice is how soon an idle leader tells the followers of a commit. Raft
+	// stretches it to up to twice as long.
+	commitNotice = 250 * time.Millisecond
+	// stallLimit is how long one write may take before the disk counts as hung.
+	stallLimit = 2 * time.Second
+	// retryDelay separates attempts that are expected to succeed soon.
+	retryDelay = 100 * time.Millisecond
+
+	// A snapshot replaces the log when that has grown by compactBytes, or by the size of
+	// the last snapshot if that is more. The newest entries stay, for a lagging follower.
+	compactBytes    = 8 << 20
+	trailingEntries = 1024
+	trailingBytes   = 2 << 20
+
+	cachedEntries = 256
+)
+
+var errStalled = fmt.Errorf("the disk has stalled for more than %v", stallLimit)
+
+// instance is one run of raft. A node starts another after a failure of its disk, and
+// whenever its identity changes.
+type instance struct {
+	r   *Replica
+	cfg Config
+	id  identity // Members and Former aren't kept up to date
+
+	ctx     context.Context
+	stop    context.CancelCauseFunc
+	tasks   sync.WaitGroup
+	started chan struct{} // closed when raft is set
+	wake    chan struct{}
+
+	disk      *disk
+	log       *guardedLog
+	machine   *machine
+	transport *transport
+	raft      *raft.Raft
+
+	leadership atomic.Pointer[leadership] // the last one; it may have ended
+	invitation atomic.Pointer[takeOver]   // why this node last called an election
+}
+
+// startInstance takes over d. reason, if not empty, explains the node's first election.
+func (r *Replica) startInstance(ctx context.Context, id identity, d *disk, reason string) (*instance, error) {
+	in := &instance{r: r, cfg: r.cfg, id: id, disk: d, started: make(chan struct{}), wake: make(chan struct{}, 1)}
+	in.ctx, in.stop = context.WithCancelCause(ctx)
+	d.snapshots.onDamage = in.stop
+	in.log = &guardedLog{Store: d.store, snapshots: d.snapshots, fail: in.stop}
+	in.machine = &machine{
+		onEntry: in.applied, onError: in.stop, notable: in.wake, newWants: make(chan struct{}, 1),
+		tables: newTables(), wanted: map[manifest.Digest]bool{},
+	}
+	in.transport = newTransport(in)
+	context.AfterFunc(in.ctx, d.store.StopWrites)
+	cache, err := raft.NewLogCache(cachedEntries, in.log)
+	if err == nil {
+		in.raft, err = raft.NewRaft(in.raftConfig(), in.machine, cache, in.log, d.snapshots, in.transport)
+	}
+	if err != nil {
+		in.stop(err)
+		return nil, errors.Join(context.Cause(in.ctx), d.store.Close())
+	}
+	in.log.running.Store(true)
+	close(in.started)
+	in.raft.RegisterObserver(raft.NewObserver(nil, false, func(*raft.Observation) bool {
+		wakeup.Notify(in.wake)
+		return false
+	}))
+	in.tasks.Go(in.watch)
+	in.tasks.Go(in.compact)
+	in.tasks.Go(in.keepContents)
+	if isOnlyVoter(in.servers(), id.serverID()) {
+		in.tasks.Go(func() { in.callElection(takeOver{Term: in.raft.CurrentTerm(), Reason: reason}) })
+	}
+	return in, nil
+}
+
+func (in *instance) raftConfig() *raft.Config {
+	c := raft.DefaultConfig()
+	c.LocalID = in.id.serverID()
+	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = electionTimeout, electionTimeout, electionTimeout
+	c.CommitTimeout = commitNotice
+	c.BatchApplyCh = true
+	c.ShutdownOnRemove = false
+	c.NoLegacyTelemetry = true
+	c.SnapshotInterval, c.SnapshotThreshold = time.Hour, 1<<62 // compact decides
+	c.Logger = hclog.NewNullLogger()
+	if in.cfg.Log.Enabled(in.ctx, logging.LevelDebug2) {
+		c.Logger = hclog.New(&hclog.LoggerOptions{Name: "raft", Level: hclog.Info, DisableTime: true, Output: debugWriter{in.cfg.Log}})
+	}
+	return c
+}
+
+// debugWriter logs raft's own lines. They never show the data of an entry.
+type debugWriter struct{ log *slog.Logger }
+
+func (w debugWriter) Write(line []byte) (int, error) {
+	w.log.Log(context.Background(), logging.LevelDebug2, strings.TrimSpace(string(line)))
+	return len(line), nil
+}
+
+// close stops the instance and waits for it. It returns the first reason to stop.
+func (in *instance) close() error {
+	in.stop(ErrClosed)
+	in.tasks.Wait()
+	if err := in.disk.store.Close(); err != nil {
+		in.cfg.Log.Warn("Closing the log of the masters failed", "error", err)
+	}
+	return context.Cause(in.ctx)
+}
+
+// watch follows raft's state and the disk, and shuts raft down when the instance stops.
+func (in *instance) watch() {
+	ticker := time.NewTicker(stallLimit / 8)
+	defer ticker.Stop()
+	for in.ctx.Err() == nil {
+		in.followLeadership()
+		in.r.refresh()
+		select {
+		case <-in.wake:
+		case <-ticker.C:
+		case <-in.disk.store.Damaged():
+			in.stop(in.disk.store.Problem())
+		case <-in.ctx.Done():
+		}
+		// A leader goes on sending heartbeats while its disk hangs, so nobody replaces it.
+		if in.isStalled() && in.leadingTerm() != 0 && !isOnlyVoter(in.servers(), in.id.serverID()) {
+			in.stop(errStalled)
+		}
+	}
+	done := in.raft.Shutdown()
+	in.transport.client.close()
+	in.r.noteStop(context.Cause(in.ctx))
+	_ = done.Error() // always nil; it waits for raft's goroutines
+}
+
+func (in *instance) isStalled() bool { return in.disk.store.Stalled() > stallLimit }
+
+// leadingTerm returns the term in which this node is raft's leader, or 0.
+func (in *instance) leadingTerm() uint64 {
+	term := in.raft.CurrentTerm()
+	if in.raft.State() != raft.Leader || in.raft.CurrentTerm() != term {
+		return 0
+	}
+	return term
+}
+
+func (in *instance) followLeadership() {
+	term, last := in.leadingTerm(), in.leadership.Load()
+	if last != nil && last.term == term {
+		return
+	}
+	if last != nil {
+		last.end(errors.New("this node has lost contact with the majority"))
+	}
+	if term != 0 {
+		next := newLeadership(in, term)
+		in.leadership.Store(next)
+		in.tasks.Go(next.run)
+	}
+}
+
+// leading returns the current leadership, or nil. in may be nil.
+func (in *instance) leading() *leadership {
+	if in == nil {
+		return nil
+	}
+	if l := in.leadership.Load(); l != nil && l.ctx.Err() == nil {
+		return l
+	}
+	return nil
+}
+
+// leader returns raft's leader, which may be a witness. in may be nil.
+func (in *instance) leader() (server, bool) {
+	if in == nil || in.ctx.Err() != nil {
+		return server{}, false
+	}
+	address, id := in.raft.LeaderWithID()
+	return server{ID: id, Address: string(address), Voter: true}, id != ""
+}
+
+func (in *instance) applied(term, sequence uint64) {
+	if l := in.leadership.Load(); l != nil && l.term == term {
+		l.finish(sequence)
+	}
+}
+
+// servers returns the members, including a change that isn't committed yet.
+func (in *instance) servers() []server {
+	list := in.raft.GetConfiguration().Configuration().Servers
+	servers := make([]server, len(list))
+	for i, s := range list {
+		servers[i] = server{ID: s.ID, Address: string(s.Address), Voter: s.Suffrage == raft.Voter}
+	}
+	return servers
+}
+
+// lastTerm returns the term of the newest entry.
+func (in *instance) lastTerm() uint64 {
+	term, _ := strconv.ParseUint(in.raft.Stats()["last_log_term"], 10, 64) // 0 if there is none
+	return max(term, in.disk.snapshots.latest().Term)
+}
+
+// compact takes a snapshot whenever the log has grown enough.
+func (in *instance) compact() {
+	var failures logging.Recurring
+	_, earlier := in.measureTail(in.disk.snapshots.latest().Index, compactBytes)
+	in.log.growth.Add(earlier)
+	for lifecycle.Sleep(in.ctx, time.Second) {
+		growth := in.log.growth.Load()
+		if growth < max(compactBytes, in.disk.snapshots.latest().Size) {
+			continue
+		}
+		if applied, _ := in.machine.progress(); applied <= in.disk.snapshots.latest().Index {
+			continue
+		}
+		if err := in.snapshot(); err == nil {
+			in.log.growth.Add(-growth)
+			failures.Recovered(in.cfg.Log, "The log of the masters is compacted again")
+		} else if lifecycle.Sleep(in.ctx, 5*time.Second) {
+			failures.Fail(in.cfg.Log, slog.LevelWarn, "Can't compact the log of the masters; it keeps growing", slog.Any("error", err))
+		}
+	}
+}
+
+func (in *instance) snapshot() error {
+	settings := in.raft.ReloadableConfig()
+	last := in.raft.LastIndex()
+	settings.TrailingLogs, _ = in.measureTail(last-min(last, trailingEntries), trailingBytes)
+	if err := in.raft.ReloadConfig(settings); err != nil {
+		return err
+	}
+	return in.raft.Snapshot().Error()
+}
+
+// measureTail returns how many of the newest entries above floor fit into limit bytes, and
+// the bytes of those entries and of the one that no longer fits.
+func (in *instance) measureTail(floor uint64, limit int64) (entries uint64, size int64) {
+	for index := in.raft.LastIndex(); index > floor; index-- {
+		var e raft.Log
+		if in.disk.store.GetLog(index, &e) != nil {
+			break
+		}
+		if size += int64(len(e.Data) + entryOverhead); size > limit {
+			break
+		}
+		entries++
+	}
+	return entries, size
+}

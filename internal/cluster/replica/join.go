@@ -1,0 +1,252 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	// pollInterval separates the rounds in which a leader, or a node without one, asks the
+	// others for their state.
+	pollInterval = time.Second
+	// strangersEvery is how many rounds pass before a leader also asks the non-members.
+	strangersEvery = 3
+)
+
+// contacts returns the addresses of the other members, and if all is true, also those of
+// the seeds and the former members.
+func (r *Replica) contacts(all bool) []string {
+	id, in := r.current()
+	members := membersOf(id, in)
+	var addresses []string
+	if all {
+		r.mu.Lock()
+		addresses = slices.Concat(r.seeds, id.Former)
+		r.mu.Unlock()
+	}
+	for _, s := range members {
+		addresses = append(addresses, s.Address)
+	}
+	slices.Sort(addresses)
+	return slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == r.cfg.Address })
+}
+
+// answers holds what the nodes at some addresses have reported, or why they haven't.
+type answers struct {
+	reports map[string]report
+	errs    map[string]error
+}
+
+// gather asks nodes for their state, all at once.
+func (r *Replica) gather(ctx context.Context, addresses []string) answers {
+	a := answers{reports: map[string]report{}, errs: map[string]error{}}
+	var mu sync.Mutex
+	var tasks sync.WaitGroup
+	for _, address := range addresses {
+		tasks.Go(func() {
+			peer, err := r.askReport(ctx, address)
+			mu.Lock()
+			defer mu.Unlock()
+			if err != nil {
+				a.errs[address] = err
+			} else {
+				a.reports[address] = peer
+			}
+		})
+	}
+	tasks.Wait()
+	return a
+}
+
+// leaderAddress returns the newest leader that the answers name and that id may follow.
+func leaderAddress(id identity, a answers) string {
+	var best report
+	for _, peer := range a.reports {
+		if peer.Leader == "" || id.Lineage.exists() && peer.Lineage != id.Lineage {
+			continue
+		}
+		if best.Leader == "" || peer.Lineage.supersedes(best.Lineage) || peer.Lineage == best.Lineage && peer.Term > best.Term {
+			best = peer
+		}
+	}
+	return best.Leader
+}
+
+// poll lets a leader watch the members, and a node without a leader find one. This is also
+// how a node learns of its removal or of a higher lineage.
+func (r *Replica) poll(ctx context.Context) {
+	joining := retryDelay
+	for round := 0; ctx.Err() == nil; round++ {
+		id, in := r.current()
+		_, following := in.leader()
+		leads, delay := in.leading() != nil, pollInterval
+		var a answers
+		problem := ""
+		if !id.Removed && (leads || !following) && !r.disbanded.Load() {
+			a = r.gather(ctx, r.contacts(!leads || round%strangersEvery == 0))
+			problem = r.react(ctx, id, leads, a)
+		}
+		if len(id.Members) == 0 && !id.Removed {
+			delay, joining = joining, min(joining+retryDelay/4, pollInterval)
+		}
+		if now, _ := r.current(); ctx.Err() == nil && now.Serial == id.Serial {
+			r.mu.Lock()
+			r.answers, r.joinProblem = a, problem
+			r.mu.Unlock()
+			r.refresh()
+		}
+		select {
+		case <-r.pollNow:
+			joining = retryDelay
+		case <-time.After(delay):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// react does what the answers call for. It returns what keeps this node from following a
+// leader, if an operator can help.
+func (r *Replica) react(ctx context.Context, id identity, leads bool, a answers) string {
+	for _, peer := range a.reports {
+		if id.Lineage.exists() && peer.Lineage.supersedes(id.Lineage) {
+			return textOf(r.giveWay(ctx, id, peer))
+		}
+	}
+	if leads {
+		return ""
+	}
+	if address := leaderAddress(id, a); address != "" {
+		if address == r.cfg.Address {
+			return "" // the others have yet to notice that this node has restarted
+		}
+		return textOf(r.join(ctx, id, address))
+	}
+	for address, peer := range a.reports {
+		if id.Lineage.exists() && peer.Leader != "" && peer.Lineage.Origin != id.Lineage.Origin {
+			return fmt.Sprintf("node %s at %s belongs to a cluster that was founded separately; to join it, stop this node and delete %s",
+				nameOf(peer.ID), address, r.cfg.Dir)
+		}
+	}
+	switch {
+	case len(id.Members) > 0:
+		return ""
+	case r.cfg.MayFound && !id.Witness && !HasState(r.cfg.Dir):
+		return textOf(r.foundIfFirst(ctx, a))
+	}
+	return "no master is there to copy the ledger from" + a.describeErrors()
+}
+
+func textOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}
+
+func (a answers) describeErrors() string {
+	texts := make([]string, 0, len(a.errs))
+	for address, err := range a.errs {
+		for errors.Unwrap(err) != nil { // without port numbers that differ each time
+			err = errors.Unwrap(err)
+		}
+		texts = append(texts, address+": "+err.Error())
+	}
+	if len(texts) == 0 {
+		return ""
+	}
+	slices.Sort(texts)
+	return " (" + strings.Join(texts, "; ") + ")"
+}
+
+// foundIfFirst founds the cluster if a majority of the seeds has no state, and none has any.
+func (r *Replica) foundIfFirst(ctx context.Context, a answers) error {
+	stateless, listed := map[string]bool{r.cfg.Name: true}, 1+len(a.errs)
+	for _, peer := range a.reports {
+		name := nameOf(peer.ID)
+		if peer.Lineage.exists() {
+			return fmt.Errorf("node %s is a member of an existing cluster, which has no master at present", name)
+		}
+		if peer.MayFound && name < r.cfg.Name {
+			return fmt.Errorf("node %s is also configured as the master, and founds the cluster", name)
+		}
+		if !stateless[name] {
+			stateless[name] = true
+			listed++
+		}
+	}
+	if len(stateless) <= listed/2 {
+		return fmt.Errorf("the cluster is founded when %d of the %d listed nodes are running%s", listed/2+1, listed, a.describeErrors())
+	}
+	return r.Found(ctx)
+}
+
+// join asks the leader to admit this node.
+func (r *Replica) join(ctx context.Context, id identity, address string) error {
+	ctx, cancel := context.WithTimeout(ctx, masterTimeout)
+	defer cancel()
+	self := r.report()
+	if self.ID != id.serverID() {
+		return nil
+	}
+	response, err := r.ask(ctx, address, controlRequest{Op: opJoin, Node: self})
+	switch {
+	case err != nil:
+		return errors.New("the master doesn't answer" + answers{errs: map[string]error{address: err}}.describeErrors())
+	case response.Removed:
+		return r.becomeRemoved(ctx, self.ID)
+	case response.NotLeader:
+		return nil
+	case response.Error != "":
+		return errors.New(response.Error)
+	case id.Lineage.exists():
+		return nil
+	}
+	return r.do(ctx, func(now identity) error {
+		if now.Serial != id.Serial || now.Lineage.exists() || !response.Node.Lineage.exists() {
+			return nil
+		}
+		now.Lineage = response.Node.Lineage
+		now.Former = append(slices.Clone(now.Former), address)
+		return r.replace(now, nil, 0)
+	})
+}
+
+// becomeRemoved deletes the node's copy of the ledger, if it still has the given ID.
+func (r *Replica) becomeRemoved(ctx context.Context, target raft.ServerID) error {
+	return r.do(ctx, func(id identity) error {
+		if id.serverID() != target {
+			return nil
+		}
+		next := id.successor(lineage{})
+		next.Removed = true
+		if err := r.replace(next, nil, 0); err != nil {
+			return err
+		}
+		r.cfg.Log.Warn("An operator has removed this node from the masters; 'testudo ctl masters add' adds it again")
+		return r.contents.Collect(func(digest) bool { return false })
+	})
+}
+
+// Rejoin makes a removed node ask to join again, at the given addresses as well as at those
+// it knows. Call Allow first. On any other node it only adds the addresses.
+func (r *Replica) Rejoin(ctx context.Context, seeds ...string) error {
+	r.mu.Lock()
+	r.seeds = slices.Concat(seeds, r.cfg.Seeds)
+	r.mu.Unlock()
+	defer wakeup.Notify(r.pollNow)
+	return r.do(ctx, func(id identity) error {
+		if !id.Removed {
+			return nil
+		}
+		return r.replace(id.successor(lineage{}), nil, 0)
+	})
+}

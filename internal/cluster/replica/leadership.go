@@ -1,0 +1,232 @@
+package replica
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/lifecycle"
+)
+
+const (
+	// keptChanges is how many changes of master the ledger remembers.
+	keptChanges = 8
+	// unfitDelay is how long a node that has resigned waits before it takes the lease again,
+	// if no other node can.
+	unfitDelay = time.Second
+)
+
+// leadership is one term in which this node is raft's leader. The lease covers only a part
+// of it, and a witness has none.
+type leadership struct {
+	in    *instance
+	term  uint64
+	ctx   context.Context
+	end   context.CancelCauseFunc
+	began time.Time
+	wake  chan struct{}
+	// turn is held during a change of members, a hand-over or a restore.
+	turn chan struct{}
+
+	begun atomic.Bool // the tables show all earlier terms
+	ready atomic.Bool // Lease.Ready was called
+	lease atomic.Pointer[Lease]
+
+	mu       sync.Mutex
+	sequence uint64
+	waiting  map[uint64]chan struct{} // by sequence; closed when the entry is applied
+	refusal  struct{ name, text string }
+}
+
+func newLeadership(in *instance, term uint64) *leadership {
+	l := &leadership{in: in, term: term, began: time.Now(), wake: make(chan struct{}, 1), turn: make(chan struct{}, 1), waiting: map[uint64]chan struct{}{}}
+	l.ctx, l.end = context.WithCancelCause(in.ctx)
+	return l
+}
+
+// propose appends an entry, unless ctx has ended. The channel is closed when the entry is
+// applied. If that doesn't happen, the leadership ends. Raft's futures are of no use here,
+// because they can hang at shutdown.
+func (l *leadership) propose(ctx context.Context, kind entryKind, changes []ledger.Change) (<-chan struct{}, error) {
+	l.mu.Lock()
+	if ctx.Err() != nil {
+		l.mu.Unlock()
+		return nil, ledger.ErrDeposed
+	}
+	l.sequence++
+	e := entry{kind: kind, lineage: l.in.id.Lineage.Number, term: l.term, sequence: l.sequence, changes: changes}
+	applied := make(chan struct{})
+	l.waiting[e.sequence] = applied
+	l.mu.Unlock()
+	l.in.raft.Apply(e.encode(), 0)
+	return applied, nil
+}
+
+func (l *leadership) finish(sequence uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if applied, ok := l.waiting[sequence]; ok {
+		delete(l.waiting, sequence)
+		close(applied)
+	}
+}
+
+func (l *leadership) await(applied <-chan struct{}) error {
+	select {
+	case <-applied:
+	case <-l.ctx.Done():
+		if !isClosed(applied) {
+			return ledger.ErrDeposed
+		}
+	}
+	return nil
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// commit commits an entry of this package's own.
+func (l *leadership) commit(kind entryKind, changes ...ledger.Change) error {
+	applied, err := l.propose(l.ctx, kind, changes)
+	if err != nil {
+		return err
+	}
+	return l.await(applied)
+}
+
+// announce tells the followers at once what is committed, with an empty entry.
+func (l *leadership) announce() {
+	_, _ = l.propose(l.ctx, kindChange, nil) // fails only if there are no followers to tell
+}
+
+func (l *leadership) isIdle() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.waiting) == 0
+}
+
+// takeTurn waits for l.turn. The caller must call endTurn if it succeeds.
+func (l *leadership) takeTurn(ctx context.Context) error {
+	select {
+	case l.turn <- struct{}{}:
+		return nil
+	case <-l.ctx.Done():
+		return ledger.ErrDeposed
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (l *leadership) endTurn() { <-l.turn }
+
+// waitFor checks a condition at intervals until it holds, or ctx or the leadership ends.
+func (l *leadership) waitFor(ctx context.Context, interval time.Duration, condition func() bool) error {
+	for !condition() {
+		if l.ctx.Err() != nil {
+			return ledger.ErrDeposed
+		}
+		if !lifecycle.Sleep(ctx, interval) {
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+func (l *leadership) run() {
+	if l.commit(kindDiscard) != nil {
+		return
+	}
+	l.begun.Store(true)
+	reason := l.reason()
+	if !l.passOn(reason) || l.recordChange(reason) != nil {
+		return
+	}
+	lease := newLease(l)
+	l.lease.Store(lease)
+	l.in.r.refresh()
+	l.announce()
+
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	for lease.ctx.Err() == nil {
+		if l.ready.Load() && !l.in.machine.has(tableCluster, keyReady) && l.commit(kindChange, ledger.Put(tableCluster, keyReady, nil)) != nil {
+			break
+		}
+		l.adjustMembers(lease.ctx)
+		select {
+		case <-l.wake:
+		case <-ticker.C:
+		case <-lease.Done():
+		}
+	}
+	l.in.r.refresh()
+	if resigned := (resignation{}); errors.As(context.Cause(lease.ctx), &resigned) {
+		l.resign(l.in.id.Name + " resigned: " + resigned.reason.Error())
+	}
+}
+
+// reason explains why this node was elected.
+func (l *leadership) reason() string {
+	if asked := l.in.invitation.Load(); asked != nil && asked.Term+1 == l.term && asked.Reason != "" {
+		return asked.Reason
+	}
+	history := l.in.machine.history()
+	switch {
+	case len(history) == 0:
+		return "the cluster was founded"
+	case history[len(history)-1].Master == l.in.id.Name:
+		return l.in.id.Name + " was elected again after a restart or a loss of contact"
+	}
+	return "lost contact with " + history[len(history)-1].Master
+}
+
+// passOn hands the leadership over if this node shouldn't be the master. It returns true if
+// the node is to take the lease.
+func (l *leadership) passOn(reason string) bool {
+	if l.in.id.Witness {
+		for l.handOver(l.ctx, "", reason) != nil && lifecycle.Sleep(l.ctx, retryDelay) {
+			continue // until a standby is back
+		}
+		return false
+	}
+	if l.in.r.unfitReason() == "" {
+		return true
+	}
+	return l.handOverSoon(reason) != nil && lifecycle.Sleep(l.ctx, unfitDelay)
+}
+
+func (l *leadership) recordChange(reason string) error {
+	value, err := json.Marshal(Change{Time: time.Now().UTC(), Term: l.term, Master: l.in.id.Name, Reason: reason})
+	if err != nil {
+		l.in.stop(err)
+		return err
+	}
+	history := l.in.machine.history()
+	changes := append(make([]ledger.Change, 0, len(history)+1), ledger.Put(tableChanges, strconv.FormatUint(l.term, 10), value))
+	for _, old := range history[:max(0, len(history)+1-keptChanges)] {
+		changes = append(changes, ledger.Delete(tableChanges, strconv.FormatUint(old.Term, 10)))
+	}
+	return l.commit(kindChange, changes...)
+}
+
+// currentLease returns the lease while it lasts, or nil. l may be nil.
+func (l *leadership) currentLease() *Lease {
+	if l == nil {
+		return nil
+	}
+	if lease := l.lease.Load(); lease != nil && lease.ctx.Err() == nil {
+		return lease
+	}
+	return nil
+}

@@ -1,0 +1,251 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	maxMembers = 9
+	// fewestVoters is the smallest number of voters, above one, that survives a failure.
+	// Two voters would stop whenever either of them does.
+	fewestVoters = 3
+)
+
+var (
+	errRemoved  = errors.New("an operator has removed this node")
+	errNotReady = errors.New("the first master is still importing its files")
+)
+
+// changeMembers makes one change of raft's configuration, and waits until it is applied.
+// The caller holds the turn.
+func (l *leadership) changeMembers(submit func(*raft.Raft)) error {
+	if l.ctx.Err() != nil {
+		return ledger.ErrDeposed
+	}
+	before := l.in.machine.lastConfigured()
+	submit(l.in.raft)
+	ctx, cancel := context.WithTimeout(l.ctx, writeTimeout)
+	defer cancel()
+	if l.waitFor(ctx, checkInterval, func() bool { return l.in.machine.lastConfigured() > before }) != nil {
+		l.callElection("a change of the members timed out") // the next term settles the outcome
+		return ledger.ErrDeposed
+	}
+	return nil
+}
+
+func (l *leadership) makeVoter(s server) error {
+	err := l.changeMembers(func(r *raft.Raft) { r.AddVoter(s.ID, raft.ServerAddress(s.Address), 0, writeTimeout) })
+	if err == nil {
+		l.in.cfg.Log.Info(fmt.Sprintf("Node %s has caught up and votes from now on", s.name()))
+	}
+	return err
+}
+
+func (l *leadership) drop(s server) error {
+	return l.changeMembers(func(r *raft.Raft) { r.RemoveServer(s.ID, 0, writeTimeout) })
+}
+
+// admit adds a node as a non-voter, in place of its earlier identity if there is one. For a
+// member it only updates the address.
+func (l *leadership) admit(ctx context.Context, node report) (err error) {
+	name := nameOf(node.ID)
+	defer func() {
+		if err != nil {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			l.refusal.name, l.refusal.text = name, err.Error()
+		}
+	}()
+	if err := l.takeTurn(ctx); err != nil {
+		return err
+	}
+	defer l.endTurn()
+	servers := l.in.servers()
+	old, known := findServer(servers, withName(name))
+	other, taken := findServer(servers, func(s server) bool { return s.Address == node.Address && s.name() != name })
+	switch {
+	case node.Lineage.exists() && node.Lineage != l.in.id.Lineage:
+		return errors.New("the node belongs to another lineage")
+	case l.in.machine.has(tableRemoved, name):
+		return errRemoved
+	case old.ID == node.ID && old.Address == node.Address:
+		return nil
+	case !l.in.machine.has(tableCluster, keyReady):
+		return errNotReady
+	case taken:
+		return fmt.Errorf("the address %s belongs to member %s; remove that member first", node.Address, other.name())
+	case !known && len(servers) >= maxMembers:
+		return fmt.Errorf("the cluster has %d members already, which is the limit", maxMembers)
+	}
+	if err := l.checkAddresses(ctx, node, old); err != nil {
+		return err
+	}
+	if known && old.ID != node.ID {
+		if err := l.drop(old); err != nil {
+			return err
+		}
+	}
+	// A voter keeps its vote.
+	if err := l.changeMembers(func(r *raft.Raft) { r.AddNonvoter(node.ID, raft.ServerAddress(node.Address), 0, writeTimeout) }); err != nil {
+		return err
+	}
+	l.in.cfg.Log.Info(fmt.Sprintf("Node %s has joined the masters", name), "address", node.Address)
+	wakeup.Notify(l.wake)
+	return nil
+}
+
+// checkAddresses verifies that a joining node can be reached, and that the member with the
+// same name, if there is one, is gone.
+func (l *leadership) checkAddresses(ctx context.Context, node report, old server) error {
+	peer, err := l.in.r.askReport(ctx, node.Address)
+	if err != nil {
+		return fmt.Errorf("the master can't reach %s at %s: %w", nameOf(node.ID), node.Address, err)
+	}
+	if peer.ID != node.ID {
+		return fmt.Errorf("the address %s leads to node %s; give each node its own address", node.Address, nameOf(peer.ID))
+	}
+	if old.ID == "" || old.ID == node.ID {
+		return nil
+	}
+	if peer, _ := l.in.r.askReport(ctx, old.Address); peer.ID == old.ID || old.ID == l.in.id.serverID() {
+		return fmt.Errorf("two nodes have the name %s, at %s and at %s; rename the second", old.name(), old.Address, node.Address)
+	}
+	return nil
+}
+
+// adjustMembers completes interrupted removals, and gives and takes votes.
+func (l *leadership) adjustMembers(ctx context.Context) {
+	servers := l.in.servers()
+	var caughtUp []server
+	for _, s := range servers {
+		if s.Voter || len(servers) < fewestVoters {
+			continue
+		}
+		waiting, cancel := context.WithTimeout(ctx, time.Second)
+		if l.awaitCaughtUp(waiting, s) == nil {
+			caughtUp = append(caughtUp, s)
+		}
+		cancel()
+	}
+	if l.takeTurn(ctx) != nil {
+		return
+	}
+	defer l.endTurn()
+	if !slices.Equal(servers, l.in.servers()) {
+		wakeup.Notify(l.wake)
+		return
+	}
+	// A failure below ends the leadership, and the next leader tries again.
+	for _, s := range servers {
+		other := s.ID != l.in.id.serverID()
+		switch {
+		case other && l.in.machine.has(tableRemoved, s.name()) && l.checkMajorityWithout(s) == nil:
+			_ = l.drop(s)
+			return
+		case other && s.Voter && len(servers) < fewestVoters && !l.in.id.Witness:
+			_ = l.changeMembers(func(r *raft.Raft) { r.DemoteVoter(s.ID, 0, writeTimeout) })
+		case slices.Contains(caughtUp, s) && countVoters(servers)+len(caughtUp) >= fewestVoters:
+			_ = l.makeVoter(s)
+		}
+	}
+}
+
+// checkMajorityWithout fails if the cluster would stop after losing a member.
+func (l *leadership) checkMajorityWithout(leaving server) error {
+	voters, reachable := 0, 0
+	for _, s := range l.in.servers() {
+		if !s.Voter || s.ID == leaving.ID {
+			continue
+		}
+		voters++
+		if s.ID == l.in.id.serverID() || l.in.transport.follower(s.ID, l.term).isReachable() {
+			reachable++
+		}
+	}
+	if leaving.Voter && reachable <= voters/2 {
+		return fmt.Errorf("without %s only %d of %d voters would be reachable, which is no majority; remove the unreachable members first",
+			leaving.name(), reachable, voters)
+	}
+	return nil
+}
+
+// remove removes a member, and keeps it from joining again.
+func (l *leadership) remove(ctx context.Context, name string) error {
+	s, known := findServer(l.in.servers(), withName(name))
+	switch {
+	case !known && l.in.machine.has(tableRemoved, name):
+		return nil
+	case !known:
+		return fmt.Errorf("%q isn't a member", name)
+	case name == l.in.id.Name:
+		if err := l.handOver(ctx, "", name+" was removed"); err != nil {
+			return fmt.Errorf("%s is the master and can't hand over: %w", name, err)
+		}
+		return ledger.ErrDeposed // the next master removes it
+	}
+	if err := l.expel(ctx, s); err != nil {
+		return err
+	}
+	l.in.cfg.Log.Info(fmt.Sprintf("Node %s was removed from the masters", name))
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	// A node that misses this learns it when it asks to join.
+	_, _ = l.in.r.ask(ctx, s.Address, controlRequest{Op: opRemoved, Node: report{ID: s.ID}})
+	l.adjustMembers(ctx)
+	return nil
+}
+
+func (l *leadership) expel(ctx context.Context, s server) error {
+	if err := l.takeTurn(ctx); err != nil {
+		return err
+	}
+	defer l.endTurn()
+	s, known := findServer(l.in.servers(), withID(s.ID))
+	if !known {
+		return ledger.ErrDeposed // the members have changed meanwhile, so the caller repeats
+	}
+	// A new leader has yet to hear from the others.
+	waiting, cancel := context.WithTimeout(ctx, electionTimeout)
+	defer cancel()
+	if l.waitFor(waiting, 10*checkInterval, func() bool { return l.checkMajorityWithout(s) == nil }) != nil {
+		if err := l.checkMajorityWithout(s); err != nil {
+			return err
+		}
+	}
+	if err := l.commit(kindChange, ledger.Put(tableRemoved, s.name(), nil)); err != nil {
+		return err
+	}
+	return l.drop(s)
+}
+
+// checkMember succeeds once a node has caught up, and has its vote if it is to have one.
+func (l *leadership) checkMember(ctx context.Context, name string) error {
+	if name == l.in.id.Name {
+		return nil
+	}
+	s, known := findServer(l.in.servers(), withName(name))
+	if !known {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if l.refusal.name == name {
+			return fmt.Errorf("%s can't join: %s", name, l.refusal.text)
+		}
+		return fmt.Errorf("%s hasn't asked to join", name)
+	}
+	waiting, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if err := l.awaitCaughtUp(waiting, s); err != nil {
+		return err
+	}
+	l.adjustMembers(ctx)
+	return nil
+}

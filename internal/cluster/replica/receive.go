@@ -1,0 +1,135 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"github.com/hashicorp/raft"
+)
+
+// errReload stops an instance so that the next one starts at once.
+var errReload = errors.New("the log was replaced")
+
+// answerRaft passes a request to the running instance, if it is meant for that instance.
+func (r *Replica) answerRaft(_ context.Context, request *raftRequest, body io.Reader) raftResponse {
+	_, in := r.current()
+	if in == nil || in.ctx.Err() != nil || request.To != in.id.serverID() || request.Lineage != in.id.Lineage {
+		return raftResponse{Error: "this member isn't running here"}
+	}
+	switch {
+	case request.Append != nil:
+		if in.answerHeartbeat(request.Append) {
+			return raftResponse{Term: request.Append.Term, Success: true}
+		}
+		in.fitAppend(request.Append)
+		return in.deliver(request.Append, nil)
+	case request.Vote != nil:
+		return in.deliver(request.Vote, nil)
+	case request.PreVote != nil:
+		return in.deliver(request.PreVote, nil)
+	case request.Snapshot != nil:
+		return in.receiveSnapshot(request.Snapshot, io.LimitReader(body, request.Snapshot.Size))
+	case request.TakeOver != nil:
+		return in.callElection(*request.TakeOver)
+	}
+	return raftResponse{Error: "unknown request"}
+}
+
+// deliver passes a request to raft's main goroutine and waits for the response.
+func (in *instance) deliver(command any, body io.Reader) raftResponse {
+	ctx := in.ctx
+	if body == nil { // raft must finish reading a body before the connection is used again
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, writeTimeout)
+		defer cancel()
+	}
+	responses := make(chan raft.RPCResponse, 1)
+	select {
+	case in.transport.rpcs <- raft.RPC{Command: command, Reader: body, RespChan: responses}:
+	case <-ctx.Done():
+	}
+	select {
+	case response := <-responses:
+		if in.ctx.Err() == nil { // a stopping instance saves no more terms
+			return flatten(response)
+		}
+	case <-ctx.Done():
+	}
+	return raftResponse{Error: "this member has stopped or is stalled"}
+}
+
+func flatten(response raft.RPCResponse) raftResponse {
+	if response.Error != nil {
+		return raftResponse{Error: response.Error.Error()}
+	}
+	switch r := response.Response.(type) {
+	case *raft.AppendEntriesResponse:
+		return raftResponse{Term: r.Term, Success: r.Success, LastLog: r.LastLog, NoDelay: r.NoRetryBackoff}
+	case *raft.RequestVoteResponse:
+		return raftResponse{Term: r.Term, Success: r.Granted}
+	case *raft.RequestPreVoteResponse:
+		return raftResponse{Term: r.Term, Success: r.Granted}
+	case *raft.InstallSnapshotResponse:
+		return raftResponse{Term: r.Term, Success: r.Success}
+	}
+	return raftResponse{Success: true}
+}
+
+// answerHeartbeat reports whether a heartbeat from the known leader can be answered without
+// waiting for raft, which may be busy with the disk. Such an answer only keeps the leader in
+// office; it commits nothing. Raft gets a copy, to restart its timer.
+func (in *instance) answerHeartbeat(a *raft.AppendEntriesRequest) bool {
+	_, leader := in.raft.LeaderWithID()
+	if !isHeartbeat(a) || a.Term != in.raft.CurrentTerm() || string(leader) != string(a.ID) || in.isStalled() {
+		return false
+	}
+	select {
+	case in.transport.rpcs <- raft.RPC{Command: a, RespChan: make(chan raft.RPCResponse, 1)}:
+	default:
+	}
+	return true
+}
+
+// fitAppend rewrites a request into an equivalent one that raft handles correctly.
+func (in *instance) fitAppend(a *raft.AppendEntriesRequest) {
+	// Raft would also apply this node's entries beyond the request, which nobody has compared.
+	last := a.PrevLogEntry + uint64(len(a.Entries))
+	a.LeaderCommitIndex = min(a.LeaderCommitIndex, last)
+
+	// Raft would reject entries that it has compacted. They are committed, so they match.
+	switch snapshot := in.disk.snapshots.latest(); {
+	case last < snapshot.Index:
+		a.PrevLogEntry, a.PrevLogTerm, a.Entries, a.LeaderCommitIndex = 0, 0, nil, 0
+	case a.PrevLogEntry < snapshot.Index:
+		a.Entries = a.Entries[snapshot.Index-a.PrevLogEntry:]
+		a.PrevLogEntry, a.PrevLogTerm = snapshot.Index, snapshot.Term
+	}
+}
+
+func (in *instance) receiveSnapshot(s *raft.InstallSnapshotRequest, body io.Reader) raftResponse {
+	// Installing a snapshot deletes the log. If the log reaches further, that would lose
+	// entries which this node has acknowledged.
+	if s.LastLogIndex <= in.disk.snapshots.latest().Index || in.disk.hasEntry(s.LastLogIndex, s.LastLogTerm) {
+		if _, err := io.Copy(io.Discard, body); err != nil {
+			return raftResponse{Error: err.Error()}
+		}
+		return in.deliver(&raft.AppendEntriesRequest{RPCHeader: s.RPCHeader, Term: s.Term}, nil)
+	}
+	response := in.deliver(s, body)
+	if response.Success && in.raft.LastIndex() > s.LastLogIndex {
+		// Raft still counts the uncommitted entries that it has just deleted, and would
+		// reject their replacements for ever.
+		in.stop(errReload)
+	}
+	return response
+}
+
+// callElection makes this node a candidate, if the term is still the one in the request.
+func (in *instance) callElection(request takeOver) raftResponse {
+	if request.Term != in.raft.CurrentTerm() {
+		return raftResponse{Error: "the term has changed"}
+	}
+	in.invitation.Store(&request)
+	return in.deliver(&raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}, nil)
+}

@@ -1,0 +1,164 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// report is what a node tells the others about itself.
+type report struct {
+	ID       raft.ServerID
+	Address  string
+	Lineage  lineage
+	MayFound bool
+	State    State
+	Problem  string
+
+	Term                         uint64
+	Leader                       string // its address, if one is known
+	LastTerm, LastIndex, Applied uint64
+	Missing                      int // contents that it lacks
+	LastContact                  time.Time
+}
+
+func (r *Replica) report() report {
+	r.mu.Lock()
+	id, in, diskProblem, joinProblem := r.id, r.in, r.diskProblem, r.joinProblem
+	r.mu.Unlock()
+	self := report{
+		ID: id.serverID(), Address: r.cfg.Address, Lineage: id.Lineage, State: stateOf(id, in),
+		MayFound: r.cfg.MayFound && !id.Witness && !id.Removed && len(id.Former) == 0,
+	}
+	leader, led := in.leader()
+	if led {
+		joinProblem = ""
+	}
+	if in != nil {
+		self.Term, self.Leader = in.raft.CurrentTerm(), leader.Address
+		self.LastTerm, self.LastIndex, self.LastContact = in.lastTerm(), in.raft.LastIndex(), in.raft.LastContact()
+		self.Applied, self.Missing = in.machine.progress()
+		if leader.ID == self.ID {
+			self.LastContact = time.Now()
+		}
+		if in.isStalled() {
+			diskProblem = errStalled.Error()
+		}
+	}
+	self.Problem = cmp.Or(diskProblem, joinProblem)
+	if self.Problem == "" && self.State != StateMaster {
+		self.Problem = r.unfitReason()
+	}
+	return self
+}
+
+func stateOf(id identity, in *instance) State {
+	_, isMember := findServer(membersOf(id, in), withID(id.serverID()))
+	switch {
+	case id.Removed:
+		return StateRemoved
+	case !isMember:
+		return StateJoining
+	case id.Witness:
+		return StateWitness
+	case in.leading().currentLease() != nil:
+		return StateMaster
+	case in != nil && in.raft.State() == raft.Candidate:
+		return StateCandidate
+	}
+	return StateStandby
+}
+
+// Status returns what this node knows. It never waits for the disk or the network.
+func (r *Replica) Status() Status {
+	r.mu.Lock()
+	a := r.answers
+	r.mu.Unlock()
+	return r.status(a)
+}
+
+// Survey is Status, completed by asking all members. It takes up to two seconds.
+func (r *Replica) Survey(ctx context.Context) Status {
+	return r.status(r.gather(ctx, r.contacts(false)))
+}
+
+// Changed returns a channel that is closed when the node's state, lineage, term or problem,
+// the master, the majority or the list of members next changes. Call it before Status.
+func (r *Replica) Changed() <-chan struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.changed.Next()
+}
+
+func (r *Replica) status(a answers) Status {
+	id, in := r.current()
+	self := r.report()
+	s := Status{
+		Name: id.Name, State: self.State, Lineage: self.Lineage.Number, Term: self.Term,
+		Problem: self.Problem, Removed: id.Removed, Members: describeMembers(id, in, self, a),
+	}
+	leader, led := in.leader()
+	s.Majority = led
+	if led && !isWitness(leader.ID) && (leader.ID != self.ID || s.State == StateMaster) {
+		s.Master, s.MasterAddress = leader.name(), leader.Address
+		if member, ok := s.Member(s.Master); ok {
+			s.MasterAddress = member.Address
+		}
+	}
+	if in != nil {
+		s.Changes = slices.Clone(in.machine.history())
+	}
+	if n := len(s.Changes); s.Master != "" && n > 0 && s.Changes[n-1].Term == s.Term {
+		s.Since, s.Reason = s.Changes[n-1].Time, s.Changes[n-1].Reason
+	} else if s.Master == "" && !id.Removed {
+		r.mu.Lock()
+		s.Since, s.Reason = r.shown.lost, r.shown.lostReason
+		r.mu.Unlock()
+	}
+	return s
+}
+
+func describeMembers(id identity, in *instance, self report, a answers) []Member {
+	servers := membersOf(id, in)
+	members := make([]Member, len(servers))
+	l := in.leading()
+	var newest uint64
+	for i, s := range servers {
+		peer, answered := a.reports[s.Address]
+		if s.ID == self.ID {
+			peer, answered = self, true
+		}
+		m := Member{Name: s.name(), Address: s.Address, Voter: s.Voter, Witness: isWitness(s.ID)}
+		if answered {
+			m.Reachable, m.State, m.Problem, m.LastContact = true, peer.State, peer.Problem, peer.LastContact
+			m.Lineage, m.Term, m.LastTerm, m.LastIndex = peer.Lineage.Number, peer.Term, peer.LastTerm, peer.LastIndex
+			if peer.Lineage.exists() && peer.Lineage.Origin != id.Lineage.Origin {
+				m.Problem = "it belongs to a cluster that was founded separately"
+			}
+		}
+		if leader, _ := in.leader(); leader.ID == s.ID {
+			m.Reachable = true
+		}
+		if l != nil && s.ID != self.ID { // the leader knows more recent figures
+			f := in.transport.follower(s.ID, l.term)
+			m.Reachable = f.isReachable() || answered && peer.Problem != ""
+			if !f.contact.IsZero() {
+				m.LastContact, m.LastIndex = f.contact, max(f.match, m.LastIndex)
+			}
+			if !m.Reachable {
+				m.State = ""
+			}
+		}
+		members[i], newest = m, max(newest, m.LastIndex)
+	}
+	for i, m := range members {
+		if m.LastIndex > 0 || m.State != "" {
+			members[i].Lag = newest - m.LastIndex
+		}
+	}
+	slices.SortFunc(members, func(a, b Member) int { return cmp.Compare(a.Name, b.Name) })
+	return members
+}

@@ -1,0 +1,211 @@
+package replica
+
+import (
+	"bufio"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/raft"
+
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/ledger"
+)
+
+// The tables that this package owns. A restore leaves them alone.
+const (
+	tableCluster ledger.Table = "masters.cluster" // keyReady
+	tableRemoved ledger.Table = "masters.removed" // the names that an operator has removed
+	tableChanges ledger.Table = "masters.changes" // a Change in JSON, by term
+
+	// keyReady exists once the founder has imported all tables.
+	keyReady = "ready"
+
+	ownPrefix    = "masters."
+	stagedPrefix = "masters.staged."
+)
+
+const tablesMagic = "testudo tables 1\n"
+
+var errTables = errors.New("the tables are malformed or come from a later release")
+
+// tables is the replicated state. It isn't safe for concurrent use.
+type tables struct {
+	lineage uint64
+	index   uint64 // of the last entry applied
+	records map[ledger.Table]map[string]ledger.Record
+}
+
+func newTables() *tables {
+	return &tables{records: map[ledger.Table]map[string]ledger.Record{}}
+}
+
+func (t *tables) clone() *tables {
+	c := newTables()
+	c.lineage, c.index = t.lineage, t.index
+	for name, table := range t.records {
+		c.records[name] = maps.Clone(table)
+	}
+	return c
+}
+
+func (t *tables) change(c ledger.Change) {
+	table := t.records[c.Table]
+	switch {
+	case c.Delete:
+		delete(table, c.Key)
+	case table == nil:
+		t.records[c.Table] = map[string]ledger.Record{c.Key: c.Record}
+	default:
+		table[c.Key] = c.Record
+	}
+}
+
+// apply applies an entry that was logged at index in term. It ignores an entry that was
+// decided in another term, and returns false: its master had lost and regained the lease.
+func (t *tables) apply(e entry, index, term uint64) bool {
+	t.index = index
+	if e.term != term || e.lineage != t.lineage {
+		return false
+	}
+	switch e.kind {
+	case kindChange:
+		for _, c := range e.changes {
+			t.change(c)
+		}
+	case kindStage:
+		for _, c := range e.changes {
+			c.Table = stagedPrefix + c.Table
+			t.change(c)
+		}
+	case kindDiscard:
+		t.discardStaged()
+	case kindRestore:
+		next := map[ledger.Table]map[string]ledger.Record{}
+		for name, table := range t.records {
+			if target, staged := strings.CutPrefix(string(name), stagedPrefix); staged {
+				next[ledger.Table(target)] = table
+			} else if isOwn(name) {
+				next[name] = table
+			}
+		}
+		t.records = next
+	}
+	return true
+}
+
+func isOwn(table ledger.Table) bool { return strings.HasPrefix(string(table), ownPrefix) }
+
+func (t *tables) discardStaged() {
+	maps.DeleteFunc(t.records, func(name ledger.Table, _ map[string]ledger.Record) bool {
+		return strings.HasPrefix(string(name), stagedPrefix)
+	})
+}
+
+// replay applies the rest of a log, whether it is committed or not.
+func (t *tables) replay(logs raft.LogStore) error {
+	last, err := logs.LastIndex()
+	if err != nil {
+		return err
+	}
+	for index := t.index + 1; index <= last; index++ {
+		var logged raft.Log
+		if err := logs.GetLog(index, &logged); err != nil {
+			return fmt.Errorf("read log entry %d: %w", index, err)
+		}
+		if logged.Type != raft.LogCommand {
+			continue
+		}
+		e, err := decodeEntry(logged.Data)
+		if err != nil {
+			return fmt.Errorf("read log entry %d: %w", index, err)
+		}
+		t.apply(e, index, logged.Term)
+	}
+	return nil
+}
+
+// all returns every record as the change that stores it.
+func (t *tables) all() iter.Seq[ledger.Change] {
+	return func(yield func(ledger.Change) bool) {
+		for name, table := range t.records {
+			for _, record := range table {
+				if !yield(ledger.Change{Table: name, Record: record}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// digests returns the contents that changes name, each once.
+func digests(changes iter.Seq[ledger.Change]) []manifest.Digest {
+	var set map[manifest.Digest]bool
+	for c := range changes {
+		if c.Delete || c.Content.IsZero() {
+			continue
+		}
+		if set == nil {
+			set = map[manifest.Digest]bool{}
+		}
+		set[c.Content] = true
+	}
+	return slices.Collect(maps.Keys(set))
+}
+
+// dropIncomplete empties each table that names a content which this node lacks, so that
+// the next master imports the table from its files. It returns those tables.
+func (t *tables) dropIncomplete(has func(manifest.Digest) bool) (dropped []ledger.Table) {
+	t.discardStaged()
+	for c := range t.all() {
+		if !c.Content.IsZero() && !slices.Contains(dropped, c.Table) && !has(c.Content) {
+			dropped = append(dropped, c.Table)
+		}
+	}
+	for _, name := range dropped {
+		delete(t.records, name)
+		t.change(ledger.Reimport(name))
+	}
+	return dropped
+}
+
+// write writes the magic line, the lineage, the index and all records.
+func (t *tables) write(to io.Writer) error {
+	w := bufio.NewWriterSize(to, 64<<10)
+	b := binary.AppendUvarint(binary.AppendUvarint([]byte(tablesMagic), t.lineage), t.index)
+	if _, err := w.Write(b); err != nil {
+		return err
+	}
+	for c := range t.all() {
+		b = appendChange(b[:0], c)
+		if _, err := w.Write(b); err != nil {
+			return err
+		}
+	}
+	return w.Flush()
+}
+
+func readTables(r io.Reader) (*tables, error) {
+	data, err := io.ReadAll(r)
+	if err != nil {
+		return nil, err
+	}
+	d := decoder{rest: data}
+	if string(d.take(uint64(len(tablesMagic)))) != tablesMagic {
+		return nil, errTables
+	}
+	t := newTables()
+	t.lineage, t.index = d.number(), d.number()
+	for len(d.rest) > 0 {
+		t.change(d.change())
+	}
+	if d.failed {
+		return nil, errTables
+	}
+	return t, nil
+}

@@ -1,0 +1,243 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"testudo/internal/platform/lifecycle"
+)
+
+const (
+	// maxBatch limits the bytes of the entries in one request, unless it has only one.
+	maxBatch = 4 << 20
+	// callTimeout limits a heartbeat, a vote or a question about a node's state.
+	callTimeout = 2 * time.Second
+	// writeTimeout limits a request that makes the peer write, plus the time for its bytes
+	// at slowestLink bytes a second.
+	writeTimeout = 30 * time.Second
+	slowestLink  = 64 << 10
+)
+
+// raftRequest carries one of raft's requests.
+type raftRequest struct {
+	// Only the node with this ID and lineage may answer. Another one at the same address
+	// has a different log.
+	To      raft.ServerID
+	Lineage lineage
+
+	Append   *raft.AppendEntriesRequest
+	Vote     *raft.RequestVoteRequest
+	PreVote  *raft.RequestPreVoteRequest
+	Snapshot *raft.InstallSnapshotRequest
+	TakeOver *takeOver
+}
+
+// takeOver asks a node to call an election at once.
+type takeOver struct {
+	Term   uint64 // the sender's; a late request has no effect
+	Reason string
+}
+
+// raftResponse holds the fields of all of raft's responses.
+type raftResponse struct {
+	Error   string
+	Term    uint64
+	Success bool
+	LastLog uint64
+	NoDelay bool
+}
+
+// transport is a raft.Transport. Unlike the library's own, it checks who answers, knows
+// each follower's progress, and avoids the faults that receive.go describes.
+type transport struct {
+	in     *instance
+	client *client
+	rpcs   chan raft.RPC
+
+	mu        sync.Mutex
+	followers map[raft.ServerID]*follower
+}
+
+// follower is what a leader knows of another member.
+type follower struct {
+	term    uint64
+	contact time.Time // of its last answer to a heartbeat
+	match   uint64    // its log equals the leader's up to this index
+
+	// ctx ends when a heartbeat fails, so that a long request doesn't wait for a dead peer.
+	ctx    context.Context
+	cancel context.CancelFunc
+}
+
+func newTransport(in *instance) *transport {
+	return &transport{
+		in: in, client: newClient(in.cfg.Net, ProtocolRaft),
+		rpcs: make(chan raft.RPC, 8), followers: map[raft.ServerID]*follower{},
+	}
+}
+
+// update changes what is known about a follower in term, and returns the result.
+func (t *transport) update(id raft.ServerID, term uint64, change func(*follower)) follower {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	f := t.followers[id]
+	if f == nil {
+		f = new(follower)
+		t.followers[id] = f
+	}
+	if f.ctx == nil || f.ctx.Err() != nil {
+		f.ctx, f.cancel = context.WithCancel(t.in.ctx)
+	}
+	if term > f.term {
+		f.term, f.contact, f.match = term, time.Time{}, 0
+	}
+	if term == f.term && change != nil {
+		change(f)
+	}
+	return *f
+}
+
+func (t *transport) follower(id raft.ServerID, term uint64) follower { return t.update(id, term, nil) }
+
+func (f follower) isReachable() bool {
+	return !f.contact.IsZero() && time.Since(f.contact) < electionTimeout
+}
+
+func (t *transport) call(ctx context.Context, timeout time.Duration, address raft.ServerAddress, request raftRequest, body io.Reader) (raftResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	request.Lineage = t.in.id.Lineage
+	var response raftResponse
+	err := t.client.call(ctx, string(address), &request, &response, body)
+	if err == nil && response.Error != "" {
+		err = errors.New(response.Error)
+	}
+	return response, err
+}
+
+func timeoutFor(bytes int64) time.Duration {
+	return writeTimeout + time.Duration(bytes/slowestLink)*time.Second
+}
+
+func isHeartbeat(a *raft.AppendEntriesRequest) bool {
+	return a.PrevLogEntry == 0 && len(a.Entries) == 0 && a.LeaderCommitIndex == 0
+}
+
+// AppendEntries implements raft.Transport.
+func (t *transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	send := t.sendEntries
+	if isHeartbeat(args) {
+		send = t.sendHeartbeat
+	}
+	r, err := send(id, address, args)
+	*resp = raft.AppendEntriesResponse{Term: r.Term, LastLog: r.LastLog, Success: r.Success, NoRetryBackoff: r.NoDelay}
+	return err
+}
+
+func (t *transport) sendHeartbeat(id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest) (raftResponse, error) {
+	response, err := t.call(t.in.ctx, callTimeout, address, raftRequest{To: id, Append: args}, nil)
+	t.update(id, args.Term, func(f *follower) {
+		if err != nil {
+			f.cancel()
+		} else {
+			f.contact = time.Now()
+		}
+	})
+	return response, err
+}
+
+func (t *transport) sendEntries(id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest) (raftResponse, error) {
+	size := 0
+	for i, e := range args.Entries {
+		if i > 0 && size+len(e.Data) > maxBatch {
+			args.Entries = args.Entries[:i] // raft continues after the last entry in args
+			break
+		}
+		size += len(e.Data)
+	}
+	for {
+		ctx := t.follower(id, args.Term).ctx
+		response, err := t.call(ctx, timeoutFor(int64(size)), address, raftRequest{To: id, Append: args}, nil)
+		if err == nil && response.Success {
+			t.update(id, args.Term, func(f *follower) { f.match = args.PrevLogEntry + uint64(len(args.Entries)) })
+		}
+		if err == nil || !t.awaitContact(id, address, args.Term, time.Now()) {
+			return response, err
+		}
+	}
+}
+
+// awaitContact waits until a follower answers a heartbeat after since. If requests to a
+// dead follower failed instead, raft would pause for up to 10 s when it returns. The result
+// is false if the term or the membership ends first.
+func (t *transport) awaitContact(id raft.ServerID, address raft.ServerAddress, term uint64, since time.Time) bool {
+	for !t.follower(id, term).contact.After(since) {
+		if !lifecycle.Sleep(t.in.ctx, retryDelay/2) {
+			return false
+		}
+		<-t.in.started
+		if s, _ := findServer(t.in.servers(), withID(id)); s.Address != string(address) || t.in.leadingTerm() != term {
+			return false
+		}
+	}
+	return true
+}
+
+// InstallSnapshot implements raft.Transport.
+func (t *transport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	if !t.awaitContact(id, address, args.Term, time.Now().Add(-electionTimeout)) {
+		return raft.ErrLeadershipLost
+	}
+	r, err := t.call(t.follower(id, args.Term).ctx, timeoutFor(args.Size), address, raftRequest{To: id, Snapshot: args}, data)
+	*resp = raft.InstallSnapshotResponse{Term: r.Term, Success: r.Success}
+	return err
+}
+
+// RequestVote implements raft.Transport.
+func (t *transport) RequestVote(id raft.ServerID, address raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	r, err := t.call(t.in.ctx, callTimeout, address, raftRequest{To: id, Vote: args}, nil)
+	*resp = raft.RequestVoteResponse{Term: r.Term, Granted: r.Success}
+	return err
+}
+
+// RequestPreVote implements raft.WithPreVote.
+func (t *transport) RequestPreVote(id raft.ServerID, address raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	r, err := t.call(t.in.ctx, callTimeout, address, raftRequest{To: id, PreVote: args}, nil)
+	*resp = raft.RequestPreVoteResponse{Term: r.Term, Granted: r.Success}
+	return err
+}
+
+// TimeoutNow implements raft.Transport. Nothing calls it: raft's transfer of leadership can
+// hang for good if the target dies, so leadership.handOver sends a takeOver instead.
+func (*transport) TimeoutNow(raft.ServerID, raft.ServerAddress, *raft.TimeoutNowRequest, *raft.TimeoutNowResponse) error {
+	return errors.ErrUnsupported
+}
+
+// AppendEntriesPipeline implements raft.Transport. Without a pipeline, the entries that
+// arrive during a request share the next request and its sync.
+func (*transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return nil, raft.ErrPipelineReplicationNotSupported
+}
+
+// SetHeartbeatHandler implements raft.Transport. The handler stays unused, because it would
+// change the term while raft's main goroutine relies on it. See instance.answerHeartbeat.
+func (*transport) SetHeartbeatHandler(func(raft.RPC)) {}
+
+// Consumer implements raft.Transport.
+func (t *transport) Consumer() <-chan raft.RPC { return t.rpcs }
+
+// LocalAddr implements raft.Transport.
+func (t *transport) LocalAddr() raft.ServerAddress { return raft.ServerAddress(t.in.cfg.Address) }
+
+// EncodePeer implements raft.Transport.
+func (*transport) EncodePeer(_ raft.ServerID, address raft.ServerAddress) []byte {
+	return []byte(address)
+}
+
+// DecodePeer implements raft.Transport.
+func (*transport) DecodePeer(address []byte) raft.ServerAddress { return raft.ServerAddress(address) }
