@@ -28,6 +28,9 @@ const (
 // clusterKey is the key of every test cluster.
 const clusterKey = "0123456789abcdef0123456789abcdef"
 
+// mastersKey is the content of etc/masters.key with Options.Eligible.
+const mastersKey = clusterKey + clusterKey
+
 // patience bounds every wait. It is long because the machine may be busy.
 const patience = time.Minute
 
@@ -35,6 +38,8 @@ const patience = time.Minute
 type Options struct {
 	// Alone leaves out the workers.
 	Alone bool
+	// Eligible is the number of nodes, from the first on, that elect the master.
+	Eligible int
 	// Prepare, if not nil, may change a node's files before its first start.
 	Prepare func(n *Node)
 	// Configure, if not nil, may change a node's settings before each start.
@@ -48,6 +53,7 @@ type Cluster struct {
 	t       testing.TB
 	options Options
 	port    int
+	masters []config.MasterEntry
 }
 
 // Start starts a cluster, and waits until all nodes are ready and serve their API. If
@@ -60,8 +66,20 @@ func Start(t testing.TB, o Options) *Cluster {
 		names = names[:1]
 	}
 	dir := shortdir.New(t)
-	for _, name := range names {
+	addresses := make([]string, len(names))
+	for i, name := range names {
+		port := c.port
+		if i > 0 {
+			port = freeport.New(t)
+		}
+		addresses[i] = fmt.Sprintf("%s:%d", loopback, port)
+		if i < o.Eligible {
+			c.masters = append(c.masters, config.MasterEntry{Name: name, Address: addresses[i]})
+		}
+	}
+	for i, name := range names {
 		n := c.newNode(name, filepath.Join(dir, name))
+		n.ClusterAddress = addresses[i]
 		if o.Prepare != nil {
 			o.Prepare(n)
 		}
@@ -87,6 +105,9 @@ func (c *Cluster) newNode(name, dir string) *Node {
 		Role: string(config.Worker), Name: name, Cluster: ClusterName, Key: clusterKey, Master: loopback, Port: c.port, Bind: loopback,
 		Metrics: "off", EnrolPort: freeport.New(c.t), EnrolBind: loopback, AgentPort: agentPort, AgentBind: loopback, APIPort: apiPort,
 	}
+	if c.masters != nil {
+		spec.Masters, spec.MastersKey = c.masters, mastersKey
+	}
 	if name == MasterName {
 		spec.Role = string(config.Master)
 	}
@@ -111,7 +132,7 @@ access:
   max_request_per_minute: 10000
 `
 
-// Master returns the master.
+// Master returns the master by configuration, which also founds an election.
 func (c *Cluster) Master() *Node { return c.Nodes[0] }
 
 // WaitReady waits until every node that should run is ready and serves its API.

@@ -26,6 +26,9 @@ type Node struct {
 	Home         string
 	URL          string // of the API, such as "https://127.0.0.1:5001"
 	AgentAddress string // HOST:PORT to which agents connect
+	// ClusterAddress is the HOST:PORT at which the node listens for other nodes, if it
+	// is the master or master-eligible.
+	ClusterAddress string
 
 	cluster *Cluster
 	log     logBuffer
