@@ -12,6 +12,7 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -181,31 +182,74 @@ func (c *committer) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		c.mu.Lock()
-		askers, scan, g := c.waiting, c.scan, c.passed
-		c.waiting = nil
-		c.mu.Unlock()
-		published, err := c.commit(ctx, g)
+		askers, outcome := c.commitLatest(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}
-		c.report(err)
+		c.report(outcome.err)
 		for _, asker := range askers {
-			asker <- scanned{scan: scan, offered: published, err: err}
+			asker <- outcome
 		}
-		if work, retry = c.work, nil; err != nil {
+		if work, retry = c.work, nil; outcome.err != nil {
 			work, retry = nil, time.After(commitPause)
 		}
 	}
 }
 
-// commit commits what g changes, and returns the generation that workers get then.
-func (c *committer) commit(ctx context.Context, g *generation) (*generation, error) {
-	files := c.files // only this goroutine changes the field
-	p, err := c.local.propose(ctx, files, g)
-	if err != nil {
-		return nil, err
+// commitLatest commits the latest generation, and returns who has waited for it. If a file
+// has changed since the scan, the other files alone would be half an edit. It then scans
+// again, for up to maxSettleDelay.
+func (c *committer) commitLatest(ctx context.Context) (askers []chan<- scanned, outcome scanned) {
+	for deadline := time.Now().Add(maxSettleDelay); ; {
+		c.mu.Lock()
+		scan, g := c.scan, c.passed
+		askers, c.waiting = append(askers, c.waiting...), nil
+		c.mu.Unlock()
+		p, err := c.local.propose(ctx, c.files, g)
+		if err != nil {
+			return askers, scanned{scan: scan, err: err}
+		}
+		if !c.isPartial(p) || time.Now().After(deadline) || !c.awaitScan(ctx) {
+			published, err := c.commit(ctx, g, p)
+			return askers, scanned{scan: scan, offered: published, err: err}
+		}
 	}
+}
+
+// isPartial reports whether p commits some files and leaves out another. A file that the
+// last commit left out too doesn't count, so that it can't delay every commit.
+func (c *committer) isPartial(p *proposal) bool {
+	for path := range p.unsettled {
+		if _, before := c.unsettled[path]; !before {
+			return len(p.changes) > 0
+		}
+	}
+	return false
+}
+
+// awaitScan lets the files settle, and waits for a scan. It returns false if ctx ends.
+func (c *committer) awaitScan(ctx context.Context) bool {
+	if !lifecycle.Sleep(ctx, settleDelay) {
+		return false
+	}
+	failed := make(chan scanned, 1)
+	select {
+	case c.local.scanNow <- failed:
+	case <-ctx.Done():
+		return false
+	}
+	select {
+	case <-c.asked: // may be older than the scan, which costs another round
+	case <-failed:
+	case <-ctx.Done():
+		return false
+	}
+	return true
+}
+
+// commit commits p, the changes of g, and returns the generation that workers get then.
+func (c *committer) commit(ctx context.Context, g *generation, p *proposal) (*generation, error) {
+	files := c.files // only this goroutine changes the field
 	if len(p.changes) > 0 {
 		if err := c.lease.Commit(ctx, p.changes...); err != nil {
 			return nil, err

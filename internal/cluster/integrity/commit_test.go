@@ -202,6 +202,30 @@ func TestCommit_FileChangesWhileItIsCopied(t *testing.T) {
 	})
 }
 
+func TestCommit_TwoEditsDoNotMix(t *testing.T) {
+	elected(t, func(t *testing.T, c *clustertest.Cluster, l *ledgertest.Ledger) {
+		lease := &hookedLease{Lease: l.Elect()}
+		master := c.Elect("1", lease)
+		synctest.Wait()
+		edit := func(text string) {
+			master.Write("etc/lists/a-small", text)
+			master.Write("etc/lists/b-large", strings.Repeat(text, 50_000))
+		}
+		edit("1")
+		lease.beforePut.Store(new(func() { edit("2") }))
+		// The master dies after its next commit of files.
+		var commits atomic.Int32
+		lease.beforeCommit.Store(new(func(context.Context) error {
+			if commits.Add(1) > 1 {
+				return ledger.ErrDeposed
+			}
+			return nil
+		}))
+		commit(t, master, "etc/lists/a-small")
+		has(t, c.Elect("2", l.Elect()), map[string]string{"etc/lists/a-small": "2", "etc/lists/b-large": strings.Repeat("2", 50_000)})
+	})
+}
+
 func TestCommit_HeldBackFilesAreNotAcknowledged(t *testing.T) {
 	elected(t, func(t *testing.T, c *clustertest.Cluster, l *ledgertest.Ledger) {
 		c.Node("1").Write(ruleA, "good")
