@@ -97,6 +97,9 @@ func (n *Node) workerKeys(r *role) {
 	w := r.worker
 	w.keys = keystore.OpenLocal(n.home)
 	w.keys.Log = n.log
+	if n.failover.Replica() != nil {
+		r.group.Add("edited keys", keystore.KeepEdits(n.home, keystore.Options{UID: n.options.UID, GID: n.options.GID, Log: n.log}))
+	}
 	forwarder := registrar.NewWorker(registrar.WorkerConfig{
 		Ask: w.enrolments.Ask, Learn: w.keys.Learn,
 		MasterHolds: func() bool { return w.daemons.PeerHas(session.FeatureEnrol) },

@@ -135,12 +135,11 @@ func (s *Store) replaceTable(text string, absent []line) error {
 	}
 	s.t = t
 	if slices.ContainsFunc(old.lines, func(l line) bool { return l.kind == live && isUncommitted(l) && !wasRemoved[l.id()] }) {
-		name, err := s.saveUndone(text)
+		name, err := s.o.saveUndone(s.root, text)
 		if err != nil {
 			return err
 		}
-		s.o.Log.Warn("This node's client.keys had keys that the masters have removed or never got; it is replaced by the replicated keys.",
-			slog.String("copy", name))
+		s.o.Log.Warn(textReplaced, slog.String("copy", name))
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/agents/agentrecord"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -19,6 +20,8 @@ const (
 	undoneDir    = "backup/undone"
 	undonePrefix = "client.keys."
 	maxUndone    = 10
+
+	textReplaced = "This node's client.keys had keys that the masters have removed or never got; it is replaced by the replicated keys."
 
 	// manyKeys is how many keys a damaged-looking file may lose and still be committed.
 	manyKeys = 10
@@ -120,31 +123,31 @@ func (s *Store) undoEdit() error {
 		attrs = []any{slog.Any("reason", s.rejected)}
 	}
 	if text != "" {
-		name, err := s.saveUndone(text)
+		name, err := s.o.saveUndone(s.root, text)
 		if err != nil {
 			return err
 		}
 		attrs = append(attrs, slog.String("copy", name))
 	}
-	s.o.Log.Warn("An edit of client.keys is undone; use the API or 'testudo agents' to add and remove agents.", attrs...)
+	s.o.Log.Warn("An edit of client.keys is undone; use the API or the command line to add and remove agents.", attrs...)
 	return nil
 }
 
 // saveUndone saves a version of client.keys in undoneDir and returns the copy's path. It
 // deletes all but the newest maxUndone copies.
-func (s *Store) saveUndone(text string) (name string, err error) {
+func (o *Options) saveUndone(root confine.Dir, text string) (name string, err error) {
 	const unique = 4 // random characters that separate the copies of one second
-	name = path.Join(undoneDir, undonePrefix+s.o.Now().UTC().Format("20060102-150405")+"-"+rand.Text()[:unique])
-	if err = s.root.MkdirAll(undoneDir, 0o750); err == nil {
-		_, err = s.o.replace(s.root, name, strings.NewReader(text), true)
+	name = path.Join(undoneDir, undonePrefix+o.Now().UTC().Format("20060102-150405")+"-"+rand.Text()[:unique])
+	if err = root.MkdirAll(undoneDir, 0o750); err == nil {
+		_, err = o.replace(root, name, strings.NewReader(text), true)
 	}
 	if err != nil {
 		return "", fmt.Errorf("save a copy of %s: %w", keysPath, err)
 	}
-	copies, _ := fs.Glob(s.root.FS(), path.Join(undoneDir, undonePrefix+"*")) // sorted; fails only for a bad pattern
+	copies, _ := fs.Glob(root.FS(), path.Join(undoneDir, undonePrefix+"*")) // sorted; fails only for a bad pattern
 	for _, old := range copies[:max(0, len(copies)-maxUndone)] {
 		if old != name {
-			_ = s.root.Remove(old) // the next copy tries again
+			_ = root.Remove(old) // the next copy tries again
 		}
 	}
 	return name, nil

@@ -148,10 +148,36 @@ func TestLedger_BoundsTheSavedCopies(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	m := elect(t, &l, "", Options{Now: func() time.Time { now = now.Add(time.Second); return now }})
 	for i := range maxUndone + 2 {
-		_, err := m.saveUndone(fmt.Sprint(i))
+		_, err := m.o.saveUndone(m.root, fmt.Sprint(i))
 		must(t, err)
 	}
 	if saved := m.undone(t); len(saved) != maxUndone || saved[0] != "2" {
 		t.Errorf("saved copies: %q", saved)
+	}
+}
+
+func TestKeepEdits(t *testing.T) {
+	const masters = "001 a any aa\n003 c any cc\n"
+	for name, tt := range map[string]struct {
+		own   string
+		saved bool
+	}{
+		"lagging":           {"# old\n001 a any aa\n002 purged any bb\n", false},
+		"a new id":          {masters + "090 hand any hh\n", true},
+		"an id given since": {"001 a any aa\n003 hand any hh\n", true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			root, dir := homeInMemory(t)
+			write(t, dir, keysPath, tt.own)
+			task := KeepEdits(root, Options{})
+			write(t, dir, "etc/new", masters)
+			must(t, root.Rename("etc/new", keysPath))
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // simulated time
+			defer cancel()
+			must(t, task(ctx))
+			if saved := (elected{dir: dir}).undone(t); slices.Equal(saved, []string{tt.own}) != tt.saved {
+				t.Errorf("%s: saved copies: %q", name, saved)
+			}
+		})
 	}
 }
