@@ -46,6 +46,8 @@ type Config struct {
 
 	NoSync bool                  // for tests: don't wait for the disk
 	Disk   func(op string) error // for tests: called before each write or sync; may fail or block
+	// CompactBytes, for tests, is the growth of the log that causes a snapshot; 0 means 8 MiB.
+	CompactBytes int64
 
 	Log     *slog.Logger     // may be nil
 	Metrics *status.Registry // may be nil

@@ -231,11 +231,11 @@ func (in *instance) lastTerm() uint64 {
 // compact takes a snapshot whenever the log has grown enough.
 func (in *instance) compact() {
 	var failures logging.Recurring
-	_, earlier := in.measureTail(in.disk.snapshots.latest().Index, compactBytes)
+	_, earlier := in.measureTail(in.disk.snapshots.latest().Index, in.cfg.CompactBytes)
 	in.log.growth.Add(earlier)
 	for lifecycle.Sleep(in.ctx, time.Second) {
 		growth := in.log.growth.Load()
-		if growth < max(compactBytes, in.disk.snapshots.latest().Size) {
+		if growth < max(in.cfg.CompactBytes, in.disk.snapshots.latest().Size) {
 			continue
 		}
 		if applied, _ := in.machine.progress(); applied <= in.disk.snapshots.latest().Index {
@@ -253,7 +253,7 @@ func (in *instance) compact() {
 func (in *instance) snapshot() error {
 	settings := in.raft.ReloadableConfig()
 	last := in.raft.LastIndex()
-	settings.TrailingLogs, _ = in.measureTail(last-min(last, trailingEntries), trailingBytes)
+	settings.TrailingLogs, _ = in.measureTail(last-min(last, trailingEntries), min(trailingBytes, in.cfg.CompactBytes/4))
 	if err := in.raft.ReloadConfig(settings); err != nil {
 		return err
 	}
