@@ -1,0 +1,16 @@
+// Package failoversim tests the election of the master in virtual time. It has only tests.
+//
+// Each seed runs three or five nodes in one testing/synctest bubble. A node has a real
+// home and a real replica, and while it holds the lease, the real stores of keys, groups,
+// files and users. Clients change these at the master and at deposed masters, while faults
+// hit the network, the disks and the nodes. Afterwards the history must be linearisable,
+// and all ledgers and homes must be equal.
+//
+// The tests run a few seeds. To run others:
+//
+//	TESTUDO_SEEDS=1-1000 go test -timeout 1h -run TestSeeds ./internal/testkit/failoversim
+//
+// A seed repeats the cluster and the draws of its faults, but not the order of goroutines
+// or raft's random timeouts. So a failing seed saves its history and logs in a directory,
+// and names it.
+package failoversim

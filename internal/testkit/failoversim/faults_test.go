@@ -1,0 +1,195 @@
+package failoversim
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"testudo/internal/cluster/replica"
+	"testudo/internal/installation/home"
+)
+
+// failure is a kind of fault.
+type failure struct {
+	name string
+	// begin starts the fault at a running node, and returns the function that ends it.
+	begin func(*node) (end func())
+	// losesState is true if the node forgets what it has promised.
+	losesState bool
+}
+
+var failures = []failure{
+	{name: "isolate", begin: func(n *node) func() { return n.cut(n.sim.nodes, true, true) }},
+	{name: "mute", begin: func(n *node) func() { return n.cut(n.sim.nodes, true, false) }},
+	{name: "deafen", begin: func(n *node) func() { return n.cut(n.sim.nodes, false, true) }},
+	{name: "cut one link", begin: func(n *node) func() { return n.cut([]*node{n.other()}, true, n.sim.rand.IntN(2) == 0) }},
+	{name: "split", begin: (*node).split},
+	{name: "slow links", begin: (*node).slowLinks},
+	{name: "reset connections", begin: func(n *node) func() { n.sim.network.reset(); return n.sim.network.reset }},
+	{name: "pause the stores", begin: func(n *node) func() { return n.paused.shut() }},
+	{name: "freeze", begin: func(n *node) func() {
+		// Timers of a bubble can't be stopped, so the replica still notices time passing.
+		return all(n.cut(n.sim.nodes, true, true), n.diskHung.shut(), n.paused.shut())
+	}},
+	{name: "hang the disk", begin: func(n *node) func() { return n.diskHung.shut() }},
+	{name: "fill the disk", begin: func(n *node) func() { n.diskFull.Add(1); return func() { n.diskFull.Add(-1) } }},
+	{name: "stop", begin: func(n *node) func() { n.down = true; n.process.Load().stop(); return n.restart }},
+	{name: "kill", begin: func(n *node) func() { n.kill(); return n.restart }},
+	{name: "kill all", begin: (*node).killAll},
+	{name: "cut the power", begin: (*node).cutPower},
+	{name: "transfer", begin: (*node).transfer},
+	{name: "wipe the state", begin: (*node).wipe, losesState: true},
+	{name: "damage the log", begin: (*node).damage, losesState: true},
+}
+
+// all returns a function that calls all of ends.
+func all(ends ...func()) func() {
+	return func() {
+		for _, end := range ends {
+			end()
+		}
+	}
+}
+
+func (n *node) other() *node {
+	return oneOf(n.sim.rand, slices.DeleteFunc(slices.Clone(n.sim.nodes), func(o *node) bool { return o == n })...)
+}
+
+// cut cuts the links to the peers, from them, or both.
+func (n *node) cut(peers []*node, outgoing, incoming bool) func() {
+	var ends []func()
+	for _, peer := range peers {
+		if outgoing && peer != n {
+			ends = append(ends, n.sim.network.link(n.name, peer.name).cut.shut())
+		}
+		if incoming && peer != n {
+			ends = append(ends, n.sim.network.link(peer.name, n.name).cut.shut())
+		}
+	}
+	return all(ends...)
+}
+
+// split separates the node and another from the rest.
+func (n *node) split() func() {
+	partner := n.other()
+	rest := slices.DeleteFunc(slices.Clone(n.sim.nodes), func(o *node) bool { return o == n || o == partner })
+	return all(n.cut(rest, true, true), partner.cut(rest, true, true))
+}
+
+func (n *node) slowLinks() func() {
+	ends := make([]func(), 0, 2*len(n.sim.nodes))
+	for _, peer := range n.sim.nodes {
+		for _, l := range []*link{n.sim.network.link(n.name, peer.name), n.sim.network.link(peer.name, n.name)} {
+			extra := between(n.sim.rand, 10*time.Millisecond, 300*time.Millisecond)
+			l.addLatency(extra)
+			ends = append(ends, func() { l.addLatency(-extra) })
+		}
+	}
+	return all(ends...)
+}
+
+func (n *node) killAll() func() {
+	var ends []func()
+	for _, o := range n.sim.nodes {
+		if !o.down {
+			o.kill()
+			ends = append(ends, o.restart)
+		}
+	}
+	return all(ends...)
+}
+
+// cutPower kills the node without closing its connections. An elected master doesn't sync
+// client.keys, so that file loses its end.
+func (n *node) cutPower() func() {
+	reconnect := n.cut(n.sim.nodes, true, true)
+	n.kill()
+	path := filepath.Join(n.home, home.KeysPath)
+	if info, err := os.Stat(path); err == nil && info.Size() > 0 && n.sim.served.Load() {
+		n.sim.must(os.Truncate(path, n.sim.rand.Int64N(info.Size())))
+	}
+	return all(reconnect, n.restart)
+}
+
+// transfer asks the node to make any other node the master. That may well fail.
+func (n *node) transfer() func() {
+	p, to := n.process.Load(), oneOf(n.sim.rand, n.other().name, n.other().name, "")
+	ctx, cancel := context.WithCancel(p.alive)
+	n.sim.tasks.Go(func() { n.sim.trace.printf(n.name, "transfer to %q: %v", to, p.replica.Transfer(ctx, to)) })
+	return cancel
+}
+
+func (n *node) wipe() func() {
+	n.kill()
+	n.sim.must(os.RemoveAll(filepath.Join(n.home, home.MastersDir)))
+	return n.restart
+}
+
+// damage inverts a byte in each page of the log, the vote or the snapshot.
+func (n *node) damage() func() {
+	n.kill()
+	paths, err := filepath.Glob(filepath.Join(n.home, home.MastersDir, "raft-*", "*"))
+	n.sim.must(err)
+	path := oneOf(n.sim.rand, paths...)
+	data, err := os.ReadFile(path)
+	n.sim.must(err)
+	for page := range slices.Chunk(data, 4096) {
+		page[n.sim.rand.IntN(min(40, len(page)))] ^= 0xff
+	}
+	n.sim.must(os.WriteFile(path, data, 0o600))
+	return n.restart
+}
+
+// injectFaults starts and ends overlapping faults of the given kinds for a while. Half of
+// them hit the master. All have ended when it returns.
+func (s *sim) injectFaults(kinds []failure, duration time.Duration) {
+	type ending struct {
+		at   time.Time
+		what string
+		end  func()
+	}
+	var active []ending
+	endUntil := func(limit time.Time) {
+		slices.SortFunc(active, func(a, b ending) int { return a.at.Compare(b.at) })
+		for ; len(active) > 0 && !active[0].at.After(limit); active = active[1:] {
+			time.Sleep(time.Until(active[0].at))
+			s.trace.printf("fault", "end: %s", active[0].what)
+			active[0].end()
+		}
+	}
+	deadline := time.Now().Add(duration)
+	for time.Now().Before(deadline) {
+		next := time.Now().Add(between(s.rand, 0, 2*s.faultInterval))
+		endUntil(next)
+		time.Sleep(time.Until(next))
+		kind, n := oneOf(s.rand, kinds...), oneOf(s.rand, s.nodes...)
+		if m := s.leader(); s.rand.IntN(2) == 0 && m != nil {
+			n = m.node
+		}
+		length := between(s.rand, 0, oneOf(s.rand, time.Second, 3*time.Second, 5*time.Second))
+		if n.down || kind.losesState && !s.isComplete() {
+			continue
+		}
+		what := fmt.Sprintf("%s at %s", kind.name, n.name)
+		s.trace.printf("fault", "begin: %s", what)
+		s.faults[kind.name]++
+		active = append(active, ending{time.Now().Add(length), what, kind.begin(n)})
+	}
+	endUntil(time.Now().Add(time.Hour))
+}
+
+// isComplete reports whether all nodes run, have state, and agree that all are voters. Any
+// one of them may then lose its state.
+func (s *sim) isComplete() bool {
+	for _, n := range s.nodes {
+		status := n.status()
+		if n.down || status.State == replica.StateJoining || status.Master == "" || len(status.Members) != len(s.nodes) ||
+			slices.ContainsFunc(status.Members, func(m replica.Member) bool { return !m.Voter }) {
+			return false
+		}
+	}
+	return true
+}

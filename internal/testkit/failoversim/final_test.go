@@ -1,0 +1,181 @@
+package failoversim
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/agents/keystore"
+	"testudo/internal/api/userdb"
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/ledger"
+)
+
+// finalClient is the number of the client that reads all keys at the end.
+const finalClient = 0
+
+// finish waits for the cluster to recover, and makes each node the master in turn. Each
+// reads all keys into the history. All homes and ledgers must then be equal.
+func (s *sim) finish() {
+	if !s.awaitCluster() {
+		return
+	}
+	s.calm.Store(true)
+	c := s.newClient(finalClient)
+	var first map[string]string
+	for _, n := range s.nodes {
+		if n.witness {
+			continue
+		}
+		var content map[string]string
+		visited := s.await(n.name+" serves as the master", func() bool {
+			if m := s.elect(n); m != nil {
+				content = c.visit(m)
+			}
+			return content != nil
+		})
+		if !visited {
+			return
+		}
+		if first == nil {
+			first = content
+		} else if diff := cmp.Diff(first, content); diff != "" {
+			s.fail("the homes of %s and %s differ:\n%s", s.nodes[0].name, n.name, diff)
+		}
+	}
+	s.await("all ledgers are equal", func() bool {
+		want := s.nodes[0].records()
+		return !slices.ContainsFunc(s.nodes[1:], func(n *node) bool { return !maps.Equal(n.records(), want) })
+	})
+}
+
+// elect returns the node's stores if it is the master, and otherwise asks for a transfer.
+// It ends a term that has seen faults first, because only a takeover repairs the half-done
+// work of clients that gave up.
+func (s *sim) elect(n *node) *master {
+	m := s.leader()
+	if m == nil {
+		return nil
+	}
+	if m.node == n && m.fresh {
+		return m
+	}
+	to := n.name
+	if m.node == n {
+		to = ""
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+	s.trace.printf("sim", "transfer to %q: %v", to, m.replica.Transfer(ctx, to))
+	return nil
+}
+
+// visit reads all keys at a master, and returns the content of its home. It returns nil if
+// the term ends meanwhile.
+func (c *client) visit(m *master) (content map[string]string) {
+	for _, k := range c.sim.history.keys() {
+		if c.read(m, k) == unknown {
+			return nil
+		}
+	}
+	_, err := c.send(m, "list the home", func(ctx context.Context) (_ string, err error) {
+		content = map[string]string{}
+		for _, list := range []func(context.Context, map[string]string) error{m.listFiles, m.listAgents, m.listUsers} {
+			if err := list(ctx, content); err != nil {
+				return "", err
+			}
+		}
+		return answerOK, m.lease.Commit(ctx)
+	})
+	if err != nil {
+		return nil
+	}
+	return content
+}
+
+func (m *master) listFiles(ctx context.Context, content map[string]string) error {
+	scan, err := m.tree.Scan(ctx)
+	if err != nil {
+		return err
+	}
+	for _, e := range scan.Manifest.Entries() {
+		content[e.Path] = e.Digest.String()[:16]
+		if strings.Contains(e.Path, "leftover") {
+			m.sim.fail("%s still has %s", m.name, e.Path)
+		}
+	}
+	// A master keeps the order of the lines that its file had, so only their set must agree.
+	text, err := m.root.ReadFile(home.KeysPath)
+	content[home.KeysPath] = strings.Join(slices.Sorted(strings.Lines(string(text))), "")
+	return err
+}
+
+// listAgents lists the agent database. Each agent must have a row, and be in the group
+// into which it enrolled.
+func (m *master) listAgents(ctx context.Context, content map[string]string) error {
+	var ids []agent.ID
+	err := m.agents.EachAgent(ctx, func(id agent.ID, name string) {
+		if id != agent.Manager {
+			ids, content[fmt.Sprint("name of ", id)] = append(ids, id), name
+		}
+	})
+	if err != nil {
+		return err
+	}
+	groups, err := m.agents.GroupsOf(ctx, ids)
+	if err != nil {
+		return err
+	}
+	for id, list := range groups {
+		content[fmt.Sprint("groups of ", id)] = strings.Join(list, ",")
+	}
+	if len(ids) != m.keys.Len() {
+		m.sim.fail("%s has %d rows for %d keys", m.name, len(ids), m.keys.Len())
+	}
+	m.keys.Each(func(e keystore.Entry) bool {
+		m.sawAgent(e)
+		if group, ok := enrolledGroup(e); ok && !slices.Contains(groups[idOf(e)], group) {
+			m.sim.fail("%s: agent %s enrolled into %s, but has the groups %v", m.name, e.ID, group, groups[idOf(e)])
+		}
+		return true
+	})
+	names, err := m.agents.GroupNames(ctx)
+	content["groups"] = strings.Join(slices.Sorted(slices.Values(names)), ",")
+	return err
+}
+
+func (m *master) listUsers(ctx context.Context, content map[string]string) error {
+	snapshot, err := m.users.Read(ctx)
+	if err != nil {
+		return err
+	}
+	for id, u := range snapshot.Users {
+		content[fmt.Sprint("user ", id)] = fmt.Sprint(u.Name, u.Hash, u.Roles, u.Created().UnixMicro(), snapshot.RevokedUntil(u, u.Roles, false).UnixMicro())
+	}
+	content["roles and policies"] = fmt.Sprint(snapshot.IDs(userdb.Roles), snapshot.IDs(userdb.Policies))
+	return nil
+}
+
+// record is a ledger.Record that == can compare.
+type record struct {
+	value   string
+	content manifest.Digest
+}
+
+// records returns the node's ledger, by table and key.
+func (n *node) records() map[[2]string]record {
+	found := map[[2]string]record{}
+	for _, table := range []ledger.Table{ledger.Keys, ledger.Groups, ledger.Members, ledger.Files, ledger.Security} {
+		for r := range n.process.Load().replica.All(table) {
+			found[[2]string{string(table), r.Key}] = record{string(r.Value), r.Content}
+		}
+	}
+	return found
+}

@@ -1,0 +1,206 @@
+package failoversim
+
+import (
+	"context"
+	"net"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/cluster/replica"
+	"testudo/internal/testkit/memnet"
+)
+
+// gate blocks its callers while at least one fault holds it shut.
+type gate struct {
+	mu     sync.Mutex
+	holds  int
+	opened chan struct{}
+}
+
+// shut shuts the gate until release is called.
+func (g *gate) shut() (release func()) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.holds++; g.holds == 1 {
+		g.opened = make(chan struct{})
+	}
+	return func() {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		if g.holds--; g.holds == 0 {
+			close(g.opened)
+			g.opened = nil
+		}
+	}
+}
+
+// pass waits until the gate is open or ctx ends.
+func (g *gate) pass(ctx context.Context) {
+	g.mu.Lock()
+	opened := g.opened
+	g.mu.Unlock()
+	if opened != nil {
+		select {
+		case <-opened:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// link carries data in one direction between two nodes. Like TCP, a link that is cut
+// loses nothing: it delivers old data late, unless the connection is reset first.
+type link struct {
+	cut gate
+
+	mu      sync.Mutex
+	latency time.Duration
+}
+
+func (l *link) addLatency(d time.Duration) (total time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.latency += d
+	return l.latency
+}
+
+// travel waits for as long as a packet takes, or until ctx ends.
+func (l *link) travel(ctx context.Context) {
+	if latency := l.addLatency(0); latency > 0 {
+		select {
+		case <-time.After(latency):
+		case <-ctx.Done():
+		}
+	}
+	l.cut.pass(ctx)
+}
+
+// network connects the nodes by a link for each direction.
+type network struct {
+	hosts   *memnet.Network
+	links   map[[2]string]*link // by sender and receiver
+	buffers sync.Pool
+	pumps   sync.WaitGroup
+
+	mu    sync.Mutex
+	epoch context.Context // ends when all connections are reset
+	end   context.CancelFunc
+}
+
+func newNetwork(names []string, latency time.Duration) *network {
+	n := &network{hosts: memnet.New(), links: map[[2]string]*link{}}
+	n.buffers.New = func() any { return new([32 << 10]byte) }
+	for _, from := range names {
+		for _, to := range names {
+			n.links[[2]string{from, to}] = &link{latency: latency}
+		}
+	}
+	n.epoch, n.end = context.WithCancel(context.Background())
+	return n
+}
+
+func (n *network) link(from, to string) *link { return n.links[[2]string{from, to}] }
+
+// reset closes all connections, and drops the data that is under way.
+func (n *network) reset() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.end()
+	n.epoch, n.end = context.WithCancel(context.Background())
+}
+
+// join copies data between two connections over the links of their nodes.
+func (n *network) join(a, b net.Conn, from, to string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	ctx, hangUp := context.WithCancel(n.epoch)
+	context.AfterFunc(ctx, func() { _, _ = a.Close(), b.Close() })
+	pump := func(dst, src net.Conn, l *link) {
+		defer hangUp()
+		buffer := n.buffers.Get().(*[32 << 10]byte)
+		defer n.buffers.Put(buffer)
+		for {
+			size, err := src.Read(buffer[:])
+			if l.travel(ctx); err != nil || ctx.Err() != nil {
+				return
+			}
+			// If the receiver has closed, the other pump still delivers what it sent.
+			_, _ = dst.Write(buffer[:size])
+		}
+	}
+	n.pumps.Go(func() { pump(b, a, n.link(from, to)) })
+	n.pumps.Go(func() { pump(a, b, n.link(to, from)) })
+}
+
+var ports = map[string]string{replica.ProtocolRaft: ":1", replica.ProtocolControl: ":2", replica.ProtocolContents: ":3"}
+
+func addressOf(name string) string { return name + ":1516" }
+
+// port implements replica.Network for one process. Closing it closes all of the process's
+// sockets, as the kernel does after a kill.
+type port struct {
+	network *network
+	name    string
+
+	mu      sync.Mutex
+	sockets []func() error // their Close methods
+	closed  bool
+}
+
+func (p *port) own(closeSocket func() error) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.closed {
+		_ = closeSocket()
+		return net.ErrClosed
+	}
+	p.sockets = append(p.sockets, closeSocket)
+	return nil
+}
+
+func (p *port) close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, closeSocket := range p.sockets {
+		_ = closeSocket() // most are closed already
+	}
+	p.sockets, p.closed = nil, true
+}
+
+func (p *port) Listen(protocol string) net.Listener {
+	l, err := p.network.hosts.Listen(p.name + ports[protocol])
+	if err != nil {
+		panic(err) // the node's previous process has closed its port
+	}
+	_ = p.own(l.Close) // Accept reports a closed port
+	return ownedListener{l, p}
+}
+
+type ownedListener struct {
+	net.Listener
+	port *port
+}
+
+func (l ownedListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return conn, l.port.own(conn.Close)
+}
+
+func (p *port) Dial(ctx context.Context, address, protocol string) (net.Conn, error) {
+	to, _, _ := strings.Cut(address, ":")
+	p.network.link(p.name, to).travel(ctx)
+	p.network.link(to, p.name).travel(ctx)
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	remote, err := p.network.hosts.Host(p.name).DialContext(ctx, "tcp", to+ports[protocol])
+	if err != nil {
+		return nil, err
+	}
+	conn, local := memnet.Pipe()
+	p.network.join(local, remote, p.name, to)
+	return conn, p.own(conn.Close)
+}

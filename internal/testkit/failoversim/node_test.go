@@ -1,0 +1,145 @@
+package failoversim
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/replica/logstore"
+	"testudo/internal/installation/home"
+)
+
+// node is one machine. Only the goroutine of the test starts and stops it.
+type node struct {
+	sim     *sim
+	name    string
+	witness bool
+	home    string
+
+	diskHung gate
+	diskFull atomic.Int32 // counts the faults that fill the disk
+	paused   gate         // holds up the stores before and after each commit
+
+	process atomic.Pointer[process] // the latest one
+	down    bool                    // stopped or killed
+}
+
+// process is one run of a node.
+type process struct {
+	*node
+	home    string // the node moves to a copy when the process is killed
+	log     *slog.Logger
+	port    *port
+	replica *replica.Replica
+	master  atomic.Pointer[master] // nil unless the stores take requests
+
+	stop   context.CancelFunc
+	exited chan struct{}
+	// alive ends when the process is killed. Its goroutines then wind down, but nobody
+	// sees what they do.
+	alive context.Context
+	die   context.CancelFunc
+}
+
+var errKilled = errors.New("the process was killed")
+
+func (n *node) start() {
+	s := n.sim
+	p := &process{node: n, home: n.home, port: &port{network: s.network, name: n.name}, exited: make(chan struct{})}
+	p.alive, p.die = context.WithCancel(context.Background())
+	p.log = s.trace.logger(p.alive, n.name)
+	var err error
+	p.replica, err = replica.Open(replica.Config{
+		Dir: filepath.Join(n.home, home.MastersDir), Cluster: "wazuh", Name: n.name, Address: addressOf(n.name),
+		Witness: n.witness, Seeds: s.addresses(), MayFound: n == s.nodes[0],
+		Net: p.port, NoSync: true, Disk: p.disk, CompactBytes: s.compactBytes, Log: p.log,
+	})
+	if err != nil {
+		s.fail("%s doesn't start: %v", n.name, err)
+		p.port.close()
+		return
+	}
+	var ctx context.Context
+	ctx, p.stop = context.WithCancel(p.alive)
+	n.process.Store(p)
+	n.down = false
+	s.tasks.Go(func() { p.run(ctx) })
+}
+
+// run runs the replica, and the stores whenever it has the lease. The replica stops last.
+func (p *process) run(ctx context.Context) {
+	defer close(p.exited)
+	defer p.port.close()
+	electing, stopElecting := context.WithCancel(p.alive)
+	var election sync.WaitGroup
+	election.Go(func() {
+		if err := p.replica.Run(electing); err != nil && electing.Err() == nil {
+			p.fail("run the replica", err)
+		}
+	})
+	if p.witness {
+		if _, err := p.replica.WaitLease(ctx); err == nil {
+			p.fail("witness", errors.New("it got a lease"))
+		}
+	} else {
+		p.fail("open the home", p.leadWhenElected(ctx))
+	}
+	stopElecting()
+	election.Wait()
+	p.fail("close the replica", p.replica.Close())
+}
+
+// fail fails the test if err isn't nil, unless the process was killed.
+func (p *process) fail(action string, err error) {
+	if err != nil && p.alive.Err() == nil {
+		p.sim.fail("%s: %s: %v", p.name, action, err)
+	}
+}
+
+// disk is the fault hook of the replica's files.
+func (p *process) disk(op string) error {
+	time.Sleep(p.sim.diskLatency)
+	p.diskHung.pass(p.alive)
+	switch {
+	case p.alive.Err() != nil:
+		return errKilled
+	case p.diskFull.Load() > 0 && op != logstore.OpVote:
+		return syscall.ENOSPC
+	}
+	return nil
+}
+
+// kill ends the node's process at once, if it is still running. Goroutines can't be
+// killed, so the node goes on with a copy of its home from this instant.
+func (n *node) kill() {
+	n.down = true
+	p := n.process.Load()
+	synctest.Wait()
+	select {
+	case <-p.exited:
+	default:
+		if p.alive.Err() == nil {
+			n.home = n.sim.newHome(n.name)
+			n.sim.must(os.CopyFS(n.home, os.DirFS(p.home)))
+		}
+	}
+	p.port.close()
+	p.die()
+	p.master.Store(nil)
+}
+
+// restart starts the node again. It kills a process that hasn't finished stopping.
+func (n *node) restart() {
+	n.kill()
+	n.start()
+}
+
+func (n *node) status() replica.Status { return n.process.Load().replica.Status() }

@@ -1,0 +1,136 @@
+package failoversim
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"testudo/internal/agents/agentdb"
+)
+
+// seeds returns the range in TESTUDO_SEEDS, or a small one.
+func seeds(t *testing.T) (first, last uint64) {
+	t.Helper()
+	text := os.Getenv("TESTUDO_SEEDS")
+	if text == "" {
+		return 1, 5
+	}
+	if _, err := fmt.Sscanf(text, "%d-%d", &first, &last); err != nil || last < first {
+		t.Fatalf("TESTUDO_SEEDS is %q; want FIRST-LAST, such as 1-1000", text)
+	}
+	return first, last
+}
+
+func randomSettings(r *rand.Rand) settings {
+	const ms = time.Millisecond
+	return settings{
+		size: oneOf(r, 3, 3, 5), witness: r.IntN(3) == 0, purge: r.IntN(2) == 0, compactBytes: oneOf[int64](r, 0, 4<<10),
+		networkLatency: oneOf(r, 0, ms/4, 2*ms, 10*ms), diskLatency: oneOf(r, 0, ms, 10*ms),
+		linger: oneOf(r, 0, 300*ms, 3000*ms), thinkTime: oneOf(r, 150*ms, 300*ms), faultInterval: oneOf(r, 700*ms, 1500*ms, 2500*ms),
+	}
+}
+
+// randomRun injects a random mix of faults under load. Some runs begin while the cluster
+// is being founded.
+func randomRun(s *sim) {
+	kinds := slices.Clone(failures)
+	s.rand.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
+	kinds = kinds[:oneOf(s.rand, 2, 4, 8, len(kinds))]
+	s.withClients(4, func() {
+		if s.rand.IntN(5) == 0 || s.awaitCluster() {
+			s.injectFaults(kinds, 15*time.Second)
+		}
+	})
+	s.finish()
+}
+
+func TestSeeds(t *testing.T) {
+	first, last := seeds(t)
+	answers, faults, terms := map[string]int{}, map[string]int{}, 0
+	for seed := first; seed <= last; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			s := simulate(t, seed, randomSettings(rand.New(rand.NewPCG(seed, math.MaxUint64))), randomRun)
+			s.report(t)
+			addCounts(answers, s.history.answers)
+			addCounts(faults, s.faults)
+			terms += len(s.terms.masters)
+		})
+	}
+	t.Logf("%d terms; answers to changes: %v; faults: %v", terms, answers, faults)
+}
+
+func addCounts(sum, counts map[string]int) {
+	for name, count := range counts {
+		sum[name] += count
+	}
+}
+
+// report checks the history. If anything is wrong, it fails the test and saves the evidence.
+func (s *sim) report(t *testing.T) {
+	t.Helper()
+	violations := s.history.violations()
+	for _, k := range violations {
+		t.Errorf("the history of %v isn't linearisable", k)
+	}
+	for _, problem := range s.problems[:min(len(s.problems), 10)] {
+		t.Error(problem)
+	}
+	if !t.Failed() {
+		return
+	}
+	dir, err := os.MkdirTemp("", fmt.Sprintf("failoversim-seed-%d-", s.seed))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("the history is in %s", dir)
+	if err := os.WriteFile(filepath.Join(dir, "trace.txt"), s.trace.text.Bytes(), 0o600); err != nil {
+		t.Error(err)
+	}
+	for _, k := range violations {
+		if err := s.history.draw(k, filepath.Join(dir, k.String()+".html")); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// An isolated master gets one change of each kind. With the real lease it acknowledges
+// none. With a broken one it acknowledges all, the others lose them, and each model objects.
+func TestChecker_CatchesALeaseThatNeedsNoMajority(t *testing.T) {
+	for _, tt := range []struct {
+		broken bool
+		want   []string
+	}{
+		{broken: false},
+		{broken: true, want: []string{"agent-1", "member-1", "pair-1", "user-1"}},
+	} {
+		s := simulate(t, 1, settings{size: 3, linger: 10 * time.Second, needsNoMajority: tt.broken}, func(s *sim) {
+			if !s.awaitCluster() {
+				return
+			}
+			m, c := s.leader(), s.newClient(1)
+			c.read(m, key{users, 1}) // creates the default users
+			heal := m.cut(s.nodes, true, true)
+			c.enrol(m, key{agents, 1})
+			c.setGroups(m, operation{key: key{members, 1}, verb: agentdb.GroupsOverride, arg: "web"})
+			c.writePair(m, operation{key: key{files, 1}, verb: "write", arg: c.token()})
+			c.updateUser(m, operation{key: key{users, 1}, verb: "add", arg: c.token()})
+			s.await("another node is the master", func() bool { return s.leader() != nil })
+			heal()
+			s.finish()
+		})
+		if !tt.broken {
+			if s.report(t); !maps.Equal(s.history.answers, map[string]int{unknown: 4}) {
+				t.Errorf("the isolated master answered %v", s.history.answers)
+			}
+		}
+		if got := fmt.Sprint(s.history.violations()); got != fmt.Sprint(tt.want) {
+			t.Errorf("broken lease = %v: the checker objects to %v, want %v", tt.broken, got, tt.want)
+		}
+	}
+}

@@ -1,0 +1,223 @@
+package failoversim
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"testudo/internal/agents/keystore"
+	"testudo/internal/installation/home"
+)
+
+// settings describes a cluster and its load.
+type settings struct {
+	size           int
+	witness        bool  // the last node is a witness
+	purge          bool  // removed agents leave no line in client.keys
+	compactBytes   int64 // see replica.Config
+	networkLatency time.Duration
+	diskLatency    time.Duration
+	linger         time.Duration // how long a deposed master goes on taking requests
+	thinkTime      time.Duration // a client's mean pause between requests
+	faultInterval  time.Duration // the mean time between the starts of two faults
+
+	// needsNoMajority breaks the lease: it acknowledges what it couldn't commit.
+	needsNoMajority bool
+}
+
+// sim is one run of a cluster.
+type sim struct {
+	settings
+	t       *testing.T
+	seed    uint64
+	rand    *rand.Rand // only for the goroutine of the test
+	dir     string
+	nodes   []*node // the first founds the cluster
+	network *network
+	tasks   sync.WaitGroup
+
+	served atomic.Bool // a master has taken requests, so the import is complete
+	calm   atomic.Bool // the faults and the load are over
+
+	trace    trace
+	history  history
+	terms    terms
+	register register
+	faults   map[string]int // counts by kind
+
+	mu       sync.Mutex
+	problems []string
+}
+
+// simulate starts a cluster in a bubble, calls script, and stops the cluster.
+func simulate(t *testing.T, seed uint64, set settings, script func(*sim)) *sim {
+	t.Helper()
+	s := &sim{
+		settings: set, seed: seed, rand: rand.New(rand.NewPCG(seed, 1<<32)), dir: fastDir(t), faults: map[string]int{},
+		history:  history{operations: map[key][]porcupine.Operation{}, unknown: map[key]int{}, answers: map[string]int{}},
+		terms:    terms{masters: map[uint64]string{}},
+		register: register{byID: map[string]keystore.Entry{}, byName: map[string]keystore.Entry{}},
+	}
+	synctest.Test(t, func(t *testing.T) {
+		s.t, s.trace.start = t, time.Now()
+		s.trace.printf("sim", "seed %d: %+v", seed, set)
+		names := []string{"a", "b", "c", "d", "e"}[:set.size]
+		s.network = newNetwork(names, set.networkLatency)
+		for i, name := range names {
+			n := &node{sim: s, name: name, witness: set.witness && i == set.size-1, home: s.newHome(name)}
+			s.nodes = append(s.nodes, n)
+			s.fillHome(n.home, i == 0)
+		}
+		defer s.stop()
+		for _, n := range s.nodes {
+			n.start()
+		}
+		script(s)
+	})
+	return s
+}
+
+// fastDir returns a temporary directory, in memory if possible, because SQLite syncs.
+func fastDir(t *testing.T) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("/dev/shm", "failoversim-")
+	if err != nil {
+		return t.TempDir()
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	return dir
+}
+
+func (s *sim) newHome(name string) string {
+	dir, err := os.MkdirTemp(s.dir, name+"-")
+	s.must(err)
+	return dir
+}
+
+// fillHome creates the files of a node. The founder has agents and groups. The others have
+// leftovers, which must never reach the ledger.
+func (s *sim) fillHome(dir string, founder bool) {
+	for _, name := range []string{home.RunDir, home.QueueDir, "queue/db", "etc/rules", "etc/decoders", "var/multigroups"} {
+		s.must(os.MkdirAll(filepath.Join(dir, name), 0o750))
+	}
+	if !founder {
+		s.must(writeFile(dir, home.KeysPath, "900 agent-1 any leftover\n"))
+		s.must(writeFile(dir, pairOf(key{files, 1})[0], "leftover"))
+		s.must(writeFile(dir, "etc/shared/leftover/agent.conf", "<agent_config/>"))
+		return
+	}
+	var keys strings.Builder
+	for id := 1; id <= fixedAgents; id++ {
+		fmt.Fprintf(&keys, "%03d %v any secret%d\n", id, key{members, id}, id)
+	}
+	s.must(writeFile(dir, home.KeysPath, keys.String()))
+	s.must(writeFile(dir, "etc/lists/imported", strings.Repeat("#", largeFile)))
+	for _, group := range fixedGroups {
+		s.must(writeFile(dir, "etc/shared/"+group+"/agent.conf", "<agent_config/>"))
+	}
+}
+
+// stop ends all processes, and waits for their goroutines.
+func (s *sim) stop() {
+	for _, n := range s.nodes {
+		if p := n.process.Load(); p != nil {
+			p.die()
+			p.port.close()
+		}
+	}
+	s.tasks.Wait()
+	s.network.reset()
+	s.network.pumps.Wait()
+	time.Sleep(time.Minute) // raft doesn't wait for all of its goroutines
+}
+
+// must stops the test if the simulation itself fails.
+func (s *sim) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// fail records that the cluster has misbehaved.
+func (s *sim) fail(format string, args ...any) {
+	s.trace.printf("FAIL", format, args...)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.problems = append(s.problems, fmt.Sprintf(format, args...))
+}
+
+func (s *sim) isCalm() bool { return s.calm.Load() }
+
+func (s *sim) addresses() []string {
+	list := make([]string, len(s.nodes))
+	for i, n := range s.nodes {
+		list[i] = addressOf(n.name)
+	}
+	return list
+}
+
+// masters returns the stores that take requests, including those of deposed masters.
+func (s *sim) masters() (list []*master) {
+	for _, n := range s.nodes {
+		if p := n.process.Load(); p != nil && p.alive.Err() == nil {
+			if m := p.master.Load(); m != nil {
+				list = append(list, m)
+			}
+		}
+	}
+	return list
+}
+
+// leader returns the master of the newest term that hasn't ended, or nil.
+func (s *sim) leader() (newest *master) {
+	for _, m := range s.masters() {
+		if m.lease.Err() == nil && (newest == nil || m.lease.Term() > newest.lease.Term()) {
+			newest = m
+		}
+	}
+	return newest
+}
+
+// patience is how long a cluster without faults may take to reach any state.
+const patience = 2 * time.Minute
+
+// await waits until done returns true. It records a problem if that takes too long.
+func (s *sim) await(what string, done func() bool) bool {
+	for deadline := time.Now().Add(patience); !done(); time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			s.fail("waited %v in vain until %s", patience, what)
+			for _, n := range s.nodes {
+				s.trace.printf(n.name, "%+v", n.status())
+			}
+			return false
+		}
+	}
+	return true
+}
+
+func (s *sim) awaitCluster() bool {
+	return s.await("all nodes are voters and one is the master", func() bool { return s.isComplete() && s.leader() != nil })
+}
+
+// withClients runs f while clients send requests.
+func (s *sim) withClients(count int, f func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var clients sync.WaitGroup
+	defer clients.Wait()
+	defer cancel()
+	for i := range count {
+		clients.Go(func() { s.newClient(1 + i).run(ctx) })
+	}
+	f()
+}

@@ -1,0 +1,43 @@
+package failoversim
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"testudo/internal/platform/logging"
+)
+
+// trace collects faults, requests and the nodes' logs in one text.
+type trace struct {
+	mu    sync.Mutex
+	start time.Time
+	text  bytes.Buffer
+}
+
+func (t *trace) printf(who, format string, args ...any) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	fmt.Fprintf(&t.text, "%8.3f %-6s %s\n", time.Since(t.start).Seconds(), who, fmt.Sprintf(format, args...))
+}
+
+// logger returns the log of a process, which falls silent when alive ends.
+func (t *trace) logger(alive context.Context, name string) *slog.Logger {
+	w := writerFunc(func(line []byte) {
+		if alive.Err() == nil {
+			_, line, _ = bytes.Cut(line, []byte(" level=")) // drops the time
+			t.printf(name, "%s", bytes.TrimSpace(line))
+		}
+	})
+	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: logging.LevelDebug2}))
+}
+
+type writerFunc func([]byte)
+
+func (f writerFunc) Write(p []byte) (int, error) {
+	f(p)
+	return len(p), nil
+}
