@@ -164,8 +164,8 @@ func (c *cluster) ownTasks(n *survey.Node) (tasks []task) {
 	return tasks
 }
 
-// hasOtherTask reports whether a task about a broken file, or about the node being
-// behind, covers one of the node's conditions.
+// hasOtherTask reports whether a task about a broken file, about the node being behind
+// or about the election covers one of the node's conditions.
 func hasOtherTask(n *survey.Node, c status.Condition) bool {
 	switch set := n.Vitals.Ruleset; c.Name {
 	case "ruleset-broken":
@@ -173,7 +173,7 @@ func hasOtherTask(n *survey.Node, c status.Condition) bool {
 	case "files-not-applied":
 		return isBehind(n)
 	}
-	return survey.HeldFile(c) != nil
+	return survey.HeldFile(c) != nil || why.IsPartOfElection(c)
 }
 
 // conditionTitles has headings for conditions whose detail doesn't begin with one.

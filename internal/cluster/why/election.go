@@ -73,7 +73,7 @@ func DescribeElection(s *replica.Status) *Election {
 	case s.State == replica.StateJoining:
 		e.Summary = s.Name + " hasn't joined the master-eligible nodes yet, and knows of no master."
 		e.Remedy = "Start a majority of the nodes under masters in etc/testudo.yaml, all with the same etc/masters.key."
-	case s.Majority:
+	case s.Majority || countAnswering(s.Members) > countVoters(s.Members)/2:
 		e.Summary = "There is no master; the master-eligible nodes are electing one."
 		e.Remedy = "Wait a few seconds. If no master is elected, 'testudo ctl masters' shows why."
 	default:
@@ -98,6 +98,11 @@ func countVoters(members []replica.Member) (n int) {
 	return n
 }
 
+// countAnswering returns the number of voters that are known to answer.
+func countAnswering(members []replica.Member) int {
+	return countVoters(slices.DeleteFunc(slices.Clone(members), func(m replica.Member) bool { return !m.Reachable }))
+}
+
 func formatVoters(n int) string {
 	if n == 1 {
 		return "1 voter"
@@ -111,8 +116,7 @@ func memberWarnings(s *replica.Status) (warnings []Finding) {
 	if s.State != replica.StateMaster {
 		return nil
 	}
-	answering := slices.DeleteFunc(slices.Clone(s.Members), func(m replica.Member) bool { return !m.Reachable })
-	isLastMajority := countVoters(answering) == countVoters(s.Members)/2+1
+	isLastMajority := countAnswering(s.Members) == countVoters(s.Members)/2+1
 	for _, m := range s.Members {
 		kind := "The standby"
 		if m.Witness {
@@ -155,6 +159,12 @@ func (e *Election) Findings() []Finding {
 		findings[i].Election = true
 	}
 	return findings
+}
+
+// IsPartOfElection reports whether an Election says all that a condition does, so that a
+// reader of both can skip the condition.
+func IsPartOfElection(c status.Condition) bool {
+	return c.Name == replica.ConditionNoMaster || c.Name == replica.ConditionMemberDown
 }
 
 // CheckMemberCount returns a warning if this many members, witnesses included, tolerate

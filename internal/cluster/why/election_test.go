@@ -40,9 +40,12 @@ func TestElection_Findings(t *testing.T) {
 		{"a standby doesn't judge the others", func(s *replica.Status) {
 			s.Name, s.State, s.Members[2].Reachable = "b", replica.StateStandby, false
 		}, leads},
-		{"electing", func(s *replica.Status) { s.State, s.Master = replica.StateCandidate, "" },
+		{"electing", func(s *replica.Status) { s.State, s.Master, s.Majority = replica.StateCandidate, "", false },
 			"critical: There is no master; the master-eligible nodes are electing one." + effects},
-		{"no majority", func(s *replica.Status) { s.State, s.Master, s.Majority = replica.StateCandidate, "", false },
+		{"no majority", func(s *replica.Status) {
+			s.State, s.Master, s.Majority = replica.StateCandidate, "", false
+			s.Members[1].Reachable, s.Members[2].Reachable = false, false
+		},
 			"critical: There is no master: a doesn't reach a majority, 2 of 3 voters." + effects},
 		{"joining", func(s *replica.Status) {
 			*s = replica.Status{Name: "a", State: replica.StateJoining, Problem: "b refuses the key"}

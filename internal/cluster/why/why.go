@@ -127,6 +127,9 @@ func (r *Report) add(f Finding) {
 // text starts with the prefix given in "of".
 func (r *Report) addConditions(board *status.Board, of string) {
 	for _, c := range board.All() {
+		if IsPartOfElection(c) {
+			continue // see addComponents
+		}
 		severity := Warning
 		if c.Severity == status.Critical {
 			severity = Critical

@@ -50,7 +50,7 @@ func TestMastersText(t *testing.T) {
 		{"its worker", failover.Report{Mode: failover.ModeWorker, Node: "w1"}, true, []string{"its master is fixed"}},
 		{"a follower", failover.Report{Node: "w1", Masters: []follow.Master{{Name: "w", Address: "x:1", Witness: true}}}, true, []string{"is elected", "w witness x:1"}},
 		{"removed", failover.Report{Node: "b", Replica: &replica.Status{Removed: true}}, true, []string{"b was removed", "masters add b' on the master"}},
-		{"no majority", failover.Report{Replica: survivor(now)}, false, []string{
+		{"no master", failover.Report{Replica: survivor(now)}, false, []string{
 			"There is no master", why.StillWorks, why.DoesNotWork, "a - yes 192.0.2.1:1516 - - - no answer", "b candidate yes 192.0.2.2:1516 4 2 1m0s well",
 		}},
 		{"elected", failover.Report{Replica: elected}, false, []string{
