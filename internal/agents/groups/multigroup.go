@@ -84,7 +84,9 @@ func (s *scan) multigroups(ctx context.Context) error {
 	}
 	wanted, err := s.combinations(ctx)
 	if err != nil {
-		s.sourceFailures.Fail(s.log, slog.LevelWarn, "Can't read the multigroups from the agent database; their files aren't updated.", slog.Any("error", err))
+		if ctx.Err() == nil {
+			s.sourceFailures.Fail(s.log, slog.LevelWarn, "Can't read the multigroups from the agent database; their files aren't updated.", slog.Any("error", err))
+		}
 		return err
 	}
 	s.sourceFailures.Recovered(s.log, "Multigroups are being updated again.")
