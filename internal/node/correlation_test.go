@@ -9,13 +9,14 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/peertest"
 )
 
-// Eight failed logins, two at each of four nodes, trigger one frequency rule and its
-// active response.
-func TestCorrelation_OverFourNodes(t *testing.T) {
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+// correlationHome returns a node with a cluster-wide rule that fires at the eighth failed
+// login, and an active response to it.
+func correlationHome(t *testing.T, name string, role config.Role, port int) *config.Config {
+	t.Helper()
 	files := map[string]string{
 		"ruleset/decoders/0001.xml": `<decoder name="app"><program_name>^app$</program_name><regex>from (\S+)</regex><order>srcip</order></decoder>
 <decoder name="plain"><prematch>^plain</prematch></decoder>`,
@@ -25,19 +26,27 @@ func TestCorrelation_OverFourNodes(t *testing.T) {
 <group>cluster_frequency,</group><description>Attack from $(srcip).</description></rule></group>`,
 		"queue/sockets/.keep": "", "logs/alerts/.keep": "", "var/run/.keep": "",
 	}
+	c := homeOf(t, name, role, port)
+	c.Testudo.Correlation.Cluster = true
+	c.Analysis.Commands = []config.ResponseCommand{{Name: "block", Executable: "block"}}
+	c.Analysis.Responses = []config.ActiveResponse{{Command: "block", Locations: []string{"server"}, RulesID: "11"}}
+	for name, text := range files {
+		path := filepath.Join(c.Home, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o770), os.WriteFile(path, []byte(text), 0o660)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return c
+}
+
+// Eight failed logins, two at each of four nodes, trigger one frequency rule and its
+// active response.
+func TestCorrelation_OverFourNodes(t *testing.T) {
+	ln, port := listenOnFreePort(t)
+	ln.Close()
 	var nodes []*Node
 	for i, role := range []config.Role{config.Master, config.Worker, config.Worker, config.Worker} {
-		c := homeOf(t, fmt.Sprint("n", i), role, port)
-		c.Testudo.Correlation.Cluster = true
-		c.Analysis.Commands = []config.ResponseCommand{{Name: "block", Executable: "block"}}
-		c.Analysis.Responses = []config.ActiveResponse{{Command: "block", Locations: []string{"server"}, RulesID: "11"}}
-		for name, text := range files {
-			path := filepath.Join(c.Home, name)
-			if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o770), os.WriteFile(path, []byte(text), 0o660)); err != nil {
-				t.Fatal(err)
-			}
-		}
-		nodes = append(nodes, run(t, c))
+		nodes = append(nodes, run(t, correlationHome(t, fmt.Sprint("n", i), role, port)))
 	}
 	for i := range 8 {
 		message := fmt.Sprintf("1:[%03d] (web-%[1]d) any->/x:Dec 18 21:00:00 h app: attempt %[1]d from 192.0.2.7", i+1)
@@ -60,4 +69,19 @@ func TestCorrelation_OverFourNodes(t *testing.T) {
 	}
 	eventually(t, "the master responds", func() bool { return nodes[0].analysis.responses.Stats().Sent == 1 })
 	eventually(t, "a worker has counted its events", func() bool { return metricValues(nodes[1])[`correlation_sightings_total{result="sent"}`] == "2" })
+}
+
+// A worker that becomes the master counts the events that it couldn't send.
+func TestCorrelation_UnsentEventsCountAfterATakeover(t *testing.T) {
+	s := site{T: t, port: freeport.New(t)}
+	c := correlationHome(t, "w", config.Worker, s.port)
+	n := s.runChanging(c, peertest.NewLines())
+	for i := range 8 {
+		if i == 4 {
+			s.await("the events are analysed", func() bool { return n.analysis.service.Statistics().Analysed >= 4 })
+			n.become(roleSpec{master: true})
+		}
+		s.must(n.events().Submit(t.Context(), fmt.Appendf(nil, "1:[%03d] (web-%[1]d) any->/x:Dec 18 21:00:00 h app: attempt %[1]d from 192.0.2.7", i+1)))
+	}
+	s.await("the rule fires", func() bool { return n.analysis.responses.Stats().Sent == 1 })
 }

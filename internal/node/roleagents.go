@@ -9,6 +9,7 @@ import (
 	"testudo/internal/agents/enrolport"
 	"testudo/internal/agents/registrar"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lifecycle"
 )
 
 // This file holds the calls that are made of the current role on behalf of agents.
@@ -25,6 +26,9 @@ func (s *roleSwitch) Register(ctx context.Context, request enrolment.Request, fr
 		call.done()
 		if err == nil {
 			return registration{made, s, call.role}, nil
+		}
+		if refusal, ok := errors.AsType[*enrolment.Refusal](err); ok && refusal.Code == enrolment.CodeMasterChanged && call.master != nil {
+			lifecycle.Sleep(call.life, roleWait) // the lease is lost, so the role is about to end
 		}
 		if !call.hasEnded() || ctx.Err() != nil {
 			return nil, err

@@ -116,6 +116,24 @@ func TestMonitor_SilentAgents(t *testing.T) {
 	})
 }
 
+// A master that becomes a worker drops the events that it has scheduled.
+func TestMonitor_ChangeOfRole(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var isWorker atomic.Bool
+		w := start(t, Config{Report: true, IsWorker: isWorker.Load, AlertAfter: 4 * time.Second})
+		w.status(1, agent.Disconnected)
+		w.m.Disconnected([]agent.ID{1})
+		isWorker.Store(true)
+		time.Sleep(2 * time.Second)
+		isWorker.Store(false)
+		time.Sleep(9 * time.Second)
+		w.check(started)
+		w.m.Disconnected([]agent.ID{1})
+		time.Sleep(6 * time.Second)
+		w.check("1:[001] (web) any->wazuh-monitord:ossec: Agent disconnected: 'web-any'.")
+	})
+}
+
 // brokenStore fails while broken is set.
 type brokenStore struct {
 	Store

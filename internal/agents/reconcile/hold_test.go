@@ -69,3 +69,32 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 		})
 	}
 }
+
+// Sync follows files that were written from replicated state, whatever they lack.
+func TestSync_RemovesWithoutDelay(t *testing.T) {
+	for _, tc := range []struct {
+		name, keys string
+		left       int // agents in the database, without agent 0
+	}{
+		{"one agent", keyLines(1, 39), 39},
+		{"most agents", keyLines(1, 2), 2},
+		{"all agents", "", 0},
+		{"but not for a truncated file", strings.TrimSuffix(keyLines(1, 2), "\n"), 40},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			w := newFixture(t, true)
+			w.put(keysPath, keyLines(1, 40))
+			w.round()
+			w.put(keysPath, tc.keys)
+			if got := w.round(); got.AgentsRemoved != 0 {
+				t.Fatalf("an ordinary comparison has removed %d agents", got.AgentsRemoved)
+			}
+			if err := w.Sync(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			if got := 40 - len(w.gone); got != tc.left {
+				t.Errorf("%d agents are left, want %d", got, tc.left)
+			}
+		})
+	}
+}

@@ -271,3 +271,19 @@ func BenchmarkHandler(b *testing.B) {
 		})
 	}
 }
+
+func TestTagVar_ChangesExistingLoggers(t *testing.T) {
+	var out bytes.Buffer
+	var tag TagVar
+	log := slog.New(NewHandler(&out, slog.LevelInfo, false)).With(tag.Attr()).With(Task("Agents"))
+	for _, name := range []string{"Master", "Worker a"} {
+		tag.Set(name)
+		log.Info("follows")
+	}
+	log.With(Tag("Analysis")).Info("stays")
+	for _, want := range []string{"[Master] [Agents] follows", "[Worker a] [Agents] follows", "[Analysis] [Agents] stays"} {
+		if !strings.Contains(out.String(), want+"\n") {
+			t.Errorf("the log lacks %q:\n%s", want, &out)
+		}
+	}
+}

@@ -123,3 +123,19 @@ func TestCondition_JSON(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestBoard_ClearOwn(t *testing.T) {
+	board := NewBoard()
+	scope := board.Scope()
+	board.Raise("node", Critical, "", "")
+	scope.Raise("role", Warning, "", "")
+	scope.Raise("taken over", Warning, "", "")
+	board.Raise("taken over", Warning, "", "")
+	if got := len(board.All()); got != 3 {
+		t.Errorf("the board shows %d conditions, want 3", got)
+	}
+	scope.ClearOwn()
+	if diff := cmp.Diff([]string{"node", "taken over"}, names(board.All())); diff != "" {
+		t.Errorf("conditions (-want +got):\n%s", diff)
+	}
+}

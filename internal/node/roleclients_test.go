@@ -1,0 +1,116 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/agents/enrolment"
+	"testudo/internal/agents/enrolport"
+	"testudo/internal/api/dapi"
+	"testudo/internal/api/localsock"
+	"testudo/internal/api/rbac"
+	"testudo/internal/api/result"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/certificate"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lifecycle"
+)
+
+// clients keep enrolments, requests of a local program and requests of the HTTP API under
+// way at one node. An error must say that the request can be repeated.
+type clients struct {
+	site
+	node     *Node
+	port     *enrolport.Client
+	answered [2]atomic.Int64 // requests of the local program and of the HTTP API
+	stops    []func()
+
+	mu   sync.Mutex
+	keys []agent.Key // of the agents that have enrolled
+}
+
+func (s site) startClients(n *Node) *clients {
+	port, err := enrolport.NewClient(enrolport.ClientConfig{
+		Address: n.enrol.port.Addresses()[0], CA: filepath.Join(n.cfg.Home, certificate.DefaultCertificate),
+	})
+	s.must(err)
+	c := &clients{site: s, node: n, port: port}
+	c.repeat(func(ctx context.Context, i int) error { return c.enrol(ctx, fmt.Sprint("host", i)) })
+	c.repeat(c.askLocalSocket)
+	c.repeat(c.askAPI)
+	return c
+}
+
+func (c *clients) repeat(request func(ctx context.Context, i int) error) {
+	c.stops = append(c.stops, c.background(func(ctx context.Context) {
+		for i := 0; lifecycle.Sleep(ctx, 5*time.Millisecond); i++ {
+			if err := request(ctx, i); err != nil && ctx.Err() == nil && !canRepeat(err) {
+				c.Errorf("a request failed with %v", err)
+			}
+		}
+	}))
+}
+
+func canRepeat(err error) bool {
+	return fault.Has(err, fault.MasterChanged) || fault.Has(err, fault.NotConnected) ||
+		strings.Contains(err.Error(), enrolment.NoMaster().Text) ||
+		strings.Contains(err.Error(), enrolment.Refused(enrolment.CodeMasterChanged).Text)
+}
+
+func (c *clients) stop() {
+	for _, stop := range c.stops {
+		stop()
+	}
+}
+
+// awaitAnswers waits until both kinds of API request have succeeded again.
+func (c *clients) awaitAnswers() {
+	for i := range c.answered {
+		before := c.answered[i].Load()
+		c.await("requests succeed again", func() bool { return c.answered[i].Load() > before || c.Failed() })
+	}
+}
+
+func (c *clients) enrol(ctx context.Context, name string) error {
+	key, err := c.port.Enrol(ctx, enrolment.Request{Name: name, Version: "v4.7.5"}, agent.Secret{})
+	if err != nil {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.keys = append(c.keys, key)
+	return nil
+}
+
+func (c *clients) askLocalSocket(ctx context.Context, _ int) error {
+	request := apiRequest("get_agents_summary_status", "local_master", "{}")
+	answer, err := localsock.Ask(ctx, filepath.Join(c.node.cfg.Home, localSocket), localsock.ClientOptions{}, "dapi", []byte(request))
+	if err != nil {
+		return err
+	}
+	outcome, err := result.Decode(answer, result.Limits{})
+	if err != nil {
+		return err
+	} else if outcome.Err != nil {
+		return outcome.Err
+	}
+	c.answered[0].Add(1)
+	return nil
+}
+
+func (c *clients) askAPI(ctx context.Context, _ int) error {
+	answer := c.node.roles.Call(ctx, &dapi.Request{
+		Function: dapi.Callable("wazuh.agent", "get_agents_summary_status"), Type: dapi.LocalMaster, Permissions: rbac.All(),
+	})
+	defer answer.Done()
+	if answer.Err != nil {
+		return answer.Err
+	}
+	c.answered[1].Add(1)
+	return nil
+}
