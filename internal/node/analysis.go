@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"testudo/internal/agents/eventsocket"
@@ -39,6 +40,7 @@ type analysis struct {
 
 	responses *response.Responder // nil when external
 	sightings *sightings.Worker   // sends events to the master for cluster-wide correlation; may be nil
+	sharing   sync.RWMutex        // keeps an event from entering sightings after a new master has drained it
 }
 
 // events is the input of the analysis service. It accepts messages of the form

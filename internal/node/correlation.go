@@ -22,6 +22,8 @@ func (n *Node) addSightings() {
 
 // shareSighting passes one of this node's events to the master, which may be this node.
 func (n *Node) shareSighting(record []byte) {
+	n.analysis.sharing.RLock()
+	defer n.analysis.sharing.RUnlock()
 	if n.isWorker() {
 		n.analysis.sightings.Send(record)
 		return
@@ -36,7 +38,10 @@ func (n *Node) masterSightings() []member.Exchange {
 	if !n.countsOverCluster() {
 		return nil
 	}
-	if unsent := n.analysis.sightings.Drain(); len(unsent) > 0 {
+	n.analysis.sharing.Lock()
+	unsent := n.analysis.sightings.Drain()
+	n.analysis.sharing.Unlock()
+	if len(unsent) > 0 {
 		_ = n.analysis.service.CountSightings(unsent, 0) // fails only while the node stops
 	}
 	return []member.Exchange{sightings.NewMaster(func(records [][]byte, skew time.Duration) error {
