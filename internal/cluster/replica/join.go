@@ -95,7 +95,10 @@ func (r *Replica) poll(ctx context.Context) {
 			a = r.gather(ctx, r.contacts(!leads || round%strangersEvery == 0))
 			problem = r.react(ctx, id, leads, a)
 		}
-		if len(id.Members) == 0 && !id.Removed {
+		if id.Removed {
+			delay = collectInterval
+			_ = r.contents.Collect(func(digest) bool { return false }) // the next round tries again
+		} else if len(id.Members) == 0 {
 			delay, joining = joining, min(joining+retryDelay/4, pollInterval)
 		}
 		if now, _ := r.current(); ctx.Err() == nil && now.Serial == id.Serial {
@@ -232,7 +235,7 @@ func (r *Replica) becomeRemoved(ctx context.Context, target raft.ServerID) error
 			return err
 		}
 		r.cfg.Log.Warn("An operator has removed this node from the masters; 'testudo ctl masters add' adds it again")
-		return r.contents.Collect(func(digest) bool { return false })
+		return nil
 	})
 }
 
