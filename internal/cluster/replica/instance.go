@@ -137,7 +137,7 @@ func (in *instance) close() error {
 
 // watch follows raft's state and the disk, and shuts raft down when the instance stops.
 func (in *instance) watch() {
-	ticker := time.NewTicker(stallLimit / 8)
+	ticker := time.NewTicker(stallLimit / 4)
 	defer ticker.Stop()
 	for in.ctx.Err() == nil {
 		in.followLeadership()

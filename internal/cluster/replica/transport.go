@@ -15,6 +15,9 @@ import (
 const (
 	// maxBatch limits the bytes of the entries in one request, unless it has only one.
 	maxBatch = 4 << 20
+	// heartbeatInterval separates the heartbeats to one follower. Raft would send twice as
+	// many, and they are most of what an idle cluster costs.
+	heartbeatInterval = 120 * time.Millisecond
 	// callTimeout limits a heartbeat, a vote or a question about a node's state.
 	callTimeout = 2 * time.Second
 	// writeTimeout limits a request that makes the peer write, plus the time for its bytes
@@ -140,6 +143,9 @@ func (t *transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, 
 }
 
 func (t *transport) sendHeartbeat(id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest) (raftResponse, error) {
+	if pause := heartbeatInterval - time.Since(t.follower(id, args.Term).contact); pause > 0 && !lifecycle.Sleep(t.in.ctx, pause) {
+		return raftResponse{}, ErrClosed
+	}
 	response, err := t.call(t.in.ctx, callTimeout, address, raftRequest{To: id, Append: args}, nil)
 	t.update(id, args.Term, func(f *follower) {
 		if err != nil {
