@@ -1,6 +1,10 @@
 // Package replica elects the master among the master-eligible nodes and replicates the
 // ledger to them, with github.com/hashicorp/raft. docs/protocol/masters.md describes the
 // protocol and the files.
+//
+// Four types have nested lifetimes. A Replica lasts as long as the node is eligible. An
+// instance is one run of raft, a leadership one term as raft's leader, and a Lease the part
+// of that term in which the node is the master.
 package replica
 
 import (

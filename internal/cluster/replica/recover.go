@@ -69,10 +69,10 @@ func (r *Replica) readNewest(id identity) (t *tables, term uint64, err error) {
 // The other nodes give way when they meet this one. Until then they may still elect a
 // master, whose changes are lost.
 func (r *Replica) Promote(ctx context.Context) error {
+	if err := r.checkNoMaster(ctx); err != nil {
+		return err
+	}
 	if _, in := r.current(); in != nil {
-		if err := r.checkNoMaster(ctx); err != nil {
-			return err
-		}
 		if t := in.machine.clone(); t.replay(in.disk.store) == nil {
 			_ = in.fetch(ctx, digests(t.all())) // dropIncomplete deals with the rest
 		}

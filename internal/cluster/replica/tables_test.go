@@ -64,6 +64,9 @@ func TestFitAppend(t *testing.T) {
 }
 
 func TestStream_LimitsAMessage(t *testing.T) {
+	if testing.Short() {
+		t.Skip("sends 37 MiB")
+	}
 	client, server := memnet.Pipe()
 	defer server.Close()
 	go func() {
