@@ -30,7 +30,7 @@ type masterRole struct {
 	files     *integrity.Master
 	settle    func(context.Context, ...string) error // waits for the ledger; nil without an election
 	builder   *groups.Builder                        // nil unless this node writes merged.mg
-	keys      *keystore.Store                        // nil if enrolment is external
+	keys      *keystore.Store                        // nil without embedded enrolment or an election
 	registrar *registrar.Master                      // nil if enrolment is external
 	users     *userdb.Store
 	hasher    *password.Hasher
@@ -129,9 +129,10 @@ func (n *Node) masterFiles(ctx context.Context, r *role, spec roleSpec) (err err
 	return nil
 }
 
-// masterKeys opens the key store.
+// masterKeys opens the key store. An elected master needs it even without enrolment,
+// because it replicates client.keys.
 func (n *Node) masterKeys(r *role, lease ledger.Lease) (err error) {
-	if !n.cfg.EnrolmentEmbedded() {
+	if !n.cfg.EnrolmentEmbedded() && lease == nil {
 		return nil
 	}
 	o := keystore.Options{Purge: n.cfg.Auth.Purge, UID: n.options.UID, GID: n.options.GID, Ledger: lease, Log: n.log}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"time"
 
 	"testudo/internal/cluster/follow"
 	"testudo/internal/cluster/masterport"
@@ -22,22 +23,29 @@ type election struct {
 	stop    func() // set by start
 }
 
-// openElection listens at bind and opens the replica. It sets cfg.Net. changed, unless
-// it is nil, gets the replica's status after each change.
-func openElection(ctx context.Context, bind, keyPath string, cfg replica.Config, changed func(replica.Status)) (*election, error) {
-	key, err := masterport.ReadKey(keyPath)
+// portConfig configures an election's port.
+type portConfig struct {
+	bind, keyPath string
+	helloTimeout  time.Duration // 0 for the default
+}
+
+// openElection opens the port and the replica. It sets cfg.Net. changed, unless it is nil,
+// gets the replica's status after each change.
+func openElection(ctx context.Context, port portConfig, cfg replica.Config, changed func(replica.Status)) (*election, error) {
+	key, err := masterport.ReadKey(port.keyPath)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s is missing; copy it from another master-eligible node, with the same owner and mode", keyPath)
+		return nil, fmt.Errorf("%s is missing; copy it from another master-eligible node, with the same owner and mode", port.keyPath)
 	} else if err != nil {
 		return nil, err
 	}
-	listener, err := member.Listen(ctx, bind)
+	listener, err := member.Listen(ctx, port.bind)
 	if err != nil {
 		return nil, err
 	}
 	e := &election{tasks: lifecycle.New(cfg.Log)}
 	e.port, err = masterport.New(masterport.Config{
-		Listener: listener, Key: key, Cluster: cfg.Cluster, Name: cfg.Name, Log: cfg.Log, Metrics: cfg.Metrics,
+		Listener: listener, Key: key, Cluster: cfg.Cluster, Name: cfg.Name, HelloTimeout: port.helloTimeout,
+		Log: cfg.Log, Metrics: cfg.Metrics,
 	})
 	if err == nil {
 		cfg.Net = e.port

@@ -76,7 +76,8 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 			c.cfg.Log.Warn("Created " + home.MastersKeyPath + ". Copy it to the other master-eligible nodes, or replace it with theirs.")
 		}
 	}
-	e, err := openElection(ctx, bind, c.path(home.MastersKeyPath), replica.Config{
+	port := portConfig{bind: bind, keyPath: c.path(home.MastersKeyPath), helloTimeout: cfg.Testudo.Limits.HelloTimeout}
+	e, err := openElection(ctx, port, replica.Config{
 		Dir: c.path(home.MastersDir), Cluster: cfg.Cluster.Name, Name: c.name(), Address: address,
 		Seeds: addresses(slices.Concat(listed(cfg), others)), MayFound: mayFound,
 		Log: c.cfg.Log, Metrics: c.cfg.Metrics, Board: c.cfg.Board,

@@ -92,6 +92,22 @@ func TestFailover_EditsCountOnlyOnTheMaster(t *testing.T) {
 	}
 }
 
+func TestFailover_ReplicatesKeysWithoutEnrolment(t *testing.T) {
+	t.Parallel()
+	disable := func(_ *apitest.Node, c *config.Config) { c.Auth.Disabled = true }
+	c := cluster{apitest.Start(t, apitest.Options{Eligible: 3, Configure: disable}), t}
+	c.waitMembers(c.Nodes[0], 3)
+	old := c.master(c.Nodes...)
+	old.Append(home.KeysPath, "001 by-hand any "+strings.Repeat("a", 64)+"\n")
+	c.waitKey("by-hand", c.Nodes...)
+
+	old.Stop()
+	master := c.master(c.others(old)...)
+	if got := c.get(c.admin(master), "/agents?agents_list=001"); !strings.Contains(got, "by-hand") {
+		t.Errorf("the new master has lost the agent: %s", got)
+	}
+}
+
 func TestAdd_MigratesARunningClusterAndBack(t *testing.T) {
 	c := start(t, 0)
 	master, workers := c.Nodes[0], c.Nodes[1:]

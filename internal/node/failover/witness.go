@@ -26,7 +26,7 @@ type WitnessConfig struct {
 // RunWitness votes in the election until ctx ends. A witness that was removed asks to
 // join again, which succeeds once an operator has added it.
 func RunWitness(ctx context.Context, cfg WitnessConfig) error {
-	e, err := openElection(ctx, cfg.Listen, cfg.KeyFile, replica.Config{
+	e, err := openElection(ctx, portConfig{bind: cfg.Listen, keyPath: cfg.KeyFile}, replica.Config{
 		Dir: cfg.Dir, Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Witness: true, Seeds: cfg.Join,
 		Log: cfg.Log, Metrics: cfg.Metrics, Board: cfg.Board,
 	}, nil)
