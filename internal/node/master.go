@@ -174,6 +174,8 @@ func (n *Node) masterAgents(r *role) []member.Exchange {
 	var tookOver bool
 	if m.keys != nil {
 		_, tookOver = m.keys.TookOver()
+	}
+	if n.cfg.EnrolmentEmbedded() {
 		host, err := os.Hostname()
 		if err != nil {
 			n.log.Warn("Can't read the host name; an agent may be able to enrol under it", "error", err)
