@@ -21,6 +21,9 @@ type failure struct {
 	losesState bool
 }
 
+// removal names the failure in which an operator removes a member for a while.
+const removal = "remove and add"
+
 var failures = []failure{
 	{name: "isolate", begin: func(n *node) func() { return n.cut(n.sim.nodes, true, true) }},
 	{name: "mute", begin: func(n *node) func() { return n.cut(n.sim.nodes, true, false) }},
@@ -41,6 +44,7 @@ var failures = []failure{
 	{name: "kill all", begin: (*node).killAll},
 	{name: "cut the power", begin: (*node).cutPower},
 	{name: "transfer", begin: (*node).transfer},
+	{name: removal, begin: (*node).remove},
 	{name: "wipe the state", begin: (*node).wipe, losesState: true},
 	{name: "damage the log", begin: (*node).damage, losesState: true},
 }
@@ -122,6 +126,29 @@ func (n *node) transfer() func() {
 	return cancel
 }
 
+// remove asks another node to remove this one. That may fail, or take effect late.
+func (n *node) remove() func() {
+	s, p := n.sim, n.other().process.Load()
+	ctx, cancel := context.WithCancel(p.alive)
+	s.tasks.Go(func() { s.trace.printf(p.name, "remove %s: %v", n.name, p.replica.Remove(ctx, n.name)) })
+	return all(cancel, func() { s.tasks.Go(s.addRemoved) })
+}
+
+// addRemoved makes one attempt to add the nodes that know of their removal.
+func (s *sim) addRemoved() {
+	for _, n := range s.nodes {
+		if p, m := n.process.Load(), s.leader(); m != nil && p.replica.Status().Removed {
+			ctx, cancel := context.WithTimeout(p.alive, time.Second)
+			err := m.replica.Allow(ctx, n.name)
+			if err == nil {
+				err = p.replica.Rejoin(ctx)
+			}
+			cancel()
+			s.trace.printf(n.name, "add: %v", err)
+		}
+	}
+}
+
 func (n *node) wipe() func() {
 	n.kill()
 	n.sim.must(os.RemoveAll(filepath.Join(n.home, home.MastersDir)))
@@ -169,7 +196,7 @@ func (s *sim) injectFaults(kinds []failure, duration time.Duration) {
 		if m := s.leader(); s.rand.IntN(2) == 0 && m != nil {
 			n = m.node
 		}
-		length := between(s.rand, 0, oneOf(s.rand, time.Second, 3*time.Second, 5*time.Second))
+		length := between(s.rand, 0, oneOf[time.Duration](s.rand, 1, 2, 4)*s.faultInterval)
 		if n.down || kind.losesState && !s.isComplete() {
 			continue
 		}

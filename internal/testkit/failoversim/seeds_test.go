@@ -29,10 +29,11 @@ func seeds(t *testing.T) (first, last uint64) {
 
 func randomSettings(r *rand.Rand) settings {
 	const ms = time.Millisecond
+	interval := oneOf(r, 300*ms, 700*ms, 1500*ms)
 	return settings{
 		size: oneOf(r, 3, 3, 5), witness: r.IntN(3) == 0, purge: r.IntN(2) == 0, compactBytes: oneOf[int64](r, 0, 4<<10),
 		networkLatency: oneOf(r, 0, ms/4, 2*ms, 10*ms), diskLatency: oneOf(r, 0, ms, 10*ms),
-		linger: oneOf(r, 0, 300*ms, 3000*ms), thinkTime: oneOf(r, 150*ms, 300*ms), faultInterval: oneOf(r, 700*ms, 1500*ms, 2500*ms),
+		linger: oneOf(r, 0, 300*ms, 3000*ms), thinkTime: interval / 5, faultInterval: interval,
 	}
 }
 
@@ -42,9 +43,13 @@ func randomRun(s *sim) {
 	kinds := slices.Clone(failures)
 	s.rand.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
 	kinds = kinds[:oneOf(s.rand, 2, 4, 8, len(kinds))]
+	if slices.ContainsFunc(kinds, func(f failure) bool { return f.losesState }) {
+		// Together they could take the state of a majority.
+		kinds = slices.DeleteFunc(kinds, func(f failure) bool { return f.name == removal })
+	}
 	s.withClients(4, func() {
 		if s.rand.IntN(5) == 0 || s.awaitCluster() {
-			s.injectFaults(kinds, 15*time.Second)
+			s.injectFaults(kinds, 12*s.faultInterval)
 		}
 	})
 	s.finish()

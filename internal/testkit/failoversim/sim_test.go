@@ -195,6 +195,7 @@ const patience = 2 * time.Minute
 // await waits until done returns true. It records a problem if that takes too long.
 func (s *sim) await(what string, done func() bool) bool {
 	for deadline := time.Now().Add(patience); !done(); time.Sleep(50 * time.Millisecond) {
+		s.addRemoved()
 		if time.Now().After(deadline) {
 			s.fail("waited %v in vain until %s", patience, what)
 			for _, n := range s.nodes {
