@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"net"
 	"slices"
 	"time"
 
@@ -30,7 +31,7 @@ const authd = "authd"
 func (n *Node) masterAPI(r *role) ([]member.Exchange, error) {
 	m, cfg := r.master, n.cfg
 	m.nodes = nodeinfo.NewMaster(nodeinfo.MasterConfig{
-		Name: cfg.Cluster.NodeName, Version: cfg.Testudo.Version, Address: cfg.Cluster.MasterAddress(),
+		Name: cfg.Cluster.NodeName, Version: cfg.Testudo.Version, Address: n.masterHost(),
 		Members: m.members, Files: m.files, Info: m.reports, Groups: m.groups, Agents: n.activeAgents(r),
 		Tree: integrity.NewReader(n.tree), Items: cfg.Items,
 	})
@@ -56,6 +57,17 @@ func (n *Node) masterAPI(r *role) ([]member.Exchange, error) {
 		},
 	}
 	return []member.Exchange{m.nodes, requests, n.masterDaemons(r), n.tokens, reasons}, nil
+}
+
+// masterHost returns the address under which the master lists itself. For an elected
+// master, the one in ossec.conf may be another node's.
+func (n *Node) masterHost() string {
+	if election := n.failover.Report().Replica; election != nil && election.Master == election.Name {
+		if host, _, err := net.SplitHostPort(election.MasterAddress); err == nil {
+			return host
+		}
+	}
+	return n.cfg.Cluster.MasterAddress()
 }
 
 // masterDaemons builds the master's end of sendsync, with the daemons that this node
