@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/memnet"
 )
 
 func TestElection_KeepsAcknowledgedChanges(t *testing.T) {
@@ -83,6 +84,28 @@ func TestElection_ReturningNodeCatchesUpAtOnce(t *testing.T) {
 		}
 		n := c.start("c")
 		c.eventually("c has the key", 1500*time.Millisecond, func() bool { return len(n.keys()) == 1 })
+	})
+}
+
+func TestCommit_SurvivesASilentConnection(t *testing.T) {
+	formed(t, three, func(t *testing.T, c *cluster) {
+		a, lease := c.master()
+		c.kill("c")
+		// The next request to b gets a connection that leads nowhere; heartbeats get others.
+		c.eventually("a heartbeat has just been answered", time.Second, func() bool {
+			m, _ := a.Status().Member("b")
+			return time.Since(m.LastContact) < heartbeatInterval/2
+		})
+		silent, peer := memnet.Pipe()
+		defer peer.Close()
+		_, in := a.current()
+		in.transport.client.dropIdle("b")
+		in.transport.client.put("b", newStream(silent))
+		start := time.Now()
+		err := lease.Commit(t.Context(), ledger.Put(ledger.Keys, "1", nil))
+		if took := time.Since(start); err != nil || took > callTimeout+time.Second {
+			t.Errorf("Commit returned %v after %v", err, took)
+		}
 	})
 }
 

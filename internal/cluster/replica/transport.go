@@ -123,8 +123,8 @@ func (t *transport) call(ctx context.Context, timeout time.Duration, address raf
 	return response, err
 }
 
-func timeoutFor(bytes int64) time.Duration {
-	return writeTimeout + time.Duration(bytes/slowestLink)*time.Second
+func transferTime(bytes int64) time.Duration {
+	return time.Duration(bytes/slowestLink) * time.Second
 }
 
 func isHeartbeat(a *raft.AppendEntriesRequest) bool {
@@ -166,9 +166,11 @@ func (t *transport) sendEntries(id raft.ServerID, address raft.ServerAddress, ar
 		}
 		size += len(e.Data)
 	}
-	for {
+	// The first attempt is short, because one connection can die silently while the
+	// heartbeats use another. The later ones allow for a slow disk.
+	for timeout := callTimeout; ; timeout = min(2*timeout, writeTimeout) {
 		ctx := t.follower(id, args.Term).ctx
-		response, err := t.call(ctx, timeoutFor(int64(size)), address, raftRequest{To: id, Append: args}, nil)
+		response, err := t.call(ctx, timeout+transferTime(int64(size)), address, raftRequest{To: id, Append: args}, nil)
 		if err == nil && response.Success {
 			t.update(id, args.Term, func(f *follower) { f.match = args.PrevLogEntry + uint64(len(args.Entries)) })
 		}
@@ -199,7 +201,7 @@ func (t *transport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress
 	if !t.awaitContact(id, address, args.Term, time.Now().Add(-electionTimeout)) {
 		return raft.ErrLeadershipLost
 	}
-	r, err := t.call(t.follower(id, args.Term).ctx, timeoutFor(args.Size), address, raftRequest{To: id, Snapshot: args}, data)
+	r, err := t.call(t.follower(id, args.Term).ctx, writeTimeout+transferTime(args.Size), address, raftRequest{To: id, Snapshot: args}, data)
 	*resp = raft.InstallSnapshotResponse{Term: r.Term, Success: r.Success}
 	return err
 }
