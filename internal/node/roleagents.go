@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"time"
 
 	"testudo/internal/agents/control"
 	"testudo/internal/agents/enrolment"
@@ -14,11 +15,18 @@ import (
 
 // This file holds the calls that are made of the current role on behalf of agents.
 
+// enrolWait is how long an enrolment waits for a role, such as this node's own takeover. A
+// worker tries about as long to reach its master.
+const enrolWait = 9 * time.Second
+
 // Register implements enrolport.Registrar. If the role ends during a request, the next one
 // gets it. That is safe, because a key that may not have been delivered can be replaced.
 func (s *roleSwitch) Register(ctx context.Context, request enrolment.Request, from string) (enrolport.Registration, error) {
-	for {
+	for began := time.Now(); ; {
 		callCtx, call, err := s.enter(ctx)
+		if err != nil && ctx.Err() == nil && time.Since(began) < enrolWait {
+			continue
+		}
 		if err != nil {
 			return nil, enrolment.NoMaster()
 		}

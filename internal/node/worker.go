@@ -101,7 +101,7 @@ func (n *Node) workerKeys(r *role) {
 		r.group.Add("edited keys", keystore.KeepEdits(n.home, keystore.Options{UID: n.options.UID, GID: n.options.GID, Log: n.log}))
 	}
 	forwarder := registrar.NewWorker(registrar.WorkerConfig{
-		Ask: w.enrolments.Ask, Learn: w.keys.Learn,
+		Ask: w.enrolments.Ask, NextMaster: w.daemons.NextMaster, Learn: w.keys.Learn,
 		MasterHolds: func() bool { return w.daemons.PeerHas(session.FeatureEnrol) },
 		Settings:    n.authSettings(), Log: n.log, Metrics: n.metrics,
 	})

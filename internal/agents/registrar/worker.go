@@ -10,7 +10,6 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -39,6 +38,9 @@ type WorkerConfig struct {
 	// provisional until the worker confirms that the agent got its key. This is a
 	// Testudo extension (docs/protocol/extensions.md). A nil function counts as false.
 	MasterHolds func() bool
+	// NextMaster returns a channel that is closed when the worker next connects to a
+	// master. That cuts a pause between attempts short. It may be nil.
+	NextMaster func() <-chan struct{}
 	// Learn installs a new key on this node before client.keys is synchronised. It may
 	// be nil.
 	Learn    func(keystore.Entry) error
@@ -66,6 +68,9 @@ func NewWorker(cfg WorkerConfig) *Worker {
 	}
 	if cfg.MasterHolds == nil {
 		cfg.MasterHolds = func() bool { return false }
+	}
+	if cfg.NextMaster == nil {
+		cfg.NextMaster = func() <-chan struct{} { return nil }
 	}
 	w := &Worker{cfg: cfg, log: cfg.Log.With(logging.Task("Enrolment"))}
 	w.confirms = newConfirmer(w.askTestudo)
@@ -112,11 +117,33 @@ func (w *Worker) Register(ctx context.Context, r enrolment.Request, from string)
 // errNoMaster means that no attempt got an answer from the master.
 var errNoMaster = errors.New("the master does not answer")
 
-func (w *Worker) register(ctx context.Context, r enrolment.Request) (*Registration, error) {
-	for attempt := range w.cfg.Attempts {
-		if attempt > 0 && !lifecycle.Sleep(ctx, w.cfg.Pause) {
-			break
+// attempts yields WorkerConfig.Attempts times with pauses in between, unless ctx ends. It
+// yields an extra time whenever the worker connects to a master.
+func (w *Worker) attempts(ctx context.Context) func(yield func() bool) {
+	return func(yield func() bool) {
+		var pause <-chan time.Time
+		for left := w.cfg.Attempts; ; {
+			connected := w.cfg.NextMaster()
+			if !yield() || left == 1 {
+				return
+			}
+			if pause == nil {
+				pause = time.After(w.cfg.Pause)
+			}
+			select {
+			case <-connected:
+			case <-pause:
+				pause = nil
+				left--
+			case <-ctx.Done():
+				return
+			}
 		}
+	}
+}
+
+func (w *Worker) register(ctx context.Context, r enrolment.Request) (*Registration, error) {
+	for range w.attempts(ctx) {
 		reg, err := w.attempt(ctx, r)
 		if reg != nil || errors.As(err, new(*enrolment.Refusal)) {
 			w.masterFailures.Recovered(w.log, "Forwarding registrations to the master works again.")
@@ -222,10 +249,7 @@ func (w *Worker) learn(e keystore.Entry) {
 func (w *Worker) revoke(ctx context.Context, e keystore.Entry) {
 	m := enrolment.Message{Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: e.ID, Purge: true}}
 	var last error
-	for attempt := range w.cfg.Attempts {
-		if attempt > 0 && !lifecycle.Sleep(ctx, w.cfg.Pause) {
-			break
-		}
+	for range w.attempts(ctx) {
 		data, err := w.ask(ctx, m)
 		if err != nil {
 			last = err

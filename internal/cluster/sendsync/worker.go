@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/wakeup"
 )
 
 // maxName limits the name of a client, in bytes.
@@ -35,6 +36,7 @@ type Worker struct {
 
 	mu         sync.Mutex
 	session    *session.Session // nil while no master is connected
+	attached   wakeup.Broadcast // notified when session is set
 	open       map[string]chan answer
 	lastSuffix uint64 // last suffix used to make a client's name unique
 }
@@ -65,6 +67,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return func(ctx context.Context) {
 		w.mu.Lock()
 		w.session = s
+		w.attached.Notify()
 		w.mu.Unlock()
 		<-ctx.Done()
 		w.mu.Lock()
@@ -73,6 +76,13 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		}
 		w.mu.Unlock()
 	}
+}
+
+// NextMaster returns a channel that is closed when the next session can take requests.
+func (w *Worker) NextMaster() <-chan struct{} {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.attached.Next()
 }
 
 // PeerHas reports whether a master is connected and supports the feature.
