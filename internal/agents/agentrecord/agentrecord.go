@@ -8,6 +8,7 @@
 //	groups   a group's name     empty
 //	members  an agent's id      its groups by priority, separated by commas
 //
+// The value of a key that may not have reached its agent has a third line, "undelivered".
 // Numbers are decimal, without leading zeros. An agent without groups has no record in
 // the table "members". A later release may add further lines to any value, and records
 // with other keys to the table "keys"; readers ignore both.
@@ -27,11 +28,18 @@ type Line struct {
 	Serial uint64 // identifies the record; never 0, and higher for later lines
 	Added  int64  // enrolment time in Unix seconds; 0 if unknown
 	Text   agent.Secret
+	// Undelivered is true while the key isn't known to have reached its agent.
+	Undelivered bool
 }
+
+const undeliveredMark = "undelivered"
 
 // Put returns the change that stores l.
 func (l Line) Put() ledger.Change {
 	text := l.Text.Reveal()
+	if l.Undelivered {
+		text += "\n" + undeliveredMark
+	}
 	value := strconv.AppendInt(make([]byte, 0, len("9999999999\n")+len(text)), l.Added, 10)
 	return ledger.Put(ledger.Keys, strconv.FormatUint(l.Serial, 10), append(append(value, '\n'), text...))
 }
@@ -46,15 +54,15 @@ func DeleteLine(serial uint64) ledger.Change {
 func ParseLine(r ledger.Record) (Line, bool) {
 	serial, err := strconv.ParseUint(r.Key, 10, 64)
 	added, rest, _ := bytes.Cut(r.Value, []byte("\n"))
-	text := firstLine(rest)
-	if err != nil || serial == 0 || text == "" {
+	text, rest, _ := bytes.Cut(rest, []byte("\n"))
+	if err != nil || serial == 0 || len(text) == 0 {
 		return Line{}, false
 	}
 	seconds, err := strconv.ParseInt(string(added), 10, 64)
 	if err != nil || seconds < 0 {
 		seconds = 0 // the key is still usable
 	}
-	return Line{Serial: serial, Added: seconds, Text: agent.NewSecret(text)}, true
+	return Line{Serial: serial, Added: seconds, Text: agent.NewSecret(string(text)), Undelivered: firstLine(rest) == undeliveredMark}, true
 }
 
 const highestKey = "highest"

@@ -18,6 +18,8 @@ import (
 type takeover struct {
 	at     time.Time // zero if the store has read its keys from client.keys
 	serial uint64    // the highest serial number among the adopted lines
+
+	undelivered []Entry
 }
 
 // TookOver returns when Open adopted the keys of an earlier term from the ledger. It
@@ -85,6 +87,11 @@ func (s *Store) adopt() error {
 	if err := s.writeMark(s.highest); err != nil {
 		return err
 	}
+	for i := range s.t.lines {
+		if l := &s.t.lines[i]; l.undelivered && l.kind == live {
+			s.takeover.undelivered = append(s.takeover.undelivered, l.entry())
+		}
+	}
 	s.cleanTemporary()
 	s.emptied.Store(s.t.live == 0)
 	s.noteTimes(s.o.rewriteTimestamps(s.root, s.t))
@@ -94,23 +101,16 @@ func (s *Store) adopt() error {
 	return s.file.rewrite(s.t)
 }
 
-// committedLines returns the ledger's lines, oldest first, with only their text, serial
-// number and enrolment time. It also treats the end of the earlier term as a crash after
-// the newest enrolment; see Unclean.
+// committedLines returns the ledger's lines, oldest first, with only the fields that the
+// ledger stores. It sets s.serial.
 func (s *Store) committedLines() (lines []line) {
 	for r := range s.o.Ledger.All(ledger.Keys) {
 		if l, ok := agentrecord.ParseLine(r); ok {
-			lines = append(lines, line{text: l.Text.Reveal(), serial: l.Serial, added: l.Added})
+			lines = append(lines, line{text: l.Text.Reveal(), serial: l.Serial, added: l.Added, undelivered: l.Undelivered})
 			s.serial = max(s.serial, l.Serial)
 		}
 	}
 	slices.SortFunc(lines, func(a, b line) int { return cmp.Compare(a.serial, b.serial) })
-	for _, l := range slices.Backward(lines) {
-		if l.added > 0 {
-			s.modified, s.unclean = time.Unix(l.added, 0), true
-			break
-		}
-	}
 	return lines
 }
 
@@ -127,7 +127,7 @@ func (s *Store) replaceTable(text string, absent []line) error {
 	wasRemoved := map[string]bool{}
 	for _, record := range absent {
 		l := parseLine(record.text)
-		l.serial, l.added = record.serial, record.added
+		l.takeRecord(&record)
 		t.add(l)
 		if l.kind == removed {
 			wasRemoved[l.text[:l.idEnd]] = true
@@ -152,12 +152,22 @@ func parseLine(text string) line {
 
 func isUncommitted(l line) bool { return l.serial == 0 }
 
-// matchLines gives each of lines the serial number and enrolment time of a line in known
-// with the same text, if there is one. It returns the lines of known that are left over.
+// record returns l as the ledger stores it.
+func (l *line) record() agentrecord.Line {
+	return agentrecord.Line{Serial: l.serial, Added: l.added, Text: agent.NewSecret(l.text), Undelivered: l.undelivered}
+}
+
+// takeRecord copies what the ledger stores besides the text from committed to l.
+func (l *line) takeRecord(committed *line) {
+	l.serial, l.added, l.undelivered = committed.serial, committed.added, committed.undelivered
+}
+
+// matchLines calls takeRecord on each of lines for which known has a line with the same
+// text. It returns the lines of known that are left over.
 func matchLines(lines, known []line) (left []line) {
 	same := 0
 	for ; same < min(len(lines), len(known)) && lines[same].text == known[same].text; same++ {
-		lines[same].serial, lines[same].added = known[same].serial, known[same].added
+		lines[same].takeRecord(&known[same])
 	}
 	lines, known = lines[same:], known[same:]
 	byText := make(map[string][]int, len(known)) // a file may repeat a line
@@ -168,7 +178,7 @@ func matchLines(lines, known []line) (left []line) {
 	for i := range lines {
 		l := &lines[i]
 		if at := byText[l.text]; len(at) > 0 {
-			l.serial, l.added = known[at[0]].serial, known[at[0]].added
+			l.takeRecord(&known[at[0]])
 			matched[at[0]], byText[l.text] = true, at[1:]
 		}
 	}

@@ -37,13 +37,7 @@ var ErrRejected = errors.New("the edit of client.keys isn't replicated")
 // The groups of agents that lost their keys stay in the ledger until their database rows
 // are deleted, so that a half-saved file costs no agent its groups.
 func (s *Store) commitEdit(ctx context.Context, t *table) (accepted bool, err error) {
-	lost := s.t.live - t.live
-	switch {
-	case t.live == 0 && lost > 0:
-		s.rejected = fmt.Errorf("%w: the file has no keys left", ErrRejected)
-		return false, nil
-	case lost > manyKeys && lost > t.live && (s.file.unterminated || s.badLines != ""):
-		s.rejected = fmt.Errorf("%w: the file is cut off or malformed, and has lost most of its keys", ErrRejected)
+	if s.rejected = s.checkAccident(t, s.t); s.rejected != nil {
 		return false, nil
 	}
 	left := matchLines(t.lines, s.t.lines)
@@ -65,8 +59,19 @@ func (s *Store) commitEdit(ctx context.Context, t *table) (accepted bool, err er
 		s.file.forget() // so that the next check finds the edit again
 		return false, fmt.Errorf("replicate the edit of %s: %w", keysPath, err)
 	}
-	s.rejected = nil
 	return true, nil
+}
+
+// checkAccident returns an error that wraps ErrRejected if edit, which s.parse has just
+// read, seems to have lost the keys of committed by accident.
+func (s *Store) checkAccident(edit, committed *table) error {
+	switch lost := committed.live - edit.live; {
+	case edit.live == 0 && lost > 0:
+		return fmt.Errorf("%w: the file has no keys left", ErrRejected)
+	case lost > manyKeys && lost > edit.live && (s.file.unterminated || s.badLines != ""):
+		return fmt.Errorf("%w: the file is cut off or malformed, and has lost most of its keys", ErrRejected)
+	}
+	return nil
 }
 
 // needsRestoring reports whether client.keys must be rewritten from the replicated keys.
@@ -88,20 +93,15 @@ func (s *Store) restore(ctx context.Context) error {
 	return s.overwrite(s.t)
 }
 
-// overwrite makes t, which is committed, the content of the store and of client.keys. If
-// the file has an edit that isn't committed, overwrite saves a copy first.
+// overwrite makes t, which is committed, the content of the store and of client.keys. It
+// keeps a new edit of the file if it can. Otherwise it saves a copy of the edit.
 func (s *Store) overwrite(t *table) error {
-	touched, err := s.file.modified()
-	if err != nil {
-		return err
-	}
-	if (touched || s.rejected != nil) && !s.file.missing {
-		if err := s.undoEdit(); err != nil {
-			return err
-		}
-	}
 	s.emptied.Store(t.live == 0) // set first, so that Emptied is right as soon as the new file is visible
-	if err := s.file.rewrite(t); err != nil && !errors.Is(err, errMoved) {
+	err := errMoved
+	for tries := 0; isReplaced(err) && tries < maxTries; tries++ {
+		err = s.writeTable(t)
+	}
+	if err != nil {
 		return err
 	}
 	s.rejected, s.unreadable, s.untidy = nil, nil, false
@@ -112,16 +112,32 @@ func (s *Store) overwrite(t *table) error {
 	return nil
 }
 
-// undoEdit saves and reports an edit of client.keys that is about to be overwritten.
+// writeTable is one attempt of overwrite.
+func (s *Store) writeTable(t *table) error {
+	touched, err := s.file.modified()
+	if err != nil {
+		return err
+	}
+	if touched {
+		if err := s.mergeEdit(t); err != nil || s.rejected == nil {
+			return err
+		}
+	}
+	if s.rejected != nil && !s.file.missing {
+		if err := s.undoEdit(); err != nil {
+			return err
+		}
+	}
+	return s.file.rewrite(t)
+}
+
+// undoEdit saves and reports a rejected edit of client.keys that is about to be overwritten.
 func (s *Store) undoEdit() error {
 	text, err := s.file.read()
 	if err != nil {
 		return err
 	}
-	attrs := []any{slog.String("reason", "agents were added or removed at the same moment")}
-	if s.rejected != nil {
-		attrs = []any{slog.Any("reason", s.rejected)}
-	}
+	attrs := []any{slog.Any("reason", s.rejected)}
 	if text != "" {
 		name, err := s.o.saveUndone(s.root, text)
 		if err != nil {

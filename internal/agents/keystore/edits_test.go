@@ -112,34 +112,51 @@ func (b *busyLease) Commit(ctx context.Context, changes ...ledger.Change) error 
 }
 
 func TestLedger_AnEditDuringACommit(t *testing.T) {
-	const edited = "001 a any zz\n"
+	const a, b, c, edited = "001 a any aa\n", "002 b any bb\n", "003 c any key-of-c\n", "001 a any zz\n"
 	for _, tt := range []struct {
-		name, path, want string
-		saved            []string
+		name       string
+		removal    bool // the commit removes b; otherwise it adds c
+		edit, want string
+		saved      bool
 	}{
-		{"in place", keysPath, edited + "002 b any key-of-b\n", nil},
-		{"by a rename", "etc/new", "001 a any aa\n002 b any key-of-b\n", []string{edited}},
+		{"a changed key", false, edited + b, edited + b + c, false},
+		{"a deleted key", false, b, b + c, false},
+		{"a new key", false, a + b + "050 x any xx", a + b + "050 x any xx\n" + c, false},
+		{"the id of the new agent", false, a + b + "003 x any xx\n", a + b + c, true},
+		{"the name of the new agent", false, a + b + "050 c any xx\n", a + b + c, true},
+		{"emptied", false, "", a + b + c, false},
+		{"unreadable", false, "not a key\n", a + b + c, true},
+		{"a changed key and a removal", true, edited + b, edited + "002 !b any bb\n", false},
+		{"a change of the removed key", true, a + "002 b any zz\n", a + "002 !b any bb\n", true},
+		{"cut off during a removal", true, a + "002", a + "002 !b any bb\n", true},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			var l ledgertest.Ledger
-			root, dir := homeInMemory(t)
-			write(t, dir, keysPath, "001 a any aa\n")
-			must(t, root.Chtimes(keysPath, time.Unix(1, 0), time.Unix(1, 0))) // so that the edit changes the time
-			lease := &busyLease{Lease: l.Elect()}
-			s, _ := start(t, root, Options{Ledger: lease})
-			lease.during = func() {
-				if err := errors.Join(root.WriteFile(tt.path, []byte(edited), newMode), root.Rename(tt.path, keysPath)); err != nil {
-					t.Error(err)
+		for how, path := range map[string]string{"in place": keysPath, "by a rename": "etc/new"} {
+			t.Run(tt.name+", "+how, func(t *testing.T) {
+				var l ledgertest.Ledger
+				root, dir := homeInMemory(t)
+				write(t, dir, keysPath, a+b)
+				must(t, root.Chtimes(keysPath, time.Unix(1, 0), time.Unix(1, 0))) // so that the edit changes the time
+				lease := &busyLease{Lease: l.Elect()}
+				s, _ := start(t, root, Options{Ledger: lease})
+				lease.during = func() {
+					if err := errors.Join(root.WriteFile(path, []byte(tt.edit), newMode), root.Rename(path, keysPath)); err != nil {
+						t.Error(err)
+					}
 				}
-			}
-			mustAdd(t, s, newcomer("b", "any"))
-			must(t, s.Refresh(t.Context()))
-			wantFile(t, dir, keysPath, tt.want)
-			if saved := (elected{dir: dir}).undone(t); !slices.Equal(saved, tt.saved) {
-				t.Errorf("saved copies: %q", saved)
-			}
-			wantFile(t, elect(t, &l, tt.want, Options{}).dir, keysPath, tt.want)
-		})
+				if tt.removal {
+					_, err := s.Remove(t.Context(), "002", false)
+					must(t, err)
+				} else {
+					mustAdd(t, s, newcomer("c", "any"))
+				}
+				must(t, s.Refresh(t.Context()))
+				wantFile(t, dir, keysPath, tt.want)
+				if saved := (elected{dir: dir}).undone(t); slices.Equal(saved, []string{tt.edit}) != tt.saved {
+					t.Errorf("saved copies: %q", saved)
+				}
+				wantFile(t, elect(t, &l, tt.want, Options{}).dir, keysPath, tt.want)
+			})
+		}
 	}
 }
 

@@ -40,6 +40,9 @@ type Addition struct {
 	// Groups lists the agent's groups. Only a store with a ledger uses it: it commits
 	// them together with the key.
 	Groups []string
+
+	// Undelivered marks the key in the ledger until Store.Delivered is called.
+	Undelivered bool
 }
 
 var (

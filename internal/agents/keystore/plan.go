@@ -108,6 +108,7 @@ func (p *plan) add(a *Addition, purge bool) (e Entry, err error) {
 		e.Added = p.now
 	}
 	l := newLine(e, live)
+	l.undelivered = a.Undelivered
 	p.fresh.add(l)
 	p.highest = max(p.highest, p.fresh.highest)
 	return l.entry(), nil

@@ -64,7 +64,7 @@ func (s *Store) commitReplicated(ctx context.Context, batch []*op) error {
 	case len(p.fresh.lines) > 0 || p.needsRewrite():
 		err = s.writeReplicated(ctx, p, batch)
 	case slices.ContainsFunc(batch, func(o *op) bool { return !o.refresh }):
-		err = s.o.Ledger.Commit(ctx)
+		err = s.o.Ledger.Commit(ctx, s.deliveryChanges()...)
 	}
 	for _, o := range batch {
 		if o.refresh {
@@ -93,7 +93,7 @@ func (s *Store) writeReplicated(ctx context.Context, p *plan, batch []*op) error
 	if p.highest > agentrecord.Highest(s.o.Ledger) {
 		changes = append(changes, agentrecord.PutHighest(p.highest))
 	}
-	if err := s.o.Ledger.Commit(ctx, append(changes, s.groupChanges(p, batch)...)...); err != nil {
+	if err := s.o.Ledger.Commit(ctx, slices.Concat(s.deliveryChanges(), changes, s.groupChanges(p, batch))...); err != nil {
 		return err
 	}
 	s.highest = p.highest
@@ -106,21 +106,28 @@ func (s *Store) writeReplicated(ctx context.Context, p *plan, batch []*op) error
 // writeCommitted writes a committed plan to the files. next is the plan's result, or nil
 // if appending is enough.
 func (s *Store) writeCommitted(p *plan, next *table) error {
-	if next == nil {
+	if next != nil {
+		return s.overwrite(next)
+	}
+	if touched, err := s.file.modified(); err == nil && !touched && !s.file.missing {
 		_, err := s.o.appendTimestamps(s.root, p.fresh.lines)
 		s.noteTimes(err)
-		touched, _ := s.file.modified() // append reports a file that can't be accessed
-		err = s.append(p)
-		if touched {
-			s.file.forget() // edited during the commit; the next check must read it
-		}
-		if replaced := errors.Is(err, errMoved) || errors.Is(err, fs.ErrNotExist); !replaced {
+		s.emptied.Store(false)
+		err = s.file.append(textOf(p.fresh.lines))
+		switch {
+		case err == nil && s.file.seen != nil: // no other program has interfered
+			s.addLines(p.fresh.lines)
+			return nil
+		case err != nil && !isReplaced(err):
 			return err
 		}
-		next = p.rewritten(false)
 	}
-	return s.overwrite(next)
+	return s.overwrite(p.rewritten(false))
 }
+
+// isReplaced reports whether a write failed because another program had replaced or
+// deleted client.keys.
+func isReplaced(err error) bool { return errors.Is(err, errMoved) || errors.Is(err, fs.ErrNotExist) }
 
 // resign ends the term after a committed change couldn't be written. It returns the
 // error for the callers.
@@ -153,7 +160,7 @@ func (s *Store) numberLines(lines []line) (changes []ledger.Change) {
 		if l := &lines[i]; isUncommitted(*l) {
 			s.serial++
 			l.serial = s.serial
-			changes = append(changes, agentrecord.Line{Serial: l.serial, Added: l.added, Text: agent.NewSecret(l.text)}.Put())
+			changes = append(changes, l.record().Put())
 		}
 	}
 	return changes

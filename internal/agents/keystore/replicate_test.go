@@ -77,15 +77,39 @@ func TestLedger_TheNextMasterHasEverything(t *testing.T) {
 	next := elect(t, &l, "", Options{})
 	wantFile(t, next.dir, keysPath, "# by hand\n002 web any key-of-web\n001 !old any aa\n")
 	wantFile(t, next.dir, timestampsPath, "002 web any "+web.Added.Format(time.DateTime)+"\n")
-	if newest, unclean := next.Unclean(); !unclean || !newest.Equal(web.Added) {
-		t.Errorf("Unclean() = %v, %v; want the time of the newest enrolment", newest, unclean)
-	}
 	if e := mustAdd(t, next.Store, newcomer("mail", "any")); e.ID != "004" {
 		t.Errorf("the next agent got id %s, although 003 was used and purged", e.ID)
 	}
 	if _, founded := first.TookOver(); founded || !next.Inherited("002") || next.Inherited("004") {
 		t.Error("want only agent 002 of the second master to count as inherited")
 	}
+}
+
+func TestLedger_MarksUndeliveredKeys(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l ledgertest.Ledger
+		first := elect(t, &l, "", Options{CheckInterval: time.Second})
+		add := func(name string) Entry {
+			a := newcomer(name, "any")
+			a.Undelivered = true
+			return mustAdd(t, first.Store, a)
+		}
+		lost, removed, delivered, later := add("lost"), add("removed"), add("delivered"), add("later")
+		first.Delivered(removed, 0) // shares a commit with the removal, and must not undo it
+		_, err := first.Remove(t.Context(), removed.ID, true)
+		must(t, err)
+		first.Delivered(delivered, 0)
+		first.Delivered(later, time.Minute)
+		first.Delivered(Entry{ID: lost.ID, Name: "an earlier agent with this id"}, 0)
+		time.Sleep(2 * time.Second) // simulated time
+		first.stop()
+
+		next := elect(t, &l, "", Options{})
+		defer next.stop()
+		if got := next.Undelivered(); !slices.EqualFunc(got, []Entry{lost, later}, Entry.Same) || next.Len() != 3 {
+			t.Errorf("%d agents, undelivered: %v", next.Len(), got)
+		}
+	})
 }
 
 func TestLedger_AdoptsOverTheNodesOwnFile(t *testing.T) {

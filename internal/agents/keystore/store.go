@@ -60,6 +60,8 @@ type Store struct {
 	unclean   bool
 	modified  time.Time // if unclean: when client.keys was last written before the crash
 
+	deliveries deliveryQueue
+
 	mu sync.RWMutex
 	t  *table // the parsed keys; only the writer goroutine changes them, while holding mu
 
@@ -208,5 +210,5 @@ func (s *Store) Each(f func(Entry) bool) {
 
 // Unclean reports whether an earlier store ended without Close, and if so when
 // client.keys was last written. Agents that enrolled just before that time may not have
-// received their keys. After a takeover, modified is the time of the newest enrolment.
+// received their keys. After a takeover, use Undelivered instead.
 func (s *Store) Unclean() (modified time.Time, unclean bool) { return s.modified, s.unclean }

@@ -26,6 +26,7 @@ type line struct {
 	serial                                uint64 // identifies the line in the ledger; 0 if it isn't there
 	idEnd, nameEnd, addressEnd, secretEnd uint16
 	kind                                  kind
+	undelivered                           bool // the line was marked as undelivered when it was committed or adopted
 }
 
 // Format prints a placeholder, because the line contains a key.

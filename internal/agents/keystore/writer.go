@@ -38,6 +38,7 @@ func (s *Store) writeLoop(ctx context.Context) {
 			return
 		case <-checks:
 			s.refresh(ctx)
+			s.commitDeliveries(ctx)
 		case o := <-s.ops.Ops():
 			s.commit(ctx, s.ops.Fill([]*op{o}))
 		}
@@ -168,21 +169,30 @@ func textSize(lines []line) (size int) {
 	return size
 }
 
-func (s *Store) append(p *plan) error {
-	data := make([]byte, 0, textSize(p.fresh.lines))
-	for i := range p.fresh.lines {
-		data = append(append(data, p.fresh.lines[i].text...), '\n')
+// textOf returns lines as they are written to the file.
+func textOf(lines []line) []byte {
+	data := make([]byte, 0, textSize(lines))
+	for i := range lines {
+		data = append(append(data, lines[i].text...), '\n')
 	}
+	return data
+}
+
+func (s *Store) append(p *plan) error {
 	s.emptied.Store(false)
-	if err := s.file.append(data); err != nil {
+	if err := s.file.append(textOf(p.fresh.lines)); err != nil {
 		return err
 	}
+	s.addLines(p.fresh.lines)
+	return nil
+}
+
+func (s *Store) addLines(lines []line) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, l := range p.fresh.lines {
+	for _, l := range lines {
 		s.t.add(l)
 	}
-	return nil
 }
 
 func (s *Store) rewrite(p *plan) error {

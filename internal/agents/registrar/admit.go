@@ -25,6 +25,7 @@ type candidate struct {
 	force      enrolment.Force
 	held       bool // the caller will report whether the new key reached the agent
 	fromPort   bool // the request came from this node's enrolment port, which logs refusals
+	fromWorker bool // a worker has forwarded the request for an agent
 	from       string
 }
 
@@ -274,7 +275,7 @@ func (m *Master) add(ctx context.Context, w candidate, replace []keystore.Entry)
 	}
 	entry, err := m.cfg.Keys.Add(ctx, keystore.Addition{
 		Entry: keystore.Entry{ID: w.id, Name: w.name, Address: w.address.Stored, Secret: secret},
-		Asked: w.address.Asked, Replace: replace, Groups: w.groups,
+		Asked: w.address.Asked, Replace: replace, Groups: w.groups, Undelivered: w.held || w.fromWorker,
 	})
 	m.reportKeyWrite(err)
 	if err != nil {
@@ -286,6 +287,8 @@ func (m *Master) add(ctx context.Context, w candidate, replace []keystore.Entry)
 	}
 	if w.held {
 		m.hold(entry)
+	} else if w.fromWorker { // a Wazuh 4.7.5 worker confirms nothing
+		m.cfg.Keys.Delivered(entry, settleTime)
 	}
 	return entry, nil, nil
 }

@@ -14,11 +14,14 @@ import (
 	"testudo/internal/platform/status"
 )
 
+// fromSocket names a client of the local socket in the log. All other senders are workers.
+const fromSocket = "local socket"
+
 // Answer returns the reply to a message on the local socket
 // (docs/protocol/enrolment-messages.md#the-enrolment-socket). The reply may contain a
 // key.
 func (m *Master) Answer(ctx context.Context, message []byte) []byte {
-	return m.answer(ctx, message, "local socket")
+	return m.answer(ctx, message, fromSocket)
 }
 
 // AnswerWorker returns the reply to a message from a worker
@@ -73,7 +76,7 @@ func answerOf(e keystore.Entry, address string) enrolment.Answer {
 func (m *Master) answerAdd(ctx context.Context, a enrolment.Arguments, from string) enrolment.Answer {
 	w := candidate{
 		name: a.Name, id: a.ID, key: a.Key, groups: a.Groups, hash: a.KeyHash,
-		force: m.cfg.Settings.Force, held: a.Held, from: from,
+		force: m.cfg.Settings.Force, held: a.Held, fromWorker: from != fromSocket, from: from,
 	}
 	if a.Force != nil {
 		w.force = *a.Force

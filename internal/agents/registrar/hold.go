@@ -36,6 +36,7 @@ type hold struct {
 type holdSet struct {
 	limit int
 	now   func() time.Time
+	onEnd func(keystore.Entry) // called with mu held when a registration ends without being renewed
 
 	mu    sync.Mutex
 	order list.List // elements are *hold, oldest first
@@ -45,7 +46,7 @@ type holdSet struct {
 }
 
 func newHoldSet(limit int) *holdSet {
-	return &holdSet{limit: limit, now: time.Now, byID: make(map[string]*list.Element)}
+	return &holdSet{limit: limit, now: time.Now, onEnd: func(keystore.Entry) {}, byID: make(map[string]*list.Element)}
 }
 
 // add records entry as unconfirmed since the given time. It replaces any earlier record
@@ -54,7 +55,9 @@ func (h *holdSet) add(entry keystore.Entry, since time.Time) {
 	held := &hold{entry: entry, since: since, ended: make(chan struct{})}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.endLocked(h.byID[entry.ID])
+	if earlier := h.byID[entry.ID]; earlier != nil {
+		h.removeLocked(earlier)
+	}
 	h.expireLocked()
 	for h.order.Len() >= h.limit {
 		h.endLocked(h.order.Front())
@@ -130,10 +133,14 @@ func (h *holdSet) expireLocked() {
 }
 
 func (h *holdSet) endLocked(e *list.Element) {
-	if e == nil {
-		return
+	if e != nil {
+		h.onEnd(h.removeLocked(e))
 	}
+}
+
+func (h *holdSet) removeLocked(e *list.Element) keystore.Entry {
 	held := h.order.Remove(e).(*hold)
 	delete(h.byID, held.entry.ID)
 	close(held.ended)
+	return held.entry
 }

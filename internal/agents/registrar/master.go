@@ -35,6 +35,8 @@ type Keys interface {
 	Confirm(ctx context.Context) error
 	TookOver() (at time.Time, ok bool)
 	Inherited(id string) bool
+	Undelivered() []keystore.Entry
+	Delivered(e keystore.Entry, delay time.Duration)
 }
 
 // MasterConfig configures a Master.
@@ -71,14 +73,16 @@ func NewMaster(cfg MasterConfig) *Master {
 	}
 	cfg.Log = cfg.Log.With(logging.Task("Enrolment"))
 	m := &Master{cfg: cfg, log: cfg.Log, holds: newHoldSet(maxHolds)}
+	m.holds.onEnd = func(e keystore.Entry) { cfg.Keys.Delivered(e, 0) }
 	m.rows = newRowWriter(cfg)
 	if _, tookOver := cfg.Keys.TookOver(); tookOver {
 		m.discardSaved()
+		m.holdUndelivered()
 	} else {
 		m.loadJournal()
 		m.loadHolds()
+		m.holdAfterCrash()
 	}
-	m.holdAfterCrash()
 	m.updateGauges()
 	return m
 }

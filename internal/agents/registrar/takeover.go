@@ -27,6 +27,15 @@ func (m *Master) discardSaved() {
 	}
 }
 
+// holdUndelivered treats the registrations that earlier masters couldn't confirm as
+// unconfirmed, so that their agents can enrol again at once.
+func (m *Master) holdUndelivered() {
+	settled := time.Now().Add(-settleTime)
+	for _, e := range m.cfg.Keys.Undelivered() {
+		m.holds.add(e, settled)
+	}
+}
+
 // sinceTakeover corrects the state of an agent that an earlier master added. A new master
 // knows only what happened at its own node, so the agent may have been connected elsewhere
 // until the takeover, and may still be until its worker reports.
@@ -43,8 +52,8 @@ func (m *Master) sinceTakeover(e keystore.Entry, state enrolment.Existing) enrol
 }
 
 // awaitsReport reports whether an unconfirmed registration of an earlier term must not be
-// replaced yet. The newest keys count as unconfirmed after a takeover however old they are,
-// but an old one is more likely in use at a worker that hasn't reported so far.
+// replaced yet. An old one has probably lost only its confirmation, and is in use at a
+// worker that hasn't reported so far.
 func (m *Master) awaitsReport(e keystore.Entry) bool {
 	at, tookOver := m.cfg.Keys.TookOver()
 	return tookOver && time.Since(at) < reportTime && at.Sub(e.Added) > 2*crashWindow && m.cfg.Keys.Inherited(e.ID)

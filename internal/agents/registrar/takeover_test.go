@@ -100,18 +100,16 @@ func TestElected_ProtectsAgentsOfUnknownState(t *testing.T) {
 		{"its worker may still report", "old", never, impatient, 0, false},
 		{"no worker has reported it", "old", never, impatient, reportTime, true},
 		{"the operator forces it", "old", never, replaceAll(), 0, true},
-		{"the last key, before the reports", "last", never, enrolment.DefaultForce(), 0, false},
-		{"the last key, after the reports", "last", never, enrolment.DefaultForce(), reportTime, true},
+		{"an old unconfirmed key, before the reports", "lost", never, enrolment.DefaultForce(), 0, false},
+		{"an old unconfirmed key, after the reports", "lost", never, enrolment.DefaultForce(), reportTime, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var l ledgertest.Ledger
 				first := elect(t, &l, 0)
-				for _, name := range []string{"old", "last"} {
-					first.enrol(t, line(name))
-					time.Sleep(2 * crashWindow) // simulated time
-				}
-				time.Sleep(time.Second)
+				first.enrol(t, line("old"))
+				first.send(t, addHeld("lost"))
+				time.Sleep(2*crashWindow + time.Second) // simulated time
 				first.stop()
 				next := elect(t, &l, 2, withForce(tt.force))
 				tt.state.Known = true
@@ -121,6 +119,84 @@ func TestElected_ProtectsAgentsOfUnknownState(t *testing.T) {
 					t.Errorf("error %v, want replaced = %v", err, tt.replaced)
 				}
 			})
+		})
+	}
+}
+
+func addHeld(name string) string {
+	return string(enrolment.Message{Function: enrolment.FunctionAdd, Arguments: enrolment.Arguments{Name: name, IP: "any", Held: true}}.JSON())
+}
+
+func TestElected_ReplacesOnlyKeysThatMayBeUndelivered(t *testing.T) {
+	const add = `{"function":"add","arguments":{"name":"aa","ip":"any"}}`
+	for _, tt := range []struct {
+		name     string
+		local    []string // messages on the local socket
+		worker   []string // messages from a worker
+		before   time.Duration
+		replaced bool
+	}{
+		{name: "added by the operator", local: []string{add}},
+		{name: "confirmed", worker: []string{addHeld("aa"), string(confirmation("001").JSON())}},
+		{name: "unconfirmed", worker: []string{addHeld("aa")}, before: time.Minute, replaced: true},
+		{name: "renewed", worker: []string{addHeld("aa"), `{"function":"confirm","arguments":{"id":"001","held":true}}`}, replaced: true},
+		{name: "unconfirmed for too long", worker: []string{addHeld("aa")}, before: holdTime + 2*gaugeInterval},
+		{name: "just sent to a 4.7.5 worker", worker: []string{add}, replaced: true},
+		{name: "sent to a 4.7.5 worker earlier", worker: []string{add}, before: settleTime},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var l ledgertest.Ledger
+				first := elect(t, &l, 0)
+				for _, message := range tt.local {
+					first.send(t, message)
+				}
+				for _, message := range tt.worker {
+					if answer := string(first.AnswerWorker(t.Context(), "w1", []byte(message))); !strings.HasPrefix(answer, `{"error":0`) {
+						t.Fatal(answer)
+					}
+				}
+				time.Sleep(tt.before)      // simulated time
+				first.enrol(t, line("bb")) // its commit also clears the marks
+				first.stop()
+				next := elect(t, &l, 2)
+				time.Sleep(reportTime)
+				if _, err := next.Register(t.Context(), request(t, line("aa")), "192.0.2.7"); (err == nil) != tt.replaced {
+					t.Errorf("error %v, want replaced = %v", err, tt.replaced)
+				}
+			})
+		})
+	}
+}
+
+func TestElected_AWorkerAsksAsSoonAsItHasAMaster(t *testing.T) {
+	for _, tt := range []struct {
+		name        string
+		serves, end time.Duration // when a master begins to answer, and when the request ends
+	}{
+		{"a master comes", 1250 * time.Millisecond, 1400 * time.Millisecond},
+		{"each connection breaks", time.Hour, 9 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			const reconnect = 700 * time.Millisecond
+			master, began := newFixture(t), time.Now()
+			worker := NewWorker(WorkerConfig{
+				NextMaster: func() <-chan struct{} {
+					connected := make(chan struct{})
+					time.AfterFunc(reconnect-time.Since(began)%reconnect, func() { close(connected) })
+					return connected
+				},
+				Ask: func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+					if time.Since(began) < tt.serves {
+						return nil, errDown
+					}
+					return master.AnswerWorker(ctx, "w1", []byte(addHeld("aa"))), nil
+				},
+			})
+			_, err := worker.Register(t.Context(), request(t, line("aa")), "192.0.2.7")
+			if took := time.Since(began); took != tt.end || (err == nil) != (tt.serves < tt.end) {
+				t.Errorf("%s: error %v after %v", tt.name, err, took)
+			}
 		})
 	}
 }
