@@ -202,7 +202,11 @@ func (r *Replica) Disband() error {
 		r.id = id.successor(lineage{})
 		r.mu.Unlock()
 		r.refresh()
-		return errors.Join(os.RemoveAll(r.cfg.Dir), r.cfg.syncDir(filepath.Dir(r.cfg.Dir)))
+		entries, err := os.ReadDir(r.cfg.Dir) // the node's account may not remove the directory itself
+		for _, entry := range entries {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(r.cfg.Dir, entry.Name())))
+		}
+		return errors.Join(err, r.cfg.syncDir(r.cfg.Dir))
 	}
 	if !r.hasRun.Load() || isClosed(r.stopped) {
 		id, _ := r.current()

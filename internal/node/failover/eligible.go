@@ -132,8 +132,13 @@ func addresses(list []follow.Master) []string {
 func (c *Controller) leaveElection(e *election) error {
 	e.stop()
 	c.election.Store(nil)
-	if err := c.cfg.Home.RemoveAll(home.MastersDir); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+	// The directory itself stays: the node's account may not change its parent.
+	entries, err := fs.ReadDir(c.cfg.Home.FS(), home.MastersDir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
 	}
-	return nil
+	for _, entry := range entries {
+		err = errors.Join(err, c.cfg.Home.RemoveAll(home.MastersDir+"/"+entry.Name()))
+	}
+	return err
 }

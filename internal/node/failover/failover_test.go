@@ -148,8 +148,8 @@ func TestAdd_MigratesARunningClusterAndBack(t *testing.T) {
 		c.waitKey(name, c.Nodes...)
 	}
 	for _, n := range c.Nodes {
-		if _, err := os.Stat(n.Path(home.MastersDir)); err == nil {
-			t.Errorf("%s still has %s", n.Name, home.MastersDir)
+		if left, err := os.ReadDir(n.Path(home.MastersDir)); err != nil || len(left) > 0 {
+			t.Errorf("%s of %s has %v, error %v; want it empty", home.MastersDir, n.Name, left, err)
 		}
 	}
 }
