@@ -58,7 +58,7 @@ type root struct {
 
 	Ctl     ctlCmd     `cmd:"" group:"Cluster" help:"Show the cluster's nodes, health and problems."`
 	Files   filesCmd   `cmd:"" group:"Cluster" help:"Show the synchronisation state of files on each node."`
-	Witness witnessCmd `cmd:"" group:"Cluster" help:"Vote in the election of the master, as the third machine of a site with two nodes."`
+	Witness witnessCmd `cmd:"" group:"Cluster" help:"Vote in the election of the master, without being a node."`
 	API     apiCmd     `cmd:"" group:"Cluster" name:"api" help:"Use and administer the HTTP API."`
 
 	Agents agentsCmd `cmd:"" group:"Agents" help:"Manage agents, their keys and their groups."`

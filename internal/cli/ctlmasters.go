@@ -18,7 +18,7 @@ type ctlMastersCmd struct {
 	Remove   mastersRemoveCmd   `cmd:"" help:"Remove a member from the election. A node stays a plain worker."`
 	Transfer mastersTransferCmd `cmd:"" help:"Make another member the master. Nothing is lost."`
 	Promote  mastersPromoteCmd  `cmd:"" help:"Make this node the master although it has no majority."`
-	Disable  mastersDisableCmd  `cmd:"" help:"End the election on this node: its role comes from ossec.conf again."`
+	Disable  mastersDisableCmd  `cmd:"" help:"End the election on this node. Its role comes from ossec.conf again."`
 	Backup   mastersBackupCmd   `cmd:"" help:"Save the replicated keys, groups, files and users in a file."`
 	Restore  mastersRestoreCmd  `cmd:"" help:"Replace the replicated keys, groups, files and users with a backup."`
 }

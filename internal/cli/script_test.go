@@ -144,18 +144,22 @@ func ports(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// ready implements "ready HOME", which waits until the node's /readyz returns 200.
+// ready implements "ready HOME", which waits until the node's /readyz returns 200, and
+// prints that answer.
 func ready(ts *testscript.TestScript, _ bool, args []string) {
 	cfg, _ := config.Load(config.LoadOptions{Home: ts.MkAbs(args[0])})
+	var body []byte
 	waitUntil(ts, args[0]+" is ready", func() bool {
 		answer, err := http.Get("http://" + cfg.Testudo.Metrics.Address + "/readyz")
 		if err != nil {
 			return false
 		}
 		defer answer.Body.Close()
-		_, err = io.Copy(io.Discard, answer.Body)
+		body, err = io.ReadAll(answer.Body)
 		return err == nil && answer.StatusCode == http.StatusOK
 	})
+	_, err := ts.Stdout().Write(body)
+	ts.Check(err)
 }
 
 // lockHolder returns the process ID in the lock file of the node in dir.

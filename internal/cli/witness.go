@@ -2,18 +2,18 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"path/filepath"
 
+	"golang.org/x/sync/errgroup"
+
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node"
 	"testudo/internal/node/failover"
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -23,7 +23,7 @@ type witnessCmd struct {
 	Dir     string   `required:"" placeholder:"DIR" help:"Directory for the witness's state. It is created if necessary."`
 	Name    string   `required:"" placeholder:"NAME" help:"Name of the witness, unique in its cluster."`
 	Address string   `required:"" placeholder:"ADDR" help:"HOST or HOST:PORT at which the master-eligible nodes reach the witness. The default port is 1516."`
-	Join    []string `required:"" placeholder:"ADDR" help:"Addresses of master-eligible nodes, separated by commas."`
+	Join    []string `placeholder:"ADDR" help:"Addresses of master-eligible nodes, separated by commas. Required."`
 	Listen  string   `placeholder:"HOST:PORT" help:"Where to listen. Default: all addresses, and the port of --address."`
 	Cluster string   `default:"wazuh" help:"Name of the cluster, as in the nodes' ossec.conf."`
 	KeyFile string   `placeholder:"FILE" help:"A copy of the nodes' etc/masters.key. Default: masters.key in --dir."`
@@ -36,8 +36,8 @@ const defaultClusterPort = 1516
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*witnessCmd) Help() string {
-	return "A witness needs no home and serves no agents. Its directory holds a copy of the replicated state, including the agents' keys. " +
-		"It logs to standard error. Use the same command line for every start."
+	return "A witness gives a site with two nodes its third vote. It needs no home and serves no agents. " +
+		"Its directory holds a copy of the replicated state, including the agents' keys. It logs to standard error. Use the same command line for every start."
 }
 
 // settings validates the flags and returns them as the witness's settings.
@@ -57,7 +57,7 @@ func (c *witnessCmd) settings() (cfg failover.WitnessConfig, err error) {
 		return cfg, fmt.Errorf("--listen must be HOST:PORT: %w", err)
 	}
 	if len(c.Join) == 0 || c.Dir == "" {
-		return cfg, errors.New("--dir and --join can't be empty")
+		return cfg, errors.New("--dir and --join are required")
 	}
 	cfg.Join = make([]string, len(c.Join))
 	for i, text := range c.Join {
@@ -83,15 +83,15 @@ func (c *witnessCmd) Run(e *env) (err error) {
 	defer func() { err = errors.Join(err, log.Close()) }()
 	cfg.Log, cfg.Metrics, cfg.Board = log.Logger(), node.NewRegistry(c.Name, "witness"), status.NewBoard()
 	status.Publish(cfg.Metrics, "conditions", cfg.Board.All)
-	tasks := lifecycle.New(cfg.Log)
+	tasks, ctx := errgroup.WithContext(e.ctx)
 	if c.Metrics != "" {
 		server := &status.Server{Registry: cfg.Metrics, Board: cfg.Board, Log: cfg.Log}
-		listener, err := server.Listen(e.ctx, c.Metrics)
+		listener, err := server.Listen(ctx, c.Metrics)
 		if err != nil {
 			return err
 		}
-		tasks.Add("metrics", func(ctx context.Context) error { return server.Serve(ctx, listener) })
+		tasks.Go(func() error { return server.Serve(ctx, listener) })
 	}
-	tasks.Add("witness", func(ctx context.Context) error { return failover.RunWitness(ctx, cfg) })
-	return tasks.Run(e.ctx)
+	tasks.Go(func() error { return failover.RunWitness(ctx, cfg) })
+	return tasks.Wait()
 }

@@ -50,9 +50,9 @@ func (c *Controller) addSelf(ctx context.Context, address string) error {
 		}
 		return c.found(ctx, address)
 	case own == nil:
-		return errors.New("this node is a worker; run \"testudo ctl masters add " + c.name() + "\" on the master")
+		return errors.New("this node is a worker; run 'testudo ctl masters add " + c.name() + "' on the master")
 	case own.Status().Removed:
-		return errors.New("this node was removed; run \"testudo ctl masters add " + c.name() + "\" on the master")
+		return errors.New("this node was removed; run 'testudo ctl masters add " + c.name() + "' on the master")
 	}
 	return own.WaitMember(ctx, c.name())
 }
@@ -60,15 +60,15 @@ func (c *Controller) addSelf(ctx context.Context, address string) error {
 // addOther invites a connected worker. A master by configuration first founds the election.
 func (c *Controller) addOther(ctx context.Context, name, address string) (string, error) {
 	if !c.master.Load() {
-		return "", errors.New("only the master can add another node; \"testudo ctl masters\" shows which node that is")
+		return "", errors.New("only the master can add another node; 'testudo ctl masters' shows which node that is")
 	}
 	worker, connected := c.worker(name)
 	own := c.Replica()
 	switch {
 	case !connected && own == nil:
-		return "", fmt.Errorf("no worker named %s is connected; \"testudo ctl nodes\" lists the workers", name)
+		return "", fmt.Errorf("no worker named %s is connected; 'testudo ctl nodes' lists the workers", name)
 	case !connected:
-		return name + " isn't connected as a worker, but may join. Start it with the list of masters, or with \"testudo witness\".", own.Allow(ctx, name)
+		return name + " isn't connected as a worker, but may join. Start it with the list of masters, or with 'testudo witness'.", own.Allow(ctx, name)
 	case !worker.Testudo:
 		return "", fmt.Errorf("%s is a Wazuh node; only a Testudo node can be master-eligible", name)
 	}
@@ -145,7 +145,7 @@ func (c *Controller) found(ctx context.Context, address string) (err error) {
 	cluster := c.cfg.Node.Cluster
 	if address == "" {
 		if address, err = config.MasterAddress(cluster.MasterAddress(), cluster.Port); err != nil {
-			return fmt.Errorf("<node> in %s isn't this node's address; run \"testudo ctl masters add --address ADDRESS\" first: %w", config.ConfPath, err)
+			return fmt.Errorf("<node> in %s isn't this node's address; run 'testudo ctl masters add --address ADDRESS' first: %w", config.ConfPath, err)
 		}
 	}
 	if err := c.cfg.Node.CheckEligible(); err != nil {

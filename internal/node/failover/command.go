@@ -58,7 +58,7 @@ const CommandTime = 5 * time.Minute
 // electionTime is how long a command waits for the election of a master.
 const electionTime = 30 * time.Second
 
-var errNotEligible = errors.New("this node isn't master-eligible; run the command on a node that is, or begin with \"testudo ctl masters add\"")
+var errNotEligible = errors.New("this node isn't master-eligible; run the command on a node that is, or begin with 'testudo ctl masters add'")
 
 // Report returns what the node knows without asking others. It never blocks.
 func (c *Controller) Report() Report {
@@ -157,7 +157,7 @@ func waitMaster(ctx context.Context, own *replica.Replica, name string) (replica
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return s, fmt.Errorf("the election hasn't ended as expected; see \"testudo ctl masters\": %w", ctx.Err())
+			return s, fmt.Errorf("the election hasn't ended as expected; see 'testudo ctl masters': %w", ctx.Err())
 		}
 	}
 }

@@ -20,7 +20,7 @@ func (c *Controller) disable(ctx context.Context, e *election) (string, error) {
 		role = config.Worker
 	case len(s.Members) != 1 || !c.master.Load():
 		return "", errors.New("only a removed node, or a master that is the last member, can end the election; " +
-			"use \"testudo ctl masters remove NAME\" first")
+			"use 'testudo ctl masters remove NAME' first")
 	}
 	if err := c.checkConfigured(role); err != nil {
 		return "", err

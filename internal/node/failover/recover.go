@@ -19,7 +19,7 @@ func promote(ctx context.Context, own *replica.Replica, force bool) (string, err
 	s := own.Status()
 	switch {
 	case s.Master != "" && s.Majority:
-		return "", fmt.Errorf("%s is the master and has a majority; use \"testudo ctl masters transfer\"", s.Master)
+		return "", fmt.Errorf("%s is the master and has a majority; use 'testudo ctl masters transfer'", s.Master)
 	case !force:
 		return "", errors.New("a promotion can lose acknowledged changes, so it needs --force")
 	}
