@@ -8,7 +8,7 @@
 //
 // The tests run a few seeds. To run others:
 //
-//	TESTUDO_SEEDS=1-1000 go test -timeout 1h -run TestSeeds ./internal/testkit/failoversim
+//	TESTUDO_SEEDS=1-1000 go test -v -timeout 1h -run TestSeeds ./internal/testkit/failoversim
 //
 // A seed repeats the cluster and the draws of its faults, but not the order of goroutines
 // or raft's random timeouts. So a failing seed saves its history and logs in a directory,

@@ -24,9 +24,11 @@ const finalClient = 0
 // finish waits for the cluster to recover, and makes each node the master in turn. Each
 // reads all keys into the history. All homes and ledgers must then be equal.
 func (s *sim) finish() {
+	start := time.Now()
 	if !s.awaitCluster() {
 		return
 	}
+	s.recovery = time.Since(start)
 	s.calm.Store(true)
 	c := s.newClient(finalClient)
 	var first map[string]string

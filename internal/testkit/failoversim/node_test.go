@@ -106,8 +106,10 @@ func (p *process) fail(action string, err error) {
 
 // disk is the fault hook of the replica's files.
 func (p *process) disk(op string) error {
-	time.Sleep(p.sim.diskLatency)
-	p.diskHung.pass(p.alive)
+	if p.replica != nil { // Open runs in the goroutine of the test, which must end the fault
+		time.Sleep(p.sim.diskLatency)
+		p.diskHung.pass(p.alive)
+	}
 	switch {
 	case p.alive.Err() != nil:
 		return errKilled

@@ -58,16 +58,18 @@ func randomRun(s *sim) {
 func TestSeeds(t *testing.T) {
 	first, last := seeds(t)
 	answers, faults, terms := map[string]int{}, map[string]int{}, 0
+	var slowest time.Duration
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			s := simulate(t, seed, randomSettings(rand.New(rand.NewPCG(seed, math.MaxUint64))), randomRun)
 			s.report(t)
 			addCounts(answers, s.history.answers)
 			addCounts(faults, s.faults)
+			slowest = max(slowest, s.recovery)
 			terms += len(s.terms.masters)
 		})
 	}
-	t.Logf("%d terms; answers to changes: %v; faults: %v", terms, answers, faults)
+	t.Logf("%d terms; slowest recovery %v; answers to changes: %v; faults: %v", terms, slowest, answers, faults)
 }
 
 func addCounts(sum, counts map[string]int) {
@@ -89,14 +91,11 @@ func (s *sim) report(t *testing.T) {
 	if !t.Failed() {
 		return
 	}
-	dir, err := os.MkdirTemp("", fmt.Sprintf("failoversim-seed-%d-", s.seed))
+	dir, err := s.saveTrace()
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("the history is in %s", dir)
-	if err := os.WriteFile(filepath.Join(dir, "trace.txt"), s.trace.text.Bytes(), 0o600); err != nil {
-		t.Error(err)
-	}
 	for _, k := range violations {
 		if err := s.history.draw(k, filepath.Join(dir, k.String()+".html")); err != nil {
 			t.Error(err)

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -54,10 +55,14 @@ type sim struct {
 	terms    terms
 	register register
 	faults   map[string]int // counts by kind
+	recovery time.Duration  // from the end of the faults until the cluster was complete
 
 	mu       sync.Mutex
 	problems []string
 }
+
+// hangLimit is the real time after which a run counts as hung. It needs less than a second.
+const hangLimit = 2 * time.Minute
 
 // simulate starts a cluster in a bubble, calls script, and stops the cluster.
 func simulate(t *testing.T, seed uint64, set settings, script func(*sim)) *sim {
@@ -68,6 +73,13 @@ func simulate(t *testing.T, seed uint64, set settings, script func(*sim)) *sim {
 		terms:    terms{masters: map[uint64]string{}},
 		register: register{byID: map[string]keystore.Entry{}, byName: map[string]keystore.Entry{}},
 	}
+	// A goroutine that waits for a mutex stops virtual time, so this timer is outside.
+	watchdog := time.AfterFunc(hangLimit, func() {
+		debug.SetTraceback("all")
+		dir, err := s.saveTrace()
+		panic(fmt.Sprintf("seed %d hangs; its history is in %s (%v)", seed, dir, err))
+	})
+	defer watchdog.Stop()
 	synctest.Test(t, func(t *testing.T) {
 		s.t, s.trace.start = t, time.Now()
 		s.trace.printf("sim", "seed %d: %+v", seed, set)

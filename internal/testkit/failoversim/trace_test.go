@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -22,6 +24,16 @@ func (t *trace) printf(who, format string, args ...any) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	fmt.Fprintf(&t.text, "%8.3f %-6s %s\n", time.Since(t.start).Seconds(), who, fmt.Sprintf(format, args...))
+}
+
+// saveTrace writes the trace into a new directory that outlives the test.
+func (s *sim) saveTrace() (dir string, err error) {
+	if dir, err = os.MkdirTemp("", fmt.Sprintf("failoversim-seed-%d-", s.seed)); err != nil {
+		return "", err
+	}
+	s.trace.mu.Lock()
+	defer s.trace.mu.Unlock()
+	return dir, os.WriteFile(filepath.Join(dir, "trace.txt"), s.trace.text.Bytes(), 0o600)
 }
 
 // logger returns the log of a process, which falls silent when alive ends.
