@@ -46,6 +46,10 @@ type EnrolOptions struct {
 	// Status, if not nil, is called once a second with the progress.
 	Status func(EnrolStatus)
 
+	// Enrolled, if not nil, is called as soon as an agent has its key, with the time at
+	// which the successful attempt began. Calls may be concurrent.
+	Enrolled func(began time.Time)
+
 	// ask requests one key. Tests replace it.
 	ask func(ctx context.Context, server, name string) (agent.Key, error)
 }
@@ -83,6 +87,9 @@ func (o EnrolOptions) withDefaults() (EnrolOptions, error) {
 	o.Mark = cmp.Or(o.Mark, randomHex(8))
 	if o.Status == nil {
 		o.Status = func(EnrolStatus) {}
+	}
+	if o.Enrolled == nil {
+		o.Enrolled = func(time.Time) {}
 	}
 	if o.ask == nil {
 		return o, o.makeClients()
@@ -208,6 +215,7 @@ func (e *Enrolment) enrol(ctx context.Context, i int, intended time.Time) {
 		}
 		at := (i + try) % len(e.o.Servers)
 		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), e.o.Timeout)
+		began := time.Now()
 		key, err := e.o.ask(limited, e.o.Servers[at], name)
 		cancel()
 		if err == nil && key.Name != name {
@@ -215,6 +223,7 @@ func (e *Enrolment) enrol(ctx context.Context, i int, intended time.Time) {
 		}
 		if err == nil {
 			e.tally.enrolled(at, time.Since(intended), key)
+			e.o.Enrolled(began)
 			return
 		}
 		e.tally.failed(at, outcomeOf(err, name))

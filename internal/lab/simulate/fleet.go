@@ -47,6 +47,10 @@ type FleetOptions struct {
 	// needs a larger value. 0 means 1 s.
 	Risk time.Duration
 
+	// Killed, if not nil, reports whether a server has been killed since the given time.
+	// Risk then applies only to the connections that a kill has broken.
+	Killed func(server agentline.Server, since time.Time) bool
+
 	// Status, if not nil, is called once a second with the progress.
 	Status func(FleetStatus)
 }
@@ -69,6 +73,9 @@ func (o FleetOptions) withDefaults() (FleetOptions, error) {
 	}
 	o.Patience = cmp.Or(o.Patience, 30*time.Second)
 	o.Risk = cmp.Or(o.Risk, time.Second)
+	if o.Killed == nil {
+		o.Killed = func(agentline.Server, time.Time) bool { return true }
+	}
 	if o.Status == nil {
 		o.Status = func(FleetStatus) {}
 	}

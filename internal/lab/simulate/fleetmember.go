@@ -24,10 +24,12 @@ type fleetMember struct {
 	made   uint64 // events queued or sent so far
 	buffer []byte
 
-	mu     sync.Mutex
-	sent   uint64      // number of events written to a connection so far
-	recent []sentUntil // when events were sent on the current connection
-	risky  []span      // events sent shortly before a connection broke
+	mu      sync.Mutex
+	server  agentline.Server // of the current connection
+	dialled time.Time        // when the current connection was begun
+	sent    uint64           // number of events written to a connection so far
+	recent  []sentUntil      // when events were sent on the current connection
+	risky   []span           // events sent shortly before a connection broke
 }
 
 // sentUntil records the total number of events sent by a point in time.
@@ -55,11 +57,12 @@ func (m *fleetMember) send(events *eventmix.Source) {
 }
 
 // Connected counts the connection and resets the record of recent sends.
-func (m *fleetMember) Connected(agentline.Server, time.Duration) {
+func (m *fleetMember) Connected(server agentline.Server, took time.Duration) {
 	m.f.tally.connections.Add(1)
 	m.f.tally.connected.Add(1)
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.server, m.dialled = server, time.Now().Add(-took)
 	m.recent = append(m.recent[:0], sentUntil{total: m.sent})
 }
 
@@ -105,7 +108,7 @@ func (m *fleetMember) Disconnected(err error) {
 	m.f.tally.cuts.Add(1)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if before := m.recent[m.lastSafe(time.Now())].total; before < m.sent {
+	if before := m.recent[m.lastSafe(time.Now())].total; before < m.sent && m.f.o.Killed(m.server, m.dialled) {
 		m.risky = append(m.risky, span{before + 1, m.sent})
 	}
 }

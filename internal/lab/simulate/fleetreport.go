@@ -71,6 +71,9 @@ func (f *Fleet) status() FleetStatus {
 // Connections returns how many connections the agents have made.
 func (f *Fleet) Connections() int64 { return f.tally.connections.Load() }
 
+// Connected returns how many agents are connected at present.
+func (f *Fleet) Connected() int64 { return f.tally.connected.Load() }
+
 // Arrived returns how many events were found in the nodes' files.
 func (f *Fleet) Arrived() int64 {
 	if f.arrived == nil {

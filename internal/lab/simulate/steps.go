@@ -73,6 +73,13 @@ func (s *Simulation) forEachAgent(ctx context.Context, what string, do func(cont
 	return g.Wait()
 }
 
+// SetMaster tells Move that the named node has been elected master.
+func (s *Simulation) SetMaster(name string) {
+	if i := slices.IndexFunc(s.nodes, func(n node) bool { return n.name == name }); i >= 0 {
+		s.elected = i
+	}
+}
+
 // Move makes an agent report to another node and returns how long the master takes to
 // notice. It first waits for the next full second, because keep-alive times are whole
 // seconds: if two nodes report the same time, the master believes whichever report
@@ -99,7 +106,7 @@ func (s *Simulation) Move(ctx context.Context, id agent.ID, to string) (took tim
 	if err := s.apply(ctx, c, op{kind: opConnect, member: m}, began); err != nil {
 		return 0, err
 	}
-	err = awaitRow(ctx, &s.nodes[0], id, func(r agentRow) bool { return r.Node == to && r.Status == string(agent.Active) })
+	err = awaitRow(ctx, &s.nodes[s.elected], id, func(r agentRow) bool { return r.Node == to && r.Status == string(agent.Active) })
 	return time.Since(began), err
 }
 

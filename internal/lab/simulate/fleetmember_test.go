@@ -1,0 +1,34 @@
+package simulate
+
+import (
+	"testing"
+	"time"
+
+	"testudo/internal/agents/agentline"
+	"testudo/internal/installation/agent"
+)
+
+// The events sent just before a connection breaks may be lost only if its node was killed.
+func TestFleetMember_ExcusesOnlyKills(t *testing.T) {
+	key, _, err := agent.ParseKey("001 one any " + randomHex(64))
+	if err != nil {
+		t.Fatal(err)
+	}
+	killed, alive := agentline.Server{Address: "127.0.0.1:1"}, agentline.Server{Address: "127.0.0.1:2"}
+	f, err := NewFleet(FleetOptions{
+		Keys: []agent.Key{key}, Servers: []agentline.Server{killed, alive}, Risk: time.Hour,
+		Killed: func(server agentline.Server, _ time.Time) bool { return server == killed },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := f.members[0]
+	for i, server := range f.o.Servers {
+		m.Connected(server, 0)
+		m.Sent(1)
+		m.Disconnected(agentline.ErrClosed)
+		if got := m.atRisk(uint64(i + 1)); got != (server == killed) {
+			t.Errorf("the event to %s is excused: %t", server.Address, got)
+		}
+	}
+}
