@@ -12,7 +12,7 @@ import (
 // demoCmd implements "testudo demo".
 type demoCmd struct {
 	Once    bool `help:"Exit when the demonstration ends. The exit code is 1 if the nodes aren't in sync. The last line on standard output is JSON; everything else goes to standard error."`
-	Workers int  `default:"2" help:"Number of workers, 2 to 50."`
+	Workers int  `default:"2" help:"Number of nodes besides the master, 2 to 50. Two of them can take over from it."`
 	Keep    bool `help:"Keep the nodes' home directories afterwards."`
 }
 

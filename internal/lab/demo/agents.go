@@ -222,15 +222,16 @@ func (s *show) keepAgents(ctx context.Context) {
 	poll.Every(ctx, beatEvery, func() {
 		limited, cancel := context.WithTimeout(ctx, beatEvery)
 		defer cancel()
+		s.agents.SetMaster(s.fleet.Master().Name)
 		if err := s.agents.Beat(limited); err == nil {
 			s.moveRandomAgent(limited)
 		}
 	})
 }
 
-// moveRandomAgent moves a random agent to the next worker.
+// moveRandomAgent moves a random agent to the next of the nodes that began as workers.
 func (s *show) moveRandomAgent(ctx context.Context) {
-	workers := s.fleet.Workers()
+	workers := s.fleet.Nodes()[1:]
 	from := rand.IntN(len(workers)) //nolint:gosec // no secret
 	to := (from + 1) % len(workers)
 	ids := s.agents.Agents(workers[from].Name)

@@ -1,4 +1,4 @@
-// Package demo runs a master and its workers as local processes and walks through the
+// Package demo runs a cluster with an elected master as local processes and walks through the
 // cluster's features:
 //   - A changed rule reaches the workers, and a tampered file is restored.
 //   - Simulated agents report, move between workers and change groups.
@@ -6,6 +6,7 @@
 //   - A brute-force attack on that agent raises an alert, and an API call restarts it.
 //   - A token from one worker's HTTP API is good at another.
 //   - The agent's worker is killed; the agent fails over, and the demo counts lost events.
+//   - The master is killed just after an enrolment; another takes over and has the key.
 //
 // Afterwards the cluster keeps running for the user to experiment with.
 package demo
@@ -26,6 +27,8 @@ import (
 )
 
 const (
+	// masters is the number of master-eligible nodes.
+	masters = 3
 	// stepTimeout bounds one step of the demo.
 	stepTimeout = 20 * time.Second
 	// totalTimeout bounds all steps together when Options.Once is set.
@@ -63,6 +66,7 @@ type Result struct {
 	Failover  *Failover          `json:"failover"`    // what happened to the agent's events when its worker was killed
 	Assigned  map[string]float64 `json:"assigned_ms"` // time until each worker knew of a group assigned on the master
 	Returned  float64            `json:"returned_ms"` // time from restarting the killed worker until it had caught up
+	Takeover  *Takeover          `json:"takeover"`    // what happened when the master was killed
 	Took      float64            `json:"took_ms"`     // duration of the whole run
 	Homes     string             `json:"homes,omitempty"`
 }
@@ -95,7 +99,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 		}
 	}()
 	s.fleet, err = fleet.New(ctx, fleet.Options{
-		Workers: o.Workers, Keep: o.Keep, Program: o.Program, API: true, Prepare: prepare, ClusterJSON: clusterJSON,
+		Workers: o.Workers, Masters: masters, Keep: o.Keep, Program: o.Program, API: true, Prepare: prepare, ClusterJSON: clusterJSON,
 	})
 	if err != nil {
 		return result, fmt.Errorf("make the cluster: %w", err)
@@ -155,6 +159,7 @@ func (s *show) perform(ctx context.Context) error {
 		{"use the HTTP API", s.useAPI},
 		{"kill a worker and start it again", s.killAndReturn},
 		{"compare all nodes", s.compare},
+		{"kill the master", s.killMaster},
 	}
 	for _, step := range steps {
 		limited, cancel := context.WithTimeout(ctx, stepTimeout)

@@ -113,36 +113,40 @@ func TestDemo_Once(t *testing.T) {
 	if !r.Converged || r.Problem != "" || r.Workers != 2 || r.Files < 1 || len(r.Changed) != 2 || r.Homes != "" {
 		t.Errorf("got %+v", r)
 	}
-	if r.Agents["worker1"] != 11 || r.Agents["worker2"] != 13 {
+	if r.Agents["node2"] != 11 || r.Agents["node3"] != 13 {
 		t.Errorf("agents: %v", r.Agents)
 	}
 	if c := r.Call; c == nil || c.Delivered <= 0 || c.Answered <= 0 || len(c.Path) != 3 ||
-		c.Path[0].Node != "worker1" || c.Path[1].Node != "master" || c.Path[2].Node != "worker2" || c.Path[0].Took < c.Path[2].Took {
+		c.Path[0].Node != "node2" || c.Path[1].Node != "node1" || c.Path[2].Node != "node3" || c.Path[0].Took < c.Path[2].Took {
 		t.Errorf("call: %+v", c)
 	}
-	if e := r.Enrolled; e == nil || e.Agent != "025" || e.Node != "worker1" || e.Answered <= 0 || len(e.Known) != 3 {
+	if e := r.Enrolled; e == nil || e.Agent != "025" || e.Node != "node2" || e.Answered <= 0 || len(e.Known) != 3 {
 		t.Errorf("enrolled: %+v", e)
 	}
-	if a := r.Alert; a == nil || a.Node != "worker2" || a.Rule != "5763" || a.Level != 10 || a.After <= 0 {
+	if a := r.Alert; a == nil || a.Node != "node3" || a.Rule != "5763" || a.Level != 10 || a.After <= 0 {
 		t.Errorf("alert: %+v", a)
 	}
-	if f := r.Failover; f == nil || f.Arrived["worker1"] == 0 || f.Arrived["worker2"] == 0 || f.Arrived["worker1"]+f.Arrived["worker2"]+f.Lost != f.Sent {
+	if f := r.Failover; f == nil || f.Arrived["node2"] == 0 || f.Arrived["node3"] == 0 || f.Arrived["node2"]+f.Arrived["node3"]+f.Lost != f.Sent {
 		t.Errorf("failover: %+v", f)
 	}
+	if k := r.Takeover; k == nil || k.Agent != "026" || k.Killed != "node1" || k.Master == k.Killed || k.Elected <= 0 || k.Connected < k.Elected {
+		t.Errorf("takeover: %+v", k)
+	}
 	for name, ms := range map[string]float64{
-		"ready": r.Ready, "changed": r.Changed["worker1"], "healed": r.Healed, "returned": r.Returned, "took": r.Took,
-		"reported": r.Reported, "moved": r.Moved, "assigned": r.Assigned["worker2"],
-		"known": r.Enrolled.Known["worker2"],
+		"ready": r.Ready, "changed": r.Changed["node2"], "healed": r.Healed, "returned": r.Returned, "took": r.Took,
+		"reported": r.Reported, "moved": r.Moved, "assigned": r.Assigned["node3"],
+		"known": r.Enrolled.Known["node3"],
 	} {
 		if ms <= 0 || ms > 60_000 {
 			t.Errorf("%s took %v ms", name, ms)
 		}
 	}
 	for _, want := range []string{
-		"12 agents report to worker1", "moves from worker1 to worker2", "restart agent 025, which is connected to worker2", "routed it to the agent's node", "the answer arrived after", "All 24 agents are the same on all 3 nodes",
-		"tortoise-01, asks worker1 for a key", "it is agent 025 and has its key after", "SHA-256 of its key",
-		"ALERT at worker2 after", "fails over to worker1 after", "alerts at worker1",
-		"arrived at worker1 after", "arrived at worker2 after", "healed on worker1 after", "worker2 is back", "the same on all 3 nodes",
+		"12 agents report to node2", "moves from node2 to node3", "restart agent 025, which is connected to node3", "routed it to the agent's node", "the answer arrived after", "All 24 agents are the same on all 3 nodes",
+		"tortoise-01, asks node2 for a key", "it is agent 025 and has its key after", "SHA-256 of its key",
+		"ALERT at node3 after", "fails over to node2 after", "alerts at node2",
+		"arrived at node2 after", "arrived at node3 after", "healed on node2 after", "node3 is back", "the same on all 3 nodes",
+		"is the new master after", "agent 026 still has its key", "node1 is back as a worker",
 	} {
 		if !strings.Contains(shown.String(), want) {
 			t.Errorf("no %q in:\n%s", want, shown)
@@ -157,7 +161,7 @@ func TestDemo_InterruptedLeavesNothing(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	shown, wait := start(ctx, t, demo.Options{Once: true})
-	pid := shown.wait(t, `worker1 is ready \(process (\d+)`)[1]
+	pid := shown.wait(t, `node2 is ready \(process (\d+)`)[1]
 	cancel()
 	r, err := wait()
 	if !errors.Is(err, context.Canceled) || r.Converged || r.Problem == "" {
@@ -173,7 +177,7 @@ func TestDemo_InterruptedLeavesNothing(t *testing.T) {
 }
 
 // After the last step, the demo keeps running and restarts a worker that the user
-// kills.
+// kills. That is node1, the former master.
 func TestDemo_KeepsRunning(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -188,14 +192,14 @@ func TestDemo_KeepsRunning(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	shown.wait(t, `worker1 has exited`)
-	shown.wait(t, `(?s)worker1 has exited.*worker1 is in sync again`)
+	shown.wait(t, `node1 has exited`)
+	shown.wait(t, `(?s)node1 has exited.*node1 is in sync again`)
 	cancel()
 	r, err := wait()
 	if err != nil || !r.Converged {
 		t.Errorf("got %+v, %v", r, err)
 	}
-	if _, err := os.Stat(r.Homes + "/master/etc/ossec.conf"); err != nil {
+	if _, err := os.Stat(r.Homes + "/node1/etc/ossec.conf"); err != nil {
 		t.Errorf("the homes weren't kept: %v", err)
 	}
 }
@@ -208,7 +212,7 @@ func runCurl(t *testing.T, command string) {
 		}
 		shell := exec.CommandContext(t.Context(), "sh", "-c", command)
 		shell.Env = append(os.Environ(), "no_proxy=*")
-		if out, err := shell.CombinedOutput(); err != nil || !strings.Contains(string(out), `"name": "worker2"`) {
+		if out, err := shell.CombinedOutput(); err != nil || !strings.Contains(string(out), `"name": "node3"`) {
 			t.Errorf("%s: %v\n%s", command, err, out)
 		}
 	})

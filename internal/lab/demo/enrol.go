@@ -48,11 +48,7 @@ func (s *show) enrol(ctx context.Context) error {
 			return err
 		})
 	}
-	key, err := enrolport.Enrol(ctx, enrolport.ClientConfig{
-		Address: asked.EnrolAddress(),
-		CA:      filepath.Join(asked.Home, config.AuthCertificatePath),
-		Request: enrolment.Request{Name: enrolName, Version: "v4.7.5"},
-	})
+	key, err := requestKey(ctx, asked, enrolName)
 	answered := time.Since(began)
 	if err != nil {
 		end()
@@ -72,6 +68,15 @@ func (s *show) enrol(ctx context.Context) error {
 	s.result.Enrolled, s.key = e, key
 	s.showEnrolled(key, nodes, e)
 	return nil
+}
+
+// requestKey enrols an agent at a node.
+func requestKey(ctx context.Context, n *fleet.Node, name string) (agent.Key, error) {
+	return enrolport.Enrol(ctx, enrolport.ClientConfig{
+		Address: n.EnrolAddress(),
+		CA:      filepath.Join(n.Home, config.AuthCertificatePath),
+		Request: enrolment.Request{Name: name, Version: "v4.7.5"},
+	})
 }
 
 // sighting records a key in a node's client.keys and when it first appeared there.
@@ -102,7 +107,7 @@ func (s *show) showEnrolled(key agent.Key, nodes []*fleet.Node, e *Enrolled) {
 	s.out.Linef("  it is agent %s and has its key after %.0f ms; it can connect to any node that has the key:", e.Agent, e.Answered)
 	rows := make([][]string, 0, len(nodes))
 	for _, n := range nodes {
-		rows = append(rows, []string{n.Name, n.Role, e.Agent, fingerprint(key.Secret), fmt.Sprintf("%.0f ms", e.Known[n.Name])})
+		rows = append(rows, []string{n.Name, s.roleOf(n), e.Agent, fingerprint(key.Secret), fmt.Sprintf("%.0f ms", e.Known[n.Name])})
 	}
 	s.out.Linef("\n%s", screen.Table([]screen.Column{
 		{Title: "node"}, {Title: "role"}, {Title: "agent"}, {Title: "SHA-256 of its key"}, {Title: "there after", Right: true},

@@ -3,15 +3,12 @@ package demo
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"testudo/internal/files/filetree"
-	"testudo/internal/files/manifest"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/stats"
@@ -54,7 +51,7 @@ func writeRule(n *fleet.Node, level int) error {
 // start starts all nodes and waits until they are ready.
 func (s *show) start(ctx context.Context) error {
 	nodes := s.fleet.Nodes()
-	s.out.Linef("Starting a master and %d workers as separate processes in %s ...", len(nodes)-1, s.fleet.Dir())
+	s.out.Linef("Starting %d nodes as separate processes in %s ...", len(nodes), s.fleet.Dir())
 	began := time.Now()
 	bar := s.out.Progress("Nodes ready", int64(len(nodes)), screen.Pieces)
 	err := s.fleet.Start(ctx, func(n *fleet.Node) {
@@ -66,6 +63,7 @@ func (s *show) start(ctx context.Context) error {
 		return err
 	}
 	s.result.Ready = stats.Milliseconds(time.Since(began))
+	s.out.Linef("  %d of them are master-eligible; they have elected %s", masters, s.fleet.Master().Name)
 	s.started.Store(true)
 	s.showTable(ctx)
 	return nil
@@ -172,49 +170,17 @@ func (s *show) awaitRule(ctx context.Context, nodes []*fleet.Node, want []byte, 
 // compare waits until all nodes have the same files on disk and the same agents in
 // their databases.
 func (s *show) compare(ctx context.Context) error {
-	var err error
-	_ = poll.UntilTrue(ctx, redrawEvery, func() bool { // on a timeout, err still says which node differs
-		err = s.compareFiles(ctx)
-		return !errors.Is(err, errDiffers)
-	})
-	if err != nil {
+	if err := s.compareFiles(ctx); err != nil {
+		return err
+	}
+	return s.compareAgents(ctx)
+}
+
+func (s *show) compareFiles(ctx context.Context) (err error) {
+	if s.result.Files, err = s.fleet.WaitEqual(ctx); err != nil {
 		return err
 	}
 	s.showTable(ctx)
 	s.out.Linef("All %d files are the same on all %d nodes.", s.result.Files, len(s.fleet.Nodes()))
-	return s.compareAgents(ctx)
-}
-
-var errDiffers = errors.New("differs from the master")
-
-func (s *show) compareFiles(ctx context.Context) error {
-	master, err := scanFiles(ctx, s.fleet.Master())
-	if err != nil {
-		return err
-	}
-	s.result.Files = master.Len()
-	for _, n := range s.fleet.Workers() {
-		worker, err := scanFiles(ctx, n)
-		if err != nil {
-			return err
-		}
-		if d := manifest.Compare(master, worker); !d.Empty() {
-			return fmt.Errorf("%s %w: %d files missing, %d different, %d extra",
-				n.Name, errDiffers, len(d.Missing), len(d.Shared), len(d.Extra))
-		}
-	}
 	return nil
-}
-
-func scanFiles(ctx context.Context, n *fleet.Node) (*manifest.Manifest, error) {
-	tree, err := filetree.Open(n.Home, filetree.Options{Items: manifest.DefaultItems()})
-	if err != nil {
-		return nil, fmt.Errorf("read the files of %s: %w", n.Name, err)
-	}
-	defer tree.Close()
-	scan, err := tree.Scan(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("read the files of %s: %w", n.Name, err)
-	}
-	return scan.Manifest, nil
 }

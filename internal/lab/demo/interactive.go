@@ -25,6 +25,8 @@ func (s *show) hints() {
 	s.out.Linef("  edit     %s    and see it arrive", filepath.Join(master.Home, ruleFile))
 	s.out.Linef("  rm       %s    and see it come back", filepath.Join(worker.Home, ruleFile))
 	s.out.Linef("  kill -9  %d    (%s; it restarts after %.0f s)", worker.PID(), worker.Name, restartAfter.Seconds())
+	s.out.Linef("  kill -9  %d    (%s, the master; another node takes over)", master.PID(), master.Name)
+	s.out.Linef("  %s ctl masters --home %s", s.o.Command, worker.Home)
 	s.out.Linef("  %s files --home %s", s.o.Command, master.Home)
 	s.out.Linef("  %s agents --home %s --watch", s.o.Command, master.Home)
 	s.out.Linef("  %s ctl agents --home %s", s.o.Command, worker.Home)
@@ -38,8 +40,8 @@ func (s *show) hints() {
 	s.out.Linef("Ctrl-C stops the cluster.\n")
 }
 
-// keepRunning restarts dead nodes, keeps the agents alive and prints sync events, until
-// ctx ends.
+// keepRunning restarts dead nodes, keeps the agents alive and prints elections and sync
+// events, until ctx ends.
 func (s *show) keepRunning(ctx context.Context) {
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
@@ -47,7 +49,19 @@ func (s *show) keepRunning(ctx context.Context) {
 		tasks.Go(func() { s.supervise(ctx, n) })
 	}
 	tasks.Go(func() { s.keepAgents(ctx) })
+	tasks.Go(func() { s.followMaster(ctx) })
 	s.printSyncs(ctx)
+}
+
+// followMaster prints a line each time another node becomes the master, until ctx ends.
+func (s *show) followMaster(ctx context.Context) {
+	last := s.fleet.Master()
+	poll.Every(ctx, redrawEvery, func() {
+		if master, err := s.fleet.WaitMaster(ctx); err == nil && master != last {
+			last = master
+			s.out.Linef("%s  %s is the master", clock(time.Now()), master.Name)
+		}
+	})
 }
 
 // supervise restarts a node whenever its process exits.

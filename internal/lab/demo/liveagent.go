@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/agentline"
 	"testudo/internal/agents/nodedb"
+	"testudo/internal/installation/agent"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/stats"
 	"testudo/internal/platform/wakeup"
@@ -18,7 +19,7 @@ import (
 // s.
 const retryEvery = 100 * time.Millisecond
 
-// liveAgent runs the enrolled agent and counts its connections.
+// liveAgent runs an enrolled agent and counts its connections.
 type liveAgent struct {
 	agentline.NopWatcher
 	agent *agentline.Agent
@@ -28,6 +29,19 @@ type liveAgent struct {
 	starts  int              // number of connections made
 	stops   int              // number of connections ended
 	changed wakeup.Broadcast // notified when a count changes
+}
+
+// startAgent runs an agent until its disconnect method is called.
+func startAgent(ctx context.Context, key agent.Key, servers []agentline.Server) (*liveAgent, error) {
+	g := new(liveAgent)
+	var err error
+	if g.agent, err = agentline.New(agentline.Config{
+		Key: key, Servers: servers, NotifyTime: time.Second, RetryInterval: retryEvery, Retries: 1, Watcher: g,
+	}); err != nil {
+		return nil, err
+	}
+	g.stop = poll.Start(ctx, g.agent.Run)
+	return g, nil
 }
 
 // Connected counts a connection.
@@ -84,16 +98,12 @@ func (s *show) connect(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	node := workers[len(workers)-1]
 	s.out.Linef("The agent connects to %s, as if a load balancer had sent it there.", node.Name)
-	g := new(liveAgent)
+	began := time.Now()
 	var err error
-	if g.agent, err = agentline.New(agentline.Config{
-		Key: s.key, Servers: s.servers(), NotifyTime: time.Second, RetryInterval: retryEvery, Retries: 1, Watcher: g,
-	}); err != nil {
+	if s.live, err = startAgent(ctx, s.key, s.servers()); err != nil {
 		return err
 	}
-	began := time.Now()
-	g.stop, s.live = poll.Start(ctx, g.agent.Run), g
-	if err := g.await(ctx, 1, 0); err != nil {
+	if err := s.live.await(ctx, 1, 0); err != nil {
 		return fmt.Errorf("%s doesn't accept the agent: %w", node.Name, err)
 	}
 	s.out.Linef("  %s accepted it after %.0f ms", node.Name, stats.Milliseconds(time.Since(began)))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/filestate"
+	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/screen"
 )
@@ -64,13 +65,21 @@ func (s *show) states(ctx context.Context) []nodeRow {
 	}
 	list := make([]nodeRow, 0, len(s.fleet.Nodes()))
 	for _, n := range s.fleet.Nodes() {
-		st := nodeRow{name: n.Name, role: n.Role, pid: n.PID()}
+		st := nodeRow{name: n.Name, role: s.roleOf(n), pid: n.PID()}
 		st.NodeState, st.known = known[n.Name]
 		st.Connected = st.Connected && st.pid != 0
 		st.inStep = st.Connected && !st.InStepSince.IsZero() && st.ManifestSum == known[s.fleet.Master().Name].ManifestSum
 		list = append(list, st)
 	}
 	return list
+}
+
+// roleOf returns the role that the election has given a node.
+func (s *show) roleOf(n *fleet.Node) string {
+	if n == s.fleet.Master() {
+		return "master"
+	}
+	return "worker"
 }
 
 // settled reports whether the master has recorded every running node as in sync.
