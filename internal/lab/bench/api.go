@@ -86,10 +86,14 @@ func API(ctx context.Context, o APIOptions) (*APIReport, error) {
 	o.Progress(fmt.Sprintf("making %d agents", o.Agents))
 	seed := seedAgents(ctx, o.Agents)
 	cluster := fleet.Options{Workers: 2, Dir: o.Dir, API: true, Prepare: func(n *fleet.Node) error {
-		unlimited := strings.NewReplacer("#access:\n", "access:\n  max_request_per_minute: 0\n")
-		return errors.Join(seed(n), rewrite(filepath.Join(n.Home, config.APIConfPath), unlimited))
+		return errors.Join(seed(n), rewrite(filepath.Join(n.Home, config.APIConfPath), noRequestLimit()))
 	}}
 	return &b.report, withFleet(ctx, cluster, b.cluster)
+}
+
+// noRequestLimit edits api.yaml to turn off the limit on requests per minute.
+func noRequestLimit() *strings.Replacer {
+	return strings.NewReplacer("#access:\n", "access:\n  max_request_per_minute: 0\n")
 }
 
 func (b *apiBench) cluster(ctx context.Context, f *fleet.Fleet) error {

@@ -228,26 +228,8 @@ const cooldown = 3 * time.Second
 // reach each worker.
 func changes(ctx context.Context, o Options, f *fleet.Fleet, m *integritySamples) error {
 	for i := range o.Changes {
-		path := o.Tree.Path(i % o.Tree.Files)
-		content := fmt.Appendf(nil, "changed %d\n", i)
-		target := filepath.Join(f.Master().Home, path)
-		if err := os.WriteFile(target+".tmp", content, 0o660); err != nil {
-			return err
-		}
-		if err := os.Rename(target+".tmp", target); err != nil {
-			return err
-		}
-		saved := time.Now()
-		took := make([]time.Duration, len(f.Workers()))
-		g, ctx := errgroup.WithContext(ctx)
-		for w, n := range f.Workers() {
-			g.Go(func() error {
-				err := waitContent(ctx, filepath.Join(n.Home, path), content)
-				took[w] = time.Since(saved)
-				return err
-			})
-		}
-		if err := g.Wait(); err != nil {
+		took, err := changeFile(ctx, f, o.Tree.Path(i%o.Tree.Files), fmt.Appendf(nil, "changed %d\n", i))
+		if err != nil {
 			return err
 		}
 		last := time.Duration(0)
@@ -259,6 +241,28 @@ func changes(ctx context.Context, o Options, f *fleet.Fleet, m *integritySamples
 		m.finishPart()
 	}
 	return nil
+}
+
+// changeFile saves a file on the master, and returns how long each worker takes to get it.
+func changeFile(ctx context.Context, f *fleet.Fleet, path string, content []byte) ([]time.Duration, error) {
+	target := filepath.Join(f.Master().Home, path)
+	if err := os.WriteFile(target+".tmp", content, 0o660); err != nil {
+		return nil, err
+	}
+	if err := os.Rename(target+".tmp", target); err != nil {
+		return nil, err
+	}
+	saved := time.Now()
+	took := make([]time.Duration, len(f.Workers()))
+	g, ctx := errgroup.WithContext(ctx)
+	for w, n := range f.Workers() {
+		g.Go(func() error {
+			err := waitContent(ctx, filepath.Join(n.Home, path), content)
+			took[w] = time.Since(saved)
+			return err
+		})
+	}
+	return took, g.Wait()
 }
 
 func waitContent(ctx context.Context, path string, want []byte) error {

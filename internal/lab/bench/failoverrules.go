@@ -1,0 +1,121 @@
+package bench
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"testudo/api/client"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
+)
+
+// ruleDir is the directory of uploaded rules, relative to a home.
+const ruleDir = "etc/rules"
+
+func ruleName(number int) string { return fmt.Sprintf("bench_%d.xml", number) }
+
+// ruleContent returns a rule file that no other number has.
+func ruleContent(number int) []byte {
+	return fmt.Appendf(nil, `<group name="bench,">
+  <rule id="%d" level="3">
+    <match>benchmark rule %d fires</match>
+    <description>A rule of the benchmark.</description>
+  </rule>
+</group>
+`, 200_000+number, number)
+}
+
+// uploader uploads rule files through the HTTP API, at one node after the other. Each
+// upload is a new file, because overwriting would hide the loss of an earlier one.
+type uploader struct {
+	clients      []*client.Client
+	interval     time.Duration
+	count        atomic.Int64 // len(acknowledged), for other goroutines
+	acknowledged []int        // numbers of the files
+	failures     map[string]int
+}
+
+// newUploader logs in at every node. rate is the number of uploads per second.
+func newUploader(ctx context.Context, f *fleet.Fleet, rate float64) (*uploader, error) {
+	u := &uploader{interval: time.Duration(float64(time.Second) / rate), failures: map[string]int{}}
+	defer u.closeIdle()
+	for _, n := range f.Nodes() {
+		c, err := client.New(client.Config{URL: n.APIURL(), CAFile: n.APICertificate(), User: fleet.APIUser, Password: f.APIPassword()})
+		if err != nil {
+			return nil, err
+		}
+		u.clients = append(u.clients, c)
+		if _, err := c.Token(ctx); err != nil {
+			return nil, fmt.Errorf("%s: %w", n.Name, err)
+		}
+	}
+	return u, nil
+}
+
+func (u *uploader) closeIdle() {
+	for _, c := range u.clients {
+		c.Close()
+	}
+}
+
+// run uploads files until ctx ends. It lets the last upload finish.
+func (u *uploader) run(ctx context.Context) {
+	defer u.closeIdle()
+	number := 0
+	poll.Every(ctx, u.interval, func() {
+		number++
+		if err := withTimeout(context.WithoutCancel(ctx), func(ctx context.Context) error { return u.upload(ctx, number) }); err != nil {
+			u.failures[failureText(err)]++
+		} else {
+			u.acknowledged = append(u.acknowledged, number)
+			u.count.Add(1)
+		}
+	})
+}
+
+// awaitMore waits until more than count uploads have been acknowledged.
+func (u *uploader) awaitMore(ctx context.Context, count int64) error {
+	if err := poll.UntilTrue(ctx, 10*time.Millisecond, func() bool { return u.count.Load() > count }); err != nil {
+		return fmt.Errorf("no upload of a rule file succeeds: %w", err)
+	}
+	return nil
+}
+
+func (u *uploader) upload(ctx context.Context, number int) error {
+	answer, err := u.clients[number%len(u.clients)].PutRuleFile(ctx, ruleName(number), nil, ruleContent(number))
+	if err != nil {
+		return err
+	}
+	return client.Failure(answer.Data.FailedItems)
+}
+
+// failureText describes a failed upload without the file's name and the port.
+func failureText(err error) string {
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		general := *e
+		general.IDs = nil
+		return general.Error()
+	}
+	return "no answer from the node"
+}
+
+// check counts the acknowledged files that any of the homes lacks. run has returned.
+func (u *uploader) check(homes []string) Changes {
+	c := Changes{Acknowledged: len(u.acknowledged), Failures: u.failures}
+	for _, number := range u.acknowledged {
+		if slices.ContainsFunc(homes, func(home string) bool {
+			content, err := os.ReadFile(filepath.Join(home, ruleDir, ruleName(number)))
+			return err != nil || !bytes.Equal(content, ruleContent(number))
+		}) {
+			c.Lost++
+		}
+	}
+	return c
+}
