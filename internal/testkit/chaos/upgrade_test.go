@@ -1,0 +1,143 @@
+package chaos
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"testudo/internal/agents/agentline"
+	"testudo/internal/cluster/masterport"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
+	"testudo/internal/lab/simulate"
+)
+
+// A cluster of the previous release is upgraded node by node while agents enrol and send
+// events. It then becomes highly available without a stop, and loses its master.
+func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
+	previous := os.Getenv("TESTUDO_PREVIOUS_BINARY")
+	if previous == "" {
+		t.Skip("TESTUDO_PREVIOUS_BINARY doesn't name the binary of a release without the election")
+	}
+	current, err := os.Executable()
+	must(t, err)
+	f := startCluster(t, fleet.Options{Workers: 2, Program: previous, Prepare: renameMaster})
+	master, workers := f.Master(), f.Workers()
+	const agentCount = 30
+	agents, stopAgents := connectAgents(t, f, agentCount)
+	load := startEnrolLoad(t, f)
+	checkServed := func(step string) {
+		t.Helper()
+		load.waitNext(t)
+		before := agents.Arrived()
+		eventually(t, time.Minute, func() string {
+			if connected, alerts := agents.Connected(), agents.Arrived()-before; connected < agentCount || alerts < 2*agentCount {
+				return fmt.Sprintf("%s: %d agents are connected, and have raised %d alerts", step, connected, alerts)
+			}
+			return ""
+		})
+		t.Log(step)
+	}
+	checkServed("the previous release runs")
+
+	for _, n := range []*fleet.Node{workers[0], master, workers[1]} {
+		must(t, n.Stop(within(t, time.Minute)))
+		n.SetProgram(current)
+		must(t, n.Start())
+		must(t, n.WaitReady(within(t, time.Minute)))
+		checkServed(n.Name + " is upgraded")
+	}
+
+	cuts := agents.Report().Cuts
+	shareMastersKey(t, master, workers)
+	for _, n := range workers {
+		runCommand(t, "ctl", "masters", "add", n.Name, "--address", n.ElectionAddress(), "--home", master.Home)
+		checkServed(n.Name + " is master-eligible")
+	}
+	if broken := agents.Report().Cuts - cuts; broken > 0 {
+		t.Errorf("%d connections of agents broke while the masters were added", broken)
+	}
+
+	must(t, master.Kill())
+	checkServed(electedMaster(t, f).Name + " has taken over")
+	must(t, master.Start())
+	must(t, master.WaitReady(within(t, time.Minute)))
+	if r, err := master.Election(t.Context()); err != nil || r.Role != string(config.Worker) {
+		t.Errorf("the former master has returned as %+v, %v", r, err)
+	}
+
+	load.checkKeys(t, f)
+	waitEqual(t, f, time.Minute)
+	stopAgents()
+	r := agents.Report()
+	t.Logf("%d events sent, %d lost in the last second before %d connections broke", r.Sent, r.Excused, r.Cuts)
+	if r.Problem != "" {
+		t.Errorf("%s: %v", r.Problem, r.Examples)
+	}
+}
+
+// renameMaster gives a fleet's master a name that it can keep as a worker.
+func renameMaster(n *fleet.Node) error {
+	if n.Role != "master" {
+		return nil
+	}
+	n.Name = "first"
+	path := filepath.Join(n.Home, config.ConfPath)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(path, bytes.Replace(text, []byte("<node_name>master<"), []byte("<node_name>first<"), 1), 0o660)
+}
+
+// connectAgents enrols agents and lets them report logins. An agent whose node stops moves
+// to the next one.
+func connectAgents(t *testing.T, f *fleet.Fleet, count int) (agents *simulate.Fleet, stop func()) {
+	t.Helper()
+	e, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: enrolAddresses(f), Count: count, Clients: 4})
+	must(t, err)
+	e.Run(t.Context())
+	servers := make([]agentline.Server, len(f.Nodes()))
+	for i, n := range f.Nodes() {
+		servers[i].Address = n.AgentAddress()
+	}
+	waitEqual(t, f, time.Minute)
+	agents, err = simulate.NewFleet(simulate.FleetOptions{
+		Keys: e.Keys(), Servers: servers, Rate: 100, Retries: 1, RetryInterval: 100 * time.Millisecond, Homes: fleet.Homes(f.Nodes()), Alerts: true,
+	})
+	must(t, err)
+	stop = poll.Start(t.Context(), agents.Run)
+	t.Cleanup(stop)
+	return agents, stop
+}
+
+// shareMastersKey creates etc/masters.key on the master and copies it to the workers.
+func shareMastersKey(t *testing.T, master *fleet.Node, workers []*fleet.Node) {
+	t.Helper()
+	path := filepath.Join(master.Home, home.MastersKeyPath)
+	_, err := masterport.CreateKey(path)
+	must(t, err)
+	key, err := os.ReadFile(path)
+	must(t, err)
+	for _, n := range workers {
+		must(t, os.WriteFile(filepath.Join(n.Home, home.MastersKeyPath), key, 0o640))
+	}
+}
+
+// runCommand runs the testudo program in a process of its own.
+func runCommand(t *testing.T, args ...string) {
+	t.Helper()
+	program, err := os.Executable()
+	must(t, err)
+	cmd := exec.CommandContext(within(t, time.Minute), program, args...)
+	cmd.Args[0] = "testudo"
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("testudo %v: %v\n%s", args, err, out)
+	}
+}
