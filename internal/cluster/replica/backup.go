@@ -199,10 +199,10 @@ func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 // restore stages the tables in many entries, and switches to them in one.
 func (s *Lease) restore(ctx context.Context, t *tables, reason string) error {
 	l := s.l
-	if err := l.takeTurn(ctx); err != nil {
+	if err := l.acquire(ctx, l.turn); err != nil {
 		return err
 	}
-	defer l.endTurn()
+	defer l.turn.release()
 	if err := l.commit(kindDiscard); err != nil {
 		return err
 	}

@@ -32,8 +32,8 @@ func (c leaseContents) Open(ctx context.Context, d digest) (io.ReadCloser, error
 	return c.in.r.contents.Open(d)
 }
 
-func (in *instance) withContents(ctx context.Context, s server, digests []digest, transfer func(context.Context, net.Conn, []digest) error) error {
-	conn, err := dial(ctx, in.cfg.Net, s.Address, ProtocolContents)
+func (r *Replica) withContents(ctx context.Context, s server, digests []digest, transfer func(context.Context, net.Conn, []digest) error) error {
+	conn, err := dial(ctx, r.cfg.Net, s.Address, ProtocolContents)
 	if err == nil {
 		err = transfer(ctx, conn, digests)
 		_ = conn.Close() // a failed transfer has closed it already
@@ -44,23 +44,41 @@ func (in *instance) withContents(ctx context.Context, s server, digests []digest
 	return nil
 }
 
-// spread returns when a majority of the voters, this node included, has the contents on
-// disk. The other members fetch them after the commit.
-func (in *instance) spread(ctx context.Context, digests []digest) error {
-	if err := in.fetch(ctx, digests); err != nil {
-		return err
+// spreadAndLock returns when a majority of the voters has the contents on disk. After a
+// success the caller holds l.voters.
+func (l *leadership) spreadAndLock(ctx context.Context, digests []digest) error {
+	for {
+		voters, start := votersOf(l.in.servers()), time.Now()
+		if err := l.in.fetch(ctx, digests); err != nil {
+			return err
+		}
+		if err := l.in.spread(ctx, digests, voters); err != nil {
+			return err
+		}
+		if err := l.acquire(ctx, l.voters); err != nil {
+			return err
+		}
+		// During a long transfer, a node may have collected the first contents again.
+		if slices.Equal(voters, votersOf(l.in.servers())) && time.Since(start) < collectInterval/2 {
+			return nil
+		}
+		l.voters.release()
 	}
+}
+
+// spread returns when a majority of voters has the contents on disk. This node must be one
+// of the voters. The other members fetch the contents after the commit.
+func (in *instance) spread(ctx context.Context, digests []digest, voters []server) error {
 	if err := in.r.contents.Sync(digests...); err != nil {
 		return err
 	}
-	servers := in.servers()
-	needed := countVoters(servers) / 2
-	others := slices.DeleteFunc(servers, func(s server) bool { return !s.Voter || s.ID == in.id.serverID() })
+	needed := len(voters) / 2
+	others := slices.DeleteFunc(slices.Clone(voters), withID(in.id.serverID()))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	results := make(chan error, len(others))
 	for _, s := range others {
-		go func() { results <- in.withContents(ctx, s, digests, in.r.contents.Send) }()
+		go func() { results <- in.r.withContents(ctx, s, digests, in.r.contents.Send) }()
 	}
 	var failures error
 	for range others {
@@ -78,14 +96,17 @@ func (in *instance) spread(ctx context.Context, digests []digest) error {
 
 // fetch copies the contents that this node lacks from the other members.
 func (in *instance) fetch(ctx context.Context, digests []digest) error {
-	store := in.r.contents
-	lacking := slices.DeleteFunc(slices.Clone(digests), store.Has)
+	return in.r.fetchFrom(ctx, in.sources(), digests)
+}
+
+func (r *Replica) fetchFrom(ctx context.Context, sources []server, digests []digest) error {
+	lacking := slices.DeleteFunc(slices.Clone(digests), r.contents.Has)
 	if len(lacking) == 0 {
 		return nil
 	}
 	var failures error
-	for _, s := range in.sources() {
-		err := in.withContents(ctx, s, lacking, store.Fetch)
+	for _, s := range sources {
+		err := r.withContents(ctx, s, lacking, r.contents.Fetch)
 		if err == nil || ctx.Err() != nil {
 			return err
 		}

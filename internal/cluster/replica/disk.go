@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -67,8 +68,12 @@ func createDisk(cfg Config, id identity, t *tables, term uint64) (err error) {
 // the node may have forgotten anything.
 func openDisk(cfg Config, id identity) (*disk, error) {
 	dir := cfg.raftDir(id)
-	if !logstore.Exists(dir) {
-		return nil, fmt.Errorf("%s: %w: the log is missing", dir, logstore.ErrDamaged)
+	// The log may be empty after a snapshot, so the store can't tell that it had a vote.
+	for _, name := range []string{logstore.LogFile, logstore.VoteFile} {
+		path := filepath.Join(dir, name)
+		if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("%s: %w: it is missing", path, logstore.ErrDamaged)
+		}
 	}
 	snaps, err := openSnapshots(cfg, dir)
 	if err != nil {
@@ -155,13 +160,7 @@ func (*guardedLog) IsMonotonic() bool { return true }
 func (g *guardedLog) GetLog(index uint64, e *raft.Log) error {
 	err := g.Store.GetLog(index, e)
 	if errors.Is(err, raft.ErrLogNotFound) {
-		// A follower looks for the predecessor of new entries only in its log. Raft never
-		// sends this stand-in, because it can't find the entry before it.
-		if snapshot := g.snapshots.latest(); index == snapshot.Index {
-			*e = raft.Log{Index: index, Term: snapshot.Term, Type: raft.LogNoop}
-			return nil
-		}
-		return raft.ErrLogNotFound
+		return raft.ErrLogNotFound // raft compares with ==
 	}
 	if err != nil {
 		g.fail(err)

@@ -22,16 +22,16 @@ var errNoSuccessor = errors.New("no other master-eligible node is reachable and 
 // one. The lease goes on while that node catches up. If the hand-over fails after that, this
 // node calls an election, so that the next lease has a new term.
 func (l *leadership) handOver(ctx context.Context, name, reason string) error {
-	if err := l.takeTurn(ctx); err != nil {
+	if err := l.acquire(ctx, l.turn); err != nil {
 		return err
 	}
-	defer l.endTurn()
+	defer l.turn.release()
 	target, err := l.chooseSuccessor(ctx, name)
 	if err != nil {
 		return err
 	}
 	if !target.Voter { // the second of two members
-		if err := l.makeVoter(target); err != nil {
+		if err := l.makeVoter(ctx, target); err != nil {
 			return err
 		}
 	}

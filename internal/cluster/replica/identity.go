@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/raft"
@@ -114,14 +115,8 @@ func isWitness(id raft.ServerID) bool { return strings.HasPrefix(string(id), kin
 
 func (s server) name() string { return nameOf(s.ID) }
 
-func countVoters(servers []server) int {
-	n := 0
-	for _, s := range servers {
-		if s.Voter {
-			n++
-		}
-	}
-	return n
+func votersOf(servers []server) []server {
+	return slices.DeleteFunc(slices.Clone(servers), func(s server) bool { return !s.Voter })
 }
 
 func findServer(servers []server, match func(server) bool) (server, bool) {
@@ -144,7 +139,7 @@ func withName(name string) func(server) bool {
 // isOnlyVoter reports whether the node with this ID is the majority by itself.
 func isOnlyVoter(servers []server, id raft.ServerID) bool {
 	self, _ := findServer(servers, withID(id))
-	return self.Voter && countVoters(servers) == 1
+	return self.Voter && len(votersOf(servers)) == 1
 }
 
 // successor returns the identity of the same node with an empty log, in lineage l.

@@ -222,10 +222,16 @@ func (in *instance) servers() []server {
 	return servers
 }
 
+// lastLogged returns the "index" or the "term" of the last entry that raft has appended, or
+// 0. Unlike raft.LastIndex, it ignores the snapshot.
+func (in *instance) lastLogged(field string) uint64 {
+	n, _ := strconv.ParseUint(in.raft.Stats()["last_log_"+field], 10, 64) // always a number
+	return n
+}
+
 // lastTerm returns the term of the newest entry.
 func (in *instance) lastTerm() uint64 {
-	term, _ := strconv.ParseUint(in.raft.Stats()["last_log_term"], 10, 64) // 0 if there is none
-	return max(term, in.disk.snapshots.latest().Term)
+	return max(in.lastLogged("term"), in.disk.snapshots.latest().Term)
 }
 
 // compact takes a snapshot whenever the log has grown enough.

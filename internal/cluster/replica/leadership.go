@@ -31,7 +31,10 @@ type leadership struct {
 	began time.Time
 	wake  chan struct{}
 	// turn is held during a change of members, a hand-over or a restore.
-	turn chan struct{}
+	turn semaphore
+	// voters is held while the voters change, and while an entry that names contents is
+	// committed. So each such entry is on a majority of the voters before or after a change.
+	voters semaphore
 
 	begun atomic.Bool // the tables show all earlier terms
 	ready atomic.Bool // Lease.Ready was called
@@ -44,7 +47,10 @@ type leadership struct {
 }
 
 func newLeadership(in *instance, term uint64) *leadership {
-	l := &leadership{in: in, term: term, began: time.Now(), wake: make(chan struct{}, 1), turn: make(chan struct{}, 1), waiting: map[uint64]chan struct{}{}}
+	l := &leadership{
+		in: in, term: term, began: time.Now(), wake: make(chan struct{}, 1),
+		turn: make(semaphore, 1), voters: make(semaphore, 1), waiting: map[uint64]chan struct{}{},
+	}
 	l.ctx, l.end = context.WithCancelCause(in.ctx)
 	return l
 }
@@ -116,10 +122,15 @@ func (l *leadership) isIdle() bool {
 	return len(l.waiting) == 0
 }
 
-// takeTurn waits for l.turn. The caller must call endTurn if it succeeds.
-func (l *leadership) takeTurn(ctx context.Context) error {
+// semaphore is a lock for which a caller can stop waiting. Its capacity is 1.
+type semaphore chan struct{}
+
+func (s semaphore) release() { <-s }
+
+// acquire waits for s, until ctx or the leadership ends.
+func (l *leadership) acquire(ctx context.Context, s semaphore) error {
 	select {
-	case l.turn <- struct{}{}:
+	case s <- struct{}{}:
 		return nil
 	case <-l.ctx.Done():
 		return ledger.ErrDeposed
@@ -127,8 +138,6 @@ func (l *leadership) takeTurn(ctx context.Context) error {
 		return ctx.Err()
 	}
 }
-
-func (l *leadership) endTurn() { <-l.turn }
 
 // waitFor checks a condition at intervals until it holds, or ctx or the leadership ends.
 func (l *leadership) waitFor(ctx context.Context, interval time.Duration, condition func() bool) error {

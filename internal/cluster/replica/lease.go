@@ -115,15 +115,17 @@ func (s *Lease) commit(ctx context.Context, kind entryKind, changes []ledger.Cha
 	if named := digests(slices.Values(changes)); len(named) > 0 {
 		sending, cancel := context.WithCancel(ctx)
 		stop := context.AfterFunc(s.ctx, cancel)
-		err := s.l.in.spread(sending, named)
+		err := s.l.spreadAndLock(sending, named)
 		stop()
 		cancel()
 		switch {
-		case s.ctx.Err() != nil:
+		case err == nil:
+			defer s.l.voters.release()
+		case s.ctx.Err() != nil || errors.Is(err, ledger.ErrDeposed):
 			return ledger.ErrDeposed
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case err != nil:
+		default:
 			return fmt.Errorf("%w: %w", ledger.ErrContents, err)
 		}
 	}

@@ -1,9 +1,11 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -18,6 +20,9 @@ const (
 	// fewestVoters is the smallest number of voters, above one, that survives a failure.
 	// Two voters would stop whenever either of them does.
 	fewestVoters = 3
+	// spreadTimeout limits how long a change of the voters holds up commits with contents.
+	// The members normally have all contents already.
+	spreadTimeout = 5 * time.Second
 )
 
 var (
@@ -42,16 +47,41 @@ func (l *leadership) changeMembers(submit func(*raft.Raft)) error {
 	return nil
 }
 
-func (l *leadership) makeVoter(s server) error {
-	err := l.changeMembers(func(r *raft.Raft) { r.AddVoter(s.ID, raft.ServerAddress(s.Address), 0, writeTimeout) })
+// changeVoters is changeMembers for a change after which the contents may no longer be on a
+// majority. It first copies them to a majority of holders, which include this node.
+func (l *leadership) changeVoters(ctx context.Context, holders []server, submit func(*raft.Raft)) error {
+	if err := l.acquire(ctx, l.voters); err != nil {
+		return err
+	}
+	defer l.voters.release()
+	ctx, cancel := context.WithTimeout(ctx, spreadTimeout)
+	defer cancel()
+	named := slices.Collect(maps.Keys(l.in.machine.named()))
+	if held := slices.DeleteFunc(named, func(d digest) bool { return !l.in.r.contents.Has(d) }); len(held) > 0 {
+		if err := l.in.spread(ctx, held, holders); err != nil {
+			return fmt.Errorf("%w: %w", ledger.ErrContents, err)
+		}
+	}
+	return l.changeMembers(submit)
+}
+
+// makeVoter gives a member all contents, and then its vote.
+func (l *leadership) makeVoter(ctx context.Context, s server) error {
+	err := l.changeVoters(ctx, []server{{ID: l.in.id.serverID()}, s}, func(r *raft.Raft) {
+		r.AddVoter(s.ID, raft.ServerAddress(s.Address), 0, writeTimeout)
+	})
 	if err == nil {
 		l.in.cfg.Log.Info(fmt.Sprintf("Node %s has caught up and votes from now on", s.name()))
 	}
 	return err
 }
 
-func (l *leadership) drop(s server) error {
-	return l.changeMembers(func(r *raft.Raft) { r.RemoveServer(s.ID, 0, writeTimeout) })
+func (l *leadership) drop(ctx context.Context, s server) error {
+	holders := slices.DeleteFunc(votersOf(l.in.servers()), withID(s.ID))
+	if !s.Voter || len(holders) < fewestVoters { // of two voters, one is in every majority
+		holders = []server{{ID: l.in.id.serverID()}}
+	}
+	return l.changeVoters(ctx, holders, func(r *raft.Raft) { r.RemoveServer(s.ID, 0, writeTimeout) })
 }
 
 // admit adds a node as a non-voter, in place of its earlier identity if there is one. For a
@@ -65,20 +95,21 @@ func (l *leadership) admit(ctx context.Context, node report) (err error) {
 			l.refusal.name, l.refusal.text = name, err.Error()
 		}
 	}()
-	if err := l.takeTurn(ctx); err != nil {
+	if err := l.acquire(ctx, l.turn); err != nil {
 		return err
 	}
-	defer l.endTurn()
+	defer l.turn.release()
 	servers := l.in.servers()
 	old, known := findServer(servers, withName(name))
 	other, taken := findServer(servers, func(s server) bool { return s.Address == node.Address && s.name() != name })
 	switch {
 	case node.Lineage.exists() && node.Lineage != l.in.id.Lineage:
 		return errors.New("the node belongs to another lineage")
-	case l.in.machine.has(tableRemoved, name):
-		return errRemoved
 	case old.ID == node.ID && old.Address == node.Address:
 		return nil
+	case old.ID != node.ID && l.in.machine.has(tableRemoved, name):
+		// The node deletes its log, so it must be out of the configuration for certain.
+		return cmp.Or(l.commit(kindChange), errRemoved)
 	case !l.in.machine.has(tableCluster, keyReady):
 		return errNotReady
 	case taken:
@@ -90,7 +121,7 @@ func (l *leadership) admit(ctx context.Context, node report) (err error) {
 		return err
 	}
 	if known && old.ID != node.ID {
-		if err := l.drop(old); err != nil {
+		if err := l.drop(ctx, old); err != nil {
 			return err
 		}
 	}
@@ -136,25 +167,25 @@ func (l *leadership) adjustMembers(ctx context.Context) {
 		}
 		cancel()
 	}
-	if l.takeTurn(ctx) != nil {
+	if l.acquire(ctx, l.turn) != nil {
 		return
 	}
-	defer l.endTurn()
+	defer l.turn.release()
 	if !slices.Equal(servers, l.in.servers()) {
 		wakeup.Notify(l.wake)
 		return
 	}
-	// A failure below ends the leadership, and the next leader tries again.
+	// After a failure below, the next call or the next leader tries again.
 	for _, s := range servers {
 		other := s.ID != l.in.id.serverID()
 		switch {
 		case other && l.in.machine.has(tableRemoved, s.name()) && l.checkMajorityWithout(s) == nil:
-			_ = l.drop(s)
+			_ = l.drop(ctx, s)
 			return
 		case other && s.Voter && len(servers) < fewestVoters && !l.in.id.Witness:
 			_ = l.changeMembers(func(r *raft.Raft) { r.DemoteVoter(s.ID, 0, writeTimeout) })
-		case slices.Contains(caughtUp, s) && countVoters(servers)+len(caughtUp) >= fewestVoters:
-			_ = l.makeVoter(s)
+		case slices.Contains(caughtUp, s) && len(votersOf(servers))+len(caughtUp) >= fewestVoters:
+			_ = l.makeVoter(ctx, s)
 		}
 	}
 }
@@ -205,10 +236,10 @@ func (l *leadership) remove(ctx context.Context, name string) error {
 }
 
 func (l *leadership) expel(ctx context.Context, s server) error {
-	if err := l.takeTurn(ctx); err != nil {
+	if err := l.acquire(ctx, l.turn); err != nil {
 		return err
 	}
-	defer l.endTurn()
+	defer l.turn.release()
 	s, known := findServer(l.in.servers(), withID(s.ID))
 	if !known {
 		return ledger.ErrDeposed // the members have changed meanwhile, so the caller repeats
@@ -224,7 +255,7 @@ func (l *leadership) expel(ctx context.Context, s server) error {
 	if err := l.commit(kindChange, ledger.Put(tableRemoved, s.name(), nil)); err != nil {
 		return err
 	}
-	return l.drop(s)
+	return l.drop(ctx, s)
 }
 
 // checkMember succeeds once a node has caught up, and has its vote if it is to have one.

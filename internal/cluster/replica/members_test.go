@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"testudo/internal/cluster/replica/content"
+	"testudo/internal/installation/ledger"
 )
 
 func (c *cluster) wantError(err error, text string) {
@@ -169,5 +172,96 @@ func TestCommand_WithoutAMaster(t *testing.T) {
 		if a, _ := s.Member("a"); a.Reachable || s.Majority || s.Reason != "lost contact with a" {
 			t.Errorf("Survey: %+v", s)
 		}
+	})
+}
+
+// The master may die between recording a removal and changing the members.
+func TestRemove_NodeKeepsItsLogWhileItVotes(t *testing.T) {
+	formed(t, three, func(t *testing.T, c *cluster) {
+		a, lease := c.master()
+		c.kill("b")
+		time.Sleep(time.Second)
+		c.must(lease.l.commit(kindChange, ledger.Put(tableRemoved, "c", nil)))
+		c.must(c.nodes["c"].join(t.Context(), c.nodes["c"].instance().id, a.name))
+		if c.nodes["c"].Status().Removed {
+			t.Fatal("the node has deleted a log that the majority needs")
+		}
+		c.put(lease, "1")
+		c.start("b")
+		c.eventually("c is removed", 10*time.Second, func() bool { return c.nodes["c"].Status().Removed })
+	})
+}
+
+func TestHandOver_SecondOfTwoGetsTheContentsOfCommitsUnderWay(t *testing.T) {
+	formed(t, two, func(t *testing.T, c *cluster) {
+		a, lease := c.master()
+		b := c.nodes["b"]
+		c.must(b.WaitMember(t.Context(), "b"))
+		// The commit comes after the master has seen that b has caught up.
+		c.preventFetches([]string{"b"}, one)
+		c.must(c.putFile(lease, "file"))
+		target, _ := findServer(a.instance().servers(), withName("b"))
+		c.must(lease.l.acquire(t.Context(), lease.l.turn))
+		c.must(lease.l.makeVoter(t.Context(), target))
+		record, _ := lease.Get(ledger.Files, "file")
+		if !b.contents.Has(record.Content) {
+			t.Error("b votes, but lacks an acknowledged file")
+		}
+		lease.l.turn.release()
+	})
+}
+
+func TestCommit_SpreadsContentsAgainForNewVoters(t *testing.T) {
+	formed(t, three, func(t *testing.T, c *cluster) {
+		a, lease := c.master()
+		// The commit begins with three voters, and ends with five.
+		joined := make(chan struct{})
+		c.nodes["b"].setFault(func(op string) error {
+			if op == content.OpSync {
+				<-joined
+			}
+			return nil
+		})
+		c.nodes["c"].setFault(contentsFull)
+		committed := make(chan error)
+		go func() { committed <- c.putFile(lease, "file") }()
+		c.start("d")
+		c.start("e")
+		c.awaitVoters(a, "a", "b", "c", "d", "e")
+		c.preventFetches([]string{"d", "e"}, two)
+		close(joined)
+		c.must(<-committed)
+		c.kill("a")
+		c.kill("b")
+		c.nodes["c"].fault.Store(nil)
+		_, next := c.master()
+		c.checkFile(next, "file")
+	})
+}
+
+// preventFetches keeps nodes from connecting to sources. The sources still reach them.
+func (c *cluster) preventFetches(nodes, sources []string) {
+	for _, name := range nodes {
+		for _, source := range sources {
+			c.link(name, source).Partition(true)
+		}
+	}
+}
+
+func TestRemove_LeavesContentsOnAMajority(t *testing.T) {
+	formed(t, []string{"a", "b", "c", "d", "e"}, func(t *testing.T, c *cluster) {
+		a, lease := c.master()
+		c.nodes["d"].setFault(contentsFull)
+		c.nodes["e"].setFault(contentsFull)
+		c.preventFetches([]string{"d", "e"}, three)
+		c.must(c.putFile(lease, "file"))
+		c.wantError(a.Remove(t.Context(), "b"), "no space left")
+		c.nodes["d"].fault.Store(nil)
+		c.nodes["e"].fault.Store(nil)
+		c.must(a.Remove(t.Context(), "b"))
+		c.must(a.Remove(t.Context(), "c"))
+		c.kill("a")
+		_, next := c.master("d", "e")
+		c.checkFile(next, "file")
 	})
 }

@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 
 	"github.com/hashicorp/raft"
@@ -97,13 +98,11 @@ func (in *instance) fitAppend(a *raft.AppendEntriesRequest) {
 	last := a.PrevLogEntry + uint64(len(a.Entries))
 	a.LeaderCommitIndex = min(a.LeaderCommitIndex, last)
 
-	// Raft would reject entries that it has compacted. They are committed, so they match.
-	switch snapshot := in.disk.snapshots.latest(); {
-	case last < snapshot.Index:
-		a.PrevLogEntry, a.PrevLogTerm, a.Entries, a.LeaderCommitIndex = 0, 0, nil, 0
-	case a.PrevLogEntry < snapshot.Index:
-		a.Entries = a.Entries[snapshot.Index-a.PrevLogEntry:]
-		a.PrevLogEntry, a.PrevLogTerm = snapshot.Index, snapshot.Term
+	// Raft would reject a request that begins inside the snapshot, because it can't compare
+	// the entries. They are committed, so they match. Index 0 makes raft skip the comparison.
+	if snapshot := in.disk.snapshots.latest(); a.PrevLogEntry <= snapshot.Index {
+		a.Entries = a.Entries[min(snapshot.Index, last)-a.PrevLogEntry:]
+		a.PrevLogEntry, a.PrevLogTerm = 0, 0
 	}
 }
 
@@ -117,7 +116,11 @@ func (in *instance) receiveSnapshot(s *raft.InstallSnapshotRequest, body io.Read
 		return in.deliver(&raft.AppendEntriesRequest{RPCHeader: s.RPCHeader, Term: s.Term}, nil)
 	}
 	response := in.deliver(s, body)
-	if response.Success && in.raft.LastIndex() > s.LastLogIndex {
+	switch {
+	case !response.Success && in.disk.snapshots.latest().Index == s.LastLogIndex:
+		// The disk is ahead of raft, which would panic at the entries in between.
+		in.stop(fmt.Errorf("can't load the master's snapshot: %s", response.Error))
+	case response.Success && in.lastLogged("index") >= s.LastLogIndex:
 		// Raft still counts the uncommitted entries that it has just deleted, and would
 		// reject their replacements for ever.
 		in.stop(errReload)

@@ -19,6 +19,13 @@ import (
 
 func (n *node) setFault(fault func(op string) error) { n.fault.Store(&fault) }
 
+func contentsFull(op string) error {
+	if op == content.OpWrite {
+		return syscall.ENOSPC
+	}
+	return nil
+}
+
 func (n *node) path(file string) string {
 	id, _ := n.current()
 	return filepath.Join(n.cfg.raftDir(id), file)
@@ -87,12 +94,7 @@ func TestPromote_WithoutContentsTheTableIsImportedAgain(t *testing.T) {
 	formed(t, two, func(t *testing.T, c *cluster) {
 		_, lease := c.master()
 		b := c.nodes["b"]
-		b.setFault(func(op string) error {
-			if op == content.OpWrite {
-				return syscall.ENOSPC
-			}
-			return nil
-		})
+		b.setFault(contentsFull)
 		c.must(ledger.Import(t.Context(), lease, ledger.Files, nil))
 		c.must(c.putFile(lease, "file"))
 		c.put(lease, "1")
@@ -190,15 +192,9 @@ func TestCommit_Refusals(t *testing.T) {
 		if err := lease.Commit(t.Context(), ledger.Put(ledger.Keys, "big", make([]byte, ledger.MaxCommit))); !errors.Is(err, ledger.ErrTooLarge) {
 			t.Errorf("a large commit: %v", err)
 		}
-		full := func(op string) error {
-			if op == content.OpWrite {
-				return syscall.ENOSPC
-			}
-			return nil
-		}
-		c.nodes["b"].setFault(full)
+		c.nodes["b"].setFault(contentsFull)
 		c.must(c.putFile(lease, "on two disks"))
-		c.nodes["c"].setFault(full)
+		c.nodes["c"].setFault(contentsFull)
 		if err := c.putFile(lease, "on one disk"); !errors.Is(err, ledger.ErrContents) {
 			t.Errorf("a file without a majority: %v", err)
 		}

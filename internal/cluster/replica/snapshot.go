@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -33,8 +34,8 @@ type snapshots struct {
 	dir      string
 	onDamage func(error) // may be nil
 
-	mu     sync.Mutex
-	newest raft.SnapshotMeta // Index is 0 if there is none
+	publishing sync.Mutex
+	newest     atomic.Pointer[raft.SnapshotMeta] // nil if there is none
 }
 
 // openSnapshots verifies the snapshot in dir, if there is one.
@@ -58,14 +59,17 @@ func openSnapshots(cfg Config, dir string) (*snapshots, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.newest = *meta
+	s.newest.Store(meta)
 	return s, body.Close()
 }
 
+// latest returns the snapshot's metadata, with Index 0 if there is none. It never waits for
+// the disk.
 func (s *snapshots) latest() raft.SnapshotMeta {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.newest
+	if meta := s.newest.Load(); meta != nil {
+		return *meta
+	}
+	return raft.SnapshotMeta{}
 }
 
 // List implements raft.SnapshotStore.
@@ -189,15 +193,16 @@ func (k *snapshotSink) Close() error {
 
 func (k *snapshotSink) publish() error {
 	s := k.store
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if k.meta.Index < s.newest.Index {
-		return errors.New("a newer snapshot has arrived meanwhile")
+	s.publishing.Lock()
+	defer s.publishing.Unlock()
+	// A second copy from the master would make raft delete the entries after it.
+	if k.meta.Index <= s.latest().Index {
+		return errors.New("another snapshot has arrived meanwhile")
 	}
 	if err := os.Rename(k.file.Name(), filepath.Join(s.dir, snapshotFile)); err != nil {
 		return err
 	}
-	s.newest = k.meta
+	s.newest.Store(&k.meta)
 	return nil
 }
 

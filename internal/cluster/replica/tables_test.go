@@ -46,13 +46,15 @@ func TestTables_IgnoreADecisionOfAnotherTerm(t *testing.T) {
 }
 
 func TestFitAppend(t *testing.T) {
-	in := &instance{disk: &disk{snapshots: &snapshots{newest: raft.SnapshotMeta{Index: 10, Term: 3}}}}
+	in := &instance{disk: &disk{snapshots: new(snapshots)}}
+	in.disk.snapshots.newest.Store(&raft.SnapshotMeta{Index: 10, Term: 3})
 	type request struct{ previous, entries, commit uint64 }
 	tests := map[string]struct{ sent, want request }{
 		"after the snapshot":         {request{12, 2, 13}, request{12, 2, 13}},
 		"commit beyond the entries":  {request{12, 2, 20}, request{12, 2, 14}},
-		"begins inside the snapshot": {request{8, 5, 12}, request{10, 3, 12}},
-		"ends inside the snapshot":   {request{5, 2, 12}, request{}},
+		"begins inside the snapshot": {request{8, 5, 12}, request{0, 3, 12}},
+		"follows the snapshot":       {request{10, 2, 12}, request{0, 2, 12}},
+		"ends inside the snapshot":   {request{5, 2, 12}, request{0, 0, 7}},
 	}
 	for name, test := range tests {
 		a := &raft.AppendEntriesRequest{PrevLogEntry: test.sent.previous, Entries: make([]*raft.Log, test.sent.entries), LeaderCommitIndex: test.sent.commit}

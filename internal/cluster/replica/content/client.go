@@ -7,26 +7,11 @@ import (
 	"slices"
 )
 
-// Missing returns the digests of the files that the store at the other end of conn
-// doesn't have on disk. Asking restarts the grace time of the others.
+// Send copies the files that the store at the other end of conn lacks, and returns once it
+// has all of them on disk. It returns ErrMissing if neither store has one of them.
 //
-// Missing, Send and Fetch need conn for themselves. They close it if they fail or ctx
-// ends. After success it can serve another call within a minute.
-func (s *Store) Missing(ctx context.Context, conn net.Conn, digests []Digest) ([]Digest, error) {
-	var missing []Digest
-	err := inBatches(ctx, conn, digests, func(l *link, batch []Digest) error {
-		lacking, err := l.missing(batch)
-		missing = append(missing, lacking...)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	return missing, nil
-}
-
-// Send copies the files that the other store lacks, and returns once it has all of them
-// on disk. It returns ErrMissing if neither store has one of them.
+// Send and Fetch need conn for themselves. They close it if they fail or ctx ends. After
+// success it can serve another call within a minute.
 func (s *Store) Send(ctx context.Context, conn net.Conn, digests []Digest) error {
 	return inBatches(ctx, conn, digests, func(l *link, batch []Digest) error {
 		lacking, err := l.missing(batch)

@@ -15,7 +15,7 @@ const (
 	idleTimeout = 2 * time.Minute
 )
 
-// Serve answers Missing, Send and Fetch of other nodes, which the listener must have
+// Serve answers Send and Fetch of other nodes, which the listener must have
 // authenticated. It returns nil when ctx ends, or the listener's error. By then it has
 // closed the listener and all connections.
 func (s *Store) Serve(ctx context.Context, listener net.Listener) error {

@@ -14,7 +14,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"time"
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/ledger"
@@ -30,8 +29,9 @@ const (
 )
 
 const (
-	// DefaultGrace is the default of Options.Grace.
-	DefaultGrace = 10 * time.Minute
+	// graceRounds is how many calls of Collect spare a file after its last use. A time
+	// would also pass while the process is frozen, or can't tell which files it needs.
+	graceRounds = 2
 	// DefaultMaxSize is the default of Options.MaxSize.
 	DefaultMaxSize = 16 << 30
 
@@ -43,8 +43,6 @@ var ErrMissing = fmt.Errorf("no content with this digest: %w", fs.ErrNotExist)
 
 // Options holds the settings of a Store. The zero value is right for production.
 type Options struct {
-	// Grace is how long Collect spares a file after its last use.
-	Grace time.Duration
 	// MaxSize limits the bytes of one file.
 	MaxSize int64
 	// NoSync skips all syncs, for tests.
@@ -65,7 +63,7 @@ type Store struct {
 
 // file is the state of one stored file.
 type file struct {
-	used    time.Time
+	idle    int  // calls of Collect since its last use
 	renamed bool // its data is on disk, and it has its final name
 	durable bool // that name is on disk too
 }
@@ -73,9 +71,6 @@ type file struct {
 // Open opens the store in dir, which it creates if necessary. It deletes the files that
 // were never synced.
 func Open(dir string, opts Options) (*Store, error) {
-	if opts.Grace == 0 {
-		opts.Grace = DefaultGrace
-	}
 	if opts.MaxSize == 0 {
 		opts.MaxSize = DefaultMaxSize
 	}
@@ -89,7 +84,7 @@ func Open(dir string, opts Options) (*Store, error) {
 	s := &Store{dir: dir, opts: opts, files: make(map[Digest]*file, len(entries))}
 	for _, entry := range entries {
 		if digest, err := manifest.ParseDigest(entry.Name()); err == nil {
-			s.files[digest] = &file{used: time.Now(), renamed: true}
+			s.files[digest] = &file{renamed: true}
 		} else if strings.HasSuffix(entry.Name(), unsyncedSuffix) {
 			if err := os.Remove(filepath.Join(dir, entry.Name())); err != nil {
 				return nil, err
@@ -113,7 +108,7 @@ func (s *Store) fault(op string) error {
 	return s.opts.Fault(op)
 }
 
-// use returns the state of a file and restarts its grace time. It returns nil if the file
+// use returns the state of a file and protects it from Collect. It returns nil if the file
 // isn't there, also if somebody else has deleted it. The caller holds s.mu.
 func (s *Store) use(digest Digest) *file {
 	f := s.files[digest]
@@ -124,11 +119,11 @@ func (s *Store) use(digest Digest) *file {
 		delete(s.files, digest)
 		return nil
 	}
-	f.used = time.Now()
+	f.idle = 0
 	return f
 }
 
-// Has reports whether the store has a file, synced or not, and restarts its grace time.
+// Has reports whether the store has a file, synced or not, and counts as a use for Collect.
 func (s *Store) Has(digest Digest) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -168,7 +163,7 @@ func (s *Store) put(digest Digest, r io.Reader) error {
 	if err := os.Rename(temporary.Name(), s.path(digest, false)); err != nil {
 		return err
 	}
-	s.files[digest] = &file{used: time.Now()}
+	s.files[digest] = new(file)
 	return nil
 }
 
@@ -191,8 +186,8 @@ func (s *Store) tooLarge() error {
 	return fmt.Errorf("%w: a file exceeds %d bytes", ledger.ErrTooLarge, s.opts.MaxSize)
 }
 
-// Collect deletes the files that keep has rejected, and that nobody has used, for the
-// grace time. Call it regularly. keep runs without any lock held.
+// Collect deletes the files that keep has rejected three times in a row, and that nobody
+// has used meanwhile. Call it regularly. keep runs without any lock held.
 func (s *Store) Collect(keep func(Digest) bool) error {
 	s.mu.Lock()
 	digests := make([]Digest, 0, len(s.files))
@@ -215,8 +210,10 @@ func (s *Store) collect(digest Digest, keep bool) error {
 	switch f := s.files[digest]; {
 	case f == nil:
 	case keep:
-		f.used = time.Now()
-	case time.Since(f.used) >= s.opts.Grace:
+		f.idle = 0
+	case f.idle < graceRounds:
+		f.idle++
+	default:
 		return s.remove(digest, f)
 	}
 	return nil

@@ -9,8 +9,6 @@ import (
 	"syscall"
 	"testing"
 	"testing/iotest"
-	"testing/synctest"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -146,20 +144,17 @@ func TestHas_NoticesAFileDeletedByHand(t *testing.T) {
 	}
 }
 
-func TestCollect_CountsTheGraceTimeFromTheLastUse(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := open(t, t.TempDir(), Options{NoSync: true})
-		put(t, s, "named", "asked for", "unused")
-		time.Sleep(DefaultGrace - time.Second)
-		must(t, s.Collect(func(d Digest) bool { return d == digestOf("named") }))
-		s.Has(digestOf("asked for"))
-
-		none := func(Digest) bool { return false }
-		time.Sleep(time.Second)
+func TestCollect_SparesAFileTwiceAfterItsLastUse(t *testing.T) {
+	s := open(t, t.TempDir(), Options{NoSync: true})
+	none := func(Digest) bool { return false }
+	put(t, s, "named", "asked for", "unused")
+	must(t, s.Collect(none))
+	must(t, s.Collect(func(d Digest) bool { return d == digestOf("named") }))
+	s.Has(digestOf("asked for"))
+	for round, want := range []int{2, 2, 0} {
 		must(t, s.Collect(none))
-		wantFiles(t, s, "named", "asked for")
-		time.Sleep(DefaultGrace)
-		must(t, s.Collect(none))
-		wantFiles(t, s)
-	})
+		if entries, _ := os.ReadDir(s.dir); len(entries) != want {
+			t.Errorf("round %d leaves %d files, want %d", round, len(entries), want)
+		}
+	}
 }

@@ -74,18 +74,15 @@ func TestFetch_CopiesWhatTheOtherStoreHas(t *testing.T) {
 	wantFiles(t, open(t, p.local.dir, Options{}), large, "lists")
 }
 
-func TestMissing_TakesMoreDigestsThanOneRequest(t *testing.T) {
+func TestFetch_TakesMoreDigestsThanOneRequest(t *testing.T) {
 	p := newPair(t, Options{})
 	digests := make([]Digest, 2*maxDigests+1)
 	for i := range digests {
 		digests[i] = digestOf(strconv.Itoa(i))
 	}
 	put(t, p.remote, "1500")
-	got, err := p.local.Missing(t.Context(), p.dial(), digests)
-	must(t, err)
-	if !slices.Equal(got, slices.Delete(digests, 1500, 1501)) {
-		t.Errorf("got %d digests, want all but one", len(got))
-	}
+	wantError(t, p.local.Fetch(t.Context(), p.dial(), digests), ErrMissing)
+	wantFiles(t, p.local, "1500")
 }
 
 func TestSend_ReportsTheOtherNodesFullDisk(t *testing.T) {

@@ -124,23 +124,6 @@ func TestStopWrites_NeitherPanicsRaftNorGrantsAVote(t *testing.T) {
 	})
 }
 
-func TestStoreLogs_RetriesOnlyAfterTheEndWasCut(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s, broken := failing(t, logstore.OpAppend)
-		must(t, s.StoreLogs(entries(1, 1, 5)))
-		broken.Store(true)
-		if err := s.StoreLogs(entries(1, 6, 6)); !errors.Is(err, syscall.EIO) {
-			t.Fatalf("plain append: %v", err)
-		}
-		must(t, s.DeleteRange(4, 5))
-		done := background(func() error { return s.StoreLogs(entries(2, 4, 4)) })
-		wantStalled(t, s, done)
-		broken.Store(false)
-		must(t, <-done)
-		wantLog(t, s, append(entries(1, 1, 3), entries(2, 4, 4)...))
-	})
-}
-
 func TestSet_RefusesAValueThatDoesNotFit(t *testing.T) {
 	s := open(t, t.TempDir(), noSync)
 	if err := s.Set([]byte("LastVoteCand"), make([]byte, pageSize)); err == nil {

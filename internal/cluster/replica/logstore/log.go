@@ -188,8 +188,8 @@ func (s *Store) StoreLog(entry *raft.Log) error { return s.StoreLogs([]*raft.Log
 // log. If they don't adjoin the log, they replace it: raft leaves a gap only after it has
 // installed a snapshot, and entries before the gap may never have been committed.
 //
-// After DeleteRange has cut the end of the log, StoreLogs retries instead of failing,
-// because raft would go on believing that it has the deleted entries.
+// The caller must stop raft after a failure, because raft may go on believing that it has
+// entries which it has just deleted.
 func (s *Store) StoreLogs(entries []*raft.Log) error {
 	if len(entries) == 0 {
 		return nil
@@ -200,7 +200,7 @@ func (s *Store) StoreLogs(entries []*raft.Log) error {
 			return fmt.Errorf("entry %d is out of order in a batch that starts at %d", entry.Index, added.first)
 		}
 	}
-	return s.write(OpAppend, LogFile, s.truncated.Swap(false), func() error {
+	return s.write(OpAppend, LogFile, func() error {
 		return transact(s.db.Update, func(b *bbolt.Bucket, held span) error {
 			b.FillPercent = 1 // nothing is ever inserted into an earlier page
 			kept, dropped := added, held
@@ -223,8 +223,7 @@ func (s *Store) StoreLogs(entries []*raft.Log) error {
 // DeleteRange deletes the entries from first to last, inclusive. They must include the
 // start or the end of the log.
 func (s *Store) DeleteRange(first, last uint64) error {
-	var cutsEnd bool
-	err := s.write(OpDelete, LogFile, false, func() error {
+	return s.write(OpDelete, LogFile, func() error {
 		return transact(s.db.Update, func(b *bbolt.Bucket, held span) error {
 			dropped := span{max(first, held.first), min(last, held.last)}
 			var kept span
@@ -239,17 +238,12 @@ func (s *Store) DeleteRange(first, last uint64) error {
 			default:
 				return fmt.Errorf("deleting entries %d to %d would leave a gap", first, last)
 			}
-			cutsEnd = dropped.last == held.last
 			if err := deleteEntries(b, dropped); err != nil {
 				return err
 			}
 			return putSpan(b, kept)
 		})
 	})
-	if err == nil && cutsEnd {
-		s.truncated.Store(true)
-	}
-	return err
 }
 
 func deleteEntries(b *bbolt.Bucket, dropped span) error {

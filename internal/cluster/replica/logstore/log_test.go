@@ -77,9 +77,6 @@ func wantLog(t *testing.T, s *logstore.Store, want []*raft.Log) {
 
 func TestStore_KeepsEverythingAcrossARestart(t *testing.T) {
 	dir := t.TempDir() + "/masters"
-	if logstore.Exists(dir) {
-		t.Error("a store exists before Open")
-	}
 	s := open(t, dir, logstore.Options{})
 	want := &raft.Log{
 		Index: 1, Term: 3, Type: raft.LogConfiguration,

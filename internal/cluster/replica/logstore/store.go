@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -32,7 +31,7 @@ const (
 	OpVote   = "vote.write" // needs no free space
 )
 
-// retryInterval is the pause before another attempt at a write that must not fail.
+// retryInterval is the pause before another attempt at writing the vote.
 const retryInterval = 100 * time.Millisecond
 
 var (
@@ -62,8 +61,6 @@ type Store struct {
 	stop    func()
 	damaged chan struct{}
 
-	truncated atomic.Bool // the end of the log was deleted, and nothing appended since
-
 	mu       sync.Mutex
 	writes   map[*time.Time]struct{} // the starts of the writes under way
 	failures map[string]error        // by file, if the last write to it failed
@@ -75,11 +72,6 @@ var (
 	_ raft.StableStore = (*Store)(nil)
 )
 
-// Exists reports whether dir holds one of a store's files.
-func Exists(dir string) bool {
-	return exists(filepath.Join(dir, LogFile)) || exists(filepath.Join(dir, VoteFile))
-}
-
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return !errors.Is(err, fs.ErrNotExist)
@@ -89,7 +81,7 @@ func exists(path string) bool {
 // completely. If one is damaged or missing, it changes nothing and returns ErrDamaged.
 func Open(dir string, opts Options) (*Store, error) {
 	logPath, votePath := filepath.Join(dir, LogFile), filepath.Join(dir, VoteFile)
-	if !Exists(dir) {
+	if !exists(logPath) && !exists(votePath) {
 		if err := createLog(logPath, opts.NoSync); err != nil {
 			return nil, fmt.Errorf("create %s: %w", logPath, err)
 		}
@@ -152,9 +144,9 @@ func (s *Store) Problem() error {
 	return nil
 }
 
-// write runs one write to a file and records its duration and outcome. With retry it
-// repeats the write until it succeeds or writes are stopped.
-func (s *Store) write(op, file string, retry bool, do func() error) error {
+// write runs one write to a file and records its duration and outcome. It repeats a
+// write of the vote until it succeeds or writes are stopped.
+func (s *Store) write(op, file string, do func() error) error {
 	start := time.Now()
 	s.mu.Lock()
 	s.writes[&start] = struct{}{}
@@ -176,7 +168,7 @@ func (s *Store) write(op, file string, retry bool, do func() error) error {
 		s.mu.Lock()
 		s.failures[file] = err
 		s.mu.Unlock()
-		if err == nil || !retry {
+		if err == nil || op != OpVote {
 			return err
 		}
 		select {

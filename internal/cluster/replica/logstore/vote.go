@@ -19,8 +19,12 @@ import (
 // of them, and later damage to one doesn't bring back an older vote.
 const slotSize = 4096
 
-// termKey is the key under which raft saves its term.
-const termKey = "CurrentTerm"
+// The keys under which raft saves its term and its last vote.
+const (
+	termKey      = "CurrentTerm"
+	voteTermKey  = "LastVoteTerm"
+	candidateKey = "LastVoteCand"
+)
 
 type voteState struct {
 	Serial uint64            `json:"serial"` // counts the changes
@@ -94,6 +98,11 @@ func (s *voteState) with(key string, value []byte) *voteState {
 	next := &voteState{Serial: s.Serial + 1, Values: map[string][]byte{}}
 	maps.Copy(next.Values, s.Values)
 	next.Values[key] = bytes.Clone(value)
+	// Raft saves a vote's term first and its candidate second. After a crash in between, it
+	// would vote for the previous candidate in the new term, without comparing the logs.
+	if key == voteTermKey {
+		delete(next.Values, candidateKey)
+	}
 	return next
 }
 
@@ -140,7 +149,7 @@ func (s *Store) Set(key, value []byte) error {
 	if _, err := encodeSlot(state.with(string(key), value)); err != nil {
 		return err
 	}
-	err := s.write(OpVote, VoteFile, true, func() error { return s.vote.set(string(key), value) })
+	err := s.write(OpVote, VoteFile, func() error { return s.vote.set(string(key), value) })
 	if errors.Is(err, ErrStopped) && string(key) == termKey {
 		return nil
 	}
