@@ -70,7 +70,7 @@ type Port struct {
 	protocols map[string]*listener
 	workers   *listener // from the latest call of Lead; nil once it is closed
 	current   *route
-	next      struct { // from a call of Follow while workers was open
+	followed  struct { // from the latest call of Follow
 		term    uint64
 		address string
 	}

@@ -68,6 +68,9 @@ func (p *Port) Lead(term uint64) net.Listener {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.followed.term <= term { // otherwise this node has been deposed already
+		p.followed.address = ""
+	}
 	p.stopLeading()
 	p.workers = l
 	p.setRoute(term, "", nil)
@@ -82,8 +85,7 @@ func (p *Port) stopLeading() {
 	if p.workers != nil {
 		p.workers.shut()
 		p.workers = nil
-		p.setRoute(p.next.term, p.next.address, nil)
-		p.next.address = ""
+		p.setRoute(p.followed.term, p.followed.address, nil)
 	}
 }
 
@@ -95,11 +97,10 @@ func (p *Port) stopLeading() {
 func (p *Port) Follow(term uint64, address string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.workers != nil {
-		p.next.term, p.next.address = term, address
-		return
+	p.followed.term, p.followed.address = term, address
+	if p.workers == nil {
+		p.setRoute(term, address, nil)
 	}
-	p.setRoute(term, address, nil)
 }
 
 // serveWorker passes a worker's connection to the master. It reads nothing from the

@@ -223,6 +223,10 @@ func TestProbe(t *testing.T) {
 		_, stop = w.lead(a, 7)
 		stop()
 		want("a", "wazuh", Answer{Role: Waiting})
+		a.Follow(9, "c:1516") // deposed before it has begun to lead
+		_, stop = w.lead(a, 8)
+		stop()
+		want("a", "wazuh", Answer{Standby, 9})
 
 		plain, err := w.network.Listen("plain:1516")
 		w.check(err)
