@@ -116,6 +116,31 @@ func TestANewWorkerAtAStandbyMovesToTheMaster(t *testing.T) {
 	})
 }
 
+func TestAWorkerWithoutAListDoesNotBlameTheKey(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.open("a")
+		worker := w.startWorker()
+		time.Sleep(time.Minute)
+		worker.lines.Want(w.T, "can't reach an elected master")
+		if problem := worker.Problem().Text; worker.lines.Count("keys") > 0 || !strings.Contains(problem, "no master is elected") {
+			w.Errorf("the problem is %q; the log:\n%s", problem, worker.lines)
+		}
+	})
+}
+
+func TestMasterAnswers(t *testing.T) {
+	inWorld(t, func(w *world) {
+		worker := w.startCluster()
+		if !worker.finder.MasterAnswers(w.Context()) {
+			w.Error("a live master doesn't answer")
+		}
+		w.nodes["a"].path.Partition(true)
+		if worker.finder.MasterAnswers(w.Context()) {
+			w.Error("a dead machine answers")
+		}
+	})
+}
+
 func TestAStandbyDoesNotRelayItself(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.open("a", "b", "c")

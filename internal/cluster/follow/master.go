@@ -110,14 +110,9 @@ func (a *Announcer) announce(ctx context.Context, s *session.Session) {
 // If the worker's WorkerConfig.Invited fails, the error has the same text. The errors leave
 // it to the caller to name the worker.
 func (a *Announcer) Invite(ctx context.Context, worker, address string) error {
-	s, list := a.awaitWorker(ctx, worker)
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case s == nil:
-		return errors.New("it isn't connected; start it, or check its name with 'testudo ctl nodes'")
-	case !s.PeerHas(feature):
-		return errors.New("it runs Wazuh or an older Testudo; upgrade it first")
+	s, list, err := a.invitee(ctx, worker)
+	if err != nil {
+		return err
 	}
 	refusal, err := s.Request(ctx, commandInvite, message{Masters: list, Address: address}.encode())
 	switch {
@@ -127,6 +122,26 @@ func (a *Announcer) Invite(ctx context.Context, worker, address string) error {
 		return errors.New(printable(refusal))
 	}
 	return nil
+}
+
+// CheckWorker returns the error that Invite would return without asking the worker.
+func (a *Announcer) CheckWorker(ctx context.Context, worker string) error {
+	_, _, err := a.invitee(ctx, worker)
+	return err
+}
+
+// invitee returns the session of a worker that understands invitations, and the list.
+func (a *Announcer) invitee(ctx context.Context, worker string) (*session.Session, []Master, error) {
+	s, list := a.awaitWorker(ctx, worker)
+	switch {
+	case ctx.Err() != nil:
+		return nil, nil, ctx.Err()
+	case s == nil:
+		return nil, nil, errors.New("it isn't connected; start it, or check its name with 'testudo ctl nodes'")
+	case !s.PeerHas(feature):
+		return nil, nil, errors.New("it runs Wazuh or an older Testudo; upgrade it first")
+	}
+	return s, list, nil
 }
 
 // awaitWorker returns a worker's session, or nil, and the list. The master lists a worker a

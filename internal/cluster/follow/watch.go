@@ -51,7 +51,7 @@ func (w *Worker) watch(ctx context.Context, v *view, changed <-chan struct{}, le
 				v.noteOwn(t)
 				learn(v.route)
 				if t.err != nil && v.session != nil {
-					pings.Go(func() { ping(ctx, v.session) })
+					pings.Go(func() { _ = ping(ctx, v.session) }) // the answer shows in LastHeard
 				}
 			}
 			if better, reason := v.choose(); reason != nil && ctx.Err() == nil {
@@ -68,10 +68,20 @@ func (w *Worker) watch(ctx context.Context, v *view, changed <-chan struct{}, le
 
 // ping makes the master send something. An idle session is silent even if it works, and a
 // firewall may block new connections but keep the old ones.
-func ping(ctx context.Context, s *session.Session) {
+func ping(ctx context.Context, s *session.Session) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	_, _ = s.RequestControl(ctx, "echo", []byte("ping")) // the answer shows in s.LastHeard
+	_, err := s.RequestControl(ctx, "echo", []byte("ping"))
+	return err
+}
+
+// MasterAnswers reports whether the worker has a session with a master that answers within
+// two seconds.
+func (w *Worker) MasterAnswers(ctx context.Context) bool {
+	w.mu.Lock()
+	s := w.session
+	w.mu.Unlock()
+	return s != nil && ping(ctx, s) == nil
 }
 
 // view is what Watch knows about a route and its alternatives.

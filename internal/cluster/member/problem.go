@@ -54,6 +54,8 @@ func (w *Worker) recordSessionEnd(err error, try *attempt) {
 		w.fail("the master refuses this worker: "+remote.Error(), remote.Fault.Code.Advice(), remote.Fault)
 	case try.refused != nil:
 		w.fail("it accepts connections but does not answer", "Check that a cluster master listens there, and that it isn't overloaded.", fault.From(try.refused))
+	case try.held:
+		w.fail("it waits and closes the connection without a reply, probably because no master is elected", noMasterRemedy, nil)
 	case !try.welcome && isClosed(err):
 		w.fail("the master closes the connection without a reply, probably because the cluster keys differ",
 			"Set the master's <key> in the <cluster> section of etc/ossec.conf and restart this node. If the keys are equal, see the master's log: its limit of connections may be reached.", nil)

@@ -61,6 +61,9 @@ func (w *Worker) Through() string {
 
 func (w *Worker) setRoute(r Route) { w.route.Store(&r) }
 
+const noMasterRemedy = "Start a majority of the master-eligible nodes, and check the network to them. " +
+	"'testudo ctl masters' on one of them shows their state."
+
 // findRoute sets the route of the next attempt. It returns false if there is no master.
 func (w *Worker) findRoute(ctx context.Context) bool {
 	if w.cfg.Finder == nil {
@@ -71,8 +74,7 @@ func (w *Worker) findRoute(ctx context.Context) bool {
 	case ctx.Err() != nil:
 		return false
 	case err != nil:
-		w.fail("no master is elected or reachable: "+err.Error(),
-			"Start a majority of the master-eligible nodes, and check the network to them. 'testudo ctl masters' on one of them shows their state.", nil)
+		w.fail("no master is elected or reachable: "+err.Error(), noMasterRemedy, nil)
 		w.trouble.Fail(w.cfg.Log, slog.LevelWarn, "Can't find a master; still looking.", slog.Any("nodes", err))
 		return false
 	}

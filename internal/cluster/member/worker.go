@@ -126,7 +126,12 @@ type attempt struct {
 	accepted chan struct{} // closed when the handshake is complete
 	welcome  bool          // the master has accepted our hello
 	refused  error         // the error of a refused or unanswered hello
+	held     bool          // the peer closed the connection after at least heldTime, without an answer
 }
+
+// heldTime tells two reasons for an unanswered hello apart. A master that can't decrypt it
+// closes the connection at once. A standby first waits 3 s for a master.
+const heldTime = 2 * time.Second
 
 // connect makes one attempt and returns when its session has ended. It reports whether
 // the master accepted the hello.
@@ -166,7 +171,9 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 			}
 		})
 	}
+	began := time.Now()
 	err = s.Run(ctx)
+	try.held = !try.welcome && isClosed(err) && time.Since(began) >= heldTime
 	w.connected.Store(0)
 	if ctx.Err() == nil {
 		w.recordSessionEnd(err, try)
@@ -235,6 +242,9 @@ func (w *Worker) explain(err error, try *attempt) {
 	case try.refused != nil:
 		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(fault.From(try.refused).Error())+".",
 			slog.String("hint", "it accepts connections but does not answer hello"))
+	case try.held:
+		w.trouble.Fail(log, slog.LevelWarn, "The master closed the connection",
+			slog.String("hint", "it waited and did not answer hello: it is probably a master-eligible node that can't reach an elected master"))
 	case !try.welcome && isClosed(err) && w.Route().Term != 0:
 		w.trouble.Fail(log, slog.LevelWarn, "The master closed the connection",
 			slog.String("hint", "it did not answer hello: the master is changing, the cluster keys of the two nodes differ, or its limit of connections is reached"))
