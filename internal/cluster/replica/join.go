@@ -91,13 +91,17 @@ func (r *Replica) poll(ctx context.Context) {
 		leads, delay := in.leading() != nil, pollInterval
 		var a answers
 		problem := ""
-		if !id.Removed && (leads || !following) && !r.disbanded.Load() {
+		// A removed witness keeps asking, because no master can invite it.
+		retired := id.Removed && !id.Witness
+		if !retired && (leads || !following) && !r.disbanded.Load() {
 			a = r.gather(ctx, r.contacts(!leads || round%strangersEvery == 0))
 			problem = r.react(ctx, id, leads, a)
 		}
 		if id.Removed {
-			delay = collectInterval
 			_ = r.contents.Collect(func(digest) bool { return false }) // the next round tries again
+		}
+		if retired {
+			delay = collectInterval
 		} else if len(id.Members) == 0 {
 			delay, joining = joining, min(joining+retryDelay/4, pollInterval)
 		}
@@ -192,6 +196,21 @@ func (r *Replica) foundIfFirst(ctx context.Context, a answers) error {
 	return r.Found(ctx)
 }
 
+// FoundByForce is Found for an operator who won't wait for a majority of the seeds. It
+// refuses if a member of an existing cluster answers, because clusters that were founded
+// separately never merge.
+func (r *Replica) FoundByForce(ctx context.Context) error {
+	for _, peer := range r.gather(ctx, r.contacts(true)).reports {
+		if peer.Lineage.exists() && !isWitness(peer.ID) {
+			return fmt.Errorf("this node has no copy of the ledger; promote %s, which is a member of the cluster", nameOf(peer.ID))
+		}
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return r.Found(ctx)
+}
+
 // join asks the leader to admit this node.
 func (r *Replica) join(ctx context.Context, id identity, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, masterTimeout)
@@ -217,7 +236,7 @@ func (r *Replica) join(ctx context.Context, id identity, address string) error {
 		if now.Serial != id.Serial || now.Lineage.exists() || !response.Node.Lineage.exists() {
 			return nil
 		}
-		now.Lineage = response.Node.Lineage
+		now.Lineage, now.Removed = response.Node.Lineage, false
 		now.Former = append(slices.Clone(now.Former), address)
 		return r.replace(now, nil, 0)
 	})
@@ -226,7 +245,7 @@ func (r *Replica) join(ctx context.Context, id identity, address string) error {
 // becomeRemoved deletes the node's copy of the ledger, if it still has the given ID.
 func (r *Replica) becomeRemoved(ctx context.Context, target raft.ServerID) error {
 	return r.do(ctx, func(id identity) error {
-		if id.serverID() != target {
+		if id.serverID() != target || id.Removed {
 			return nil
 		}
 		next := id.successor(lineage{})
