@@ -5,22 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
-	"time"
 
 	"testudo/internal/cluster/follow"
-	"testudo/internal/cluster/masterport"
 	"testudo/internal/cluster/member"
-	"testudo/internal/cluster/replica"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
-
-// reconnectPoll is how often a founder looks whether a worker has connected again.
-const reconnectPoll = 20 * time.Millisecond
 
 // add makes a node master-eligible. An empty name means this node.
 func (c *Controller) add(ctx context.Context, name, address string) (message string, err error) {
@@ -69,8 +60,9 @@ func (c *Controller) addOther(ctx context.Context, name, address string) (string
 		return "", fmt.Errorf("no worker named %s is connected; 'testudo ctl nodes' lists the workers", name)
 	case !connected:
 		return name + " isn't connected as a worker, but may join. Start it with the list of masters, or with 'testudo witness'.", own.Allow(ctx, name)
-	case !worker.Testudo:
-		return "", fmt.Errorf("%s is a Wazuh node; only a Testudo node can be master-eligible", name)
+	}
+	if err := c.announcer.CheckWorker(ctx, name); err != nil {
+		return "", fmt.Errorf("%s can't become master-eligible: %w", name, err)
 	}
 	address, err := c.addressOf(worker, address)
 	if err != nil {
@@ -89,6 +81,9 @@ func (c *Controller) addOther(ctx context.Context, name, address string) (string
 	}
 	if err := own.WaitMember(ctx, name); err != nil {
 		return "", fmt.Errorf("%s hasn't joined at %s; its log says why: %w", name, address, err)
+	}
+	if m, ok := own.Status().Member(name); ok {
+		address = m.Address // a member, or a node with an entry in its testudo.yaml, keeps its address
 	}
 	return name + " is master-eligible at " + address + ".", nil
 }
@@ -112,67 +107,6 @@ func (c *Controller) worker(name string) (member.Member, bool) {
 	return member.Member{}, false
 }
 
-// foundFor founds the election, and waits until the named worker is back.
-func (c *Controller) foundFor(ctx context.Context, name string) (*replica.Replica, error) {
-	if created, err := c.ensureKey(); err != nil {
-		return nil, err
-	} else if created {
-		return nil, fmt.Errorf("%s didn't exist and was created; copy it to %s, with the same owner and mode, and repeat the command", c.path(home.MastersKeyPath), name)
-	}
-	if err := c.found(ctx, ""); err != nil {
-		return nil, err
-	}
-	for _, back := c.worker(name); !back; _, back = c.worker(name) {
-		if !lifecycle.Sleep(ctx, reconnectPoll) {
-			return nil, fmt.Errorf("%s hasn't connected again; repeat the command when it has: %w", name, ctx.Err())
-		}
-	}
-	return c.Replica(), nil
-}
-
-// ensureKey creates the masters' key if there is none.
-func (c *Controller) ensureKey() (created bool, err error) {
-	_, err = masterport.CreateKey(c.path(home.MastersKeyPath))
-	if errors.Is(err, fs.ErrExist) {
-		return false, nil
-	}
-	return err == nil, err
-}
-
-// found turns a master by configuration into the only member of an election. Its next
-// role imports the home into the ledger.
-func (c *Controller) found(ctx context.Context, address string) (err error) {
-	cluster := c.cfg.Node.Cluster
-	if address == "" {
-		if address, err = config.MasterAddress(cluster.MasterAddress(), cluster.Port); err != nil {
-			return fmt.Errorf("<node> in %s isn't this node's address; run 'testudo ctl masters add --address ADDRESS' first: %w", config.ConfPath, err)
-		}
-	}
-	if err := c.cfg.Node.CheckEligible(); err != nil {
-		return err
-	}
-	err = c.betweenRoles(ctx, func() error {
-		if err := c.startElection(ctx, address, nil); err != nil {
-			return err
-		}
-		e := c.election.Load()
-		// The client may go away, but half a founding must not remain.
-		founding, cancel := context.WithTimeout(context.WithoutCancel(ctx), electionTime)
-		defer cancel()
-		if err := e.replica.Found(founding); err != nil {
-			err = errors.Join(err, c.leaveElection(e))
-			c.follower.Set(nil)
-			return err
-		}
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("begin the election: %w", err)
-	}
-	_, err = waitMaster(ctx, c.Replica(), c.name())
-	return err
-}
-
 // accept makes this worker master-eligible, because the master has invited it. Without
 // the masters' key it can't, so a master can't promote a worker by itself.
 func (c *Controller) accept(ctx context.Context, invitation follow.Invitation) error {
@@ -181,19 +115,22 @@ func (c *Controller) accept(ctx context.Context, invitation follow.Invitation) e
 		return err
 	}
 	defer release()
-	if own := c.Replica(); own != nil {
-		if !own.Status().Removed {
-			return nil
-		}
-		return own.Rejoin(ctx, addresses(invitation.Masters)...)
-	}
 	address, err := config.MasterAddress(invitation.Address, c.cfg.Node.Cluster.Port)
 	if err != nil {
 		return err
+	}
+	if own, ok := c.cfg.Node.OwnMasterEntry(); ok {
+		address = own.Address
+	}
+	if e := c.election.Load(); e != nil {
+		if e.replica.Status().Lineage != 0 {
+			return nil // a member already
+		}
+		e.stop() // this node was removed or couldn't join, and may have another address now
 	}
 	if err := c.startElection(ctx, address, invitation.Masters); err != nil {
 		return err
 	}
 	c.cfg.Log.Info("The master has invited this node to become master-eligible at " + logging.Quote(address) + ".")
-	return nil
+	return c.Replica().Rejoin(ctx, addresses(invitation.Masters)...)
 }

@@ -116,13 +116,13 @@ func (c *Controller) change(ctx context.Context, r Request) (string, error) {
 	case OpTransfer:
 		return transfer(ctx, e.replica, r.Name)
 	case OpPromote:
-		return promote(ctx, e.replica, r.Force)
+		return c.promote(ctx, e.replica, r.Force)
 	case OpDisable:
 		return c.disable(ctx, e)
 	case OpBackup:
 		return "Saved the replicated state in " + r.File + ". It holds all keys, so keep it secret.", backup(ctx, e.replica, r.File)
 	case OpRestore:
-		return "Restored the replicated state from " + r.File + ".", restore(ctx, e.replica, r.File)
+		return "Restored the replicated state from " + r.File + ".", c.restore(ctx, e.replica, r.File)
 	}
 	return "", fmt.Errorf("unknown command %s", logging.Quote(r.Op))
 }

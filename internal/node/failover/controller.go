@@ -4,11 +4,13 @@
 package failover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"sync/atomic"
 
 	"testudo/internal/cluster/follow"
@@ -52,9 +54,10 @@ type Controller struct {
 	announcer *follow.Announcer
 	follower  *follow.Worker
 
-	election    atomic.Pointer[election] // nil unless the node is master-eligible
-	fixedMaster atomic.Bool              // the role while there is no election
-	master      atomic.Bool              // the role that is running
+	election    atomic.Pointer[election]      // nil unless the node is master-eligible
+	fixedMaster atomic.Bool                   // the role while there is no election
+	master      atomic.Bool                   // the role that is running
+	adopted     atomic.Pointer[replica.Lease] // the last lease under which all stores have adopted the ledger
 
 	command chan struct{}       // holds a value while a command changes something
 	leases  chan *replica.Lease // from the election to Run
@@ -62,9 +65,17 @@ type Controller struct {
 	failed  chan error          // the error that has ended the election
 }
 
+// plan says which role Run starts next. The zero value means FirstRole.
+type plan struct {
+	lease *replica.Lease
+	// founded is set if a command has just founded the election. It gets the result of
+	// the first import.
+	founded chan<- error
+}
+
 // step is work that must happen while no role is running.
 type step struct {
-	do   func() error
+	do   func() (plan, error)
 	done chan error
 }
 
@@ -73,7 +84,7 @@ type step struct {
 func New(ctx context.Context, cfg Config) (*Controller, error) {
 	c := &Controller{
 		cfg: cfg, announcer: follow.NewMaster(),
-		command: make(chan struct{}, 1), leases: make(chan *replica.Lease), steps: make(chan step), failed: make(chan error, 1),
+		command: make(chan struct{}, 1), leases: make(chan *replica.Lease), steps: make(chan step), failed: make(chan error),
 	}
 	c.follower = follow.NewWorker(follow.WorkerConfig{
 		Home: cfg.Home, Cluster: cfg.Node.Cluster.Name, Name: c.name(), Seeds: listed(cfg.Node), Invited: c.accept, Log: cfg.Log,
@@ -115,26 +126,20 @@ func (c *Controller) FirstRole() Role {
 // fails. An elected master that fails resigns instead, so that another node takes over.
 func (c *Controller) Run(ctx context.Context, run RunRole) (err error) {
 	defer c.Close() // at once, because a master hands over only now
-	var lease *replica.Lease
+	var next plan
 	for ctx.Err() == nil && err == nil {
-		lease, err = c.runRole(ctx, run, lease)
+		next, err = c.runRole(ctx, run, next)
 	}
 	return err
 }
 
-// runRole runs the role for lease, which may be nil, until there is a reason to change
-// it. It returns the lease for the next role.
-func (c *Controller) runRole(ctx context.Context, run RunRole, lease *replica.Lease) (next *replica.Lease, err error) {
-	role := c.FirstRole()
+// runRole runs a role until there is a reason to change it, and returns the next plan.
+func (c *Controller) runRole(ctx context.Context, run RunRole, p plan) (next plan, err error) {
+	role := c.prepareRole(p)
 	var deposed <-chan struct{}
-	if lease != nil {
-		e := c.election.Load()
-		workers := e.port.Lead(lease.Term())
-		defer func() { _ = workers.Close() }()
-		role = Role{Master: true, Lease: lease, Lineage: e.replica.Status().Lineage, Workers: workers, Adopted: lease.Ready}
-		deposed = lease.Done()
-	} else if role.Master {
-		c.announcer.Set(nil)
+	if p.lease != nil {
+		defer func() { _ = role.Workers.Close() }()
+		deposed = p.lease.Done()
 	}
 	c.master.Store(role.Master)
 
@@ -145,10 +150,10 @@ func (c *Controller) runRole(ctx context.Context, run RunRole, lease *replica.Le
 	var between *step
 	select {
 	case err = <-ended:
-		return nil, c.roleEnded(ctx, lease, err)
+		return plan{}, c.roleEnded(ctx, p, err)
 	case <-ctx.Done():
 	case <-deposed:
-	case next = <-c.leases:
+	case next.lease = <-c.leases:
 	case err = <-c.failed:
 	case s := <-c.steps:
 		between = &s
@@ -157,29 +162,65 @@ func (c *Controller) runRole(ctx context.Context, run RunRole, lease *replica.Le
 	if stopErr := <-ended; stopErr != nil && !isInterruption(stopErr) {
 		c.cfg.Log.Error("Stopping the node's role failed.", slog.Any("error", stopErr))
 	}
-	if between != nil {
-		between.done <- between.do()
+	if c.isFounding(p) {
+		c.undoFounding(p, cmp.Or(p.lease.Err(), errors.New("the node is stopping")))
+		next = plan{}
 	}
-	if between != nil && lease != nil {
-		lease.Resign(errors.New("an operator's command has stopped the master"))
+	if between != nil {
+		var stepErr error
+		next, stepErr = between.do()
+		between.done <- stepErr
+		if p.lease != nil {
+			p.lease.Resign(errors.New("an operator's command has stopped the master"))
+		}
 	}
 	return next, err
 }
 
+// prepareRole returns the role for a plan. The caller must close its listener, if it has one.
+func (c *Controller) prepareRole(p plan) Role {
+	if p.lease == nil {
+		role := c.FirstRole()
+		if role.Master {
+			c.forgetMasters()
+		}
+		return role
+	}
+	e := c.election.Load()
+	adopted := func() {
+		c.adopted.Store(p.lease)
+		p.lease.Ready()
+		if p.founded != nil {
+			p.founded <- nil
+		}
+	}
+	return Role{Master: true, Lease: p.lease, Lineage: e.replica.Status().Lineage, Workers: e.port.Lead(p.lease.Term()), Adopted: adopted}
+}
+
+// forgetMasters deletes the list of masters on a master by configuration and its workers.
+func (c *Controller) forgetMasters() {
+	if slices.ContainsFunc(c.follower.Masters(), func(m follow.Master) bool { return m.Name != c.name() }) {
+		c.cfg.Log.Warn("This node starts as a fixed master, although it last followed an elected one. " +
+			"If that election goes on, there are two masters: set <node_type> to worker in " + config.ConfPath + ", and restart this node.")
+	}
+	c.announcer.Set(nil)
+	c.follower.Set(nil)
+}
+
 // roleEnded handles a role that has ended by itself, and returns the error for Run.
-func (c *Controller) roleEnded(ctx context.Context, lease *replica.Lease, err error) error {
-	switch {
-	case ctx.Err() != nil && isInterruption(err):
-		return nil
-	case ctx.Err() != nil:
-		return err
-	case err == nil:
+func (c *Controller) roleEnded(ctx context.Context, p plan, err error) error {
+	if err == nil && ctx.Err() == nil {
 		err = errors.New("the node's role ended before it was asked to")
 	}
-	if lease == nil {
+	switch {
+	case c.isFounding(p):
+		c.undoFounding(p, err)
+	case ctx.Err() != nil && isInterruption(err):
+	case ctx.Err() != nil, p.lease == nil:
 		return err
+	default:
+		p.lease.Resign(err) // the replica logs the reason
 	}
-	lease.Resign(err) // the replica logs the reason
 	return nil
 }
 
@@ -187,8 +228,8 @@ func isInterruption(err error) bool {
 	return errors.Is(err, context.Canceled) || errors.Is(err, ledger.ErrDeposed)
 }
 
-// betweenRoles stops the running role, calls do, and lets Run start the next role.
-func (c *Controller) betweenRoles(ctx context.Context, do func() error) error {
+// betweenRoles stops the running role, calls do, and lets Run follow the plan from do.
+func (c *Controller) betweenRoles(ctx context.Context, do func() (plan, error)) error {
 	s := step{do: do, done: make(chan error, 1)}
 	select {
 	case c.steps <- s:

@@ -2,10 +2,7 @@ package failover
 
 import (
 	"net"
-	"os"
-	"path/filepath"
 	"strconv"
-	"strings"
 
 	"testudo/internal/cluster/why"
 	"testudo/internal/installation/config"
@@ -19,8 +16,7 @@ func (r Report) Election() *why.Election { return why.DescribeElection(r.Replica
 func ListenAddress(cfg *config.Config) string {
 	own, listed := cfg.OwnMasterEntry()
 	if !listed {
-		saved, _ := os.ReadFile(filepath.Join(cfg.Home, addressPath)) // most nodes have no such file
-		own.Address = strings.TrimSpace(string(saved))
+		own.Address, _ = savedAddress(cfg) // most nodes have no such file
 	}
 	if address, err := bindAddress(cfg.Cluster.BindAddr, own.Address); err == nil {
 		return address

@@ -15,37 +15,42 @@ import (
 func (c *Controller) disable(ctx context.Context, e *election) (string, error) {
 	s := e.replica.Status()
 	role := config.Master
-	switch {
+	switch lease := c.adopted.Load(); {
 	case s.Removed:
 		role = config.Worker
-	case len(s.Members) != 1 || !c.master.Load():
+	case len(s.Members) != 1:
 		return "", errors.New("only a removed node, or a master that is the last member, can end the election; " +
 			"use 'testudo ctl masters remove NAME' first")
+	case lease == nil || lease.Err() != nil:
+		return "", errors.New("this node hasn't taken over as the master, so its files may lack acknowledged changes; " +
+			"see its log, and repeat the command")
 	}
-	if err := c.checkConfigured(role); err != nil {
-		return "", err
-	}
-	err := c.betweenRoles(ctx, func() error {
-		if role == config.Master {
-			syscall.Sync() // the home was a copy of the ledger, and written without waiting for the disk
-			c.follower.Set(nil)
-			if err := e.replica.Disband(); err != nil {
-				return err
-			}
-		}
-		c.fixedMaster.Store(role == config.Master)
-		return c.leaveElection(e)
-	})
-	return fmt.Sprintf("%s is a %s by configuration.", c.name(), role), err
-}
-
-// checkConfigured returns an error unless the configuration files give the node this role
-// without an election.
-func (c *Controller) checkConfigured(role config.Role) error {
 	cfg, err := c.cfg.Reload()
 	if err != nil {
-		return err
+		return "", err
 	}
+	if err := checkConfigured(cfg, role); err != nil {
+		return "", err
+	}
+	err = c.betweenRoles(ctx, func() (plan, error) {
+		if role == config.Master {
+			syscall.Sync() // the home was a copy of the ledger, and written without waiting for the disk
+		}
+		if err := c.leaveElection(e); err != nil {
+			return plan{}, err
+		}
+		c.fixedMaster.Store(role == config.Master)
+		return plan{}, nil
+	})
+	message := fmt.Sprintf("%s is a %s by configuration.", c.name(), role)
+	if role == config.Worker && cfg.Cluster.MasterAddress() != c.cfg.Node.Cluster.MasterAddress() {
+		message += " Restart it, so that it uses the new <node>."
+	}
+	return message, err
+}
+
+// checkConfigured returns an error unless cfg gives the node this role without an election.
+func checkConfigured(cfg *config.Config, role config.Role) error {
 	if _, ok := cfg.OwnMasterEntry(); ok {
 		return fmt.Errorf("delete the list \"masters\" in %s, and repeat the command", config.SettingsPath)
 	}

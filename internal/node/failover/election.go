@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"net"
 	"time"
 
@@ -17,10 +18,11 @@ import (
 
 // election is a voter's cluster port and its copy of the ledger.
 type election struct {
-	port    *masterport.Port
-	replica *replica.Replica
-	tasks   *lifecycle.Group
-	stop    func() // set by start
+	listener net.Listener
+	port     *masterport.Port
+	replica  *replica.Replica
+	tasks    *lifecycle.Group
+	stop     func() // set by start
 }
 
 // portConfig configures an election's port.
@@ -42,7 +44,7 @@ func openElection(ctx context.Context, port portConfig, cfg replica.Config, chan
 	if err != nil {
 		return nil, err
 	}
-	e := &election{tasks: lifecycle.New(cfg.Log)}
+	e := &election{listener: listener, tasks: lifecycle.New(cfg.Log)}
 	e.port, err = masterport.New(masterport.Config{
 		Listener: listener, Key: key, Cluster: cfg.Cluster, Name: cfg.Name, HelloTimeout: port.helloTimeout,
 		Log: cfg.Log, Metrics: cfg.Metrics,
@@ -64,29 +66,33 @@ func openElection(ctx context.Context, port portConfig, cfg replica.Config, chan
 // run runs the election until ctx ends, and closes it.
 func (e *election) run(ctx context.Context) error {
 	err := e.tasks.Run(ctx)
-	return errors.Join(err, e.replica.Close())
+	return errors.Join(err, e.close())
 }
 
-// start runs the election in the background until e.stop is called. It calls failed if
-// that ends with an error.
-func (e *election) start(failed func(error)) {
+// close releases the port and the files of an election that isn't running.
+func (e *election) close() error {
+	_ = e.listener.Close() // closed already if the port has served
+	return e.replica.Close()
+}
+
+// start runs the election in the background until e.stop is called. If the election ends
+// earlier, it sends the error to failed.
+func (e *election) start(log *slog.Logger, failed chan<- error) {
 	ctx, cancel := context.WithCancel(context.Background())
-	started := make(chan struct{})
-	e.tasks.Add("start", func(context.Context) error {
-		close(started)
-		return nil
-	}, lifecycle.OptionalEnd)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if err := e.run(ctx); err != nil {
-			failed(err)
+		switch err := e.run(ctx); {
+		case err == nil:
+		case ctx.Err() != nil:
+			log.Error("Stopping the election failed.", slog.Any("error", err))
+		default:
+			select {
+			case failed <- err:
+			case <-ctx.Done():
+			}
 		}
 	}()
-	select { // a group that is stopped earlier would skip the task that closes the port
-	case <-started:
-	case <-done:
-	}
 	e.stop = func() {
 		cancel()
 		<-done

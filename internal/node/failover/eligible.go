@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -41,19 +41,33 @@ func (c *Controller) electionAddress() (string, error) {
 		return own.Address, nil
 	}
 	if replica.HasState(c.path(home.MastersDir)) {
-		address, err := os.ReadFile(c.path(addressPath))
+		address, err := savedAddress(cfg)
 		if err != nil {
 			return "", fmt.Errorf("%w; add this node to the list \"masters\" in %s", err, config.SettingsPath)
 		}
-		return strings.TrimSpace(string(address)), nil
+		return address, nil
 	}
 	// A member that has lost its state mustn't become a second master just because its
-	// ossec.conf still says so.
+	// ossec.conf still says so. The only member may, because no other node can be the master.
 	saved := c.follower.Masters()
-	if i := slices.IndexFunc(saved, func(m follow.Master) bool { return m.Name == c.name() }); i >= 0 && c.fixedMaster.Load() {
+	if i := slices.IndexFunc(saved, func(m follow.Master) bool { return m.Name == c.name() }); i >= 0 && len(saved) > 1 && c.fixedMaster.Load() {
 		return saved[i].Address, nil
 	}
 	return "", nil
+}
+
+// savedAddress returns the content of addressPath.
+func savedAddress(cfg *config.Config) (string, error) {
+	path := filepath.Join(cfg.Home, addressPath)
+	text, err := os.ReadFile(filepath.Clean(path))
+	if err != nil {
+		return "", err
+	}
+	address, err := config.MasterAddress(strings.TrimSpace(string(text)), cfg.Cluster.Port)
+	if err != nil {
+		return "", fmt.Errorf("%s is damaged: %w", path, err)
+	}
+	return address, nil
 }
 
 // startElection makes the node master-eligible at address. If it has no state yet, it
@@ -85,24 +99,17 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 	if err != nil {
 		return err
 	}
-	e.tasks.Add("leases", func(ctx context.Context) error { return e.passLeases(ctx, c.leases) })
-	saveErr := c.saveAddress(address)
-	e.start(func(err error) {
-		select {
-		case c.failed <- err:
-		default:
-		}
-	})
-	if saveErr != nil && !isListed {
-		e.stop()
-		return saveErr
+	if err := c.saveAddress(address); err != nil && !isListed { // a listed node starts without the file
+		return errors.Join(err, e.close())
 	}
+	e.tasks.Add("leases", func(ctx context.Context) error { return e.passLeases(ctx, c.leases) })
+	e.start(c.cfg.Log, c.failed)
 	c.election.Store(e)
 	return nil
 }
 
 func (c *Controller) saveAddress(address string) error {
-	if old, err := os.ReadFile(c.path(addressPath)); err == nil && string(old) == address+"\n" {
+	if old, _ := savedAddress(c.cfg.Node); old == address {
 		return nil // spare a full disk the write
 	}
 	options := atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
@@ -128,17 +135,16 @@ func addresses(list []follow.Master) []string {
 	return slices.Compact(all)
 }
 
-// leaveElection stops the election and deletes what remains of its state.
+// leaveElection deletes the node's state and stops the election. If it returns an error,
+// the election goes on.
 func (c *Controller) leaveElection(e *election) error {
+	if err := e.replica.Disband(); err != nil {
+		if replica.HasState(c.path(home.MastersDir)) {
+			return err
+		}
+		c.cfg.Log.Warn("Can't delete all files of the election; empty "+home.MastersDir+" by hand.", slog.Any("error", err))
+	}
 	e.stop()
 	c.election.Store(nil)
-	// The directory itself stays: the node's account may not change its parent.
-	entries, err := fs.ReadDir(c.cfg.Home.FS(), home.MastersDir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	for _, entry := range entries {
-		err = errors.Join(err, c.cfg.Home.RemoveAll(home.MastersDir+"/"+entry.Name()))
-	}
-	return err
+	return nil
 }

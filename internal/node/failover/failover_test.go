@@ -148,9 +148,7 @@ func TestAdd_MigratesARunningClusterAndBack(t *testing.T) {
 		c.waitKey(name, c.Nodes...)
 	}
 	for _, n := range c.Nodes {
-		if left, err := os.ReadDir(n.Path(home.MastersDir)); err != nil || len(left) > 0 {
-			t.Errorf("%s of %s has %v, error %v; want it empty", home.MastersDir, n.Name, left, err)
-		}
+		c.wantNoElection(n)
 	}
 }
 
@@ -165,9 +163,14 @@ func TestPromote_OvercomesALostMajority(t *testing.T) {
 	c.Wait("the survivor has no majority", func() bool { return !c.status(survivor).Replica.Majority })
 
 	c.refuse(survivor, failover.Request{Op: failover.OpPromote}, "--force")
+	if err := os.RemoveAll(lost.Path(home.MastersDir)); err != nil {
+		t.Fatal(err)
+	}
+	lost.Start()
+	c.waitMode(lost, failover.ModeEligible)
+	c.refuse(lost, failover.Request{Op: failover.OpPromote, Force: true}, "promote "+survivor.Name)
 	c.run(survivor, failover.Request{Op: failover.OpPromote, Force: true})
 	c.enrol(survivor, "later")
-	lost.Start()
 	c.waitMembers(survivor, 2)
 	c.waitKey("kept", survivor, lost)
 	c.waitKey("later", survivor, lost)
@@ -208,6 +211,10 @@ func TestRunWitness_LetsTwoNodesFailOver(t *testing.T) {
 			t.Error(err)
 		}
 	})
+	c.waitMembers(master, 3)
+	c.run(master, failover.Request{Op: failover.OpRemove, Name: "witness"})
+	c.waitMembers(master, 2)
+	c.run(master, failover.Request{Op: failover.OpAdd, Name: "witness"}) // while it keeps running
 	c.waitMembers(master, 3)
 	c.enrol(worker, "before")
 

@@ -15,17 +15,20 @@ import (
 
 // promote makes this node the master without a majority. A node that has never joined
 // founds the election from its own files.
-func promote(ctx context.Context, own *replica.Replica, force bool) (string, error) {
+func (c *Controller) promote(ctx context.Context, own *replica.Replica, force bool) (string, error) {
 	s := own.Status()
 	switch {
 	case s.Master != "" && s.Majority:
 		return "", fmt.Errorf("%s is the master and has a majority; use 'testudo ctl masters transfer'", s.Master)
 	case !force:
 		return "", errors.New("a promotion can lose acknowledged changes, so it needs --force")
+	case c.follower.MasterAnswers(ctx):
+		return "", errors.New("this node is a worker of a master that answers, so a promotion would create a second master; " +
+			"stop that master first, or see 'testudo ctl masters' for why this node can't follow it")
 	}
 	takeOver := own.Promote
 	if s.State == replica.StateJoining && s.Lineage == 0 {
-		takeOver = own.Found
+		takeOver = own.FoundByForce
 	}
 	if err := takeOver(ctx); err != nil {
 		return "", err
@@ -63,7 +66,10 @@ func backup(ctx context.Context, own *replica.Replica, path string) error {
 }
 
 // restore replaces the ledger with a backup, and waits for the next master.
-func restore(ctx context.Context, own *replica.Replica, path string) error {
+func (c *Controller) restore(ctx context.Context, own *replica.Replica, path string) error {
+	if c.follower.MasterAnswers(ctx) { // a node that can't join would found a second cluster
+		return errors.New("this node isn't the master; restore the backup there")
+	}
 	f, err := os.Open(path) //nolint:gosec // the operator names the file
 	if err != nil {
 		return fmt.Errorf("read the backup as the node's user: %w", err)

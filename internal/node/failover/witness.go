@@ -23,8 +23,8 @@ type WitnessConfig struct {
 	Board   *status.Board    // may be nil
 }
 
-// RunWitness votes in the election until ctx ends. A witness that was removed asks to
-// join again, which succeeds once an operator has added it.
+// RunWitness votes in the election until ctx ends. A witness that was removed keeps asking
+// to join, which succeeds once an operator has added it again.
 func RunWitness(ctx context.Context, cfg WitnessConfig) error {
 	e, err := openElection(ctx, portConfig{bind: cfg.Listen, keyPath: cfg.KeyFile}, replica.Config{
 		Dir: cfg.Dir, Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Witness: true, Seeds: cfg.Join,
@@ -32,15 +32,6 @@ func RunWitness(ctx context.Context, cfg WitnessConfig) error {
 	}, nil)
 	if err != nil {
 		return err
-	}
-	if e.replica.Status().Removed {
-		e.tasks.Add("rejoin", func(ctx context.Context) error {
-			if err := e.replica.Rejoin(ctx, cfg.Join...); err != nil {
-				return err
-			}
-			<-ctx.Done()
-			return nil
-		})
 	}
 	return e.run(ctx)
 }

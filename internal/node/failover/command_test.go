@@ -1,0 +1,92 @@
+package failover_test
+
+import (
+	"context"
+	"os"
+	"strings"
+	"testing"
+
+	"testudo/internal/api/userdb"
+	"testudo/internal/cluster/follow"
+	"testudo/internal/installation/home"
+	"testudo/internal/node/failover"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/testkit/apitest"
+)
+
+func TestAdd_AFailedImportKeepsTheFixedMaster(t *testing.T) {
+	t.Parallel()
+	c := cluster{apitest.Start(t, apitest.Options{Alone: true}), t}
+	master, add := c.Master(), failover.Request{Op: failover.OpAdd}
+	c.enrol(master, "before")
+	c.refuse(master, failover.Request{Op: failover.OpAdd, Address: "127.0.0.1:1"}, "must have that port")
+
+	master.Stop()
+	users := master.Read(userdb.File)
+	master.Write(userdb.File, strings.Repeat("damaged ", 1000))
+	master.Write(follow.ListPath, `{"masters": [{"name": "`+master.Name+`", "address": "`+master.ClusterAddress+`"}]}`) // left by a crash in "disable"
+	master.Start()
+	c.waitMode(master, failover.ModeSingle)
+	c.refuse(master, add, "rbac.db")
+	c.waitMode(master, failover.ModeSingle)
+	c.WaitReady()
+	c.wantNoElection(master)
+
+	master.Write(userdb.File, users)
+	c.run(master, add)
+	c.enrol(master, "after")
+	c.waitKey("before", master)
+	c.run(master, failover.Request{Op: failover.OpDisable})
+	c.waitMode(master, failover.ModeSingle)
+	c.enrol(master, "last")
+	c.wantNoElection(master)
+}
+
+func TestAdd_CorrectsAWrongAddress(t *testing.T) {
+	c := start(t, 1)
+	master, worker := c.Nodes[0], c.Nodes[1]
+	worker.Write(home.MastersKeyPath, master.Read(home.MastersKeyPath))
+	// The worker can listen on this port, but the address leads nowhere.
+	wrong := strings.Replace(worker.ClusterAddress, "127.0.0.1", "127.0.0.2", 1)
+	ctx, leave := context.WithCancel(t.Context())
+	left := make(chan struct{})
+	go func() {
+		defer close(left)
+		_, _ = ctl.New(master.Home).Masters(ctx, failover.Request{Op: failover.OpAdd, Name: worker.Name, Address: wrong})
+	}()
+	c.waitMode(worker, failover.ModeEligible)
+	leave()
+	<-left
+
+	// The worker can't join, but it must not found a second cluster.
+	c.Wait("the promotion is refused", func() bool {
+		_, err := c.try(worker, failover.Request{Op: failover.OpPromote, Force: true})
+		return err != nil && strings.Contains(err.Error(), "second master")
+	})
+	c.Wait("the worker joins", func() bool { // the master may still be ending the first command
+		_, err := c.try(master, failover.Request{Op: failover.OpAdd, Name: worker.Name, Address: worker.ClusterAddress})
+		return err == nil
+	})
+	c.waitMembers(master, 2)
+
+	c.run(master, failover.Request{Op: failover.OpRemove, Name: worker.Name})
+	c.Wait("the worker knows of its removal", func() bool { return c.status(worker).Replica.Removed })
+	c.run(master, failover.Request{Op: failover.OpAdd, Name: worker.Name, Address: worker.ClusterAddress})
+	c.waitMembers(master, 2)
+}
+
+func (c cluster) waitMode(n *apitest.Node, mode string) {
+	c.t.Helper()
+	c.Wait(n.Name+" has the mode "+mode, func() bool { return c.status(n).Mode == mode })
+}
+
+// wantNoElection fails if n has a file that would make it master-eligible at its next start.
+func (c cluster) wantNoElection(n *apitest.Node) {
+	c.t.Helper()
+	if left, err := os.ReadDir(n.Path(home.MastersDir)); err != nil || len(left) > 0 {
+		c.t.Errorf("%s of %s has %v, error %v; want it empty", home.MastersDir, n.Name, left, err)
+	}
+	if _, err := os.Stat(n.Path(follow.ListPath)); err == nil && c.status(n).Mode == failover.ModeSingle {
+		c.t.Errorf("%s still has %s", n.Name, follow.ListPath)
+	}
+}

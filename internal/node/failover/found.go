@@ -1,0 +1,126 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net"
+	"strconv"
+	"time"
+
+	"testudo/internal/cluster/masterport"
+	"testudo/internal/cluster/replica"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/platform/lifecycle"
+)
+
+// reconnectPoll is how often a founder checks whether a worker has connected again.
+const reconnectPoll = 20 * time.Millisecond
+
+// foundFor founds the election, and waits until the named worker is back.
+func (c *Controller) foundFor(ctx context.Context, name string) (*replica.Replica, error) {
+	if created, err := c.ensureKey(); err != nil {
+		return nil, err
+	} else if created {
+		return nil, fmt.Errorf("%s didn't exist and was created; copy it to %s, with the same owner and mode, and repeat the command", c.path(home.MastersKeyPath), name)
+	}
+	if err := c.found(ctx, ""); err != nil {
+		return nil, err
+	}
+	for _, back := c.worker(name); !back; _, back = c.worker(name) {
+		if !lifecycle.Sleep(ctx, reconnectPoll) {
+			return nil, fmt.Errorf("%s hasn't connected again; repeat the command when it has: %w", name, ctx.Err())
+		}
+	}
+	return c.Replica(), nil
+}
+
+// ensureKey creates the masters' key if there is none.
+func (c *Controller) ensureKey() (created bool, err error) {
+	_, err = masterport.CreateKey(c.path(home.MastersKeyPath))
+	if errors.Is(err, fs.ErrExist) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// found turns a master by configuration into the only member of an election, and waits
+// until it has imported its home into the ledger. If that fails, the node is a master by
+// configuration again. Run finishes or undoes the founding even if ctx ends.
+func (c *Controller) found(ctx context.Context, address string) error {
+	address, err := c.founderAddress(address)
+	if err != nil {
+		return err
+	}
+	if err := c.cfg.Node.CheckEligible(); err != nil {
+		return err
+	}
+	founded := make(chan error, 1)
+	err = c.betweenRoles(ctx, func() (plan, error) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), electionTime)
+		defer cancel()
+		if err := c.startElection(ctx, address, nil); err != nil {
+			return plan{}, err
+		}
+		e := c.election.Load()
+		err := e.replica.Found(ctx)
+		if err == nil {
+			select {
+			case lease := <-c.leases:
+				return plan{lease: lease, founded: founded}, nil
+			case <-ctx.Done():
+				err = errors.New("this node wasn't elected in time; its log says why")
+			}
+		}
+		return plan{}, errors.Join(err, c.leaveElection(e))
+	})
+	if err != nil {
+		return fmt.Errorf("begin the election: %w", err)
+	}
+	select {
+	case err := <-founded:
+		return err
+	case <-ctx.Done():
+		return fmt.Errorf("this node is still importing its files; see 'testudo ctl masters': %w", ctx.Err())
+	}
+}
+
+// founderAddress returns where the other masters will reach this node: at the given
+// address, or else at the one in ossec.conf.
+func (c *Controller) founderAddress(given string) (string, error) {
+	port := c.cfg.Node.Cluster.Port
+	if given != "" {
+		if _, givenPort, _ := net.SplitHostPort(given); givenPort != strconv.Itoa(port) {
+			return "", fmt.Errorf("the workers connect to port %d, so the master's address must have that port", port)
+		}
+		return given, nil
+	}
+	cfg, err := c.cfg.Reload() // <node> may have named another master when this node started
+	if err != nil {
+		return "", err
+	}
+	address, err := config.MasterAddress(cfg.Cluster.MasterAddress(), port)
+	if err != nil {
+		return "", fmt.Errorf("<node> in %s isn't this node's address; run 'testudo ctl masters add --address ADDRESS' first: %w", config.ConfPath, err)
+	}
+	return address, nil
+}
+
+// isFounding reports whether p belongs to a founder that hasn't imported its home.
+func (c *Controller) isFounding(p plan) bool { return p.founded != nil && c.adopted.Load() != p.lease }
+
+// undoFounding makes the founder a master by configuration again. That loses nothing:
+// before the import is complete, no node can join and no change is acknowledged.
+func (c *Controller) undoFounding(p plan, cause error) {
+	// The text alone, because a client would get a generic message for ledger.ErrDeposed.
+	failure := fmt.Sprint("the election wasn't begun, and this node stays the master by configuration: ", cause)
+	if err := c.leaveElection(c.election.Load()); err != nil {
+		failure = fmt.Sprint("the election can't begin: ", cause, "; ending it failed too: ", err)
+		p.lease.Resign(cause)
+	}
+	c.cfg.Log.Error("Can't make this node master-eligible.", slog.String("error", failure))
+	p.founded <- errors.New(failure)
+}
