@@ -19,10 +19,6 @@ import (
 const (
 	sharedDir    = "etc/shared"
 	groupDirMode = 0o770
-
-	// addedSlack is by how many seconds a row's date_add may differ from the enrolment
-	// time. A standby notes when the key arrives, which is normally a moment later.
-	addedSlack = 60
 )
 
 // adopt makes the database and the ledger agree. It must run inside runExclusive.
@@ -164,55 +160,6 @@ func (s *Store) makeGroupDirs(lease ledger.Lease, used map[string]bool) error {
 			return err
 		}
 		s.log.Warn("A group has members but no replicated files; its directory is created empty.", slog.String("group", name))
-	}
-	return nil
-}
-
-// registration is an agent's key and enrolment time in the ledger.
-type registration struct {
-	key    agent.Key
-	serial uint64
-	added  int64
-}
-
-// adoptRegistrations corrects the keys and enrolment times in the agents' rows. A worker
-// keeps a row when its agent gets another key, and doesn't know the enrolment times.
-func (t *tx) adoptRegistrations(lease ledger.Lease) error {
-	committed := map[agent.ID]registration{}
-	for r := range lease.All(ledger.Keys) {
-		line, _ := agentrecord.ParseLine(r)
-		key, ok, _ := agent.ParseKey(line.Text.Reveal()) // other records and malformed lines have no key
-		if first, repeated := committed[key.ID]; ok && !key.Removed && (!repeated || line.Serial < first.serial) {
-			committed[key.ID] = registration{key, line.Serial, line.Added}
-		}
-	}
-	var rekeyed, redated []registration
-	err := sqlitedb.Select(t.c, "SELECT id, internal_key, date_add FROM agent WHERE id > 0", func(st *sqlitedb.Stmt) error {
-		r, ok := committed[agent.ID(st.ColumnInt64(0))]
-		if ok && st.ColumnText(1) != r.key.Secret.Reveal() {
-			rekeyed = append(rekeyed, r)
-		}
-		if off := st.ColumnInt64(2) - r.added; r.added > 0 && max(off, -off) > addedSlack {
-			redated = append(redated, r)
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	for _, r := range rekeyed {
-		err := t.exec("UPDATE agent SET internal_key = ?2, register_ip = ?3 WHERE id = ?1", int64(r.key.ID), r.key.Secret.Reveal(), r.key.Address)
-		if err != nil {
-			return err
-		}
-	}
-	for _, r := range redated {
-		if err := t.execInts("UPDATE agent SET date_add = ?2 WHERE id = ?1", int64(r.key.ID), r.added); err != nil {
-			return err
-		}
-		if edited := t.edit(r.key.ID); edited != nil {
-			edited.addedAt = r.added
-		}
 	}
 	return nil
 }

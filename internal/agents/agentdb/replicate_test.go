@@ -98,13 +98,34 @@ func TestLead_CorrectsKeysAndEnrolmentTimes(t *testing.T) {
 	var l ledgertest.Ledger
 	lease := lead(t, eligibleNode(t), &l)
 	line := agentrecord.Line{Serial: 1, Added: 1700000000, Text: agent.NewSecret("002 agent002 192.0.2.7 newkey")}
-	must(t, lease.Commit(t.Context(), line.Put()))
+	repeated := agentrecord.Line{Serial: 2, Added: 1600000000, Text: agent.NewSecret("2 again any otherkey")}
+	must(t, lease.Commit(t.Context(), line.Put(), repeated.Put()))
 	s := eligibleNode(t)
 	lead(t, s, &l)
 	const want = `[{"internal_key":"newkey","register_ip":"192.0.2.7","date_add":1700000000}]`
 	if got := dump(t, s, "SELECT internal_key, register_ip, date_add FROM agent WHERE id = 2"); got != want {
 		t.Errorf("row: %s", got)
 	}
+}
+
+func TestLead_CorrectsManyEnrolmentTimesAfterwards(t *testing.T) {
+	skipIfShort(t)
+	synctest.Test(t, func(t *testing.T) {
+		const agents = 2*dateBatch + 1
+		var l ledgertest.Ledger
+		s := start(t)
+		insert(t, s, agents)
+		changes := make([]ledger.Change, agents)
+		for i := range changes {
+			changes[i] = agentrecord.Line{Serial: uint64(i + 1), Added: 5, Text: agent.NewSecret(fmt.Sprintf("%03d agent any %064x", i+1, i+1))}.Put()
+		}
+		must(t, lead(t, s, &l).Commit(t.Context(), changes...))
+		lead(t, s, &l)
+		synctest.Wait()
+		if got := dump(t, s, "SELECT DISTINCT date_add FROM agent WHERE id > 0"); got != `[{"date_add":5}]` {
+			t.Errorf("enrolment times: %s", got)
+		}
+	})
 }
 
 // The key store commits a new agent's groups, and deletes those of a removed one.

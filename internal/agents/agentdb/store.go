@@ -103,6 +103,9 @@ type Store struct {
 	cursor      agent.ID // the last id that SyncInfo returned
 	groupsSeq   uint32   // counts group changes; the last value assigned to a record.groupsSeq
 	diskFull    diskFull
+
+	misdated       []registration // rows whose enrolment times are yet to be corrected
+	misdatedSignal signal
 }
 
 // Open opens the database, creating it if necessary. A database of Wazuh 4.7.5 needs no
@@ -122,6 +125,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 		o: o, log: o.Log, seed: maphash.MakeSeed(),
 		ops:    commit.New[*op](queueLength, ErrClosed, nil),
 		roster: new(roster), journal: newJournal(), provisional: make(provisionalAgents), infoSignal: newSignal(), groupsSignal: newSignal(), replacedSignal: newSignal(),
+		misdatedSignal: newSignal(),
 	}
 	s.tx, s.diskFull.quiet = newTx(s), quietPeriod
 	s.master.Store(o.Master)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"testudo/internal/agents/agentrecord"
@@ -66,9 +67,11 @@ func (s *Store) adopt() error {
 	if err != nil {
 		return err
 	}
+	var parsing sync.WaitGroup // the cluster has no master meanwhile, so use a second core
+	parsing.Go(func() { s.t, _ = parseTable(text) })
 	committed := s.committedLines()
+	parsing.Wait()
 	s.takeover = takeover{at: time.Now(), serial: s.serial}
-	s.t, _ = parseTable(text)
 	equal := !s.file.missing && !s.file.unterminated && !s.t.untidy
 	if absent := matchLines(s.t.lines, committed); len(absent) > 0 || slices.ContainsFunc(s.t.lines, isUncommitted) {
 		equal = false
