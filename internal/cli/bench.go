@@ -20,7 +20,7 @@ type benchCmd struct {
 	Enroll    benchEnrollCmd    `cmd:"" help:"Measure enrolment at the master and through a worker."`
 	Line      benchLineCmd      `cmd:"" name:"agents-line" help:"Measure the whole path from connected agents to alerts. Also measure the cost of idle agents."`
 	Inventory benchInventoryCmd `cmd:"" help:"Measure many agents that synchronise their whole inventory at once."`
-	Failover  benchFailoverCmd  `cmd:"" help:"Kill the elected master under load; measure the outage and count losses. With --cost, compare three masters with one."`
+	Failover  benchFailoverCmd  `cmd:"" help:"Measure outage and losses when the elected master is killed. With --cost, compare three masters with one."`
 
 	BareSocket benchBareSocketCmd `cmd:"" name:"bare-socket" hidden:"" help:"Serve an inherited socket; used internally by bench dapi."`
 }
