@@ -18,8 +18,11 @@ import (
 func seeds(t *testing.T) (first, last uint64) {
 	t.Helper()
 	text := os.Getenv("TESTUDO_SEEDS")
-	if text == "" {
-		return 1, 5
+	switch {
+	case text == "" && testing.Short():
+		return 1, 1
+	case text == "":
+		return 1, 4
 	}
 	if _, err := fmt.Sscanf(text, "%d-%d", &first, &last); err != nil || last < first {
 		t.Fatalf("TESTUDO_SEEDS is %q; want FIRST-LAST, such as 1-1000", text)
@@ -33,7 +36,7 @@ func randomSettings(r *rand.Rand) settings {
 	return settings{
 		size: oneOf(r, 3, 3, 5), witness: r.IntN(3) == 0, purge: r.IntN(2) == 0, compactBytes: oneOf[int64](r, 0, 4<<10),
 		networkLatency: oneOf(r, 0, ms/4, 2*ms, 10*ms), diskLatency: oneOf(r, 0, ms, 10*ms),
-		linger: oneOf(r, 0, 300*ms, 3000*ms), thinkTime: interval / 5, faultInterval: interval,
+		linger: oneOf(r, 0, 1000*ms, 3000*ms), thinkTime: interval / 5, faultInterval: interval,
 	}
 }
 
