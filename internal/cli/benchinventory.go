@@ -61,7 +61,7 @@ func writeVerified(e *env, report verifiedReport, asJSON bool) (err error) {
 		_, err = fmt.Fprint(e.out, report.Table(screen.New(e.out).Width()))
 	}
 	if err == nil && !report.OK() {
-		err = errors.New("data was lost or is wrong; see the report")
+		err = errors.New("a check has failed; see the report")
 	}
 	return err
 }

@@ -54,7 +54,7 @@ type failoverBench struct {
 
 // Failover kills the elected master of a cluster under load, again and again. It measures
 // how long no agent can enrol, and finally looks for everything that was acknowledged.
-// A loss is no error; see FailoverReport.OK.
+// A loss, or a cluster that doesn't recover, is no error; see FailoverReport.OK.
 func Failover(ctx context.Context, o FailoverOptions) (*FailoverReport, error) {
 	o.Progress = orDiscard(o.Progress)
 	b := &failoverBench{o: o, report: FailoverReport{Machine: thisMachine(), Agents: o.Agents}}
@@ -80,10 +80,13 @@ func (b *failoverBench) run(ctx context.Context, f *fleet.Fleet) error {
 	}
 	stopChanges := poll.Start(ctx, b.enrolments.Run, b.uploads.run)
 	defer stopChanges()
-	for i := range b.o.Kills {
+	for i := 0; i < b.o.Kills && b.report.Problem == ""; i++ {
 		if err := withTimeout(ctx, b.round); err != nil {
-			return fmt.Errorf("kill %d: %w", i+1, err)
+			b.report.Problem = fmt.Sprintf("kill %d: %v", i+1, err) // the earlier rounds still count
 		}
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
 	}
 	b.o.Progress("comparing the homes, and looking for every key, rule and event")
 	stopChanges()

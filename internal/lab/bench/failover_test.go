@@ -44,6 +44,7 @@ func TestFailoverReport_OK(t *testing.T) {
 		{"a lost key", bench.FailoverReport{Keys: bench.Changes{Lost: 1}}, false},
 		{"a lost rule", bench.FailoverReport{Rules: bench.Changes{Lost: 1}}, false},
 		{"lost events", bench.FailoverReport{Events: simulate.FleetReport{Lost: 2, Problem: "2 events are lost"}}, false},
+		{"no recovery", bench.FailoverReport{Problem: "kill 3: no agent has enrolled"}, false},
 		{"different homes", bench.FailoverReport{Difference: "node2 differs from the master"}, false},
 	}
 	for _, tt := range tests {

@@ -29,6 +29,7 @@ type FailoverReport struct {
 
 	Files      int    `json:"files"`                // number of synchronised files in each home; 0 if the homes differ
 	Difference string `json:"difference,omitempty"` // how the homes differ at the end
+	Problem    string `json:"problem,omitempty"`    // why the kills ended early
 }
 
 // Kill is one round of Failover.
@@ -84,9 +85,9 @@ func (r *FailoverReport) summarise() {
 	r.Outage, r.Return = of(func(k Kill) float64 { return k.Outage }), of(func(k Kill) float64 { return k.Return })
 }
 
-// OK reports whether nothing was lost and all homes are equal.
+// OK reports whether the cluster recovered each time, nothing was lost and all homes are equal.
 func (r *FailoverReport) OK() bool {
-	return r.Keys.Lost == 0 && r.Rules.Lost == 0 && r.Events.Problem == "" && r.Difference == ""
+	return r.Problem == "" && r.Keys.Lost == 0 && r.Rules.Lost == 0 && r.Events.Problem == "" && r.Difference == ""
 }
 
 func (d Distribution) row(name string) []string {
@@ -116,6 +117,9 @@ func (r *FailoverReport) Table(width int) string {
 		fmt.Fprintf(&b, "All homes have the same %d files.\n", r.Files)
 	} else {
 		fmt.Fprintf(&b, "The homes aren't equal: %s.\n", r.Difference)
+	}
+	if r.Problem != "" {
+		fmt.Fprintf(&b, "The cluster didn't recover in time from %s.\n", r.Problem)
 	}
 	if r.Events.Problem != "" {
 		fmt.Fprintf(&b, "Events: %s.\n", strings.Join(append([]string{r.Events.Problem}, r.Events.Examples...), "; "))
