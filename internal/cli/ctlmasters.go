@@ -114,7 +114,7 @@ type mastersPromoteCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*mastersPromoteCmd) Help() string {
-	return "Use this if the master of two nodes has failed, or if a majority is lost for good. Run it on the surviving node with the newest log. " +
+	return "Use this if the master of two nodes has failed, or if a majority is lost for good. Run it on any surviving node; it takes the newest log among the nodes that answer. " +
 		"It shows the logs of the nodes that answer and what may be lost, and asks before it changes anything."
 }
 

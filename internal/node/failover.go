@@ -42,7 +42,7 @@ func (n *Node) runChosenRoles(ctx context.Context, first *role) error {
 }
 
 func specOf(r failover.Role) roleSpec {
-	return roleSpec{master: r.Master, lease: r.Lease, lineage: r.Lineage, workers: r.Workers}
+	return roleSpec{master: r.Master, lease: r.Lease, epoch: r.Epoch, workers: r.Workers}
 }
 
 func (n *Node) reloadConfig() (*config.Config, error) {

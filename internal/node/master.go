@@ -101,7 +101,7 @@ func (n *Node) masterFiles(ctx context.Context, r *role, spec roleSpec) (err err
 		Home:        n.home, States: n.states, Health: r.board, Metrics: n.metrics, Log: n.log,
 	}
 	if spec.lease != nil {
-		c.Ledger, c.Lineage = spec.lease, spec.lineage
+		c.Ledger, c.Epoch = spec.lease, spec.epoch
 		c.KeysChanged = func(ctx context.Context) error { return m.keys.Refresh(ctx) }
 	}
 	if set.Integrity.HoldBroken {

@@ -22,8 +22,8 @@ type roleSpec struct {
 	master bool
 	// lease is an elected master's access to the ledger. It is nil for a worker, and for
 	// a master by configuration.
-	lease   ledger.Lease
-	lineage uint64 // of the ledger
+	lease ledger.Lease
+	epoch uint64 // of the ledger
 	// workers accepts the connections of a master's workers; the role closes it. If it is
 	// nil, the master opens the cluster's port.
 	workers net.Listener

@@ -3,7 +3,9 @@ package integrity
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 
 	"testudo/internal/files/filetree"
@@ -70,7 +72,7 @@ func (c *committer) restore(ctx context.Context, scan *filetree.Scan) error {
 	if err != nil {
 		return err
 	}
-	if l.cfg.Lineage > 1 && loadHistory(l.cfg.Home) != c.history() {
+	if l.cfg.Epoch != 0 && loadHistory(l.cfg.Home) != c.history() {
 		if files, err = c.replaceLost(ctx, files, scan.Manifest); err != nil {
 			return err
 		}
@@ -91,15 +93,19 @@ func (c *committer) restore(ctx context.Context, scan *filetree.Scan) error {
 }
 
 // replaceLost commits this node's own version, from own, of each file whose content no
-// master has. That can happen only to the first master of a lineage, which could
+// master has. That can happen only to the first master of an epoch, which could
 // otherwise never begin its term.
 func (c *committer) replaceLost(ctx context.Context, files *committedFiles, own *manifest.Manifest) (*committedFiles, error) {
 	lost, replacements := edits{}, edits{}
 	var older []string
 	for _, e := range files.manifest.Entries() {
-		if content, err := files.open(ctx, e); err == nil {
+		content, err := files.open(ctx, e)
+		if err == nil {
 			_ = content.Close() // nothing was read
 			continue
+		}
+		if !errors.Is(err, fs.ErrNotExist) { // a master that has it may be unreachable
+			return nil, fmt.Errorf("open %s in the ledger: %w", logging.Quote(e.Path), err)
 		}
 		lost[e.Path], replacements[e.Path] = &manifest.Entry{Path: e.Path}, nil
 		if mine, ok := own.Lookup(e.Path); ok {

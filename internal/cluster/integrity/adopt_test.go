@@ -139,8 +139,8 @@ func TestAdopt_TheGateContinuesFromTheLedger(t *testing.T) {
 	})
 }
 
-func TestAdopt_WorkersSaveFilesOnlyForAnotherLineage(t *testing.T) {
-	for lineage, wantArchives := range map[uint64]int{0: 0, 1: 1} {
+func TestAdopt_WorkersSaveFilesOnlyForAnotherEpoch(t *testing.T) {
+	for epoch, wantArchives := range map[uint64]int{0: 0, 1: 1} {
 		elected(t, func(t *testing.T, c *clustertest.Cluster, l *ledgertest.Ledger) {
 			first := c.Node("1")
 			first.Write(keys, twoKeys)
@@ -152,12 +152,12 @@ func TestAdopt_WorkersSaveFilesOnlyForAnotherLineage(t *testing.T) {
 			first.Write(ruleA, "new")
 			commit(t, first)
 
-			c.ChangeMaster = func(cfg *integrity.MasterConfig) { cfg.Lineage = lineage }
+			c.ChangeMaster = func(cfg *integrity.MasterConfig) { cfg.Epoch = epoch }
 			c.Node("2").Write(keys, "001 aa any 1\n")
 			c.Elect("2", l.Elect())
 			settles(t, c.StartWorker("3"), map[string]string{ruleA: "new", keys: "001 aa any 1\n"})
 			if got := archives(t, worker, "files-"); len(got) != wantArchives {
-				t.Errorf("lineage %d: archives %q, want %d", lineage, got, wantArchives)
+				t.Errorf("epoch %d: archives %q, want %d", epoch, got, wantArchives)
 			}
 		})
 	}
@@ -174,7 +174,7 @@ func TestAdopt_AForcedPromotionSurvivesLostContents(t *testing.T) {
 		second := c.Node("2")
 		second.Write(ruleA, large+ruleA)
 		second.Write(ruleB, "older")
-		c.ChangeMaster = func(cfg *integrity.MasterConfig) { cfg.Lineage = 2 }
+		c.ChangeMaster = func(cfg *integrity.MasterConfig) { cfg.Epoch = 2 }
 		c.Elect("2", &hookedLease{Lease: l.Elect(), lostContents: true})
 		if second.Log.Count("was lost in the forced promotion") != 2 {
 			t.Errorf("want two files logged as lost: %q", second.Log.All())

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// A history is a text that names a ledger and its lineage. An elected master tells it to
+// A history is a text that names a ledger and its epoch. An elected master tells it to
 // its workers. A master with the same history as a worker's previous one has all
 // acknowledged changes, so whatever it deletes was deleted on purpose.
 const (
@@ -27,7 +27,7 @@ const (
 // history returns the history of the committer's ledger.
 func (c *committer) history() string {
 	id, _ := c.lease.Get(ledger.Files, idKey)
-	return fmt.Sprintf("%.64s %d", id.Value, c.local.cfg.Lineage)
+	return fmt.Sprintf("%.64s %d", id.Value, c.local.cfg.Epoch)
 }
 
 // loadHistory returns the saved history, or "" if there is none.

@@ -50,9 +50,9 @@ type MasterConfig struct {
 	// Ledger, unless it is nil, receives each generation before the workers do. Call
 	// Master.Adopt before Master.Run then.
 	Ledger ledger.Lease
-	// Lineage is the ledger's lineage. It must change whenever the ledger may have lost
-	// acknowledged changes; workers then save what this master removes.
-	Lineage uint64
+	// Epoch is 0 until the ledger may have lost acknowledged changes, and must change each
+	// time it may have. Workers then save what this master removes.
+	Epoch uint64
 	// KeysChanged commits hand edits of client.keys. With a Ledger, it is called before
 	// workers get another version of that file. It may be nil.
 	KeysChanged func(ctx context.Context) error

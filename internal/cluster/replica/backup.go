@@ -167,12 +167,14 @@ func (r *Replica) storeContents(ctx context.Context, archive *tar.Reader) error 
 func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 	id, in := r.current()
 	lease := in.leading().currentLease()
+	var peers answers
 	if lease == nil {
 		if id.Witness || len(membersOf(id, in)) > 0 {
 			return errors.New("this node isn't the master; restore the backup there")
 		}
-		if r.checkNoMaster(ctx) != nil {
-			return errors.Join(errors.New("the cluster has a master; restore the backup there"), ctx.Err())
+		var err error
+		if peers, err = r.askWithoutMaster(ctx); err != nil {
+			return fmt.Errorf("%w; restore the backup there", err)
 		}
 	}
 	header, t, err := r.readBackup(ctx, from)
@@ -190,9 +192,11 @@ func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 		if id.Lineage.supersedes(header.Lineage) {
 			header.Lineage = id.Lineage
 		}
+		s := peers.survivors(header.Lineage) // they must give way, also if the backup is old
 		delete(t.records, tableRemoved)
+		t.change(newEpoch())
 		r.reason = reason
-		return r.replace(id.successor(header.Lineage.next()), t, header.Term+termGap)
+		return r.replace(id.successor(s.lineage.next()), t, max(header.Term, s.term)+termGap)
 	})
 }
 
@@ -219,7 +223,7 @@ func (s *Lease) restore(ctx context.Context, t *tables, reason string) error {
 	if err := l.waitFor(l.ctx, checkInterval, l.isIdle); err != nil {
 		return ledger.ErrDeposed
 	}
-	return l.commit(kindRestore)
+	return l.commit(kindRestore, newEpoch())
 }
 
 func (s *Lease) stage(ctx context.Context, t *tables) error {

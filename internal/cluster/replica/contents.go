@@ -99,6 +99,8 @@ func (in *instance) fetch(ctx context.Context, digests []digest) error {
 	return in.r.fetchFrom(ctx, in.sources(), digests)
 }
 
+// fetchFrom is fetch with given sources. Its error matches content.ErrMissing only if all
+// of them have answered.
 func (r *Replica) fetchFrom(ctx context.Context, sources []server, digests []digest) error {
 	lacking := slices.DeleteFunc(slices.Clone(digests), r.contents.Has)
 	if len(lacking) == 0 {
@@ -110,7 +112,9 @@ func (r *Replica) fetchFrom(ctx context.Context, sources []server, digests []dig
 		if err == nil || ctx.Err() != nil {
 			return err
 		}
-		failures = errors.Join(failures, err)
+		if !errors.Is(err, content.ErrMissing) {
+			failures = errors.Join(failures, err)
+		}
 	}
 	if failures == nil {
 		return content.ErrMissing

@@ -11,9 +11,10 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// The operations of ProtocolControl. All but the first two are for the leader.
+// The operations of ProtocolControl. All but the first three are for the leader.
 const (
 	opReport   = "report"
+	opExport   = "export"  // stores the tables as a content
 	opRemoved  = "removed" // tells Node that it was removed
 	opJoin     = "join"
 	opAllow    = "allow"
@@ -37,7 +38,8 @@ type controlRequest struct {
 }
 
 type controlResponse struct {
-	Node report // the node that answers
+	Node   report // the node that answers
+	Tables digest // the result of opExport
 
 	Error     string
 	NotLeader bool // ask the leader, which may have changed
@@ -60,7 +62,11 @@ func (r *Replica) askReport(ctx context.Context, address string) (report, error)
 	if err == nil && response.Error != "" {
 		err = errors.New(response.Error)
 	}
-	return response.Node, err
+	peer := response.Node
+	if !peer.LastContact.IsZero() { // the peer's clock may be wrong
+		peer.LastContact = time.Now().Add(peer.LastContact.Sub(peer.Now))
+	}
+	return peer, err
 }
 
 func (r *Replica) answerControl(ctx context.Context, request *controlRequest, _ io.Reader) controlResponse {
@@ -69,8 +75,14 @@ func (r *Replica) answerControl(ctx context.Context, request *controlRequest, _ 
 	}
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
-	err := r.execute(ctx, request)
-	response := controlResponse{Node: r.report()}
+	var response controlResponse
+	var err error
+	if request.Op == opExport {
+		response.Tables, err = r.exportTables()
+	} else {
+		err = r.execute(ctx, request)
+	}
+	response.Node = r.report()
 	if err != nil {
 		response.Error = err.Error()
 		response.NotLeader = errors.Is(err, ledger.ErrDeposed)

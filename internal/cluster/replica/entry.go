@@ -16,7 +16,7 @@ const (
 	kindChange  entryKind = iota + 1 // applies its changes
 	kindStage                        // applies its changes to the tables of a restore under way
 	kindDiscard                      // forgets the staged tables
-	kindRestore                      // replaces the owners' tables with the staged ones
+	kindRestore                      // replaces the owners' tables with the staged ones, then applies its changes
 )
 
 // The flags of an encoded change.

@@ -196,21 +196,6 @@ func (r *Replica) foundIfFirst(ctx context.Context, a answers) error {
 	return r.Found(ctx)
 }
 
-// FoundByForce is Found for an operator who won't wait for a majority of the seeds. It
-// refuses if a member of an existing cluster answers, because clusters that were founded
-// separately never merge.
-func (r *Replica) FoundByForce(ctx context.Context) error {
-	for _, peer := range r.gather(ctx, r.contacts(true)).reports {
-		if peer.Lineage.exists() && !isWitness(peer.ID) {
-			return fmt.Errorf("this node has no copy of the ledger; promote %s, which is a member of the cluster", nameOf(peer.ID))
-		}
-	}
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	return r.Found(ctx)
-}
-
 // join asks the leader to admit this node.
 func (r *Replica) join(ctx context.Context, id identity, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, masterTimeout)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -47,6 +48,14 @@ func newLease(l *leadership) *Lease {
 
 // Term returns the lease's term. Each lease of a cluster has a higher one than the last.
 func (s *Lease) Term() uint64 { return s.l.term }
+
+// Epoch is 0 at first. It becomes another random number whenever the ledger may have lost
+// acknowledged changes: in a forced promotion, and when a backup is restored.
+func (s *Lease) Epoch() uint64 {
+	record, _ := s.Get(tableCluster, keyEpoch)
+	epoch, _ := strconv.ParseUint(string(record.Value), 10, 64) // 0 without the record
+	return epoch
+}
 
 // Done returns a channel that is closed when the term ends.
 func (s *Lease) Done() <-chan struct{} { return s.ctx.Done() }

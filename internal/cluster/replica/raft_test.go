@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"os"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -44,13 +46,13 @@ func compactEarly(cfg *Config) { cfg.CompactBytes = 1 }
 // A leader that reads an entry while it is compacted must not get another in its place.
 func TestLog_HasNoEntryAfterItsCompaction(t *testing.T) {
 	simulate(t, one, func(t *testing.T, c *cluster) {
-		in := func() *instance { return c.nodes["a"].instance() }
-		c.start("a", compactEarly)
+		a := c.start("a", compactEarly)
 		_, lease := c.master()
+		in := a.instance()
 		c.put(lease, "1")
-		c.eventually("the log is compacted", 3*time.Second, func() bool { return in().disk.snapshots.latest().Index == in().raft.LastIndex() })
+		c.eventually("the log is compacted", 3*time.Second, func() bool { return in.disk.snapshots.latest().Index == in.raft.LastIndex() })
 		var e raft.Log
-		if err := in().log.GetLog(in().raft.LastIndex(), &e); !errors.Is(err, raft.ErrLogNotFound) {
+		if err := in.log.GetLog(in.raft.LastIndex(), &e); !errors.Is(err, raft.ErrLogNotFound) {
 			t.Errorf("GetLog returned %+v, %v", e, err)
 		}
 	})
@@ -123,5 +125,23 @@ func TestVote_MissingFileIsDamageAlsoWithAnEmptyLog(t *testing.T) {
 		c.must(os.Remove(a.path(logstore.VoteFile)))
 		_, err := c.open("a")
 		c.wantError(err, "damaged")
+	})
+}
+
+func TestSnapshot_FullDiskOfAJoiningNodeIsReported(t *testing.T) {
+	formed(t, one, func(_ *testing.T, c *cluster) {
+		var full atomic.Bool
+		full.Store(true)
+		b := c.start("b", func(cfg *Config) {
+			cfg.Disk = func(op string) error {
+				if op == OpSnapshot && full.Load() {
+					return syscall.ENOSPC
+				}
+				return nil
+			}
+		})
+		c.awaitProblem(b, "no space left")
+		full.Store(false)
+		c.must(b.WaitMember(c.within(30*time.Second), "b"))
 	})
 }

@@ -30,7 +30,7 @@ func (r *Replica) answerRaft(_ context.Context, request *raftRequest, body io.Re
 	case request.PreVote != nil:
 		return in.deliver(request.PreVote, nil)
 	case request.Snapshot != nil:
-		return in.receiveSnapshot(request.Snapshot, io.LimitReader(body, request.Snapshot.Size))
+		return in.receiveSnapshot(request.Snapshot, &io.LimitedReader{R: body, N: request.Snapshot.Size})
 	case request.TakeOver != nil:
 		return in.callElection(*request.TakeOver)
 	}
@@ -106,7 +106,7 @@ func (in *instance) fitAppend(a *raft.AppendEntriesRequest) {
 	}
 }
 
-func (in *instance) receiveSnapshot(s *raft.InstallSnapshotRequest, body io.Reader) raftResponse {
+func (in *instance) receiveSnapshot(s *raft.InstallSnapshotRequest, body *io.LimitedReader) raftResponse {
 	// Installing a snapshot deletes the log. If the log reaches further, that would lose
 	// entries which this node has acknowledged.
 	if s.LastLogIndex <= in.disk.snapshots.latest().Index || in.disk.hasEntry(s.LastLogIndex, s.LastLogTerm) {
@@ -117,9 +117,11 @@ func (in *instance) receiveSnapshot(s *raft.InstallSnapshotRequest, body io.Read
 	}
 	response := in.deliver(s, body)
 	switch {
-	case !response.Success && in.disk.snapshots.latest().Index == s.LastLogIndex:
-		// The disk is ahead of raft, which would panic at the entries in between.
-		in.stop(fmt.Errorf("can't load the master's snapshot: %s", response.Error))
+	case in.ctx.Err() != nil: // raft may still be reading the body
+	case response.Error != "" && body.N == 0:
+		// All bytes have arrived, so the fault is this node's. If it has saved the snapshot
+		// but not loaded it, raft would panic at the next entry.
+		in.stop(fmt.Errorf("can't install the master's snapshot: %s", response.Error))
 	case response.Success && in.lastLogged("index") >= s.LastLogIndex:
 		// Raft still counts the uncommitted entries that it has just deleted, and would
 		// reject their replacements for ever.

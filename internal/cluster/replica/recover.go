@@ -14,10 +14,6 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// termGap is how far a new lineage skips ahead. Workers follow the highest term, and the
-// old lineage may hold more elections before the two meet.
-const termGap = 1000
-
 var errNoCopy = errors.New("no other master has a copy")
 
 // setAside moves a damaged log out of the way and gives the node a new ID, under which it
@@ -47,7 +43,11 @@ func (r *Replica) setAside(damage error) error {
 }
 
 // readNewest stops raft, and returns the tables after all entries of the log, and the term.
+// The tables are nil if the node has none yet.
 func (r *Replica) readNewest(id identity) (t *tables, term uint64, err error) {
+	if _, in := r.current(); len(membersOf(id, in)) == 0 {
+		return nil, 0, nil
+	}
 	if err := r.halt(); err != nil {
 		return nil, 0, err
 	}
@@ -63,69 +63,6 @@ func (r *Replica) readNewest(id identity) (t *tables, term uint64, err error) {
 	return t, term, err
 }
 
-// Promote makes this node the only member of a new lineage, with all entries of its log. It
-// is for a cluster that has lost its majority, and refuses while a master is known.
-//
-// The other nodes give way when they meet this one. Until then they may still elect a
-// master, whose changes are lost.
-func (r *Replica) Promote(ctx context.Context) error {
-	if err := r.checkNoMaster(ctx); err != nil {
-		return err
-	}
-	if _, in := r.current(); in != nil {
-		if t := in.machine.clone(); t.replay(in.disk.store) == nil {
-			_ = in.fetch(ctx, digests(t.all())) // dropIncomplete deals with the rest
-		}
-	}
-	return r.do(ctx, func(id identity) error {
-		if id.Witness {
-			return errors.New("a witness can't become the master")
-		}
-		t, term, err := r.readNewestIfAny(id)
-		if err != nil {
-			return err
-		}
-		if t == nil {
-			return errors.New("this node has no copy of the ledger; promote another node, or restore a backup")
-		}
-		dropped := t.dropIncomplete(r.contents.Has)
-		if err := r.contents.Sync(); err != nil {
-			return err
-		}
-		next := id.successor(id.Lineage.next())
-		if err := r.replace(next, t, term+termGap); err != nil {
-			return err
-		}
-		r.reason = "an operator promoted " + id.Name + " by force"
-		r.cfg.Log.Warn("This node was promoted by force; the other masters give way when they reach it", "lineage", next.Lineage.Number)
-		for _, table := range dropped {
-			r.cfg.Log.Warn("Some replicated files never reached this node; the files in its home take their place", "table", table)
-		}
-		return nil
-	})
-}
-
-// readNewestIfAny is readNewest, but returns no tables if the node has none yet.
-func (r *Replica) readNewestIfAny(id identity) (*tables, uint64, error) {
-	if _, in := r.current(); len(membersOf(id, in)) == 0 {
-		return nil, 0, nil
-	}
-	return r.readNewest(id)
-}
-
-// checkNoMaster fails if this node or one that it can reach follows a leader.
-func (r *Replica) checkNoMaster(ctx context.Context) error {
-	id, in := r.current()
-	leader, known := in.leader()
-	if !known {
-		leader.Address = leaderAddress(id, r.gather(ctx, r.contacts(true)))
-	}
-	if leader.Address != "" {
-		return fmt.Errorf("the cluster has a master at %s; use 'testudo ctl masters transfer' to change it", leader.Address)
-	}
-	return ctx.Err()
-}
-
 // giveWay ends this node's lineage in favour of the peer's. It saves the old state as a
 // backup, because that may hold changes which the new lineage lacks.
 func (r *Replica) giveWay(ctx context.Context, met identity, peer report) error {
@@ -133,12 +70,12 @@ func (r *Replica) giveWay(ctx context.Context, met identity, peer report) error 
 		if id.Serial != met.Serial {
 			return nil
 		}
-		t, term, err := r.readNewestIfAny(id)
+		t, term, err := r.readNewest(id)
 		if err != nil && !errors.Is(err, logstore.ErrDamaged) {
 			return r.stayOut(err)
 		}
 		attrs := []any{"lineage", peer.Lineage.Number}
-		if err == nil && t != nil && !id.Witness {
+		if err == nil && t != nil {
 			name := fmt.Sprintf("lineage-%d.backup", id.Lineage.Number)
 			if err := r.saveBackup(name, backupHeader{Lineage: id.Lineage, Term: term}, t); err != nil {
 				return r.stayOut(fmt.Errorf("save %s: %w", filepath.Join(r.cfg.Dir, name), err))

@@ -53,6 +53,7 @@ func TestPromote_OldLineageGivesWayAndKeepsABackup(t *testing.T) {
 		c.must(b.Promote(t.Context()))
 		_, promoted := c.master("b")
 		c.put(promoted, "2")
+		epoch := promoted.Epoch()
 		if s := b.Status(); s.Lineage != 2 || s.Term <= lease.Term() || s.Reason != "an operator promoted b by force" {
 			t.Errorf("the promoted node: %+v", s)
 		}
@@ -66,6 +67,9 @@ func TestPromote_OldLineageGivesWayAndKeepsABackup(t *testing.T) {
 		c.must(err)
 		c.must(b.Restore(t.Context(), bytes.NewReader(backup)))
 		c.converge(two, "1", "only at a")
+		if _, restored := c.master(); lease.Epoch() != 0 || epoch == 0 || restored.Epoch() == 0 || restored.Epoch() == epoch {
+			t.Errorf("epochs: %d, %d, %d", lease.Epoch(), epoch, restored.Epoch())
+		}
 	})
 }
 
@@ -77,6 +81,10 @@ func TestPromote_TwoSurvivorsAgreeOnOne(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		c.must(c.nodes["b"].Promote(t.Context()))
 		c.must(c.nodes["c"].Promote(t.Context()))
+		_, atB := c.master("b")
+		if _, atC := c.master("c"); atB.Epoch() == atC.Epoch() {
+			t.Error("workers can't tell the two ledgers apart")
+		}
 		for _, name := range three {
 			c.isolate(name, false)
 		}
@@ -90,21 +98,98 @@ func TestPromote_TwoSurvivorsAgreeOnOne(t *testing.T) {
 	})
 }
 
-func TestPromote_WithoutContentsTheTableIsImportedAgain(t *testing.T) {
+func TestPromote_TakesTheNewestLogThatAnswers(t *testing.T) {
+	tests := map[string]func(*cluster, *node){
+		"lagging": func(*cluster, *node) {},
+		"damaged": func(c *cluster, b *node) { c.must(flipBit(b.path(snapshotFile))) },
+		"wiped":   func(c *cluster, b *node) { c.wipe(b.name) },
+	}
+	for name, harm := range tests {
+		t.Run(name, func(t *testing.T) {
+			formed(t, []string{"a", "b", "c", "d", "w"}, func(t *testing.T, c *cluster) {
+				_, lease := c.master()
+				c.kill("b")
+				c.kill("c")
+				c.put(lease, "1")
+				c.must(c.putFile(lease, "file"))
+				c.kill("d")
+				c.kill("a")
+				harm(c, c.nodes["b"])
+				b := c.start("b")
+				time.Sleep(2 * time.Second)
+
+				c.nodes["w"].setFault(contentsFull)
+				c.wantError(b.Promote(t.Context()), "w has a newer log, but copying it failed")
+				c.nodes["w"].fault.Store(nil)
+				c.must(b.Promote(t.Context()))
+				_, promoted := c.master()
+				c.checkFile(promoted, "file")
+				c.eventually("the witness joins", 5*time.Second, func() bool { return len(b.Status().Members) == 2 })
+				c.converge([]string{"b", "w"}, "1")
+			})
+		})
+	}
+}
+
+func TestPromote_KeepsRecordsWhoseContentsAreLost(t *testing.T) {
 	formed(t, two, func(t *testing.T, c *cluster) {
 		_, lease := c.master()
 		b := c.nodes["b"]
 		b.setFault(contentsFull)
-		c.must(ledger.Import(t.Context(), lease, ledger.Files, nil))
 		c.must(c.putFile(lease, "file"))
-		c.put(lease, "1")
 		time.Sleep(2 * time.Second)
 		c.kill("a")
 		time.Sleep(2 * time.Second)
 		c.must(b.Promote(t.Context()))
 		_, promoted := c.master()
-		if _, kept := promoted.Get(ledger.Files, "file"); kept || ledger.IsImported(promoted, ledger.Files) || len(b.keys()) != 1 {
-			t.Errorf("the record is kept: %v; keys: %v", kept, b.keys())
+		record, kept := promoted.Get(ledger.Files, "file")
+		if _, err := promoted.Contents().Open(t.Context(), record.Content); !kept || !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("the record is kept: %v; its content: %v", kept, err)
+		}
+	})
+}
+
+func TestPromote_FoundsIfNoNodeHasALedger(t *testing.T) {
+	simulate(t, three, func(t *testing.T, c *cluster) {
+		c.start("c")
+		b := c.start("b")
+		c.must(b.Promote(t.Context()))
+		c.must(b.WaitMember(c.within(5*time.Second), "c"))
+	})
+}
+
+func TestRestore_OldBackupSupersedesTheSurvivors(t *testing.T) {
+	formed(t, two, func(t *testing.T, c *cluster) {
+		a, lease := c.master()
+		c.put(lease, "1")
+		var backup bytes.Buffer
+		c.must(a.Backup(t.Context(), &backup))
+		for _, pair := range [][2]string{{"a", "b"}, {"b", "a"}} {
+			c.kill(pair[0])
+			time.Sleep(2 * time.Second)
+			c.must(c.nodes[pair[1]].Promote(t.Context()))
+			c.must(c.start(pair[0]).WaitMember(c.within(20*time.Second), pair[0]))
+		}
+		c.kill("a")
+		c.wipe("a")
+		time.Sleep(2 * time.Second)
+		a = c.start("a")
+		c.must(a.Restore(t.Context(), &backup))
+		c.eventually("b joins", 10*time.Second, func() bool { return c.nodes["b"].Status().Master == "a" })
+	})
+}
+
+func TestRestore_InterruptedOneChangesNothing(t *testing.T) {
+	formed(t, three, func(t *testing.T, c *cluster) {
+		_, lease := c.master()
+		c.put(lease, "1")
+		backup := newTables()
+		backup.change(ledger.Put(ledger.Keys, "staged", nil))
+		c.must(lease.stage(t.Context(), backup))
+		c.kill("a")
+		next, nextLease := c.master()
+		if !slices.Equal(next.keys(), []string{"1"}) || nextLease.Epoch() != 0 || next.instance().machine.has(stagedPrefix+ledger.Keys, "staged") {
+			t.Errorf("the next master has the keys %v, or still the staged ones", next.keys())
 		}
 	})
 }

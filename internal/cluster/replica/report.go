@@ -22,7 +22,7 @@ type report struct {
 	Leader                       string // its address, if one is known
 	LastTerm, LastIndex, Applied uint64
 	Missing                      int // contents that it lacks
-	LastContact                  time.Time
+	LastContact, Now             time.Time
 }
 
 func (r *Replica) report() report {
@@ -30,7 +30,7 @@ func (r *Replica) report() report {
 	id, in, diskProblem, joinProblem := r.id, r.in, r.diskProblem, r.joinProblem
 	r.mu.Unlock()
 	self := report{
-		ID: id.serverID(), Address: r.cfg.Address, Lineage: id.Lineage, State: stateOf(id, in),
+		ID: id.serverID(), Address: r.cfg.Address, Lineage: id.Lineage, State: stateOf(id, in), Now: time.Now(),
 		MayFound: r.cfg.MayFound && !id.Witness && !id.Removed && len(id.Former) == 0,
 	}
 	leader, led := in.leader()
@@ -42,7 +42,7 @@ func (r *Replica) report() report {
 		self.LastTerm, self.LastIndex, self.LastContact = in.lastTerm(), in.raft.LastIndex(), in.raft.LastContact()
 		self.Applied, self.Missing = in.machine.progress()
 		if leader.ID == self.ID {
-			self.LastContact = time.Now()
+			self.LastContact = self.Now
 		}
 		if in.isStalled() {
 			diskProblem = errStalled.Error()

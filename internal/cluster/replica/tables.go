@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bufio"
+	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/hashicorp/raft"
@@ -19,12 +21,14 @@ import (
 
 // The tables that this package owns. A restore leaves them alone.
 const (
-	tableCluster ledger.Table = "masters.cluster" // keyReady
+	tableCluster ledger.Table = "masters.cluster" // keyReady, keyEpoch
 	tableRemoved ledger.Table = "masters.removed" // the names that an operator has removed
 	tableChanges ledger.Table = "masters.changes" // a Change in JSON, by term
 
 	// keyReady exists once the founder has imported all tables.
 	keyReady = "ready"
+	// keyEpoch holds Lease.Epoch in decimal, unless that is 0.
+	keyEpoch = "epoch"
 
 	ownPrefix    = "masters."
 	stagedPrefix = "masters.staged."
@@ -95,8 +99,18 @@ func (t *tables) apply(e entry, index, term uint64) bool {
 			}
 		}
 		t.records = next
+		for _, c := range e.changes {
+			t.change(c)
+		}
 	}
 	return true
+}
+
+// newEpoch returns the change that gives the ledger another epoch.
+func newEpoch() ledger.Change {
+	var random [8]byte
+	_, _ = rand.Read(random[:]) // never fails
+	return ledger.Put(tableCluster, keyEpoch, strconv.AppendUint(nil, binary.BigEndian.Uint64(random[:])|1, 10))
 }
 
 func isOwn(table ledger.Table) bool { return strings.HasPrefix(string(table), ownPrefix) }
@@ -159,9 +173,10 @@ func digests(changes iter.Seq[ledger.Change]) []manifest.Digest {
 }
 
 // dropIncomplete empties each table that names a content which this node lacks, so that
-// the next master imports the table from its files. It returns those tables.
-func (t *tables) dropIncomplete(has func(manifest.Digest) bool) (dropped []ledger.Table) {
+// a backup is complete. The master that restores it imports such a table from its files.
+func (t *tables) dropIncomplete(has func(manifest.Digest) bool) {
 	t.discardStaged()
+	var dropped []ledger.Table
 	for c := range t.all() {
 		if !c.Content.IsZero() && !slices.Contains(dropped, c.Table) && !has(c.Content) {
 			dropped = append(dropped, c.Table)
@@ -171,7 +186,6 @@ func (t *tables) dropIncomplete(has func(manifest.Digest) bool) (dropped []ledge
 		delete(t.records, name)
 		t.change(ledger.Reimport(name))
 	}
-	return dropped
 }
 
 // write writes the magic line, the lineage, the index and all records.

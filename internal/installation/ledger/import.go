@@ -15,8 +15,8 @@ func IsImported(l Lease, table Table) bool {
 	return ok
 }
 
-// Reimport returns the change after which IsImported is false again. It serves a forced
-// promotion of a node that lacks contents of the table.
+// Reimport returns the change after which IsImported is false again. It serves the backup
+// of a node that lacks contents of the table.
 func Reimport(table Table) Change {
 	return Delete(imported, string(table))
 }

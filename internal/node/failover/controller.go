@@ -29,7 +29,7 @@ type RunRole func(ctx context.Context, role Role) error
 type Role struct {
 	Master  bool
 	Lease   ledger.Lease
-	Lineage uint64
+	Epoch   uint64       // of the ledger; see replica.Lease.Epoch
 	Workers net.Listener // the workers' connections; nil if the role opens the port itself
 	Adopted func()       // to be called once all stores have adopted the ledger
 }
@@ -194,7 +194,7 @@ func (c *Controller) prepareRole(p plan) Role {
 			p.founded <- nil
 		}
 	}
-	return Role{Master: true, Lease: p.lease, Lineage: e.replica.Status().Lineage, Workers: e.port.Lead(p.lease.Term()), Adopted: adopted}
+	return Role{Master: true, Lease: p.lease, Epoch: p.lease.Epoch(), Workers: e.port.Lead(p.lease.Term()), Adopted: adopted}
 }
 
 // forgetMasters deletes the list of masters on a master by configuration and its workers.

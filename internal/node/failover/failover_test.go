@@ -168,10 +168,9 @@ func TestPromote_OvercomesALostMajority(t *testing.T) {
 	}
 	lost.Start()
 	c.waitMode(lost, failover.ModeEligible)
-	c.refuse(lost, failover.Request{Op: failover.OpPromote, Force: true}, "promote "+survivor.Name)
-	c.run(survivor, failover.Request{Op: failover.OpPromote, Force: true})
-	c.enrol(survivor, "later")
-	c.waitMembers(survivor, 2)
+	c.run(lost, failover.Request{Op: failover.OpPromote, Force: true}) // copies the survivor's log
+	c.enrol(lost, "later")
+	c.waitMembers(lost, 2)
 	c.waitKey("kept", survivor, lost)
 	c.waitKey("later", survivor, lost)
 }

@@ -13,8 +13,7 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// promote makes this node the master without a majority. A node that has never joined
-// founds the election from its own files.
+// promote makes this node the master without a majority.
 func (c *Controller) promote(ctx context.Context, own *replica.Replica, force bool) (string, error) {
 	s := own.Status()
 	switch {
@@ -26,11 +25,7 @@ func (c *Controller) promote(ctx context.Context, own *replica.Replica, force bo
 		return "", errors.New("this node is a worker of a master that answers, so a promotion would create a second master; " +
 			"stop that master first, or see 'testudo ctl masters' for why this node can't follow it")
 	}
-	takeOver := own.Promote
-	if s.State == replica.StateJoining && s.Lineage == 0 {
-		takeOver = own.FoundByForce
-	}
-	if err := takeOver(ctx); err != nil {
+	if err := own.Promote(ctx); err != nil {
 		return "", err
 	}
 	_, err := waitMaster(ctx, own, s.Name)

@@ -18,7 +18,7 @@ func PromotionText(s *replica.Status, now time.Time, width int) string {
 	var b strings.Builder
 	name := printable(s.Name)
 	own, _ := s.Member(s.Name)
-	fmt.Fprintf(&b, "%s\nA forced promotion makes %s the only member and the master, with the state that it has.\n", logsTable(s.Members, now, width), name)
+	fmt.Fprintf(&b, "%s\nA forced promotion makes %s the only member and the master, with the newest log among the nodes that answer.\n", logsTable(s.Members, now, width), name)
 	var silent []string
 	newest := own
 	for _, m := range s.Members {
@@ -29,20 +29,16 @@ func PromotionText(s *replica.Status, now time.Time, width int) string {
 			newest = m
 		}
 	}
-	switch {
-	case newest.Name == own.Name:
-	case newest.Witness:
-		fmt.Fprintf(&b, "!! The witness %s has a newer log. The changes that %s lacks will be lost.\n", printable(newest.Name), name)
-	default:
-		fmt.Fprintf(&b, "!! %s has a newer log. Promote that node instead, or the changes that %s lacks will be lost.\n", printable(newest.Name), name)
+	if newest.Name != own.Name {
+		fmt.Fprintf(&b, "%s has a newer log, so %s copies it first.\n", printable(newest.Name), name)
 	}
 	if len(silent) == 0 {
 		return b.String()
 	}
 	others := strings.Join(silent, ", ")
-	fmt.Fprintf(&b, " ! Keys, groups, files and users that were acknowledged but haven't reached %s will be lost.\n", name)
-	if !own.LastContact.IsZero() {
-		fmt.Fprintf(&b, "   Its last contact with a master was at %s.\n", formatMoment(now, own.LastContact))
+	fmt.Fprintf(&b, " ! Keys, groups, files and users that were acknowledged but haven't reached %s will be lost.\n", printable(newest.Name))
+	if !newest.LastContact.IsZero() {
+		fmt.Fprintf(&b, "   Its last contact with a master was at %s.\n", formatMoment(now, newest.LastContact))
 	}
 	fmt.Fprintf(&b, " ! No answer from %s. If a master still runs there, both sides acknowledge changes until they\n"+
 		"   meet, and then the changes of the other side are dropped. Make sure that those nodes are stopped.\n", others)
