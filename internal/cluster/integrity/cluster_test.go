@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -16,7 +17,10 @@ import (
 	"testudo/internal/testkit/faultnet"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800) // the heap is small, and collecting it is slow under the race detector
+	goleak.VerifyTestMain(m)
+}
 
 // inStep is how long a change may take to reach a worker with the default intervals. It
 // covers the master's scan, the worker's check and the confirmation.
@@ -38,11 +42,24 @@ func run(t *testing.T, test func(t *testing.T, c *clustertest.Cluster)) {
 	}
 }
 
+// oneIfShort returns all cases, or with -short only the named one. It serves tables whose
+// cases run the same goroutines, so that the race detector needs only one.
+func oneIfShort[T any](cases map[string]T, name string) map[string]T {
+	if testing.Short() {
+		return map[string]T{name: cases[name]}
+	}
+	return cases
+}
+
 func TestCluster_WorkerGetsAllFiles(t *testing.T) {
+	files := 300
+	if testing.Short() {
+		files = 70
+	}
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		master := c.StartMaster()
 		master.Write("etc/client.keys", "001 web01 any 0123456789abcdef\n")
-		for i := range 300 {
+		for i := range files {
 			master.Write(fmt.Sprintf("etc/shared/group%d/file%d.conf", i%7, i), strings.Repeat("x", i*10))
 		}
 		master.Write("etc/rules/with separator.xml", "a|@@//@@|b|//@@//|c|@@//@@|@@//@@|")

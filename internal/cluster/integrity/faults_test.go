@@ -313,6 +313,9 @@ func TestCluster_FailuresAreReportedToTheMaster(t *testing.T) {
 
 // The real rules, decoders and lists reach every worker byte for byte.
 func TestCluster_RealRuleset(t *testing.T) {
+	if testing.Short() {
+		t.Skip("differs from TestCluster_WorkerGetsAllFiles only in its data")
+	}
 	source := recording.Path(t, "data/ruleset")
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		master := c.Node(clustertest.MasterName)

@@ -36,8 +36,8 @@ func afterAttack(t *testing.T, c *clustertest.Cluster, evil attack) (*clustertes
 
 func TestHostile_Row13_BombFromTheMaster(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
-		c.Package.MemberBytes, c.Package.TotalBytes = 4<<20, 8<<20
-		worker, _ := afterAttack(t, c, sends(zeros("etc/lists/bomb", bombBytes()),
+		c.Package.MemberBytes, c.Package.TotalBytes = bombLimit, 2*bombLimit
+		worker, _ := afterAttack(t, c, sends(zeros("etc/lists/bomb", bombBytes),
 			metadata([]string{entry("etc/lists/bomb", "etc/lists/", "")}, nil, nil)))
 		if !worker.Log.Has(`ERROR .*Error synchronizing files: .*etc/lists/bomb`) {
 			t.Error("the zip bomb was not logged")
@@ -50,10 +50,10 @@ func TestHostile_Row13_BombFromTheMaster(t *testing.T) {
 
 func TestHostile_Row13_ManySmallBombsFromTheMaster(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
-		c.Package.MemberBytes, c.Package.TotalBytes = 4<<20, 8<<20
+		c.Package.MemberBytes, c.Package.TotalBytes = bombLimit, 2*bombLimit
 		var members []member
 		for _, name := range []string{"a", "b", "c", "d", "e"} {
-			members = append(members, zeros("etc/lists/"+name, 3<<20))
+			members = append(members, zeros("etc/lists/"+name, bombLimit*3/4))
 		}
 		worker, _ := afterAttack(t, c, sends(append(members, metadata(nil, nil, nil))...))
 		if !worker.Log.Has(`ERROR .*Error synchronizing files: .*etc/lists/c`) {
@@ -101,7 +101,7 @@ func TestHostile_Row15_MetadataThatEscape(t *testing.T) {
 		"an item's own directory":   {"etc/rules", "etc/"},
 		"an item's parent":          {"etc", ""},
 	}
-	for name, tc := range cases {
+	for name, tc := range oneIfShort(cases, "through a link") {
 		for _, class := range []string{"missing", "extra", "shared"} {
 			t.Run(name+" as "+class, func(t *testing.T) {
 				bubble(t, func(t *testing.T, c *clustertest.Cluster) {

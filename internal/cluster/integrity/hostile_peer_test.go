@@ -95,14 +95,9 @@ type member struct {
 
 func text(path, content string) member { return member{path, strings.NewReader(content)} }
 
-// bombBytes returns the uncompressed size of a zip bomb, far above the receiver's
-// limit. It is smaller with -short, because compressing it takes most of a test's time.
-func bombBytes() int64 {
-	if testing.Short() {
-		return 24 << 20
-	}
-	return 128 << 20
-}
+// The tests of zip bombs lower the receiver's limit to bombLimit, because compressing a bomb
+// takes most of their time.
+const bombLimit, bombBytes = 128 << 10, 8 * bombLimit
 
 // zeros returns a file filled with zeros, which compresses extremely well.
 func zeros(path string, bytes int64) member {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/cluster/integrity"
 	"testudo/internal/cluster/session"
 	"testudo/internal/testkit/clustertest"
 )
@@ -26,6 +27,7 @@ func attacked(t *testing.T, assault func(t *testing.T, c *clustertest.Cluster, p
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		master = c.Node(clustertest.MasterName)
 		master.Write("etc/rules/a.xml", "a")
+		c.ChangeMaster = func(cfg *integrity.MasterConfig) { cfg.Limits.Bytes = bombLimit }
 		c.StartMaster()
 		inStep := make(chan struct{}, 1)
 		mux := session.NewMux()
@@ -80,8 +82,8 @@ func workerMetadata(path, key, content string) member {
 
 func TestHostile_Row13_BombFromAWorker(t *testing.T) {
 	master := attacked(t, func(_ *testing.T, _ *clustertest.Cluster, p *peer) {
-		p.check(zeros("files_metadata.json", bombBytes()))
-		p.check(member{"files_metadata.json", io.MultiReader(strings.NewReader("{"), io.LimitReader(spaceReader{}, bombBytes()))})
+		p.check(zeros("files_metadata.json", bombBytes))
+		p.check(member{"files_metadata.json", io.MultiReader(strings.NewReader("{"), io.LimitReader(spaceReader{}, bombBytes))})
 	})
 	if !master.Log.Has(`ERROR .*Error in synchronization process: .*files_metadata.json`) {
 		t.Error("the zip bomb was not logged")
@@ -118,7 +120,7 @@ func TestHostile_Row15_MetadataFromAWorker(t *testing.T) {
 		for _, e := range []member{
 			workerMetadata("../outside/victim", "etc/rules/", "x"), workerMetadata("/etc/passwd", "etc/", "x"), workerMetadata("etc/ossec.conf", "etc/", "x"),
 			workerMetadata("etc/rules/a.xml", "etc/decoders/", "x"), text("files_metadata.json", "[]"), text("files_metadata.json", `{"a": 1}`),
-			text("files_metadata.json", strings.Repeat(`{"a":`, 100_000)), text("files_metadata.json", ""), text("x", ""),
+			text("files_metadata.json", strings.Repeat(`{"a":`, 20_000)), text("files_metadata.json", ""), text("x", ""),
 		} {
 			p.check(e)
 		}

@@ -52,7 +52,7 @@ func twoRules(c *clustertest.Cluster) (master, worker *clustertest.Node) {
 // A file that the master can't read is not deleted on workers. It is shown as failed
 // with a reason, and other files still arrive.
 func TestCluster_UnreadableOnTheMaster(t *testing.T) {
-	for name, create := range unreadableKinds() {
+	for name, create := range oneIfShort(unreadableKinds(), "a FIFO") {
 		t.Run(name, func(t *testing.T) {
 			run(t, func(t *testing.T, c *clustertest.Cluster) {
 				master, worker := twoRules(c)
@@ -157,7 +157,7 @@ func TestCluster_UnreadableKeysDoNotOpenTheGate(t *testing.T) {
 
 // The master's file replaces any unreadable file on a worker.
 func TestCluster_UnreadableOnAWorker(t *testing.T) {
-	for name, create := range unreadableKinds() {
+	for name, create := range oneIfShort(unreadableKinds(), "a FIFO") {
 		t.Run(name, func(t *testing.T) {
 			run(t, func(t *testing.T, c *clustertest.Cluster) {
 				master, worker := twoRules(c)
