@@ -149,6 +149,9 @@ func TestAdopt_WorkersSaveFilesOnlyForAnotherEpoch(t *testing.T) {
 			worker := c.StartWorker("3")
 			c.WaitEqual(inStep)
 			worker.Stop()
+			c.StartWorker("3") // a connection on which only digests are compared must not lose the history
+			synctest.Wait()
+			worker.Stop()
 			first.Write(ruleA, "new")
 			commit(t, first)
 

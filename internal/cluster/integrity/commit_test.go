@@ -302,3 +302,25 @@ func TestAwait_IncludesTheCommit(t *testing.T) {
 		has(t, worker, map[string]string{ruleA: "a"})
 	})
 }
+
+func TestCommit_LostKeysCannotBeReleased(t *testing.T) {
+	for name, lose := range map[string]func(*clustertest.Node){
+		"empty":   func(n *clustertest.Node) { n.Write(keys, "") },
+		"missing": func(n *clustertest.Node) { n.Remove(keys) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			elected(t, func(t *testing.T, c *clustertest.Cluster, l *ledgertest.Ledger) {
+				c.ChangeMaster = func(cfg *integrity.MasterConfig) { cfg.HasKeys = func() bool { return true } }
+				c.Node("1").Write(keys, twoKeys)
+				master, worker := c.Elect("1", l.Elect()), c.StartWorker("2")
+				c.WaitEqual(inStep)
+				lose(master)
+				master.Store.AcceptShrink()
+				settles(t, worker, map[string]string{keys: twoKeys})
+				if master.Log.Has("accept") {
+					t.Errorf("the log speaks of accepting the loss: %q", master.Log.All())
+				}
+			})
+		})
+	}
+}

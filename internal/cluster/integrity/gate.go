@@ -128,6 +128,9 @@ func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.M
 	for path, why := range in.broken {
 		kept[path] = "held back: " + why
 	}
+	if g.awaitsKeys(scan.Manifest, in) {
+		kept[keysFile] = "held back: the master is restoring it from the replicated keys"
+	}
 	for path := range kept {
 		changed[path] = nil
 		if old, ok := g.guard.accepted.Lookup(path); ok {
@@ -135,6 +138,13 @@ func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.M
 		}
 	}
 	return changed.apply(scan.Manifest), kept
+}
+
+// awaitsKeys reports whether client.keys is empty or missing although the ledger has keys.
+// The operator can't release such a loss, because the key store undoes it.
+func (g *gate) awaitsKeys(files *manifest.Manifest, in *inspection) bool {
+	isEmpty := !hasKeys(files) || in.versions[keysFile].Digest == emptyDigest
+	return isEmpty && g.cfg.HasKeys != nil && g.cfg.HasKeys()
 }
 
 // pass decides which files of a scan the workers get, and returns them as a new

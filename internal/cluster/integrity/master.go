@@ -56,6 +56,9 @@ type MasterConfig struct {
 	// KeysChanged commits hand edits of client.keys. With a Ledger, it is called before
 	// workers get another version of that file. It may be nil.
 	KeysChanged func(ctx context.Context) error
+	// HasKeys reports whether the Ledger has keys of agents. The key store then restores an
+	// empty or missing client.keys, so workers never get such a version. It may be nil.
+	HasKeys func() bool
 
 	Home    confine.Dir
 	States  States
@@ -303,12 +306,13 @@ func isOddlyNamed(items manifest.Items, e manifest.Entry) bool {
 
 // digest compares a Testudo worker's manifest digest with the master's. The reply is
 // "in step", "differs" or "busy".
-func (c *masterSession) digest(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+func (c *masterSession) digest(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	c.arrival.Do(c.arrived)
 	sum, err := manifest.ParseDigest(string(payload))
 	if err != nil {
 		return session.Reply{}, fmt.Errorf("digest: %w", err)
 	}
+	c.tellHistory(ctx) // a worker that is in step without a history deletes its saved one
 	began := time.Now()
 	g := c.m.local.latest()
 	c.mu.Lock()
