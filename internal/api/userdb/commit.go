@@ -28,13 +28,8 @@ func fileKey(name string) string { return filePrefix + path.Base(name) }
 func (s *Store) IsReplicated() bool { return s.cfg.Ledger != nil }
 
 // Watch commits the changes that other programs make to the files, until ctx ends. Read
-// commits them too, so Watch matters while the API gets no requests. Without a ledger it
-// only waits.
+// commits them too, so Watch matters while the API gets no requests. It needs a ledger.
 func (s *Store) Watch(ctx context.Context) {
-	if !s.IsReplicated() {
-		<-ctx.Done()
-		return
-	}
 	for lifecycle.Sleep(ctx, watchInterval) {
 		_ = s.Sync(ctx) // the Store reports its failures
 	}
