@@ -103,17 +103,22 @@ func (n *Node) masterFiles(ctx context.Context, r *role, spec roleSpec) (err err
 	if spec.lease != nil {
 		c.Ledger, c.Epoch = spec.lease, spec.epoch
 		c.KeysChanged = func(ctx context.Context) error { return m.keys.Refresh(ctx) }
+		c.HasKeys = func() bool { return m.keys != nil && m.keys.Len() > 0 && !m.keys.Emptied() }
 	}
 	if set.Integrity.HoldBroken {
 		c.Checker = filecheck.New(cfg, !n.mergesAlone())
 	}
 	if n.agents.store != nil && cfg.Shared.Merge {
-		m.builder = groups.NewBuilder(groups.Config{
+		merge := groups.Config{
 			Home: n.home, Source: storeAdapter{n.agents.store}, Reload: cfg.Shared.Reload,
 			Watch: n.agents.watcher.Watch, Quiet: n.agents.watcher.Quiet,
 			CheckConf: n.agentConfCheck(), Released: func(path string) ([]byte, bool) { return m.files.Released(path) },
 			Owner: groups.Owner{UID: n.options.UID, GID: n.options.GID}, Log: n.log, Metrics: n.metrics, Health: r.board,
-		})
+		}
+		if spec.lease != nil {
+			merge.Excluded = cfg.Items.Excluded
+		}
+		m.builder = groups.NewBuilder(merge)
 		c.Members = m.builder.Members
 		r.group.Add("groups' files", m.builder.Run)
 	}
@@ -126,7 +131,22 @@ func (n *Node) masterFiles(ctx context.Context, r *role, spec roleSpec) (err err
 	if err := m.files.Adopt(ctx); err != nil {
 		return fmt.Errorf("take over the files: %w", err)
 	}
+	n.removeGroupRemnants(spec.lease)
 	return nil
+}
+
+// removeGroupRemnants keeps deleted groups from coming back with a new master.
+func (n *Node) removeGroupRemnants(lease ledger.Lease) {
+	if !ledger.IsImported(lease, ledger.Groups) {
+		return
+	}
+	exists := func(name string) bool {
+		_, ok := lease.Get(ledger.Groups, name)
+		return ok
+	}
+	if err := groups.RemoveRemnants(n.home, exists, n.cfg.Items.Excluded); err != nil {
+		n.log.Warn("Can't clean up etc/shared, so a deleted group may come back; delete it again.", "error", err)
+	}
 }
 
 // masterKeys opens the key store. An elected master needs it even without enrolment,

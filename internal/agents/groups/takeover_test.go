@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"slices"
 	"testing"
 
 	"testudo/internal/files/manifest"
@@ -35,5 +36,21 @@ func TestBuilder_TheNextMasterWritesNothing(t *testing.T) {
 	second.put(multigroup, first.read(multigroup))
 	if r := second.scan(); r.Written > 0 || r.Groups != 2 || r.Multigroups != 1 {
 		t.Errorf("got %+v, want two groups, one multigroup and nothing written", r)
+	}
+}
+
+func TestRemoveRemnants(t *testing.T) {
+	w := newFixture(t)
+	for _, name := range []string{"default/a~", "known/a~", "backup/a~", "nested/sub/a.tmp", "files/a~", "files/sub/b"} {
+		w.put(sharedDir+"/"+name, "text")
+	}
+	if err := w.root.Mkdir(sharedDir+"/empty", 0o750); err != nil {
+		t.Fatal(err)
+	}
+	if err := RemoveRemnants(w.root, func(name string) bool { return name == "known" }, manifest.DefaultItems().Excluded); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := List(w.root); err != nil || !slices.Equal(got, []string{"default", "files", "known"}) {
+		t.Errorf("groups left: %v, error %v", got, err)
 	}
 }
