@@ -66,6 +66,7 @@ type Monitor struct {
 
 	stepped   time.Duration // how far the system clock has recently jumped forward; see noteStep
 	steppedAt time.Time
+	workerAt  time.Time // when the node was last seen to be a worker; zero if never
 
 	failing logging.Recurring
 }
@@ -75,14 +76,25 @@ func New(c Config) *Monitor {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Monitor{
+	if c.IsWorker == nil {
+		c.IsWorker = func() bool { return false }
+	}
+	m := &Monitor{
 		c: c, log: c.Log.With(logging.Task("Agents")),
 		silent: make(map[agent.ID]time.Time), names: make(map[agent.ID]listener.Peer),
 	}
+	m.noteRole(time.Now())
+	return m
 }
 
-// reports tells whether disconnected agents are this node's concern at the moment.
-func (m *Monitor) reports() bool { return m.c.Report && (m.c.IsWorker == nil || !m.c.IsWorker()) }
+// isEnabled reports whether this node reports and removes disconnected agents at the moment.
+func (m *Monitor) isEnabled() bool { return m.c.Report && !m.c.IsWorker() }
+
+func (m *Monitor) noteRole(now time.Time) {
+	if m.c.IsWorker() {
+		m.workerAt = now
+	}
+}
 
 // maxSilent limits the number of disconnected agents whose event hasn't been sent yet.
 const maxSilent = 1 << 20
@@ -90,7 +102,7 @@ const maxSilent = 1 << 20
 // Disconnected schedules an event for each of the agents, which have just become
 // disconnected. It doesn't block.
 func (m *Monitor) Disconnected(ids []agent.ID) {
-	if !m.reports() {
+	if !m.isEnabled() {
 		return
 	}
 	due := time.Now().Add(m.c.AlertAfter)
@@ -134,6 +146,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 		case <-start.C:
 			err = m.c.Events.Submit(ctx, []byte(managerStarted))
 		case now := <-report.C:
+			m.noteRole(now)
 			err = m.report(ctx, now)
 		case <-remove.C:
 			now := time.Now()
@@ -167,7 +180,7 @@ func (m *Monitor) takeDue(now time.Time) (due, unnamed []agent.ID) {
 }
 
 func (m *Monitor) report(ctx context.Context, now time.Time) error {
-	if !m.reports() {
+	if !m.isEnabled() {
 		m.forgetSilent()
 		return nil
 	}

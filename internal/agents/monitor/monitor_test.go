@@ -207,6 +207,22 @@ func TestMonitor_RemovesOldAgents(t *testing.T) {
 	})
 }
 
+// An agent left a standby long ago, and may have been at the master until that failed.
+func TestMonitor_CountsFromTheTakeover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var isWorker atomic.Bool
+		isWorker.Store(true)
+		w := start(t, Config{Report: true, IsWorker: isWorker.Load, RemoveAfter: 10 * time.Minute})
+		w.status(1, agent.Disconnected)
+		time.Sleep(20*time.Minute + time.Second/2)
+		isWorker.Store(false)
+		time.Sleep(9 * time.Minute)
+		w.check(started)
+		time.Sleep(2 * time.Minute)
+		w.check("1:wazuh-monitord:ossec: Agent removed: 'web-any'.")
+	})
+}
+
 func TestMonitor_ClockSetForwardRemovesNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{})

@@ -27,7 +27,12 @@ func (m *Monitor) noteStep(now time.Time, step time.Duration) {
 
 // removeOld removes agents that have been disconnected for longer than RemoveAfter.
 func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
-	if !m.reports() || m.c.RemoveAfter <= 0 || m.c.Remove == nil {
+	if !m.isEnabled() || m.c.RemoveAfter <= 0 || m.c.Remove == nil {
+		return nil
+	}
+	// A worker's database says when an agent left that worker. The agent may have been
+	// connected to another node until this one became the master.
+	if !m.workerAt.IsZero() && now.Sub(m.workerAt) < m.c.RemoveAfter {
 		return nil
 	}
 	old := map[agent.ID]listener.Peer{}
