@@ -189,6 +189,7 @@ func (n *Node) reconciler() *reconcile.Reconciler {
 func (n *Node) newCensus() *census.Census {
 	return census.New(census.Config{
 		Source: storeAdapter{n.agents.store}, Silence: n.cfg.Agents.DisconnectionTime, Disconnected: n.agentsSilent,
+		IsWorker: n.isWorker, Node: n.cfg.Cluster.NodeName,
 		Log: n.log, Metrics: n.metrics, Health: n.board,
 	})
 }

@@ -54,9 +54,12 @@ type Config struct {
 	// Disconnected, if set, is called with the agents that have timed out. It must not
 	// block.
 	Disconnected func(ids []agent.ID)
-	Log          *slog.Logger
-	Metrics      *status.Registry
-	Health       *status.Board
+	// IsWorker reports whether the node is a worker at the moment. nil means never.
+	IsWorker func() bool
+	Node     string // this node's name
+	Log      *slog.Logger
+	Metrics  *status.Registry
+	Health   *status.Board
 }
 
 // Census periodically counts agents and disconnects the silent ones.
@@ -64,6 +67,7 @@ type Census struct {
 	cfg Config
 	log *slog.Logger
 
+	isWorker        bool            // the role at the last check; see noteRole
 	published       map[string]bool // names of the nodes whose agent counts are exported as metrics
 	connectedBefore int             // connected agents before a mass timeout; 0 if no warning is raised
 	sweepFailures   logging.Recurring
@@ -82,14 +86,19 @@ func New(cfg Config) *Census {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Census{cfg: cfg, log: cfg.Log, published: map[string]bool{}}
+	if cfg.IsWorker == nil {
+		cfg.IsWorker = func() bool { return false }
+	}
+	return &Census{cfg: cfg, log: cfg.Log, isWorker: cfg.IsWorker(), published: map[string]bool{}}
 }
 
 // Run counts the agents every five seconds. It disconnects silent agents every minute,
 // or at intervals of Config.Silence if that is shorter. It returns nil when ctx ends.
 //
 // No agent is disconnected until Config.Silence has passed since the start, so that
-// agents have time to reconnect after this node was down.
+// agents have time to reconnect after this node was down. The same pause follows a
+// takeover, because a new master's states of other nodes' agents are old until those
+// nodes have reported.
 func (c *Census) Run(ctx context.Context) error {
 	count := time.NewTicker(countInterval)
 	defer count.Stop()
@@ -98,17 +107,46 @@ func (c *Census) Run(ctx context.Context) error {
 	c.count(ctx)
 	c.fillTimes(ctx)
 	for {
+		sweepIsDue := false
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-count.C:
 			c.count(ctx)
 		case <-sweepTimer.C:
+			sweepIsDue = true
+		}
+		if tookOver := c.noteRole(); tookOver {
+			sweepTimer.Reset(c.cfg.Silence)
+		} else if sweepIsDue {
 			c.sweep(ctx)
 			c.fillTimes(ctx)
 			sweepTimer.Reset(min(c.cfg.Silence, maxSweepInterval))
 		}
 	}
+}
+
+// noteRole reports whether the node has become the master since the last call. A change of
+// role ends the health warning, which was about another set of agents.
+func (c *Census) noteRole() (tookOver bool) {
+	if c.isWorker == c.cfg.IsWorker() {
+		return false
+	}
+	c.isWorker, c.connectedBefore = !c.isWorker, 0
+	c.cfg.Health.Clear(condition)
+	return !c.isWorker
+}
+
+// leftOver returns the number of other nodes' agents that a worker's database shows as
+// connected. Their states date from its time as the master, and time out although the
+// agents are well.
+func (c *Census) leftOver(counts Counts) (n int) {
+	for node, states := range counts.ByNode {
+		if c.isWorker && node != c.cfg.Node && node != unknownNode {
+			n += states[agent.Active] + states[agent.Pending]
+		}
+	}
+	return n
 }
 
 func (c *Census) fillTimes(ctx context.Context) {
@@ -127,11 +165,15 @@ func (c *Census) sweep(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
+	if err == nil {
+		c.count(ctx)
+	}
+	n -= c.leftOver(before) - c.leftOver(c.Latest())
 	if n > 0 {
 		c.log.Info("Marked silent agents as disconnected.", slog.Int("agents", n), slog.Duration("silence", c.cfg.Silence))
 		c.cfg.Metrics.Add(timedOutTotal, int64(n))
 	}
-	if present := before.connected(); n >= manySilent && n > present/2 {
+	if present := before.connected() - c.leftOver(before); n >= manySilent && n > present/2 {
 		c.connectedBefore = present
 		c.cfg.Health.Raise(condition, status.Warning,
 			fmt.Sprintf("%d of %d agents fell silent at about the same time.", n, present),
@@ -142,7 +184,6 @@ func (c *Census) sweep(ctx context.Context) {
 		return
 	}
 	c.sweepFailures.Recovered(c.log, "Marking silent agents as disconnected works again.")
-	c.count(ctx)
 }
 
 // Disconnect marks the agents that have been silent for too long as disconnected. It

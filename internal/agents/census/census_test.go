@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -181,6 +182,48 @@ func TestRun_ManyFallSilent(t *testing.T) {
 			t.Errorf("they are back: %+v", board.All())
 		}
 	})
+}
+
+// A former master is elected again just before its states of the other nodes' agents time
+// out. It waits for the reports of those nodes.
+func TestRun_PausesAfterATakeover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var isWorker atomic.Bool
+		isWorker.Store(true)
+		db := newFakeSource(20, "w1")
+		c := startCensus(t, Config{Source: db, Silence: 10 * time.Minute, IsWorker: isWorker.Load, Node: "m"})
+		advance(11*time.Minute - time.Second)
+		isWorker.Store(false)
+		advance(9 * time.Minute)
+		if got := c.Latest().ByState; got[agent.Active] != 20 {
+			t.Errorf("9 minutes after the takeover: %v", got)
+		}
+		advance(2 * time.Minute)
+		if got := c.Latest().ByState; got[agent.Disconnected] != 20 {
+			t.Errorf("11 minutes after the takeover: %v", got)
+		}
+	})
+}
+
+// A former master warns about its own agents only.
+func TestRun_AsAFormerMaster(t *testing.T) {
+	for own, want := range map[int]string{0: "", 12: "12 of 12 agents fell silent at about the same time."} {
+		synctest.Test(t, func(t *testing.T) {
+			db, board := newFakeSource(40, "w1"), status.NewBoard()
+			for id := range agent.ID(own) {
+				db.node[id+1] = "m"
+			}
+			c := startCensus(t, Config{Source: db, Silence: time.Minute, Health: board, IsWorker: func() bool { return true }, Node: "m"})
+			advance(3 * time.Minute)
+			got := ""
+			for _, raised := range board.All() {
+				got += raised.Detail
+			}
+			if got != want || c.Latest().ByState[agent.Disconnected] != 40 {
+				t.Errorf("with %d own agents: warning %q, want %q; %v", own, got, want, c.Latest().ByState)
+			}
+		})
+	}
 }
 
 func TestRun_RemovingSilentAgentsClearsWarning(t *testing.T) {
