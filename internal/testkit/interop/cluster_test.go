@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/testkit/shortdir"
 )
@@ -27,6 +28,7 @@ type plan struct {
 	enrols    bool   // agents enrol at all nodes
 	listens   bool   // agents connect to all nodes
 	servesAPI bool   // Testudo nodes serve the HTTP API
+	eligible  int    // number of nodes, from the master on, that elect the master
 }
 
 // Common combinations of Testudo ("ours") and Wazuh ("theirs"). "xUnderY" is an x
@@ -84,6 +86,7 @@ type cluster struct {
 	enrols    bool
 	listens   bool
 	servesAPI bool
+	masters   []config.MasterEntry // nil without an election
 	master    *node
 	workers   []*node
 	made      []*node // every node created, for cleanup
@@ -125,6 +128,13 @@ func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)
 	c.explain(incompleteRuleset()...)
 	for _, f := range change {
 		f(c.settings)
+	}
+	for i := range p.eligible {
+		name, port := "m", c.port
+		if i > 0 {
+			name, port = fmt.Sprintf("w%d", i), freePort(t)
+		}
+		c.masters = append(c.masters, config.MasterEntry{Name: name, Address: fmt.Sprint("127.0.0.1:", port)})
 	}
 	c.master = c.add(p.master, master, "m", "m")
 	for i, m := range p.workers {
@@ -179,6 +189,9 @@ func (c *cluster) makeOurs(n *node) error {
 	if c.servesAPI {
 		n.apiPort = freePort(c.t)
 		spec.APIPort = n.apiPort
+	}
+	if c.masters != nil {
+		spec.Masters, spec.MastersKey = c.masters, mastersKey
 	}
 	if _, err := home.Init(n.home, spec, false); err != nil {
 		return err
