@@ -75,9 +75,3 @@ func (s *Service) countSighting(record []byte, skew time.Duration) (err error) {
 	}
 	return nil
 }
-
-// countOwn passes an event analysed on the master itself to the cluster-wide frequency
-// rules.
-func (s *Service) countOwn(record []byte) {
-	_ = s.CountSightings([][]byte{record}, 0) // can't fail: s.cluster is stopped only after the analysis workers
-}

@@ -63,7 +63,7 @@ type Config struct {
 	// block or retain the record. It is nil if cluster-wide counting is off.
 	Share func(record []byte)
 	// CountsCluster lets this node count the events of all nodes for cluster-wide rules.
-	// If Share is nil, it passes its own events to CountSightings itself.
+	// On the master, Share passes the node's own events to CountSightings.
 	CountsCluster bool
 
 	// Watch sends on the given channel whenever the ruleset files may have changed,
@@ -243,9 +243,6 @@ func (s *Service) tasks() []func(context.Context) error {
 func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 	options := s.engineOptions()
 	options.MemoryBytes, options.Share = s.memoryBytes(), s.c.Share
-	if s.c.CountsCluster && s.c.Share == nil {
-		options.Share = s.countOwn
-	}
 	if s.engine, err = engine.New(rules, options); err != nil {
 		return fmt.Errorf("start the rules: %w", err)
 	}
