@@ -2,6 +2,7 @@ package node
 
 import (
 	"path/filepath"
+	"slices"
 
 	"testudo/internal/api/alertapi"
 	"testudo/internal/api/dapi"
@@ -16,16 +17,29 @@ func (n *Node) alertStore(agents alertapi.Agents) *alertapi.Store {
 	})
 }
 
-// alertNodes returns the master and the workers that it expects.
-func (n *Node) alertNodes(master *member.Master) []alertapi.Node {
-	nodes := []alertapi.Node{{Name: n.cfg.Cluster.NodeName, Connected: true, Testudo: true}}
-	connected := map[string]bool{}
-	for _, m := range master.Members() {
-		nodes, connected[m.Name] = append(nodes, alertapi.Node{Name: m.Name, Connected: true, Testudo: m.Testudo}), true
+// alertNodes returns the nodes whose alerts make up the cluster's. The master-eligible nodes
+// are among them even if they have never been this master's workers, like the master that it
+// has replaced. Otherwise a search would leave out their alerts without saying so.
+func (n *Node) alertNodes(m *masterRole) []alertapi.Node {
+	var expected []string
+	for _, d := range m.absent() {
+		expected = append(expected, d.Name)
 	}
-	for _, d := range master.Absent() {
-		if !connected[d.Name] { // it may have left between the two calls
-			nodes = append(nodes, alertapi.Node{Name: d.Name})
+	if e := n.election(); e != nil {
+		expected = append(expected, e.Eligible...)
+	}
+	return listAlertNodes(n.cfg.Cluster.NodeName, m.members(), expected)
+}
+
+// listAlertNodes returns the master, its workers, and the expected nodes that are neither.
+func listAlertNodes(master string, workers []member.Member, expected []string) []alertapi.Node {
+	nodes := []alertapi.Node{{Name: master, Connected: true, Testudo: true}}
+	for _, w := range workers {
+		nodes = append(nodes, alertapi.Node{Name: w.Name, Connected: true, Testudo: w.Testudo})
+	}
+	for _, name := range expected {
+		if !slices.ContainsFunc(nodes, func(n alertapi.Node) bool { return n.Name == name }) {
+			nodes = append(nodes, alertapi.Node{Name: name})
 		}
 	}
 	return nodes

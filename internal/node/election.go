@@ -6,8 +6,8 @@ import (
 	"testudo/internal/cluster/why"
 )
 
-// strandedAfter is how long a member waits for a master after its start, before it serves
-// agents with the files that it has.
+// strandedAfter is how long a member waits for a master, before it serves agents with the
+// files that it has.
 const strandedAfter = 10 * time.Second
 
 // election returns nil unless this node is master-eligible.
@@ -31,12 +31,8 @@ func (n *Node) knownEligible() (names []string) {
 	return names
 }
 
-// isStranded reports whether this node is a member that has found no master since its
-// start. Its home has the files of an earlier master, and no better ones are to be had.
-func (n *Node) isStranded() bool {
-	if time.Since(n.built) < strandedAfter {
-		return false
-	}
-	e := n.election()
-	return e != nil && len(e.Eligible) > 0 && !e.ChangesPossible
+// isStranded reports whether e is the view of a member that has been without a master for
+// strandedAfter. Its home has the files of an earlier master, and it can't get newer ones.
+func isStranded(e *why.Election) bool {
+	return e != nil && len(e.Eligible) > 0 && !e.ChangesPossible && time.Since(e.Since) >= strandedAfter
 }

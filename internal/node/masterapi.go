@@ -37,7 +37,7 @@ func (n *Node) masterAPI(r *role) ([]member.Exchange, error) {
 	})
 	reasons := n.masterWhy(r)
 	r.survey = n.newSurvey(r, &survey.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: reasons.All}, nil)
-	alerts := alertapi.Functions{Store: n.api.alerts, Nodes: func() []alertapi.Node { return n.alertNodes(m.member) }}
+	alerts := alertapi.Functions{Store: n.api.alerts, Nodes: func() []alertapi.Node { return n.alertNodes(m) }}
 	registry, err := n.functionRegistry(r, functions.Deps{
 		Nodes: m.nodes, Files: workersFiles{m.files, m}, Parts: []functions.Part{securityapi.New(m.users, m.hasher), alerts, r.survey},
 	})

@@ -18,7 +18,6 @@ import (
 	"net/http"
 	"os"
 	"sync/atomic"
-	"time"
 
 	"testudo/internal/agents/monitor"
 	"testudo/internal/agents/upgrade"
@@ -94,7 +93,6 @@ type Node struct {
 	roles    roleSwitch
 	isMaster atomic.Bool // the role that the node has, or is building
 	hadFiles atomic.Bool // an earlier role had the cluster's files; see also isStranded
-	built    time.Time
 	// runRoles is the task that runs the role that New has built, and any later ones. It
 	// may be replaced before Run.
 	runRoles func(ctx context.Context, first *role) error
@@ -111,7 +109,6 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 		n.metrics = NewRegistry(cfg.Cluster.NodeName, string(cfg.Cluster.Role))
 	}
 	n.setMaster(cfg.Cluster.Role != config.Worker)
-	n.built = time.Now()
 	n.log = o.Log.With(n.tag.Attr())
 	n.group, n.runRoles = lifecycle.New(n.log), n.runChosenRoles
 	defer func() {

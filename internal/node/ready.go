@@ -7,7 +7,7 @@ import (
 // ready reports whether the node can serve agents. A node that has had the cluster's files
 // stays ready through changes of its role, even if no master is left.
 func (n *Node) ready() bool {
-	if !n.hadFiles.Load() && n.isStranded() {
+	if !n.hadFiles.Load() && isStranded(n.election()) {
 		n.hadFiles.Store(true)
 	}
 	// Files first: partsReady depends on the groups in etc/shared.
