@@ -216,12 +216,12 @@ func (c *committer) commitLatest(ctx context.Context) (askers []chan<- scanned, 
 	}
 }
 
-// isPartial reports whether p commits some files and leaves out another. A file that the
-// last commit left out too doesn't count, so that it can't delay every commit.
+// isPartial reports whether p leaves out a file. A file that the last commit has waited
+// for in vain doesn't count, so that it can't delay every commit.
 func (c *committer) isPartial(p *proposal) bool {
 	for path := range p.unsettled {
 		if _, before := c.unsettled[path]; !before {
-			return len(p.changes) > 0
+			return true
 		}
 	}
 	return false
