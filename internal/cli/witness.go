@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -20,15 +21,16 @@ import (
 
 // witnessCmd implements "testudo witness" (docs/failover.md).
 type witnessCmd struct {
-	Dir     string   `required:"" placeholder:"DIR" help:"Directory for the witness's state. It is created if necessary."`
-	Name    string   `required:"" placeholder:"NAME" help:"Name of the witness, unique in its cluster."`
-	Address string   `required:"" placeholder:"ADDR" help:"HOST or HOST:PORT at which the master-eligible nodes reach the witness. The default port is 1516."`
-	Join    []string `placeholder:"ADDR" help:"Addresses of master-eligible nodes, separated by commas. Required."`
-	Listen  string   `placeholder:"HOST:PORT" help:"Where to listen. Default: all addresses, and the port of --address."`
-	Cluster string   `default:"wazuh" help:"Name of the cluster, as in the nodes' ossec.conf."`
-	KeyFile string   `placeholder:"FILE" help:"A copy of the nodes' etc/masters.key. Default: masters.key in --dir."`
-	Metrics string   `placeholder:"HOST:PORT" help:"Listen address for metrics and health checks. Default: none."`
-	Debug   int      `short:"d" type:"counter" help:"Log more; -dd even more."`
+	Dir             string        `required:"" placeholder:"DIR" help:"Directory for the witness's state. It is created if necessary."`
+	Name            string        `required:"" placeholder:"NAME" help:"Name of the witness, unique in its cluster."`
+	Address         string        `required:"" placeholder:"ADDR" help:"HOST or HOST:PORT at which the master-eligible nodes reach the witness. The default port is 1516."`
+	Join            []string      `placeholder:"ADDR" help:"Addresses of master-eligible nodes, separated by commas. Required."`
+	Listen          string        `placeholder:"HOST:PORT" help:"Where to listen. Default: all addresses, and the port of --address."`
+	Cluster         string        `default:"wazuh" help:"Name of the cluster, as in the nodes' ossec.conf."`
+	KeyFile         string        `placeholder:"FILE" help:"A copy of the nodes' etc/masters.key. Default: masters.key in --dir."`
+	ElectionTimeout time.Duration `default:"500ms" help:"As limits.election_timeout of the nodes."`
+	Metrics         string        `placeholder:"HOST:PORT" help:"Listen address for metrics and health checks. Default: none."`
+	Debug           int           `short:"d" type:"counter" help:"Log more; -dd even more."`
 }
 
 // defaultClusterPort is the port of an address that has none.
@@ -43,7 +45,8 @@ func (*witnessCmd) Help() string {
 // settings validates the flags and returns them as the witness's settings.
 func (c *witnessCmd) settings() (cfg failover.WitnessConfig, err error) {
 	cfg = failover.WitnessConfig{
-		Dir: c.Dir, Cluster: c.Cluster, Name: c.Name, KeyFile: cmp.Or(c.KeyFile, filepath.Join(c.Dir, filepath.Base(home.MastersKeyPath))),
+		Dir: c.Dir, Cluster: c.Cluster, Name: c.Name, Timeout: c.ElectionTimeout,
+		KeyFile: cmp.Or(c.KeyFile, filepath.Join(c.Dir, filepath.Base(home.MastersKeyPath))),
 	}
 	if err := config.CheckWorkerName(c.Name); err != nil {
 		return cfg, fmt.Errorf("--name: %w", err)
@@ -55,6 +58,9 @@ func (c *witnessCmd) settings() (cfg failover.WitnessConfig, err error) {
 	cfg.Listen = cmp.Or(c.Listen, net.JoinHostPort("0.0.0.0", port))
 	if _, _, err := net.SplitHostPort(cfg.Listen); err != nil {
 		return cfg, fmt.Errorf("--listen must be HOST:PORT: %w", err)
+	}
+	if c.ElectionTimeout < 400*time.Millisecond || c.ElectionTimeout > 10*time.Second {
+		return cfg, errors.New("--election-timeout must be between 400ms and 10s")
 	}
 	if len(c.Join) == 0 || c.Dir == "" {
 		return cfg, errors.New("--dir and --join are required")

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"time"
 
 	"testudo/internal/platform/status"
 )
@@ -47,6 +48,9 @@ type Config struct {
 	MayFound bool
 
 	Net Network
+	// Timeout is how long a follower waits for the leader, and the leader for a majority.
+	// Raft stretches the followers' wait to up to three times as long. 0 means 500 ms.
+	Timeout time.Duration
 
 	NoSync bool                  // for tests: don't wait for the disk
 	Disk   func(op string) error // for tests: called before each write or sync; may fail or block

@@ -130,7 +130,7 @@ func (in *instance) sources() []server {
 	for _, s := range in.servers() {
 		switch {
 		case s.ID == in.id.serverID():
-		case s.ID == leader.ID || term != 0 && in.transport.follower(s.ID, term).isReachable():
+		case s.ID == leader.ID || term != 0 && in.transport.isReachable(s.ID, term):
 			likely = append(likely, s)
 		default:
 			rest = append(rest, s)

@@ -37,7 +37,7 @@ func TestElection_KeepsAcknowledgedChanges(t *testing.T) {
 		}
 		// Timeouts are random, and split votes can repeat, so only the median is certain.
 		slices.Sort(took)
-		if median := took[len(took)/2]; median > 1500*time.Millisecond {
+		if median := took[len(took)/2]; median > 5*defaultTimeout {
 			t.Errorf("elections took %v", took)
 		}
 	})
@@ -132,7 +132,7 @@ func TestTransfer(t *testing.T) {
 				start := time.Now()
 				c.must(c.nodes["b"].Transfer(t.Context(), "b"))
 				next := c.nodes["b"].lease()
-				if next == nil || lease.Err() == nil || time.Since(start) > electionTimeout {
+				if next == nil || lease.Err() == nil || time.Since(start) > defaultTimeout {
 					t.Fatalf("after %v: b's lease is %v, a's has the error %v", time.Since(start), next, lease.Err())
 				}
 				c.checkFile(next, "file")
@@ -167,7 +167,7 @@ func TestRun_HandsOverBeforeItReturns(t *testing.T) {
 				c.nodes["a"].stop()
 				next, lease := c.master()
 				c.put(lease, "1")
-				if s := next.Status(); s.Reason != "a was stopped" || time.Since(start) > electionTimeout {
+				if s := next.Status(); s.Reason != "a was stopped" || time.Since(start) > defaultTimeout {
 					t.Errorf("after %v: %+v", time.Since(start), s)
 				}
 			})

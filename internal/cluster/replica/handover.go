@@ -96,7 +96,7 @@ func (l *leadership) chooseSuccessor(ctx context.Context, name string) (server, 
 // It fails as soon as the member is unreachable or reports a problem.
 func (l *leadership) awaitCaughtUp(ctx context.Context, s server) error {
 	goal, _ := l.in.machine.progress()
-	if f := l.in.transport.follower(s.ID, l.term); !f.contact.IsZero() && !f.isReachable() {
+	if f := l.in.transport.follower(s.ID, l.term); !f.contact.IsZero() && !l.in.transport.isReachable(s.ID, l.term) {
 		return fmt.Errorf("%s doesn't answer", s.name())
 	}
 	var failure error

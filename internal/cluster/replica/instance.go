@@ -3,7 +3,6 @@ package replica
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"strconv"
 	"strings"
@@ -21,14 +20,14 @@ import (
 )
 
 const (
-	// electionTimeout is how long a follower waits for the leader, and the leader for a
-	// majority. Raft stretches the followers' wait to up to three times as long.
-	electionTimeout = 400 * time.Millisecond
+	// defaultTimeout is the default of Config.Timeout.
+	defaultTimeout = 500 * time.Millisecond
 	// commitNotice is how soon an idle leader tells the followers of a commit. Raft
 	// stretches it to up to twice as long.
 	commitNotice = 250 * time.Millisecond
-	// stallLimit is how long one write may take before the disk counts as hung.
-	stallLimit = 2 * time.Second
+	// stallTimeouts is how many times Config.Timeout one write may take before the disk
+	// counts as hung.
+	stallTimeouts = 4
 	// retryDelay separates attempts that are expected to succeed soon.
 	retryDelay = 100 * time.Millisecond
 
@@ -41,7 +40,7 @@ const (
 	cachedEntries = 256
 )
 
-var errStalled = fmt.Errorf("the disk has stalled for more than %v", stallLimit)
+var errStalled = errors.New("the disk has stalled")
 
 // instance is one run of raft. A node starts another after a failure of its disk, and
 // whenever its identity changes.
@@ -104,7 +103,7 @@ func (r *Replica) startInstance(ctx context.Context, id identity, d *disk, reaso
 func (in *instance) raftConfig() *raft.Config {
 	c := raft.DefaultConfig()
 	c.LocalID = in.id.serverID()
-	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = electionTimeout, electionTimeout, electionTimeout
+	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = in.cfg.Timeout, in.cfg.Timeout, in.cfg.Timeout
 	c.CommitTimeout = commitNotice
 	c.BatchApplyCh = true
 	c.ShutdownOnRemove = false
@@ -137,7 +136,7 @@ func (in *instance) close() error {
 
 // watch follows raft's state and the disk, and shuts raft down when the instance stops.
 func (in *instance) watch() {
-	ticker := time.NewTicker(stallLimit / 4)
+	ticker := time.NewTicker(in.cfg.Timeout)
 	defer ticker.Stop()
 	for in.ctx.Err() == nil {
 		in.followLeadership()
@@ -160,7 +159,7 @@ func (in *instance) watch() {
 	_ = done.Error() // always nil; it waits for raft's goroutines
 }
 
-func (in *instance) isStalled() bool { return in.disk.store.Stalled() > stallLimit }
+func (in *instance) isStalled() bool { return in.disk.store.Stalled() > stallTimeouts*in.cfg.Timeout }
 
 // leadingTerm returns the term in which this node is raft's leader, or 0.
 func (in *instance) leadingTerm() uint64 {

@@ -198,7 +198,7 @@ func (l *leadership) checkMajorityWithout(leaving server) error {
 			continue
 		}
 		voters++
-		if s.ID == l.in.id.serverID() || l.in.transport.follower(s.ID, l.term).isReachable() {
+		if s.ID == l.in.id.serverID() || l.in.transport.isReachable(s.ID, l.term) {
 			reachable++
 		}
 	}
@@ -245,7 +245,7 @@ func (l *leadership) expel(ctx context.Context, s server) error {
 		return ledger.ErrDeposed // the members have changed meanwhile, so the caller repeats
 	}
 	// A new leader has yet to hear from the others.
-	waiting, cancel := context.WithTimeout(ctx, electionTimeout)
+	waiting, cancel := context.WithTimeout(ctx, l.in.cfg.Timeout)
 	defer cancel()
 	if l.waitFor(waiting, 10*checkInterval, func() bool { return l.checkMajorityWithout(s) == nil }) != nil {
 		if err := l.checkMajorityWithout(s); err != nil {

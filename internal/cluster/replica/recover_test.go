@@ -252,7 +252,7 @@ func TestDisk_MasterIsReplacedAndReturns(t *testing.T) {
 				a.setFault(func(string) error { return fault(repaired) })
 				start := time.Now()
 				err := lease.Commit(t.Context(), ledger.Put(ledger.Keys, "lost", nil))
-				if !errors.Is(err, ledger.ErrDeposed) || time.Since(start) > stallLimit+time.Second {
+				if !errors.Is(err, ledger.ErrDeposed) || time.Since(start) > stallTimeouts*defaultTimeout+time.Second {
 					t.Errorf("Commit returned %v after %v", err, time.Since(start))
 				}
 				next, nextLease := c.master("b", "c")

@@ -144,7 +144,7 @@ func describeMembers(id identity, in *instance, self report, a answers) []Member
 		}
 		if l != nil && s.ID != self.ID { // the leader knows more recent figures
 			f := in.transport.follower(s.ID, l.term)
-			m.Reachable = f.isReachable() || answered && peer.Problem != ""
+			m.Reachable = in.transport.isReachable(s.ID, l.term) || answered && peer.Problem != ""
 			if !f.contact.IsZero() {
 				m.LastContact, m.LastIndex = f.contact, max(f.match, m.LastIndex)
 			}

@@ -107,8 +107,9 @@ func (t *transport) update(id raft.ServerID, term uint64, change func(*follower)
 
 func (t *transport) follower(id raft.ServerID, term uint64) follower { return t.update(id, term, nil) }
 
-func (f follower) isReachable() bool {
-	return !f.contact.IsZero() && time.Since(f.contact) < electionTimeout
+func (t *transport) isReachable(id raft.ServerID, term uint64) bool {
+	contact := t.follower(id, term).contact
+	return !contact.IsZero() && time.Since(contact) < t.in.cfg.Timeout
 }
 
 func (t *transport) call(ctx context.Context, timeout time.Duration, address raft.ServerAddress, request raftRequest, body io.Reader) (raftResponse, error) {
@@ -198,7 +199,7 @@ func (t *transport) awaitContact(id raft.ServerID, address raft.ServerAddress, t
 
 // InstallSnapshot implements raft.Transport.
 func (t *transport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	if !t.awaitContact(id, address, args.Term, time.Now().Add(-electionTimeout)) {
+	if !t.awaitContact(id, address, args.Term, time.Now().Add(-t.in.cfg.Timeout)) {
 		return raft.ErrLeadershipLost
 	}
 	r, err := t.call(t.follower(id, args.Term).ctx, writeTimeout+transferTime(args.Size), address, raftRequest{To: id, Snapshot: args}, data)

@@ -182,6 +182,7 @@ type Limits struct {
 	ManifestFiles         int           // maximum number of entries in a peer's list of files
 	BundleBytes           ByteSize      // maximum size of a bundle of files after decompression
 	ProbeTimeout          time.Duration // when a worker reconnects, how long its old connection has to answer
+	ElectionTimeout       time.Duration // silence after which master-eligible nodes give up on each other
 	TokenAge              time.Duration // maximum age of an encrypted (Fernet) message; 0 accepts any age
 }
 
@@ -221,7 +222,7 @@ func defaultSettings() Settings {
 			Uploads: 8, UploadBytes: 2 << 30, UploadAge: 10 * time.Minute,
 			Strings: 16, StringBytes: 256 << 20, StringAge: 10 * time.Minute,
 			QueueBytes: 32 << 20, ManifestFiles: 1_000_000, BundleBytes: 16 << 30,
-			ProbeTimeout: 5 * time.Second,
+			ProbeTimeout: 5 * time.Second, ElectionTimeout: 500 * time.Millisecond,
 		},
 	}
 }

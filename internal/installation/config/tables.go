@@ -198,6 +198,8 @@ func limitFields() []field {
 		limit("bundle_bytes", "Largest package after decompression.", mebi, 64*tebi, func(l *Limits) any { return &l.BundleBytes }),
 		limit("probe_timeout", "When a worker reconnects, its old connection must answer within this time to keep\nthe worker's name.",
 			0.1, hour, func(l *Limits) any { return &l.ProbeTimeout }),
+		limit("election_timeout", "Master-eligible nodes elect another master after one to three times this long without\ncontact. Raise it on all of them if the master changes although none has failed.",
+			0.4, 10, func(l *Limits) any { return &l.ElectionTimeout }),
 		limit("token_age", "Refuse messages that are older than this, or replayed. The nodes' clocks must agree.\n0s accepts all messages, as Wazuh does.",
 			0, day, func(l *Limits) any { return &l.TokenAge }),
 	}

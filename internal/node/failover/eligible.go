@@ -93,7 +93,7 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 	port := portConfig{bind: bind, keyPath: c.path(home.MastersKeyPath), helloTimeout: cfg.Testudo.Limits.HelloTimeout}
 	e, err := openElection(ctx, port, replica.Config{
 		Dir: c.path(home.MastersDir), Cluster: cfg.Cluster.Name, Name: c.name(), Address: address,
-		Seeds: addresses(slices.Concat(listed(cfg), others)), MayFound: mayFound,
+		Seeds: addresses(slices.Concat(listed(cfg), others)), MayFound: mayFound, Timeout: cfg.Testudo.Limits.ElectionTimeout,
 		Log: c.cfg.Log, Metrics: c.cfg.Metrics, Board: c.cfg.Board,
 	}, c.announce)
 	if err != nil {

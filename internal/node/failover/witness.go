@@ -3,6 +3,7 @@ package failover
 import (
 	"context"
 	"log/slog"
+	"time"
 
 	"testudo/internal/cluster/replica"
 	"testudo/internal/platform/status"
@@ -10,13 +11,14 @@ import (
 
 // WitnessConfig configures RunWitness.
 type WitnessConfig struct {
-	Dir     string   // holds the witness's log
-	Cluster string   // the cluster's name
-	Name    string   // the witness's name
-	Listen  string   // HOST:PORT at which it listens
-	Address string   // HOST:PORT at which the others reach it
-	KeyFile string   // a copy of the masters' key
-	Join    []string // addresses of master-eligible nodes
+	Dir     string        // holds the witness's log
+	Cluster string        // the cluster's name
+	Name    string        // the witness's name
+	Listen  string        // HOST:PORT at which it listens
+	Address string        // HOST:PORT at which the others reach it
+	KeyFile string        // a copy of the masters' key
+	Join    []string      // addresses of master-eligible nodes
+	Timeout time.Duration // see replica.Config
 
 	Log     *slog.Logger
 	Metrics *status.Registry // may be nil
@@ -27,7 +29,7 @@ type WitnessConfig struct {
 // to join, which succeeds once an operator has added it again.
 func RunWitness(ctx context.Context, cfg WitnessConfig) error {
 	e, err := openElection(ctx, portConfig{bind: cfg.Listen, keyPath: cfg.KeyFile}, replica.Config{
-		Dir: cfg.Dir, Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Witness: true, Seeds: cfg.Join,
+		Dir: cfg.Dir, Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Witness: true, Seeds: cfg.Join, Timeout: cfg.Timeout,
 		Log: cfg.Log, Metrics: cfg.Metrics, Board: cfg.Board,
 	}, nil)
 	if err != nil {

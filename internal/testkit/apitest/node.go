@@ -109,6 +109,7 @@ func (n *Node) configure(c *config.Config) {
 	worker, master := &c.Intervals.Worker, &c.Intervals.Master
 	worker.ConnectionRetry, worker.SyncAgentInfo, worker.SyncIntegrity = soon, soon, time.Second
 	master.AgentGroupStartDelay, master.SyncAgentGroups = soon, time.Second
+	c.Testudo.Limits.ElectionTimeout = time.Second // a busy machine mustn't change the master
 	c.Testudo.Users.DefaultPasswords = true
 	if change := n.cluster.options.Configure; change != nil {
 		change(n, c)
