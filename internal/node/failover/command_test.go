@@ -24,7 +24,8 @@ func TestAdd_AFailedImportKeepsTheFixedMaster(t *testing.T) {
 	master.Stop()
 	users := master.Read(userdb.File)
 	master.Write(userdb.File, strings.Repeat("damaged ", 1000))
-	master.Write(follow.ListPath, `{"masters": [{"name": "`+master.Name+`", "address": "`+master.ClusterAddress+`"}]}`) // left by a crash in "disable"
+	// A crash during "disable" can leave this list.
+	master.Write(follow.ListPath, `{"masters": [{"name": "`+master.Name+`", "address": "`+master.ClusterAddress+`"}]}`)
 	master.Start()
 	c.waitMode(master, failover.ModeSingle)
 	c.refuse(master, add, "rbac.db")
@@ -86,7 +87,5 @@ func (c cluster) wantNoElection(n *apitest.Node) {
 	if left, err := os.ReadDir(n.Path(home.MastersDir)); err != nil || len(left) > 0 {
 		c.t.Errorf("%s of %s has %v, error %v; want it empty", home.MastersDir, n.Name, left, err)
 	}
-	if _, err := os.Stat(n.Path(follow.ListPath)); err == nil && c.status(n).Mode == failover.ModeSingle {
-		c.t.Errorf("%s still has %s", n.Name, follow.ListPath)
-	}
+	c.waitContent(follow.ListPath, "address", false, n)
 }
