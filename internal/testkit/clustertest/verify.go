@@ -24,7 +24,7 @@ func (c *Cluster) WaitEqual(limit time.Duration) {
 	c.T.Helper()
 	// Poll less often than Wait does: waiting on the fake clock costs nothing, but each
 	// poll hashes all files.
-	c.poll(limit, min(limit/2, max(limit/60, 2*time.Second)), func() string {
+	c.poll(limit, max(limit/120, 500*time.Millisecond), func() string {
 		want := c.manifest(c.masterName())
 		for name := range c.nodes {
 			if d := manifest.Compare(want, c.manifest(name)); !d.Empty() {
