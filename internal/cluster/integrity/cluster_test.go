@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -17,10 +16,7 @@ import (
 	"testudo/internal/testkit/faultnet"
 )
 
-func TestMain(m *testing.M) {
-	debug.SetGCPercent(800) // the heap is small, and collecting it is slow under the race detector
-	goleak.VerifyTestMain(m)
-}
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // inStep is how long a change may take to reach a worker with the default intervals. It
 // covers the master's scan, the worker's check and the confirmation.
@@ -29,6 +25,7 @@ const inStep = 30 * time.Second
 // run runs a test with synctest's fake clock, once with Testudo's protocol extensions
 // and once with the plain Wazuh 4.7.5 protocol.
 func run(t *testing.T, test func(t *testing.T, c *clustertest.Cluster)) {
+	t.Parallel()
 	for _, plain := range []bool{false, true} {
 		name := map[bool]string{false: "extended", true: "plain"}[plain]
 		t.Run(name, func(t *testing.T) {

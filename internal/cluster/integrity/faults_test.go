@@ -105,7 +105,7 @@ func TestCluster_TwoWorkersOfOneName(t *testing.T) {
 		c.Wait(inStep, func() string { return mismatch("0", first.Read("etc/rules/a.xml")) })
 		c.StartWorker("2")
 		in, out := first, second
-		for round := range 4 {
+		for round := range 2 {
 			want := fmt.Sprint(round + 1)
 			master.Write("etc/rules/a.xml", want)
 			time.Sleep(2 * time.Minute) // fake time

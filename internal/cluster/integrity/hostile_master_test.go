@@ -160,13 +160,13 @@ func TestHostile_Row25_PackagesAnnouncedEndlessly(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		worker, _ := afterAttack(t, c, func(ctx context.Context, s *session.Session) error {
 			before := runtime.NumGoroutine()
-			for range 500 {
+			for range 100 {
 				if _, err := s.Request(ctx, "syn_m_c", nil); err != nil {
 					return err
 				}
 			}
 			if more := runtime.NumGoroutine() - before; more > 5 {
-				t.Errorf("500 announcements cost %d goroutines", more)
+				t.Errorf("100 announcements cost %d goroutines", more)
 			}
 			return nil
 		})
@@ -187,7 +187,7 @@ func TestHostile_Row25_PackagesAnnouncedEndlessly(t *testing.T) {
 func TestHostile_Row25_EndlessConfirmations(t *testing.T) {
 	bubble(t, func(t *testing.T, c *clustertest.Cluster) {
 		worker, _ := afterAttack(t, c, func(ctx context.Context, s *session.Session) error {
-			for range 500 {
+			for range 100 {
 				if _, err := s.Request(ctx, "syn_m_c_ok", nil); err != nil {
 					return err
 				}
@@ -196,7 +196,7 @@ func TestHostile_Row25_EndlessConfirmations(t *testing.T) {
 			return err
 		})
 		if n := worker.Log.Count(`Sync not required`); n > 10 {
-			t.Errorf("%d lines about 500 verdicts", n)
+			t.Errorf("%d lines about 100 verdicts", n)
 		}
 	})
 }

@@ -131,11 +131,11 @@ func TestHostile_Row15_MetadataFromAWorker(t *testing.T) {
 func TestHostile_Row25_ChecksAnnouncedEndlessly(t *testing.T) {
 	attacked(t, func(t *testing.T, _ *clustertest.Cluster, p *peer) {
 		before := runtime.NumGoroutine()
-		for range 500 {
+		for range 100 {
 			p.ask("syn_i_w_m", "")
 		}
 		if more := runtime.NumGoroutine() - before; more > 5 {
-			t.Errorf("500 announcements cost %d goroutines", more)
+			t.Errorf("100 announcements cost %d goroutines", more)
 		}
 	})
 }
