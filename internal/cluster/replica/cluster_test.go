@@ -315,7 +315,3 @@ func (c *cluster) awaitVoters(n *node, names ...string) {
 func (n *node) hasCondition(name string) bool {
 	return slices.ContainsFunc(n.board.All(), func(c status.Condition) bool { return c.Name == name })
 }
-
-func without(names []string, name string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n == name })
-}

@@ -1,7 +1,9 @@
 package replica
 
 import (
+	"context"
 	"errors"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -263,5 +265,19 @@ func TestRemove_LeavesContentsOnAMajority(t *testing.T) {
 		c.kill("a")
 		_, next := c.master("d", "e")
 		c.checkFile(next, "file")
+	})
+}
+
+func TestReport_AllowsForThePeersClock(t *testing.T) {
+	formed(t, one, func(t *testing.T, c *cluster) {
+		peer := &node{c: c, name: "ahead"}
+		go serve(t.Context(), peer.Listen(ProtocolControl), func(context.Context, *controlRequest, io.Reader) controlResponse {
+			now := time.Now().Add(time.Hour)
+			return controlResponse{Node: report{Now: now, LastContact: now.Add(-time.Minute)}}
+		})
+		got, err := c.nodes["a"].askReport(t.Context(), peer.name)
+		if age := time.Since(got.LastContact); err != nil || age != time.Minute {
+			t.Errorf("the last contact was %v ago; error %v", age, err)
+		}
 	})
 }

@@ -126,6 +126,8 @@ func TestPromote_TakesTheNewestLogThatAnswers(t *testing.T) {
 				c.checkFile(promoted, "file")
 				c.eventually("the witness joins", 5*time.Second, func() bool { return len(b.Status().Members) == 2 })
 				c.converge([]string{"b", "w"}, "1")
+				_, err := os.Stat(filepath.Join(c.nodes["w"].cfg.Dir, "lineage-1.backup"))
+				c.must(err)
 			})
 		})
 	}

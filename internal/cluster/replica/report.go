@@ -45,7 +45,7 @@ func (r *Replica) report() report {
 			self.LastContact = self.Now
 		}
 		if in.isStalled() {
-			diskProblem = errStalled.Error()
+			diskProblem = cmp.Or(in.disk.store.Problem(), errStalled).Error()
 		}
 	}
 	self.Problem = cmp.Or(diskProblem, joinProblem)
