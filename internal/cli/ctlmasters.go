@@ -71,7 +71,7 @@ func (c *mastersStatusCmd) Run(e *env) error {
 
 type mastersAddCmd struct {
 	mastersFlags
-	Node    string `arg:"" optional:"" name:"node" help:"Name of a connected Testudo worker, or of a removed witness. Default: this master itself."`
+	Node    string `arg:"" optional:"" name:"node" help:"Name of a connected Testudo worker, or of a removed member. Default: this master itself."`
 	Address string `placeholder:"HOST[:PORT]" help:"Where the other members reach the node. Default: the address from which it has connected, and the cluster's port."`
 }
 
@@ -191,6 +191,13 @@ func (c *mastersRestoreCmd) Run(e *env) error {
 	info, err := os.Stat(path)
 	if err != nil {
 		return fmt.Errorf("look for the backup: %w", err)
+	}
+	report, err := c.ask(e, failover.Request{Op: failover.OpStatus})
+	if err != nil {
+		return err
+	}
+	if s := report.Replica; s != nil && s.Master != "" && s.Master != s.Name {
+		return fmt.Errorf("%s isn't the master; restore the backup on %s", s.Name, s.Master)
 	}
 	explanation := fmt.Sprintf("The keys, groups, synchronised files and users of the whole cluster become those in %s,\n"+
 		"a file of %s. Later changes are lost: agents that have enrolled since then must enrol again.\n",

@@ -74,5 +74,6 @@ func mastersSummary(cfg *config.Config) string {
 		return "\nThis node is master-eligible, and joins the others when it starts.\n"
 	}
 	return fmt.Sprintf("\nThis node founds the cluster once a majority of the listed masters runs. Create the others\n"+
-		"with --role worker, the same --masters, and --masters-key-file with a copy of %s.\n", path)
+		"with --role worker, the same --masters, and --masters-key-file with a copy of %s.\n"+
+		"If that cluster exists already, this node joins it, and the cluster's passwords apply.\n", path)
 }

@@ -145,12 +145,16 @@ func ports(ts *testscript.TestScript, _ bool, args []string) {
 }
 
 // ready implements "ready HOME", which waits until the node's /readyz returns 200, and
-// prints that answer.
+// prints that answer. In place of HOME it also takes HOST:PORT.
 func ready(ts *testscript.TestScript, _ bool, args []string) {
-	cfg, _ := config.Load(config.LoadOptions{Home: ts.MkAbs(args[0])})
+	address := args[0]
+	if !strings.Contains(address, ":") {
+		cfg, _ := config.Load(config.LoadOptions{Home: ts.MkAbs(args[0])})
+		address = cfg.Testudo.Metrics.Address
+	}
 	var body []byte
 	waitUntil(ts, args[0]+" is ready", func() bool {
-		answer, err := http.Get("http://" + cfg.Testudo.Metrics.Address + "/readyz")
+		answer, err := http.Get("http://" + address + "/readyz")
 		if err != nil {
 			return false
 		}

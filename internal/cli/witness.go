@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"testudo/internal/cluster/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node"
@@ -92,6 +93,12 @@ func (c *witnessCmd) Run(e *env) (err error) {
 	tasks, ctx := errgroup.WithContext(e.ctx)
 	if c.Metrics != "" {
 		server := &status.Server{Registry: cfg.Metrics, Board: cfg.Board, Log: cfg.Log}
+		// Like a node, a witness stays ready without a master. It knows the members once it has joined.
+		server.Ready = func() bool {
+			election := why.FindElection(cfg.Metrics)
+			return election != nil && len(election.Eligible) > 0
+		}
+		server.Election = func() any { return why.FindElection(cfg.Metrics) }
 		listener, err := server.Listen(ctx, c.Metrics)
 		if err != nil {
 			return err

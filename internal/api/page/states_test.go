@@ -165,7 +165,7 @@ var clusterStates = []struct {
 		loseMaster(w)
 		w.cluster.Nodes[1].Vitals.Election = why.DescribeElection(&replica.Status{Name: "mgr-02", Members: []replica.Member{{Voter: true}, {Voter: true}, {Voter: true}}})
 	}, map[string][]string{
-		"/": {"mgr-02 doesn't reach a majority, 2 of 3 voters", why.StillWorks, "!no other node takes its place"},
+		"/": {"mgr-02 doesn't reach a majority of the 3 voters", why.StillWorks, "!no other node takes its place"},
 	}},
 	{"a plain worker has lost an elected master", func(w *world) { loseMaster(w); w.cluster.Nodes[1].Vitals.Eligible = []string{"mgr-01", "mgr-03"} }, map[string][]string{
 		"/": {"The master is elected. To see whether there is one, run this on one of mgr-01 and mgr-03", "!no other node takes its place"},

@@ -200,6 +200,12 @@ func (r *Replica) Allow(ctx context.Context, name string) error {
 	return r.command(ctx, opAllow, name)
 }
 
+// WasRemoved reports whether an operator has removed the named node, and not allowed it since.
+func (r *Replica) WasRemoved(name string) bool {
+	_, removed := r.Get(tableRemoved, name)
+	return removed
+}
+
 // Remove removes a member, which deletes its copy of the ledger. If that is the master, it
 // hands over first. Remove refuses if the remaining voters would have no majority.
 func (r *Replica) Remove(ctx context.Context, name string) error {

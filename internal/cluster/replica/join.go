@@ -149,7 +149,7 @@ func (r *Replica) react(ctx context.Context, id identity, leads bool, a answers)
 	case r.cfg.MayFound && !id.Witness && !HasState(r.cfg.Dir):
 		return textOf(r.foundIfFirst(ctx, a))
 	}
-	return "no master is there to copy the ledger from" + a.describeErrors()
+	return "it finds no master" + a.describeErrors()
 }
 
 func textOf(err error) string {
@@ -159,16 +159,22 @@ func textOf(err error) string {
 	return err.Error()
 }
 
+// describeErrors lists the errors in parentheses, each with the addresses that have it.
 func (a answers) describeErrors() string {
-	texts := make([]string, 0, len(a.errs))
+	addresses := map[string][]string{}
 	for address, err := range a.errs {
 		for errors.Unwrap(err) != nil { // without port numbers that differ each time
 			err = errors.Unwrap(err)
 		}
-		texts = append(texts, address+": "+err.Error())
+		addresses[err.Error()] = append(addresses[err.Error()], address)
 	}
-	if len(texts) == 0 {
+	if len(addresses) == 0 {
 		return ""
+	}
+	texts := make([]string, 0, len(addresses))
+	for text, list := range addresses {
+		slices.Sort(list)
+		texts = append(texts, strings.Join(list, ", ")+": "+text)
 	}
 	slices.Sort(texts)
 	return " (" + strings.Join(texts, "; ") + ")"
@@ -238,7 +244,7 @@ func (r *Replica) becomeRemoved(ctx context.Context, target raft.ServerID) error
 		if err := r.replace(next, nil, 0); err != nil {
 			return err
 		}
-		r.cfg.Log.Warn("An operator has removed this node from the masters; 'testudo ctl masters add' adds it again")
+		r.cfg.Log.Warn("An operator has removed this node from the masters; 'testudo ctl masters add " + id.Name + "' on the master adds it again")
 		return nil
 	})
 }

@@ -45,6 +45,7 @@ type shown struct {
 	lostReason string
 	warned     bool // about the missing master
 	problem    string
+	down       []string // the members that were last reported as silent
 }
 
 // refresh publishes the node's state to waiters, metrics, the board and the log.
@@ -70,7 +71,8 @@ func (r *Replica) refresh() {
 		r.cfg.Metrics.Inc(masterChanges)
 		r.cfg.Log.Info(fmt.Sprintf("Node %s is the master in term %d: %s", s.Master, s.Term, s.Reason))
 	}
-	r.raiseConditions(&next, in.leading())
+	r.raiseConditions(&next)
+	r.reportSilentMembers(&next, in.leading())
 	r.measure(s, last.status)
 
 	r.mu.Lock()
@@ -101,13 +103,13 @@ func differs(a, b Status) bool {
 		!slices.EqualFunc(a.Members, b.Members, sameMember)
 }
 
-func (r *Replica) raiseConditions(now *shown, l *leadership) {
+func (r *Replica) raiseConditions(now *shown) {
 	s, board := now.status, r.cfg.Board
 	active := !s.Removed && !r.disbanded.Load() && !isClosed(r.stopped)
 	orphaned := active && s.Master == "" && time.Since(now.lost) >= patience
-	if orphaned {
+	if orphaned && (s.Problem == "" || !s.IsLeftOut()) { // or else the others may well have a master
 		const detail = "No master is elected: agents connect and events become alerts, but nobody can enrol or change anything"
-		const remedy = "Start the other master-eligible nodes; if a majority is lost for good, run 'testudo ctl masters promote --force'"
+		const remedy = "Start the other master-eligible nodes; if a majority is lost for good, see 'testudo ctl masters promote --help'"
 		board.Raise(ConditionNoMaster, status.Warning, detail+".", remedy+".")
 		if !now.warned {
 			r.cfg.Log.Warn(detail + ". " + remedy)
@@ -118,16 +120,23 @@ func (r *Replica) raiseConditions(now *shown, l *leadership) {
 	}
 
 	if active && s.Problem != "" && (orphaned || s.State != StateJoining) {
-		board.Raise(ConditionProblem, status.Warning, "This node can't become the master at present: "+s.Problem+".",
-			"See 'testudo ctl masters' and the node's log.")
+		detail := "This node can't become the master at present: " + s.Problem
+		if s.State == StateJoining {
+			detail = "This node can't join the master-eligible nodes: " + s.Problem
+		}
+		board.Raise(ConditionProblem, status.Warning, detail+".", "See 'testudo ctl masters' and the node's log.")
 		if orphaned && s.Problem != now.problem {
-			r.cfg.Log.Warn("This node can't follow a master: " + s.Problem)
+			r.cfg.Log.Warn(detail)
 			now.problem = s.Problem
 		}
 	} else {
 		board.Clear(ConditionProblem)
 	}
+}
 
+// reportSilentMembers raises a condition at the master, and logs each member once.
+func (r *Replica) reportSilentMembers(now *shown, l *leadership) {
+	s, board := now.status, r.cfg.Board
 	var down []string
 	if l != nil && s.State == StateMaster && time.Since(l.began) >= patience {
 		for _, m := range s.Members {
@@ -136,9 +145,14 @@ func (r *Replica) raiseConditions(now *shown, l *leadership) {
 			}
 		}
 	}
-	if len(down) > 0 {
-		board.Raise(ConditionMemberDown, status.Warning, "These masters don't store changes: "+strings.Join(down, ", ")+".",
-			"Start or repair them, or run 'testudo ctl masters remove NAME'.")
+	for _, name := range down {
+		if !slices.Contains(now.down, name) {
+			r.cfg.Log.Warn("Can't replicate to " + name + "; 'testudo ctl masters' shows its state")
+		}
+	}
+	if now.down = down; len(down) > 0 {
+		board.Raise(ConditionMemberDown, status.Warning, "The master can't replicate to "+strings.Join(down, ", ")+".",
+			"Start or repair these members; 'testudo ctl masters' shows their state.")
 	} else {
 		board.Clear(ConditionMemberDown)
 	}

@@ -1,6 +1,9 @@
 package replica
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // State is a node's part in the election.
 type State string
@@ -37,6 +40,13 @@ type Status struct {
 
 	Problem string `json:"problem,omitempty"` // why this node can't join or be elected
 	Removed bool   `json:"removed,omitempty"` // it stays a plain worker until Replica.Rejoin
+}
+
+// IsLeftOut reports whether the node's own state is why it knows of no master: it hasn't
+// joined, or a problem keeps it from following a master that answers.
+func (s Status) IsLeftOut() bool {
+	leads := func(m Member) bool { return m.State == StateMaster }
+	return s.Master == "" && (s.State == StateJoining || s.Problem != "" && slices.ContainsFunc(s.Members, leads))
 }
 
 // Change records that a node became the master.

@@ -28,7 +28,7 @@ type Election struct {
 	Reason  string    `json:"reason,omitempty"` // why the master last changed
 
 	ChangesPossible bool     `json:"changes_possible"`
-	Effects         []string `json:"effects,omitempty"` // StillWorks and DoesNotWork, unless changes are possible
+	Effects         []string `json:"effects,omitempty"` // StillWorks and DoesNotWork, if there is no master
 	Remedy          string   `json:"remedy,omitempty"`
 
 	Eligible []string  `json:"eligible,omitempty"` // the members that can be the master
@@ -61,7 +61,7 @@ func DescribeElection(s *replica.Status) *Election {
 			e.Eligible = append(e.Eligible, m.Name)
 		}
 	}
-	switch {
+	switch voters := countVoters(s.Members); {
 	case s.Master != "" && s.Majority:
 		e.Master, e.ChangesPossible = s.Master, true
 		e.Summary = fmt.Sprintf("%s is the master, in term %d.", s.Master, s.Term)
@@ -71,23 +71,30 @@ func DescribeElection(s *replica.Status) *Election {
 		e.Warnings = memberWarnings(s)
 		return e
 	case s.State == replica.StateJoining:
-		e.Summary = s.Name + " hasn't joined the master-eligible nodes yet, and knows of no master."
-		e.Remedy = "Start a majority of the nodes under masters in etc/testudo.yaml, all with the same etc/masters.key."
-	case s.Majority || countAnswering(s.Members) > countVoters(s.Members)/2:
+		e.Summary = s.Name + " hasn't joined the master-eligible nodes yet."
+		e.Remedy = "Check that a majority of the nodes under masters in etc/testudo.yaml runs, each with its own name and address and the same etc/masters.key."
+		return e
+	case s.IsLeftOut():
+		e.Summary = s.Name + " takes no part in the election at present, although the others have a master."
+		e.Remedy = "Repair this node's problem; it then returns by itself."
+		return e
+	case s.Majority || countAnswering(s.Members) > voters/2:
 		e.Summary = "There is no master; the master-eligible nodes are electing one."
 		e.Remedy = "Wait a few seconds. If no master is elected, 'testudo ctl masters' shows why."
 	default:
-		voters := countVoters(s.Members)
-		e.Summary = fmt.Sprintf("There is no master: %s doesn't reach a majority, %d of %s.", s.Name, voters/2+1, formatVoters(voters))
-		e.Remedy = "Start the missing nodes or repair the network; 'testudo ctl masters' shows who answers. " +
-			"If they are lost for good, see 'testudo ctl masters promote --help'."
-	}
-	if s.Problem != "" {
-		e.Summary += " " + sentence("This node has a problem: "+s.Problem)
+		e.Summary = fmt.Sprintf("There is no master: %s doesn't reach a majority of the %d voters.", s.Name, voters)
+		if own, _ := s.Member(s.Name); voters == 1 && !own.Voter {
+			e.Summary = fmt.Sprintf("There is no master, and %s doesn't take over by itself, because it has no vote.", s.Name)
+		}
+		e.Remedy = "Start the missing nodes or repair the network. If they are lost for good, see 'testudo ctl masters promote --help'."
 	}
 	e.Effects = []string{StillWorks, DoesNotWork}
 	return e
 }
+
+// IsVacant reports whether the node is a working member and has no master. A node that is
+// left out of the election can't tell. e may be nil.
+func (e *Election) IsVacant() bool { return e != nil && len(e.Effects) > 0 }
 
 func countVoters(members []replica.Member) (n int) {
 	for _, m := range members {
@@ -101,13 +108,6 @@ func countVoters(members []replica.Member) (n int) {
 // countAnswering returns the number of voters that are known to answer.
 func countAnswering(members []replica.Member) int {
 	return countVoters(slices.DeleteFunc(slices.Clone(members), func(m replica.Member) bool { return !m.Reachable }))
-}
-
-func formatVoters(n int) string {
-	if n == 1 {
-		return "1 voter"
-	}
-	return fmt.Sprintf("%d voters", n)
 }
 
 // memberWarnings returns a finding for each member that doesn't answer the master or has
@@ -151,8 +151,11 @@ func (e *Election) Findings() []Finding {
 		return nil
 	}
 	f := Finding{Severity: Note, Text: e.Summary, Since: optionalTime(e.Since), Remedy: e.Remedy}
-	if !e.ChangesPossible {
+	switch {
+	case e.IsVacant():
 		f.Severity, f.Text = Critical, e.Summary+" "+strings.Join(e.Effects, " ")
+	case !e.ChangesPossible:
+		f.Severity = Warning
 	}
 	findings := append([]Finding{f}, e.Warnings...)
 	for i := range findings {
@@ -170,7 +173,7 @@ func IsPartOfElection(c status.Condition) bool {
 // CheckMemberCount returns a warning if this many members, witnesses included, tolerate
 // fewer failures than an operator may expect. ok is true if the number is good.
 func CheckMemberCount(members int) (f Finding, ok bool) {
-	const addOne = "Add a master-eligible node with 'testudo ctl masters add NAME', or start 'testudo witness' on another machine."
+	const addOne = "Add a master-eligible node with 'testudo ctl masters add NAME' on the master, or start 'testudo witness' on another machine."
 	f.Severity, f.Remedy = Warning, addOne
 	switch {
 	case members == 1:

@@ -46,11 +46,19 @@ func TestElection_Findings(t *testing.T) {
 			s.State, s.Master, s.Majority = replica.StateCandidate, "", false
 			s.Members[1].Reachable, s.Members[2].Reachable = false, false
 		},
-			"critical: There is no master: a doesn't reach a majority, 2 of 3 voters." + effects},
+			"critical: There is no master: a doesn't reach a majority of the 3 voters." + effects},
 		{"joining", func(s *replica.Status) {
 			*s = replica.Status{Name: "a", State: replica.StateJoining, Problem: "b refuses the key"}
 		},
-			"critical: a hasn't joined the master-eligible nodes yet, and knows of no master. This node has a problem: b refuses the key." + effects},
+			"warning: a hasn't joined the master-eligible nodes yet.\n"},
+		{"the standby of two", func(s *replica.Status) {
+			s.State, s.Master, s.Majority, s.Members = replica.StateStandby, "", false, s.Members[:2]
+			s.Members[0].Voter, s.Members[1].Reachable = false, false
+		}, "critical: There is no master, and a doesn't take over by itself, because it has no vote." + effects},
+		{"a full disk doesn't mean that there is no master", func(s *replica.Status) {
+			s.State, s.Master, s.Majority, s.Problem = replica.StateStandby, "", false, "its disk is full"
+			s.Members[1].State = replica.StateMaster
+		}, "warning: a takes no part in the election at present, although the others have a master.\n"},
 		{"removed", func(s *replica.Status) { s.Removed = true }, ""},
 	}
 	for _, tt := range tests {

@@ -131,11 +131,15 @@ func (w *Worker) reportWithoutMaster(name string, err error) Report {
 // Report returns the worker's report on itself.
 func (w *Worker) Report() Report {
 	r := Report{Node: w.cfg.Name, ToldBy: w.cfg.Name, State: Well, Since: optionalTime(w.cfg.Link().Connected())}
-	w.addLink(&r)
-	if r.State == Well && !w.cfg.InStep() {
-		r.add(Finding{Severity: Warning, Since: optionalTime(w.cfg.Started), Text: "Its files have not matched the master's since it started.", Waits: "the check and synchronisation of files"})
+	if e := FindElection(w.cfg.Components); e.IsVacant() && r.Since == nil {
+		r.State, r.Since = Gone, optionalTime(e.Since) // the election's finding says why, and that no agent can enrol
+	} else {
+		w.addLink(&r)
+		if r.State == Well && !w.cfg.InStep() {
+			r.add(Finding{Severity: Warning, Since: optionalTime(w.cfg.Started), Text: "Its files have not matched the master's since it started.", Waits: "the check and synchronisation of files"})
+		}
+		w.addEnrolment(&r)
 	}
-	w.addEnrolment(&r)
 	r.addConditions(w.cfg.Board, "On this node")
 	r.addComponents(w.cfg.Components)
 	switch r.State {

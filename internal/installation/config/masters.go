@@ -34,8 +34,7 @@ func (c *Config) OwnMasterEntry() (entry MasterEntry, listed bool) {
 }
 
 // CheckEligible returns an error if this node can't be master-eligible. Wazuh's daemons
-// read their role from ossec.conf once, so they can't follow an election. The node's
-// name must also be valid for a worker, which is the role of a standby.
+// read their role from ossec.conf once, so they can't follow an election.
 func (c *Config) CheckEligible() error {
 	var external []string
 	services := &c.Testudo.Services
@@ -50,8 +49,16 @@ func (c *Config) CheckEligible() error {
 		return fmt.Errorf("a master-eligible node can't use Wazuh's daemons, because they don't follow an election; "+
 			"set %s to %q in %s", strings.Join(external, ", "), Embedded, SettingsPath)
 	}
-	if err := CheckWorkerName(c.Cluster.NodeName); err != nil {
-		return fmt.Errorf("a master-eligible node needs a name that a worker may have; change <node_name> in %s: %w", ConfPath, err)
+	if err := checkEligibleName(c.Cluster.NodeName); err != nil {
+		return fmt.Errorf("%w; change <node_name> in %s, and restart the node", err, ConfPath)
+	}
+	return nil
+}
+
+// checkEligibleName is CheckWorkerName, with the reason why it applies to a master too.
+func checkEligibleName(name string) error {
+	if err := CheckWorkerName(name); err != nil {
+		return fmt.Errorf("a master-eligible node is a worker while another one leads, so it needs a worker's name: %w", err)
 	}
 	return nil
 }
@@ -133,7 +140,7 @@ func (e *MasterEntry) set(key string, value *node) error {
 	switch key {
 	case "name":
 		e.Name = value.text
-		return CheckWorkerName(e.Name)
+		return checkEligibleName(e.Name)
 	case "address":
 		e.Address = value.text
 		_, err := MasterAddress(e.Address, defaultCluster().Port)

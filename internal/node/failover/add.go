@@ -6,17 +6,26 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"testudo/internal/cluster/follow"
 	"testudo/internal/cluster/member"
+	"testudo/internal/cluster/replica"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
 	"testudo/internal/platform/logging"
 )
+
+// admissionTime is how long an invited node may take to become a member.
+const admissionTime = 15 * time.Second
 
 // add makes a node master-eligible. An empty name means this node.
 func (c *Controller) add(ctx context.Context, name, address string) (message string, err error) {
 	if c.cfg.Node.Cluster.Disabled {
 		return "", errors.New("the cluster is disabled in " + config.ConfPath)
+	}
+	if err := c.cfg.Node.CheckEligible(); err != nil && c.fixedMaster.Load() { // before the operator copies a key in vain
+		return "", err
 	}
 	if address != "" {
 		if address, err = config.MasterAddress(address, c.cfg.Node.Cluster.Port); err != nil {
@@ -56,10 +65,10 @@ func (c *Controller) addOther(ctx context.Context, name, address string) (string
 	worker, connected := c.worker(name)
 	own := c.Replica()
 	switch {
-	case !connected && own == nil:
+	case !connected && (own == nil || !own.WasRemoved(name)):
 		return "", fmt.Errorf("no worker named %s is connected; 'testudo ctl nodes' lists the workers", name)
 	case !connected:
-		return name + " isn't connected as a worker, but may join. Start it with the list of masters, or with 'testudo witness'.", own.Allow(ctx, name)
+		return name + " was removed earlier, and may join again. Start it with the list of masters, or with 'testudo witness'.", own.Allow(ctx, name)
 	}
 	if err := c.announcer.CheckWorker(ctx, name); err != nil {
 		return "", fmt.Errorf("%s can't become master-eligible: %w", name, err)
@@ -79,13 +88,28 @@ func (c *Controller) addOther(ctx context.Context, name, address string) (string
 	if err := c.announcer.Invite(ctx, name, address); err != nil {
 		return "", fmt.Errorf("%s can't become master-eligible: %w", name, err)
 	}
-	if err := own.WaitMember(ctx, name); err != nil {
-		return "", fmt.Errorf("%s hasn't joined at %s; its log says why: %w", name, address, err)
+	if err := waitJoined(ctx, own, name, address); err != nil {
+		return "", err
 	}
 	if m, ok := own.Status().Member(name); ok {
 		address = m.Address // a member, or a node with an entry in its testudo.yaml, keeps its address
 	}
 	return name + " is master-eligible at " + address + ".", nil
+}
+
+// waitJoined waits until an invited node has caught up. That may take long, but a node with
+// the right address and key is admitted at once.
+func waitJoined(ctx context.Context, own *replica.Replica, name, address string) error {
+	admission, cancel := context.WithTimeout(ctx, admissionTime)
+	defer cancel()
+	err := own.WaitMember(admission, name)
+	if err == nil {
+		return nil
+	}
+	if _, admitted := own.Status().Member(name); !admitted {
+		return fmt.Errorf("%s hasn't joined at %s; check its %s, or give another --address: %w", name, address, home.MastersKeyPath, err)
+	}
+	return own.WaitMember(ctx, name)
 }
 
 // addressOf returns where the other masters will reach a worker: at the given address,

@@ -46,7 +46,7 @@ const (
 type Report struct {
 	Mode    string          `json:"mode"`
 	Node    string          `json:"node"`
-	Role    string          `json:"role"`              // master or worker
+	Role    string          `json:"role"`              // master, worker or witness
 	Replica *replica.Status `json:"replica,omitempty"` // only with ModeEligible
 	Masters []follow.Master `json:"masters,omitempty"` // the list that the node follows as a worker
 	Message string          `json:"message,omitempty"` // the outcome of a command

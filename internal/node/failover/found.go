@@ -55,9 +55,6 @@ func (c *Controller) found(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	if err := c.cfg.Node.CheckEligible(); err != nil {
-		return err
-	}
 	founded := make(chan error, 1)
 	err = c.betweenRoles(ctx, func() (plan, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), electionTime)

@@ -35,5 +35,10 @@ func RunWitness(ctx context.Context, cfg WitnessConfig) error {
 	if err != nil {
 		return err
 	}
+	if cfg.Metrics != nil {
+		status.Publish(cfg.Metrics, "masters", func() Report {
+			return Report{Mode: ModeEligible, Node: cfg.Name, Role: string(replica.StateWitness), Replica: new(e.replica.Status())}
+		})
+	}
 	return e.run(ctx)
 }

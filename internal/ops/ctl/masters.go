@@ -62,6 +62,9 @@ func MastersText(r failover.Report, now time.Time, width int) string {
 	if !election.Since.IsZero() {
 		fmt.Fprintf(&b, "Since: %s\n", formatMoment(now, election.Since))
 	}
+	if r.Replica.Problem != "" && len(r.Replica.Members) == 0 { // or else the table has it
+		fmt.Fprintf(&b, "Reason: %s.\n", printable(r.Replica.Problem))
+	}
 	for _, line := range election.Effects {
 		fmt.Fprintln(&b, line)
 	}

@@ -50,6 +50,9 @@ func TestMastersText(t *testing.T) {
 		{"its worker", failover.Report{Mode: failover.ModeWorker, Node: "w1"}, true, []string{"its master is fixed"}},
 		{"a follower", failover.Report{Node: "w1", Masters: []follow.Master{{Name: "w", Address: "x:1", Witness: true}}}, true, []string{"is elected", "w witness x:1"}},
 		{"removed", failover.Report{Node: "b", Replica: &replica.Status{Removed: true}}, true, []string{"b was removed", "masters add b' on the master"}},
+		{"joining", failover.Report{Replica: &replica.Status{Name: "b", State: replica.StateJoining, Problem: "the keys differ"}}, false, []string{
+			"b hasn't joined", "Reason: the keys differ.", "no Doesn't work", "no promote",
+		}},
 		{"no master", failover.Report{Replica: survivor(now)}, false, []string{
 			"There is no master", why.StillWorks, why.DoesNotWork, "a - yes 192.0.2.1:1516 - - - no answer", "b candidate yes 192.0.2.2:1516 4 2 1m0s well",
 		}},
@@ -74,4 +77,5 @@ func TestPromotionText_NamesANewerLog(t *testing.T) {
 		"b candidate 90 (term 4) 2 1m0s well c standby 92 (term 3)", "haven't reached b will be lost", "No answer from a.", "both sides acknowledge")
 	s.Members[2].LastTerm = 4
 	wantTexts(t, PromotionText(s, now, 0), "c has a newer log, so b copies it first", "haven't reached c will be lost")
+	wantTexts(t, PromotionText(&replica.Status{Name: "b", State: replica.StateJoining}, now, 0), "founds a new cluster")
 }

@@ -17,6 +17,10 @@ import (
 func PromotionText(s *replica.Status, now time.Time, width int) string {
 	var b strings.Builder
 	name := printable(s.Name)
+	if len(s.Members) == 0 {
+		return "!! " + name + " isn't a member. Unless a node that it reaches has the replicated state, a forced promotion\n" +
+			"   founds a new cluster from the files in this home. Make sure that no other master runs.\n"
+	}
 	own, _ := s.Member(s.Name)
 	fmt.Fprintf(&b, "%s\nA forced promotion makes %s the only member and the master, with the newest log among the nodes that answer.\n", logsTable(s.Members, now, width), name)
 	var silent []string
