@@ -37,7 +37,7 @@ var ErrRejected = errors.New("the edit of client.keys isn't replicated")
 // The groups of agents that lost their keys stay in the ledger until their database rows
 // are deleted, so that a half-saved file costs no agent its groups.
 func (s *Store) commitEdit(ctx context.Context, t *table) (accepted bool, err error) {
-	if s.rejected = s.checkAccident(t, s.t); s.rejected != nil {
+	if s.rejected = s.checkAccident(t, s.t); errors.Is(s.rejected, ErrRejected) {
 		return false, nil
 	}
 	left := matchLines(t.lines, s.t.lines)
