@@ -114,7 +114,7 @@ func addToArchive(archive *tar.Writer, name string, size int64, data io.Reader) 
 func (r *Replica) readBackup(ctx context.Context, from io.Reader) (header backupHeader, t *tables, err error) {
 	archive := tar.NewReader(from)
 	if member, err := archive.Next(); err != nil || member.Name != backupHeaderName {
-		return header, nil, errors.New("it wasn't written by 'testudo ctl masters backup'")
+		return header, nil, errors.New("it wasn't written by 'testudo ctl masters backup FILE'")
 	}
 	if err := json.NewDecoder(archive).Decode(&header); err != nil {
 		return header, nil, err

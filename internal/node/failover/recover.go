@@ -18,7 +18,7 @@ func (c *Controller) promote(ctx context.Context, own *replica.Replica, force bo
 	s := own.Status()
 	switch {
 	case s.Master != "" && s.Majority:
-		return "", fmt.Errorf("%s is the master and has a majority; use 'testudo ctl masters transfer'", s.Master)
+		return "", fmt.Errorf("%s is the master and has a majority; use 'testudo ctl masters transfer NODE'", s.Master)
 	case !force:
 		return "", errors.New("a promotion can lose acknowledged changes, so it needs --force")
 	case c.follower.MasterAnswers(ctx):
