@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,6 +46,11 @@ func (c *Config) CheckEligible() error {
 		if s.value == External {
 			external = append(external, s.path)
 		}
+	}
+	// Wazuh's API on a standby whose ossec.conf says master would acknowledge changes that
+	// are then undone.
+	if _, err := os.Stat(filepath.Join(c.Home, "bin", APIService.Daemon())); err == nil && services.Choice[APIService] != Embedded {
+		external = append(external, APIService.Setting())
 	}
 	if external != nil {
 		return fmt.Errorf("a master-eligible node can't use Wazuh's daemons, because they don't follow an election; "+

@@ -53,6 +53,18 @@ func TestMasters_PlainWorkerMayUseWazuhsDaemons(t *testing.T) {
 	}
 }
 
+func TestCheckEligible_RefusesWazuhsAPI(t *testing.T) {
+	c, _ := loadMasters(t, "a", Master, "")
+	c.Home = writeHome(t, map[string]string{"bin/wazuh-apid": ""})
+	if err := c.CheckEligible(); err == nil || !strings.Contains(err.Error(), `set services.api to "embedded"`) {
+		t.Errorf("with wazuh-apid installed: %v", err)
+	}
+	c.Testudo.Services.Choice[APIService] = Embedded
+	if err := c.CheckEligible(); err != nil {
+		t.Errorf("with the embedded API: %v", err)
+	}
+}
+
 func TestMasters_Refused(t *testing.T) {
 	const a = "masters:\n  - {name: a, address: x}\n"
 	tests := []struct{ text, want string }{
