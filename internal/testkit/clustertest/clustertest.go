@@ -15,6 +15,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"testudo/internal/cluster/integrity"
@@ -115,7 +116,7 @@ func (c *Cluster) StartMaster() *Node {
 }
 
 // Elect stops the master, and starts or restarts the named node in its place. lease may
-// be nil.
+// be nil; otherwise Elect must run in a synctest bubble.
 func (c *Cluster) Elect(name string, lease ledger.Lease) *Node {
 	c.T.Helper()
 	if old := c.nodes[c.masterName()]; old != nil {
@@ -158,6 +159,9 @@ func (c *Cluster) Elect(name string, lease ledger.Lease) *Node {
 	}
 	n.run(ctx, n.Master.Run)
 	n.run(ctx, func(ctx context.Context) error { return master.Serve(ctx, listener) })
+	if lease != nil {
+		synctest.Wait() // or the first scan could commit a file that the test has half written
+	}
 	return n
 }
 
