@@ -174,6 +174,6 @@ func (s *Store) adoptAfterRestore(ctx context.Context) error {
 	if err := s.adopt(ctx, lease); err != nil {
 		return resign(lease, err)
 	}
-	s.log.Warn("Groups and memberships are replicated, so the backup's are not restored; 'testudo ctl masters restore' restores them.")
+	s.log.Warn("Groups and memberships are replicated, so the backup's are not restored; 'testudo ctl masters restore FILE' restores them.")
 	return nil
 }

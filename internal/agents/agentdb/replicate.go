@@ -20,7 +20,7 @@ import (
 
 // ErrReplicated is returned by SQL on an elected master for a statement that would change
 // groups or memberships, because the other masters wouldn't get the change.
-var ErrReplicated = errors.New("groups are replicated and can't be changed with SQL; use the API or 'testudo agents groups'")
+var ErrReplicated = errors.New("groups are replicated and can't be changed with SQL; use the API or 'testudo agents groups AGENT'")
 
 // writeGroups is like a durable write, for an operation that may change groups or
 // memberships. fn must call t.noteGroup for each group that it inserts or deletes. On an

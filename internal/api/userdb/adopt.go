@@ -140,7 +140,7 @@ func (s *Store) withdrawPasswords() error {
 	if err := os.Rename(s.path(PasswordsFile), s.path(PasswordsFile+replacedSuffix)); err != nil {
 		return err
 	}
-	s.cfg.Log.Warn("The first passwords on this node may not be those of the cluster's users; if they fail, set one with 'testudo api password'.",
+	s.cfg.Log.Warn("The first passwords on this node may not be those of the cluster's users; if they fail, set one with 'testudo api password USER'.",
 		slog.String("file", s.path(PasswordsFile+replacedSuffix)))
 	return nil
 }

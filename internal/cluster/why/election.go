@@ -173,7 +173,7 @@ func IsPartOfElection(c status.Condition) bool {
 // CheckMemberCount returns a warning if this many members, witnesses included, tolerate
 // fewer failures than an operator may expect. ok is true if the number is good.
 func CheckMemberCount(members int) (f Finding, ok bool) {
-	const addOne = "Add a master-eligible node with 'testudo ctl masters add NAME' on the master, or start 'testudo witness' on another machine."
+	const addOne = "Add a master-eligible node with 'testudo ctl masters add NAME' on the master, or a witness on another machine; see 'testudo witness --help'."
 	f.Severity, f.Remedy = Warning, addOne
 	switch {
 	case members == 1:

@@ -186,7 +186,7 @@ func (c *Config) mastersRelations() (problems []Problem) {
 	switch {
 	case len(list) == 0 || c.Cluster.Disabled:
 	case own.Witness:
-		refuse(masterPath(own.Name), "%s is this node, so it can't be a witness; a witness is started with \"testudo witness\"", own.Name)
+		refuse(masterPath(own.Name), "%s is this node, so it can't be a witness; 'testudo witness --help' shows how to start one", own.Name)
 	case listed:
 		if err := c.CheckEligible(); err != nil {
 			refuse(masterPath(own.Name), "%s", err)
@@ -234,8 +234,8 @@ func FormatMasters(list []MasterEntry) string {
 const mastersDoc = `
 # The master-eligible nodes, which elect the master among themselves. Without this
 # list, the master is fixed in ossec.conf. An address without a port uses the
-# cluster's. The list serves to find the others: once they have met, "testudo ctl
-# masters" changes who is a member.
+# cluster's. The list serves to find the others: once they have met, the command
+# "ctl masters" changes who is a member.
 `
 
 const mastersExample = `#masters:

@@ -68,7 +68,7 @@ func (c *Controller) addOther(ctx context.Context, name, address string) (string
 	case !connected && (own == nil || !own.WasRemoved(name)):
 		return "", fmt.Errorf("no worker named %s is connected; 'testudo ctl nodes' lists the workers", name)
 	case !connected:
-		return name + " was removed earlier, and may join again. Start it with the list of masters, or with 'testudo witness'.", own.Allow(ctx, name)
+		return name + " was removed earlier, and may join again. Start it with the list of masters, or as a witness.", own.Allow(ctx, name)
 	}
 	if err := c.announcer.CheckWorker(ctx, name); err != nil {
 		return "", fmt.Errorf("%s can't become master-eligible: %w", name, err)
