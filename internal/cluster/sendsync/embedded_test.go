@@ -136,3 +136,21 @@ func TestWorker_InlineAnswerWithoutClient(t *testing.T) {
 		t.Errorf("%q, %v", answer, err)
 	}
 }
+
+// The answer to a request that has given up must not reach the client's next request.
+func TestEmbedded_LateAnswer(t *testing.T) {
+	ctx, giveUp := context.WithCancel(t.Context())
+	defer giveUp()
+	m, _ := master(newHome(t), withEmbedded(func(ctx context.Context, _ string, _ []byte) []byte {
+		giveUp()
+		<-ctx.Done()
+		return nil
+	}))
+	w := testudoWorker(t, m, "w1")
+	if _, err := w.Ask(ctx, "enrolment", authd); err == nil {
+		t.Fatal("the request got an answer")
+	}
+	if _, _, _, err := w.enter("enrolment"); err != nil || w.deliver("enrolment", answer{}) {
+		t.Errorf("the next request took the late answer; error %v", err)
+	}
+}

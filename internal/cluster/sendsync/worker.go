@@ -39,6 +39,7 @@ type Worker struct {
 	attached   wakeup.Broadcast // notified when session is set
 	open       map[string]chan answer
 	lastSuffix uint64 // last suffix used to make a client's name unique
+	unanswered bool   // a request has ended without its answer, which may still arrive
 }
 
 // answer is the master's response to one request.
@@ -128,7 +129,8 @@ func wrapClosed(err error) error {
 }
 
 // enter registers a pending request under an id, which the master returns with the
-// answer. The id is the client's name, plus a suffix if that name is in use.
+// answer. The id is the client's name, plus a suffix if that name is in use or a late
+// answer may arrive for it.
 func (w *Worker) enter(client string) (s *session.Session, id string, reply chan answer, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -138,7 +140,7 @@ func (w *Worker) enter(client string) (s *session.Session, id string, reply chan
 	case len(w.open) >= w.cfg.Open:
 		return nil, "", nil, fault.New(fault.Busy, nil)
 	}
-	for id = client; w.open[id] != nil; id = client + "." + strconv.FormatUint(w.lastSuffix, 36) {
+	for id = client; w.open[id] != nil || w.unanswered && id == client; id = client + "." + strconv.FormatUint(w.lastSuffix, 36) {
 		w.lastSuffix++
 	}
 	ch := make(chan answer, 1)
@@ -151,6 +153,7 @@ func (w *Worker) leave(id string, reply chan answer) {
 	defer w.mu.Unlock()
 	if w.open[id] == reply { // a later request may already have reused the id
 		delete(w.open, id)
+		w.unanswered = true
 	}
 }
 
