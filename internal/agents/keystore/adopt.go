@@ -118,8 +118,8 @@ func (s *Store) committedLines() (lines []line) {
 }
 
 // replaceTable drops the lines of s.t that the ledger lacks, and appends the ledger's
-// lines that s.t lacks (absent). If that drops a key which the ledger doesn't list as
-// removed, it first saves text, the content of the file.
+// lines that s.t lacks (absent). If that drops a key which no master can have issued, it
+// first saves text, the content of the file.
 func (s *Store) replaceTable(text string, absent []line) error {
 	old, t := s.t, newTable(len(s.t.lines)+len(absent))
 	for _, l := range old.lines {
@@ -127,17 +127,13 @@ func (s *Store) replaceTable(text string, absent []line) error {
 			t.add(l)
 		}
 	}
-	wasRemoved := map[string]bool{}
 	for _, record := range absent {
 		l := parseLine(record.text)
 		l.takeRecord(&record)
 		t.add(l)
-		if l.kind == removed {
-			wasRemoved[l.text[:l.idEnd]] = true
-		}
 	}
 	s.t = t
-	if slices.ContainsFunc(old.lines, func(l line) bool { return l.kind == live && isUncommitted(l) && !wasRemoved[l.id()] }) {
+	if hasOwnKey(old, t, max(t.highest, agentrecord.Highest(s.o.Ledger))) {
 		name, err := s.o.saveUndone(s.root, text)
 		if err != nil {
 			return err
@@ -145,6 +141,21 @@ func (s *Store) replaceTable(text string, absent []line) error {
 		s.o.Log.Warn(textReplaced, slog.String("copy", name))
 	}
 	return nil
+}
+
+// hasOwnKey reports whether own has a key that the masters can't have issued: its id is
+// above highest, or has another key in their table. Any other key that they lack may have
+// been purged since own was written.
+func hasOwnKey(own, masters *table, highest int) bool {
+	return slices.ContainsFunc(own.lines, func(l line) bool {
+		if l.kind != live || !isUncommitted(l) {
+			return false
+		}
+		if at := masters.ids.find(masters.lines, l.id(), nil); at >= 0 {
+			return !masters.lines[at].entry().Secret.Equal(l.entry().Secret)
+		}
+		return numericID(l.id()) > highest
+	})
 }
 
 // parseLine parses one line that has no newline.

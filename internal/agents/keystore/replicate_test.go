@@ -121,6 +121,7 @@ func TestLedger_AdoptsOverTheNodesOwnFile(t *testing.T) {
 		{"equal", committed, committed, false, false},
 		{"in another order", "003 !c any cc\n002 b any bb\n001 a any aa\n", "003 !c any cc\n002 b any bb\n001 a any aa\n", false, false},
 		{"lagging", "001 a any aa\n003 c any cc\n", committed, true, false},
+		{"with another key for an id", "001 a any xx\n", committed, true, true},
 		{"with a key of its own", committed + "009 x any xx\n", committed, true, true},
 		{"cut off", "001 a any aa\n002 b an", committed, true, false},
 		{"from an editor", strings.ReplaceAll(committed, "\n", "\r\n"), committed, true, false},
@@ -144,6 +145,20 @@ func TestLedger_AdoptsOverTheNodesOwnFile(t *testing.T) {
 				t.Errorf("saved copies: %q", saved)
 			}
 		})
+	}
+}
+
+func TestLedger_PurgedKeysAreNotEdits(t *testing.T) {
+	const lagging = "001 a any aa\n002 b any bb\n003 c any cc\n"
+	var l ledgertest.Ledger
+	first := elect(t, &l, lagging, Options{})
+	for _, id := range []string{"001", "003"} {
+		_, err := first.Remove(t.Context(), id, true)
+		must(t, err)
+	}
+	next := elect(t, &l, lagging, Options{})
+	if text, saved := next.text(t), next.undone(t); text != "002 b any bb\n" || len(saved) > 0 {
+		t.Errorf("file %q, saved copies %q", text, saved)
 	}
 }
 

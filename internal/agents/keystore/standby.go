@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -44,17 +43,11 @@ func KeepEdits(root confine.Dir, o Options) (task func(context.Context) error) {
 }
 
 // saveIfEdited saves before, an earlier client.keys, if it has a key that the master's file
-// (now) can't have removed: its id is higher than all of the master's, or has another key.
+// (now) can't have removed.
 func (o *Options) saveIfEdited(root confine.Dir, before, now string) {
 	own, _ := parseTable(before)
 	masters, _ := parseTable(now)
-	edited := slices.ContainsFunc(own.lines, func(l line) bool {
-		if at := masters.ids.find(masters.lines, l.id(), nil); at >= 0 {
-			return !masters.lines[at].entry().Secret.Equal(l.entry().Secret)
-		}
-		return numericID(l.id()) > masters.highest
-	})
-	if !edited {
+	if !hasOwnKey(own, masters, masters.highest) {
 		return
 	}
 	name, err := o.saveUndone(root, before)
