@@ -27,6 +27,8 @@ import (
 type enroller struct {
 	socket *registrar.Socket // nil if enrolment is external
 	port   *enrolport.Server // nil if remote enrolment is disabled
+
+	confirmations *registrar.Confirmations // passed from each role to the next
 }
 
 // addEnrolment opens the enrolment socket and port. Their tasks are added after the

@@ -202,7 +202,7 @@ func (n *Node) masterAgents(r *role) []member.Exchange {
 		}
 		m.registrar = registrar.NewMaster(registrar.MasterConfig{
 			Keys: m.keys, Agents: n.registrarAgents(), Home: n.home, HostName: host, Settings: n.authSettings(),
-			InCluster: !n.cfg.Cluster.Disabled, Log: n.log, Metrics: n.metrics, Health: r.board,
+			InCluster: !n.cfg.Cluster.Disabled, Confirmations: n.enrol.confirmations, Log: n.log, Metrics: n.metrics, Health: r.board,
 		})
 		r.registrar = m.registrar
 		r.group.Add("enrolment", m.registrar.Run)

@@ -80,7 +80,7 @@ func (n *Node) masterDaemons(r *role) *sendsync.Master {
 		MessageBytes: int(set.Local.MessageBytes), Log: n.log,
 	}
 	if m.registrar != nil {
-		c.Embedded[authd], c.Features = m.registrar.AnswerWorker, []string{session.FeatureEnrol}
+		c.Embedded[authd], c.Features = m.registrar.AnswerWorker, []string{session.FeatureEnrol, session.FeatureOrder}
 	}
 	if n.cfg.ListenerEmbedded() && n.cfg.Remote.Secure != nil {
 		c.Embedded[remoted] = n.listen.answerWorker

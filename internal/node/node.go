@@ -20,6 +20,7 @@ import (
 	"sync/atomic"
 
 	"testudo/internal/agents/monitor"
+	"testudo/internal/agents/registrar"
 	"testudo/internal/agents/upgrade"
 	"testudo/internal/api/auth"
 	"testudo/internal/api/password"
@@ -105,6 +106,7 @@ type Node struct {
 func New(ctx context.Context, o Options) (n *Node, err error) {
 	cfg := o.Config
 	n = &Node{cfg: cfg, options: o, board: status.NewBoard(), metrics: o.Metrics}
+	n.enrol.confirmations = registrar.NewConfirmations()
 	if n.metrics == nil {
 		n.metrics = NewRegistry(cfg.Cluster.NodeName, string(cfg.Cluster.Role))
 	}

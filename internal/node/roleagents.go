@@ -20,9 +20,13 @@ import (
 const enrolWait = 9 * time.Second
 
 // Register implements enrolport.Registrar. If the role ends during a request, the next one
-// gets it. That is safe, because a key that may not have been delivered can be replaced.
+// gets it, unless the request is abandoned. That is safe, because a request can replace the
+// key of its own earlier attempt, but not that of a later request.
 func (s *roleSwitch) Register(ctx context.Context, request enrolment.Request, from string) (enrolport.Registration, error) {
 	for began := time.Now(); ; {
+		if request.Origin.Abandoned() {
+			return nil, enrolment.NoMaster()
+		}
 		callCtx, call, err := s.enter(ctx)
 		if err != nil && ctx.Err() == nil && time.Since(began) < enrolWait {
 			continue

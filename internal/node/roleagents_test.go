@@ -10,6 +10,7 @@ import (
 	"testudo/internal/agents/registrar"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lifecycle"
 )
 
 // willingRegistrar accepts every agent.
@@ -36,4 +37,28 @@ func TestRoleSwitch_EnrolmentWaitsForTheNodesOwnTakeover(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRoleSwitch_EnrolmentEndsAlthoughRolesKeepChanging(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s roleSwitch
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go func() {
+			for ctx.Err() == nil {
+				r := emptyRole(config.Worker)
+				r.registrar = registrar.NewWorker(registrar.WorkerConfig{
+					Ask: func(context.Context, string, []byte) ([]byte, error) { return nil, fault.New(fault.NotConnected, nil) },
+				})
+				s.publish(r)
+				lifecycle.Sleep(ctx, time.Second/2)
+				s.withdraw(r)
+			}
+		}()
+		origin := enrolment.NewOrigin(time.Now(), nil)
+		_, err := s.Register(ctx, enrolment.Request{Name: "web", Origin: origin}, "192.0.2.7")
+		if took := time.Since(origin.Received); err == nil || took != enrolment.RequestTime {
+			t.Errorf("error %v after %v", err, took)
+		}
+	})
 }

@@ -59,6 +59,7 @@ func (c *clients) repeat(request func(ctx context.Context, i int) error) {
 func canRepeat(err error) bool {
 	return fault.Has(err, fault.MasterChanged) || fault.Has(err, fault.NotConnected) ||
 		strings.Contains(err.Error(), enrolment.NoMaster().Text) ||
+		strings.Contains(err.Error(), enrolment.Refused(enrolment.CodeSuperseded).Text) ||
 		strings.Contains(err.Error(), enrolment.Refused(enrolment.CodeMasterChanged).Text)
 }
 

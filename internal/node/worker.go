@@ -102,8 +102,9 @@ func (n *Node) workerKeys(r *role) {
 	}
 	forwarder := registrar.NewWorker(registrar.WorkerConfig{
 		Ask: w.enrolments.Ask, NextMaster: w.daemons.NextMaster, Learn: w.keys.Learn,
-		MasterHolds: func() bool { return w.daemons.PeerHas(session.FeatureEnrol) },
-		Settings:    n.authSettings(), Log: n.log, Metrics: n.metrics,
+		MasterHolds:   func() bool { return w.daemons.PeerHas(session.FeatureEnrol) },
+		MasterOrders:  func() bool { return w.daemons.PeerHas(session.FeatureOrder) },
+		Confirmations: n.enrol.confirmations, Settings: n.authSettings(), Log: n.log, Metrics: n.metrics,
 	})
 	r.registrar = forwarder
 	r.group.Add("new keys", func(ctx context.Context) error { return n.keepNewKeys(ctx, w.keys) })

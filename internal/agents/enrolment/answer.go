@@ -3,6 +3,7 @@ package enrolment
 import (
 	"encoding/json"
 	"errors"
+	"time"
 
 	"testudo/internal/installation/agent"
 )
@@ -21,6 +22,26 @@ type Answer struct {
 	IP      string // the agent's address, formatted like Address.Asked
 	Key     agent.Secret
 	Text    string
+	Held    *HeldKey // may accompany a Refusal with CodeSuperseded
+}
+
+// HeldKey describes an unconfirmed key that a worker's request would replace
+// (docs/protocol/extensions.md#the-order-of-requests).
+type HeldKey struct {
+	ID  string
+	Age time.Duration // the key's request is at least this old; sent in whole milliseconds
+	Own bool          // the key was issued to an earlier attempt of the same request
+}
+
+type heldJSON struct {
+	ID  string `json:"id"`
+	Age int64  `json:"age"`
+	Own bool   `json:"own,omitempty"`
+}
+
+type supersededJSON struct {
+	refusedJSON
+	Held heldJSON `json:"held"`
 }
 
 type refusedJSON struct {
@@ -45,6 +66,8 @@ func (a Answer) JSON() []byte {
 	switch r := a.Refusal; {
 	case r != nil && r.Code == 0: // refusals meant for the enrolment port have no error code
 		return compact(refusedJSON{CodeInternal, r.Text})
+	case r != nil && a.Held != nil:
+		return compact(supersededJSON{refusedJSON{r.Code, r.Text}, heldJSON{a.Held.ID, a.Held.Age.Milliseconds(), a.Held.Own}})
 	case r != nil:
 		return compact(refusedJSON{r.Code, r.Text})
 	case a.ID == "":
@@ -72,13 +95,27 @@ func ParseAnswer(data []byte) (Answer, error) {
 		if !ok {
 			reply = "(undefined)" // what Wazuh's workers report if the message is missing
 		}
-		return Answer{Refusal: &Refusal{Code: int(number), Text: reply}}, nil
+		return Answer{Refusal: &Refusal{Code: int(number), Text: reply}, Held: readHeld(o)}, nil
 	}
 	value, _ := o.get("data")
 	if reply, ok := text(value); ok {
 		return Answer{Text: reply}, nil
 	}
 	return readAgent(value)
+}
+
+// readHeld returns the member "held" of a refusal, or nil if that is missing or malformed.
+func readHeld(refusal object) *HeldKey {
+	value, _ := refusal.get("held")
+	o, _ := readObject(value)
+	member, _ := o.get("id")
+	id, _ := text(member)
+	if !validID(id) {
+		return nil
+	}
+	age, _ := o.get("age")
+	own, _ := o.get("own")
+	return &HeldKey{ID: id, Age: milliseconds(age), Own: isTrue(own)}
 }
 
 func readAgent(value json.RawMessage) (Answer, error) {

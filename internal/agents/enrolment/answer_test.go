@@ -20,6 +20,7 @@ func TestAnswer_JSON(t *testing.T) {
 		9006: "No such IP", 9007: "Duplicate IP", 9008: "Duplicate name", 9009: "Issue generating key", 9010: "No such agent ID",
 		9011: "Agent ID not found", 9012: "Duplicate ID", 9013: "Maximum number of agents reached", 9014: "Invalid Group(s) Name(s)",
 		9015: "Cannot execute this request on a worker node",
+		9090: "The master has changed; repeat the request", 9091: "Another request may have enrolled this agent; repeat the request",
 	}
 	for code, text := range texts {
 		a := Answer{Refusal: Refused(code)}

@@ -39,6 +39,11 @@ type Arguments struct {
 	Force   *Force   // replacement rules; nil to use the node's settings
 	Purge   bool
 	Held    bool // Testudo extension: the sender will confirm delivery of the key
+
+	// Testudo extension (docs/protocol/extensions.md#the-order-of-requests).
+	Request  string        // the Origin.ID of the agent's request
+	Age      time.Duration // how long ago the sender received that request; sent in whole milliseconds
+	Replaces []string      // ids of held keys that weren't issued to a later request
 }
 
 // messageJSON and its nested types list their members in the same order as Wazuh.
@@ -57,6 +62,10 @@ type argumentsJSON struct {
 	Purge   bool       `json:"purge,omitempty"`
 	Force   *forceJSON `json:"force,omitempty"`
 	Held    bool       `json:"held,omitempty"`
+
+	Request  string `json:"request,omitempty"`
+	Age      int64  `json:"age,omitempty"`
+	Replaces string `json:"replaces,omitempty"`
 }
 
 type forceJSON struct {
@@ -76,6 +85,7 @@ func (m Message) JSON() []byte {
 	j := messageJSON{Function: m.Function, Arguments: argumentsJSON{
 		Name: a.Name, IP: a.IP, Groups: agent.GroupsText(a.Groups), KeyHash: a.KeyHash,
 		Key: a.Key.Reveal(), ID: a.ID, Purge: a.Purge, Held: a.Held,
+		Request: a.Request, Age: a.Age.Milliseconds(), Replaces: strings.Join(a.Replaces, ","),
 	}}
 	if f := a.Force; f != nil {
 		w := &forceJSON{Enabled: f.Enabled, KeyMismatch: f.KeyMismatch, AfterRegistration: seconds(f.AfterRegistration)}

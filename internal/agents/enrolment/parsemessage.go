@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"strings"
+	"time"
 	"unicode"
 
 	"testudo/internal/installation/agent"
@@ -93,7 +94,29 @@ func (a *Arguments) readAddition(o object) *Refusal {
 	a.KeyHash, _ = text(hash)
 	held, _ := o.get("held")
 	a.Held = isTrue(held)
+	a.readOrder(o)
 	return a.readKeyFields(o)
+}
+
+// readOrder reads the arguments with which a master puts requests in order.
+func (a *Arguments) readOrder(o object) {
+	request, _ := o.get("request")
+	a.Request, _ = text(request)
+	age, _ := o.get("age")
+	a.Age = milliseconds(age)
+	replaces, _ := o.get("replaces")
+	if ids, _ := text(replaces); ids != "" {
+		a.Replaces = strings.Split(ids, ",")
+	}
+}
+
+// milliseconds reads a duration. Anything but a positive 32-bit integer counts as 0.
+func milliseconds(raw json.RawMessage) time.Duration {
+	var n int32
+	if json.Unmarshal(raw, &n) != nil {
+		return 0
+	}
+	return time.Duration(max(n, 0)) * time.Millisecond
 }
 
 // readKeyFields reads and validates the values that end up in client.keys: name, id and

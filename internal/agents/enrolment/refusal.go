@@ -49,6 +49,9 @@ const (
 	// CodeMasterChanged says that the master lost its office, and that the request may or
 	// may not have been carried out. Wazuh doesn't have this code.
 	CodeMasterChanged = 9090
+	// CodeSuperseded says that the request conflicts with an unconfirmed key that may have
+	// been issued to a later request. Wazuh doesn't have this code.
+	CodeSuperseded = 9091
 )
 
 // codeTexts maps error codes to Wazuh's messages. It is never modified.
@@ -70,6 +73,7 @@ var codeTexts = map[int]string{
 	CodeWorker:      "Cannot execute this request on a worker node",
 
 	CodeMasterChanged: "The master has changed; repeat the request",
+	CodeSuperseded:    "Another request may have enrolled this agent; repeat the request",
 }
 
 // Refusal is the error that a client receives when its request is refused.

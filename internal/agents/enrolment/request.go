@@ -28,6 +28,7 @@ type Request struct {
 	Groups  []string // nil if no groups are requested
 	Address string   // "", AddressOfPeer or an address; after ParseLine, in the form of Address.Asked
 	KeyHash string   // KeyHash of the agent's current key; "" if it has none
+	Origin  Origin   // set by the node that receives the request; not part of the line
 }
 
 // AddressOfPeer asks the node to register the connection's remote address.

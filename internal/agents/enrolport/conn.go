@@ -38,6 +38,7 @@ type conn struct {
 	net  *net.TCPConn
 	peer netip.AddrPort
 
+	accepted time.Time
 	answered time.Time // when the answer was sent; zero until then
 
 	mu          sync.Mutex
@@ -78,13 +79,17 @@ type peekedConn struct {
 	answered int  // total bytes sent up to the end of the answer
 	ended    bool // the peer had closed its side before the answer was written
 	reset    bool // the peer reset the connection after the answer was written
+	probed   bool // peerGone has sent the first byte of the answer
+	ahead    int  // bytes that peerGone has sent, and the next Write must skip
 }
 
 // Write writes p and counts the bytes sent.
 func (b *peekedConn) Write(p []byte) (int, error) {
-	n, err := b.TCPConn.Write(p)
+	skipped := min(b.ahead, len(p))
+	b.ahead -= skipped
+	n, err := b.TCPConn.Write(p[skipped:])
 	b.sent += n
-	return n, err
+	return skipped + n, err
 }
 
 // Read returns the peeked byte first, and then reads from the connection.
@@ -106,7 +111,7 @@ func (s *Server) serve(ctx context.Context, c *conn) {
 		s.conns.Remove(c)
 		c.net.Close()
 	}()
-	accepted := time.Now()
+	c.accepted = time.Now()
 	secured, err := s.handshake(c)
 	if err != nil {
 		s.noRequest(c, err)
@@ -126,7 +131,7 @@ func (s *Server) serve(ctx context.Context, c *conn) {
 		c.answered = time.Now()
 	}
 	s.cfg.Metrics.Inc(requestsTotal, result)
-	s.cfg.Metrics.Observe(requestSeconds, c.answered.Sub(accepted))
+	s.cfg.Metrics.Observe(requestSeconds, c.answered.Sub(c.accepted))
 }
 
 // handshake performs the TLS handshake. It waits for the first byte before it allocates
@@ -167,15 +172,18 @@ func (s *Server) answer(ctx context.Context, c *conn, secured *tls.Conn, line []
 	options := s.cfg.Line
 	options.Password = s.credentials.Load().password
 	request, err := enrolment.ParseLine(line, c.peer.Addr(), options)
+	wire := secured.NetConn().(*peekedConn)
 	var registration Registration
 	if err == nil {
+		request.Origin = enrolment.NewOrigin(c.accepted, func() bool {
+			return c.setDeadline(time.Now().Add(writeTime)) == nil && wire.peerGone() // the deadline for reading may have passed
+		})
 		s.report.requested(c.peer, request.Name)
 		registration, err = s.register(ctx, c, request)
 	}
 	if err != nil {
 		return s.refuse(c, secured, request.Name, err)
 	}
-	wire := secured.NetConn().(*peekedConn)
 	wire.ended = peerEnded(c.net)
 	if err := s.write(c, secured, registration.Answer()); err != nil {
 		s.stats.lost.Add(1)

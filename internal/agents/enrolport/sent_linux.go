@@ -24,15 +24,22 @@ func unacknowledged(c *net.TCPConn) (int, error) {
 }
 
 // peerEnded reports whether the peer has closed or half-closed the connection.
-func peerEnded(c *net.TCPConn) bool {
+func peerEnded(c *net.TCPConn) bool { return tcpState(c) != unix.BPF_TCP_ESTABLISHED }
+
+// peerReset reports whether the peer has reset the connection. The caller must not have
+// closed the sending side.
+func peerReset(c *net.TCPConn) bool { return tcpState(c) == unix.BPF_TCP_CLOSE }
+
+// tcpState returns the kernel's state of the connection, or 0 if it can't be read.
+func tcpState(c *net.TCPConn) (state uint8) {
 	raw, err := c.SyscallConn()
 	if err != nil {
-		return true
+		return 0
 	}
-	ended := true
 	_ = raw.Control(func(fd uintptr) { // fails only on a closed connection
-		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
-		ended = err != nil || info.State != unix.BPF_TCP_ESTABLISHED
+		if info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
+			state = info.State
+		}
 	})
-	return ended
+	return state
 }

@@ -9,3 +9,6 @@ func unacknowledged(*net.TCPConn) (int, error) { return 0, nil }
 
 // peerEnded always returns false, because only Linux reports the TCP state.
 func peerEnded(*net.TCPConn) bool { return false }
+
+// peerReset always returns false, like peerEnded.
+func peerReset(*net.TCPConn) bool { return false }

@@ -27,6 +27,11 @@ type candidate struct {
 	fromPort   bool // the request came from this node's enrolment port, which logs refusals
 	fromWorker bool // a worker has forwarded the request for an agent
 	from       string
+
+	// origin.ID is "" if the sender gives none. For a worker's request, origin.Received is
+	// too late by the time that the message has travelled.
+	origin   enrolment.Origin
+	replaces []string // see enrolment.Arguments.Replaces
 }
 
 // locks returns the names of the locks that serialise requests for the same name,
@@ -68,6 +73,9 @@ const maxConflicts = 16
 func (m *Master) admit(ctx context.Context, w candidate) (keystore.Entry, *denial) {
 	start := time.Now()
 	entry, replaced, denied := m.place(ctx, w)
+	if denied != nil && denied.held != nil {
+		return entry, denied // not a refusal yet: the worker decides
+	}
 	if denied != nil {
 		denied = m.confirmDenial(ctx, w, denied)
 		recordRegistration(m.cfg.Metrics, denied.outcome, start)
@@ -105,6 +113,9 @@ func (m *Master) place(ctx context.Context, w candidate) (entry keystore.Entry, 
 	}
 	patience := time.Now().Add(2 * settleTime)
 	for {
+		if w.origin.Abandoned() {
+			return entry, nil, internalError(w, errAbandoned)
+		}
 		release, err := m.locks.acquire(ctx, w.locks()...)
 		if err != nil {
 			return entry, nil, internalError(w, err)
@@ -165,7 +176,13 @@ func (m *Master) examine(ctx context.Context, w candidate, patient bool) (replac
 		if !exists || wait != nil || d != nil || contains(replace, old) {
 			return
 		}
+		h := m.holds.find(old) // before judge, because a confirmation may end the hold meanwhile
 		v := m.judge(ctx, old, w, patient)
+		if h != nil && v.replace {
+			if d = checkOrder(w, h); d != nil {
+				return
+			}
+		}
 		switch {
 		case v.wait != nil:
 			wait = v.wait
@@ -241,7 +258,9 @@ func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, pat
 		}
 	}
 	if err != nil {
-		m.stateFailures.Fail(m.log, slog.LevelError, "Can't read an agent's state from the agent database; the agent isn't replaced.", slog.Any("err", err))
+		if ctx.Err() == nil {
+			m.stateFailures.Fail(m.log, slog.LevelError, "Can't read an agent's state from the agent database; the agent isn't replaced.", slog.Any("err", err))
+		}
 		return verdict{why: "its state can't be read from the database"}
 	}
 	m.stateFailures.Recovered(m.log, "Agent states can be read from the agent database again.")
@@ -268,7 +287,7 @@ func (m *Master) add(ctx context.Context, w candidate, replace []keystore.Entry)
 	secret := w.key
 	if secret.Missing() {
 		var err error
-		if secret, err = enrolment.NewKey(); err != nil {
+		if secret, err = enrolment.NewKeyFor(w.origin.ID); err != nil {
 			m.rows.unreserve(places)
 			return entry, noKey(w, err), nil
 		}
@@ -286,7 +305,7 @@ func (m *Master) add(ctx context.Context, w candidate, replace []keystore.Entry)
 		return entry, internalError(w, err), nil
 	}
 	if w.held {
-		m.hold(entry)
+		m.hold(entry, w.origin.Received)
 	} else if w.fromWorker { // a Wazuh 4.7.5 worker confirms nothing
 		m.cfg.Keys.Delivered(entry, settleTime)
 	}

@@ -62,7 +62,7 @@ func (m *Master) dispatch(ctx context.Context, data []byte, from string) enrolme
 		if message.Arguments.Held {
 			return m.answerRenew(ctx, id)
 		}
-		return m.confirm(id)
+		return m.confirm(ctx, id)
 	}
 	return refused(enrolment.CodeInternal)
 }
@@ -77,6 +77,7 @@ func (m *Master) answerAdd(ctx context.Context, a enrolment.Arguments, from stri
 	w := candidate{
 		name: a.Name, id: a.ID, key: a.Key, groups: a.Groups, hash: a.KeyHash,
 		force: m.cfg.Settings.Force, held: a.Held, fromWorker: from != fromSocket, from: from,
+		origin: enrolment.Origin{ID: a.Request, Received: time.Now().Add(-a.Age)}, replaces: a.Replaces,
 	}
 	if a.Force != nil {
 		w.force = *a.Force
@@ -87,7 +88,7 @@ func (m *Master) answerAdd(ctx context.Context, a enrolment.Arguments, from stri
 	}
 	entry, denied := m.admit(ctx, w)
 	if denied != nil {
-		return refused(denied.code)
+		return enrolment.Answer{Refusal: enrolment.Refused(denied.code), Held: denied.held}
 	}
 	return answerOf(entry, w.address.Asked)
 }
@@ -159,17 +160,31 @@ func (m *Master) revoke(ctx context.Context, entry keystore.Entry) {
 }
 
 // confirm records that the given agents have received their keys
-// (docs/protocol/extensions.md). ids is a comma-separated list.
-func (m *Master) confirm(ids string) enrolment.Answer {
-	answer := enrolment.Answer{Text: textConfirmed}
-	for id := range strings.SplitSeq(ids, ",") {
-		m.holds.end(id)
+// (docs/protocol/extensions.md). list has their ids, separated by commas.
+func (m *Master) confirm(ctx context.Context, list string) enrolment.Answer {
+	ids := strings.Split(list, ",")
+	switch err := m.recordDelivered(ctx, ids); {
+	case err != nil && m.termEnded(ctx, err):
+		return refused(enrolment.CodeMasterChanged)
+	case err != nil:
+		return refused(enrolment.CodeInternal)
+	}
+	for _, id := range ids {
 		if _, exists := m.cfg.Keys.ByID(id); !exists {
-			answer = refused(enrolment.CodeUnknownID)
+			return refused(enrolment.CodeUnknownID)
 		}
 	}
+	return enrolment.Answer{Text: textConfirmed}
+}
+
+// recordDelivered ends the holds of the given agents. If it returns nil, later masters
+// know of that too.
+func (m *Master) recordDelivered(ctx context.Context, ids []string) error {
+	for _, id := range ids {
+		m.holds.end(id)
+	}
 	m.updateGauges()
-	return answer
+	return m.cfg.Keys.Confirm(ctx) // its commit clears the keys' marks
 }
 
 // answerRenew handles a worker's request for more time to deliver a key to its agent.
@@ -201,13 +216,17 @@ func (m *Master) renewHold(ctx context.Context, entry keystore.Entry) (bool, err
 		return false, err
 	}
 	defer release()
-	return m.hold(entry), nil
+	requested := time.Now()
+	if h := m.holds.find(entry); h != nil {
+		requested = h.requested
+	}
+	return m.hold(entry, requested), nil
 }
 
 // hold records that the entry's key has not reached its agent yet. It returns false if
 // the entry has been removed from client.keys or has a different key.
-func (m *Master) hold(entry keystore.Entry) bool {
-	m.holds.add(entry, time.Now())
+func (m *Master) hold(entry keystore.Entry, requested time.Time) bool {
+	m.holds.add(entry, time.Now(), requested)
 	now, exists := m.cfg.Keys.ByID(entry.ID)
 	if !exists || !now.Secret.Equal(entry.Secret) {
 		m.holds.end(entry.ID)

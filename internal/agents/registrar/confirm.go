@@ -3,6 +3,7 @@ package registrar
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -27,22 +28,22 @@ const (
 	confirmPause   = 2 * time.Second
 )
 
-// confirmer tells a Testudo master which agents have received their keys
-// (docs/protocol/extensions.md).
-type confirmer struct {
-	ask  func(context.Context, enrolment.Message) ([]byte, error)
+// Confirmations queues the ids of agents that have received their keys, until a master has
+// recorded that (docs/protocol/extensions.md#held-registrations). It outlives a node's
+// roles: each Master or Worker takes over what the previous one has left. It is safe for
+// concurrent use.
+type Confirmations struct {
 	wake chan struct{}
 
 	mu      sync.Mutex
 	waiting []string
 }
 
-func newConfirmer(ask func(context.Context, enrolment.Message) ([]byte, error)) *confirmer {
-	return &confirmer{ask: ask, wake: make(chan struct{}, 1)}
-}
+// NewConfirmations returns an empty queue.
+func NewConfirmations() *Confirmations { return &Confirmations{wake: make(chan struct{}, 1)} }
 
 // enqueue queues the confirmation for one agent.
-func (c *confirmer) enqueue(id string) {
+func (c *Confirmations) enqueue(id string) {
 	c.mu.Lock()
 	c.waiting = append(c.waiting, id)
 	c.trimLocked()
@@ -50,7 +51,7 @@ func (c *confirmer) enqueue(id string) {
 	wakeup.Notify(c.wake)
 }
 
-func (c *confirmer) trimLocked() {
+func (c *Confirmations) trimLocked() {
 	if over := len(c.waiting) - maxConfirms; over > 0 {
 		c.waiting = append(c.waiting[:0:0], c.waiting[over:]...)
 	}
@@ -58,10 +59,10 @@ func (c *confirmer) trimLocked() {
 
 // renew asks the master for more time to deliver an agent's key. If it returns an
 // error, the key must not be delivered: the agent may have been replaced.
-func (c *confirmer) renew(ctx context.Context, id string) error {
+func (w *Worker) renew(ctx context.Context, id string) error {
 	m := confirmation(id)
 	m.Arguments.Held = true
-	data, err := c.ask(ctx, m)
+	data, err := w.askTestudo(ctx, m)
 	if err != nil {
 		return err
 	}
@@ -79,8 +80,27 @@ func confirmation(ids ...string) enrolment.Message {
 	return enrolment.Message{Function: enrolment.FunctionConfirm, Arguments: enrolment.Arguments{ID: strings.Join(ids, ",")}}
 }
 
-// run sends queued confirmations until ctx ends.
-func (c *confirmer) run(ctx context.Context) {
+// sendConfirmation tells the master that the given agents have their keys.
+func (w *Worker) sendConfirmation(ctx context.Context, ids []string) error {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	data, err := w.askTestudo(ctx, confirmation(ids...))
+	if err != nil {
+		return err
+	}
+	if answer, _ := enrolment.ParseAnswer(data); answer.Refusal != nil && answer.Refusal.Code == enrolment.CodeInternal {
+		return answer.Refusal
+	}
+	return nil
+}
+
+// noNextMaster is the WorkerConfig.NextMaster of a node that expects no other master.
+func noNextMaster() <-chan struct{} { return nil }
+
+// run passes queued confirmations to send until ctx ends. After a failure it tries again
+// when the channel from nextMaster is closed, or after confirmPause.
+func (c *Confirmations) run(ctx context.Context, send func(context.Context, []string) error, nextMaster func() <-chan struct{}) {
+	defer wakeup.Notify(c.wake) // the next role sends the rest
 	for {
 		select {
 		case <-ctx.Done():
@@ -91,25 +111,29 @@ func (c *confirmer) run(ctx context.Context) {
 			return
 		}
 		for ids := c.take(); len(ids) > 0; ids = c.take() {
-			if c.send(ctx, ids) {
+			connected := nextMaster()
+			if send(ctx, ids) == nil {
 				continue
 			}
 			c.putBack(ids)
-			if !lifecycle.Sleep(ctx, confirmPause) {
+			select {
+			case <-connected:
+			case <-time.After(confirmPause):
+			case <-ctx.Done():
 				return
 			}
 		}
 	}
 }
 
-func (c *confirmer) send(ctx context.Context, ids []string) bool {
-	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
-	defer cancel()
-	_, err := c.ask(ctx, confirmation(ids...))
-	return err == nil
+// list returns the queued ids without removing them.
+func (c *Confirmations) list() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.waiting)
 }
 
-func (c *confirmer) take() []string {
+func (c *Confirmations) take() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := min(len(c.waiting), confirmBatch)
@@ -118,7 +142,7 @@ func (c *confirmer) take() []string {
 	return ids
 }
 
-func (c *confirmer) putBack(ids []string) {
+func (c *Confirmations) putBack(ids []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.waiting = append(ids, c.waiting...)

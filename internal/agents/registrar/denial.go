@@ -18,6 +18,8 @@ type denial struct {
 	outcome    string // metric label
 	conflictID string // id of the conflicting agent
 	why        string // reason for the log; not sent to the agent
+
+	held *enrolment.HeldKey // if set, only code is set too, and the worker may ask again; see checkOrder
 }
 
 var errQueueFull = errors.New("too many changes are queued for the agent database")
@@ -60,6 +62,13 @@ func ownName(w candidate) *denial {
 
 func nameTaken(w candidate) *denial {
 	return &denial{port: enrolment.DuplicateName(w.name), code: enrolment.CodeNameUsed, outcome: "name"}
+}
+
+func superseded(id string) *denial {
+	return &denial{
+		port: enrolment.Refused(enrolment.CodeSuperseded), code: enrolment.CodeSuperseded, outcome: "superseded",
+		conflictID: id, why: "the agent's unconfirmed key may have been issued to a later request",
+	}
 }
 
 func noKey(w candidate, err error) *denial {

@@ -25,9 +25,10 @@ const (
 
 // hold is a registration whose key isn't yet known to have reached the agent.
 type hold struct {
-	entry keystore.Entry
-	since time.Time
-	ended chan struct{} // closed when the registration stops being tracked
+	entry     keystore.Entry
+	since     time.Time
+	requested time.Time     // the key's request reached its node no later than this
+	ended     chan struct{} // closed when the registration stops being tracked
 
 	waiters int // requests waiting for this registration to be confirmed; guarded by holdSet.mu
 }
@@ -51,8 +52,8 @@ func newHoldSet(limit int) *holdSet {
 
 // add records entry as unconfirmed since the given time. It replaces any earlier record
 // for the same agent id.
-func (h *holdSet) add(entry keystore.Entry, since time.Time) {
-	held := &hold{entry: entry, since: since, ended: make(chan struct{})}
+func (h *holdSet) add(entry keystore.Entry, since, requested time.Time) {
+	held := &hold{entry: entry, since: since, requested: requested, ended: make(chan struct{})}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if earlier := h.byID[entry.ID]; earlier != nil {

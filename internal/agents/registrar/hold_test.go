@@ -235,7 +235,7 @@ func TestHeld_WaitersAreBounded(t *testing.T) {
 func TestHoldSet_IsBounded(t *testing.T) {
 	h := newHoldSet(3)
 	for i := range 10 {
-		h.add(keystore.Entry{ID: strconv.Itoa(i)}, time.Now())
+		h.add(keystore.Entry{ID: strconv.Itoa(i)}, time.Now(), time.Now())
 	}
 	if h.len() != 3 || len(h.byID) != 3 || h.find(keystore.Entry{ID: "6"}) != nil || h.find(keystore.Entry{ID: "7"}) == nil {
 		t.Error(h.byID)

@@ -45,7 +45,7 @@ func (m *Master) loadHolds() {
 	settled := time.Now().Add(-settleTime) // a time so far back that conflicting requests don't wait for a confirmation
 	for _, saved := range left {
 		if e, exists := m.cfg.Keys.ByID(saved.ID); exists {
-			m.holds.add(e, earlier(saved.Since, settled))
+			m.holds.add(e, earlier(saved.Since, settled), earlier(saved.Since, time.Now()))
 		}
 	}
 }
@@ -68,7 +68,7 @@ func (m *Master) holdAfterCrash() {
 	settled := time.Now().Add(-settleTime)
 	m.cfg.Keys.Each(func(e keystore.Entry) bool {
 		if !e.Added.IsZero() && !e.Added.Before(modified.Add(-crashWindow)) && !e.Added.After(modified.Add(clockSlack)) {
-			m.holds.add(e, settled)
+			m.holds.add(e, settled, earlier(e.Added.Add(time.Second), time.Now())) // Added is rounded down
 		}
 		return true
 	})

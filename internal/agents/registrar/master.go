@@ -41,16 +41,17 @@ type Keys interface {
 
 // MasterConfig configures a Master.
 type MasterConfig struct {
-	Keys      Keys
-	Agents    Agents
-	Home      confine.Dir        // the installation directory, which contains etc/shared
-	HostName  string             // no agent may use this name
-	Settings  enrolment.Settings // rules for replacing existing agents; also returned by "getconfig auth"
-	InCluster bool               // clustering is enabled in the configuration
-	MaxQueued int                // maximum number of changes queued for the database; default 10,000
-	Log       *slog.Logger
-	Metrics   *status.Registry
-	Health    *status.Board
+	Keys          Keys
+	Agents        Agents
+	Home          confine.Dir        // the installation directory, which contains etc/shared
+	HostName      string             // no agent may use this name
+	Settings      enrolment.Settings // rules for replacing existing agents; also returned by "getconfig auth"
+	InCluster     bool               // clustering is enabled in the configuration
+	MaxQueued     int                // maximum number of changes queued for the database; default 10,000
+	Confirmations *Confirmations     // shared with the node's other roles; may be nil
+	Log           *slog.Logger
+	Metrics       *status.Registry
+	Health        *status.Board
 }
 
 // Master decides which agents get a key. It is safe for concurrent use.
@@ -71,29 +72,34 @@ func NewMaster(cfg MasterConfig) *Master {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
+	cfg.Confirmations = cmp.Or(cfg.Confirmations, NewConfirmations())
 	cfg.Log = cfg.Log.With(logging.Task("Enrolment"))
 	m := &Master{cfg: cfg, log: cfg.Log, holds: newHoldSet(maxHolds)}
 	m.holds.onEnd = func(e keystore.Entry) { cfg.Keys.Delivered(e, 0) }
 	m.rows = newRowWriter(cfg)
-	if _, tookOver := cfg.Keys.TookOver(); tookOver {
+	if at, tookOver := cfg.Keys.TookOver(); tookOver {
 		m.discardSaved()
-		m.holdUndelivered()
+		m.holdUndelivered(at)
 	} else {
 		m.loadJournal()
 		m.loadHolds()
 		m.holdAfterCrash()
 	}
+	for _, id := range cfg.Confirmations.list() { // before any request can replace these keys
+		m.holds.end(id)
+	}
 	m.updateGauges()
 	return m
 }
 
-// Run retries failed database changes and updates the gauges until ctx ends. It then
-// saves the pending changes and the unconfirmed registrations for the next start, so no
-// requests may be made after that.
+// Run retries failed database changes, commits confirmations and updates the gauges until
+// ctx ends. It then saves the pending changes and the unconfirmed registrations for the
+// next start, so no requests may be made after that.
 func (m *Master) Run(ctx context.Context) error {
-	var counting sync.WaitGroup
-	defer counting.Wait()
-	counting.Go(func() {
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	tasks.Go(func() { m.cfg.Confirmations.run(ctx, m.recordDelivered, noNextMaster) })
+	tasks.Go(func() {
 		for lifecycle.Sleep(ctx, gaugeInterval) {
 			m.updateGauges()
 		}
@@ -123,8 +129,10 @@ func (m *Master) Register(ctx context.Context, r enrolment.Request, from string)
 	}
 	w := candidate{
 		name: r.Name, address: address, groups: r.Groups, hash: r.KeyHash,
-		force: m.cfg.Settings.Force, held: true, fromPort: true, from: from,
+		force: m.cfg.Settings.Force, held: true, fromPort: true, from: from, origin: r.Origin.OrNew(),
 	}
+	ctx, cancel := context.WithDeadline(ctx, w.origin.Deadline())
+	defer cancel()
 	for {
 		asked := time.Now()
 		entry, denied := m.admit(ctx, w)
@@ -142,8 +150,13 @@ func (m *Master) Register(ctx context.Context, r enrolment.Request, from string)
 		}
 		return &Registration{
 			Entry: entry, Address: address.Asked,
-			delivered: func() { m.holds.end(entry.ID) },
-			lost:      func(ctx context.Context) { m.revoke(ctx, entry) },
+			delivered: func() {
+				m.holds.end(entry.ID)
+				if m.cfg.Keys.Replicated() { // the term may end before the next commit, or have ended
+					m.cfg.Confirmations.enqueue(entry.ID)
+				}
+			},
+			lost: func(ctx context.Context) { m.revoke(ctx, entry) },
 		}, nil
 	}
 }

@@ -28,11 +28,12 @@ func (m *Master) discardSaved() {
 }
 
 // holdUndelivered treats the registrations that earlier masters couldn't confirm as
-// unconfirmed, so that their agents can enrol again at once.
-func (m *Master) holdUndelivered() {
+// unconfirmed, so that their agents can enrol again at once. Their enrolment times come
+// from other clocks, so all that is certain is that their requests preceded the takeover.
+func (m *Master) holdUndelivered(tookOver time.Time) {
 	settled := time.Now().Add(-settleTime)
 	for _, e := range m.cfg.Keys.Undelivered() {
-		m.holds.add(e, settled)
+		m.holds.add(e, settled, tookOver)
 	}
 }
 

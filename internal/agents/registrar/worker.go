@@ -38,6 +38,11 @@ type WorkerConfig struct {
 	// provisional until the worker confirms that the agent got its key. This is a
 	// Testudo extension (docs/protocol/extensions.md). A nil function counts as false.
 	MasterHolds func() bool
+	// MasterOrders reports whether the connected master accepts a request's id and age
+	// (docs/protocol/extensions.md#the-order-of-requests). A nil function counts as false.
+	MasterOrders func() bool
+	// Confirmations is shared with the node's other roles. It may be nil.
+	Confirmations *Confirmations
 	// NextMaster returns a channel that is closed when the worker next connects to a
 	// master. That cuts a pause between attempts short. It may be nil.
 	NextMaster func() <-chan struct{}
@@ -57,7 +62,6 @@ type Worker struct {
 	log            *slog.Logger
 	masterFailures logging.Recurring
 	learnFailures  logging.Recurring
-	confirms       *confirmer
 }
 
 // NewWorker returns a Worker. Run must be running while it is in use.
@@ -69,17 +73,19 @@ func NewWorker(cfg WorkerConfig) *Worker {
 	if cfg.MasterHolds == nil {
 		cfg.MasterHolds = func() bool { return false }
 	}
-	if cfg.NextMaster == nil {
-		cfg.NextMaster = func() <-chan struct{} { return nil }
+	if cfg.MasterOrders == nil {
+		cfg.MasterOrders = func() bool { return false }
 	}
-	w := &Worker{cfg: cfg, log: cfg.Log.With(logging.Task("Enrolment"))}
-	w.confirms = newConfirmer(w.askTestudo)
-	return w
+	if cfg.NextMaster == nil {
+		cfg.NextMaster = noNextMaster
+	}
+	cfg.Confirmations = cmp.Or(cfg.Confirmations, NewConfirmations())
+	return &Worker{cfg: cfg, log: cfg.Log.With(logging.Task("Enrolment"))}
 }
 
 // Run confirms delivered keys to the master until ctx ends.
 func (w *Worker) Run(ctx context.Context) error {
-	w.confirms.run(ctx)
+	w.cfg.Confirmations.run(ctx, w.sendConfirmation, w.cfg.NextMaster)
 	return nil
 }
 
@@ -143,7 +149,13 @@ func (w *Worker) attempts(ctx context.Context) func(yield func() bool) {
 }
 
 func (w *Worker) register(ctx context.Context, r enrolment.Request) (*Registration, error) {
-	for range w.attempts(ctx) {
+	r.Origin = r.Origin.OrNew()
+	retrying, cancel := context.WithDeadline(ctx, r.Origin.Deadline())
+	defer cancel()
+	for range w.attempts(retrying) {
+		if r.Origin.Abandoned() {
+			break
+		}
 		reg, err := w.attempt(ctx, r)
 		if reg != nil || errors.As(err, new(*enrolment.Refusal)) {
 			w.masterFailures.Recovered(w.log, "Forwarding registrations to the master works again.")
@@ -160,8 +172,15 @@ func (w *Worker) register(ctx context.Context, r enrolment.Request) (*Registrati
 func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registration, error) {
 	message := r.Addition()
 	message.Arguments.Held = w.cfg.MasterHolds()
+	if message.Arguments.Held {
+		// With any other master we wait for the answer. An agent couldn't replace a key that
+		// such a master had added too late.
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadlineCause(ctx, r.Origin.Deadline(), errNoMaster)
+		defer cancel()
+	}
 	asked := time.Now()
-	data, err := w.ask(ctx, message)
+	data, err := w.askForKey(ctx, message, r.Origin)
 	if err != nil {
 		return nil, err
 	}
@@ -186,7 +205,7 @@ func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registratio
 		Entry: entry, Address: r.Address,
 		delivered: func() {
 			if held {
-				w.confirms.enqueue(entry.ID)
+				w.cfg.Confirmations.enqueue(entry.ID)
 			}
 		},
 		lost: func(ctx context.Context) { w.revoke(ctx, entry) },
@@ -203,7 +222,7 @@ func (w *Worker) renewIfLate(ctx context.Context, id string, asked time.Time) er
 			return nil
 		}
 		asked = time.Now()
-		if err := w.confirms.renew(ctx, id); err != nil {
+		if err := w.renew(ctx, id); err != nil {
 			return err
 		}
 	}

@@ -223,7 +223,7 @@ func TestWorker_Learns(t *testing.T) {
 }
 
 func TestConfirmer_IsBounded(t *testing.T) {
-	c := newConfirmer(nil)
+	c := NewConfirmations()
 	for i := range maxConfirms + 10 {
 		c.enqueue(strconv.Itoa(i))
 	}
