@@ -50,7 +50,7 @@ func (a *absentWorkers) refresh(g *generation) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for name, m := range a.manifests {
-		d := manifest.Compare(g.manifest, m)
+		d := g.spare(manifest.Compare(g.manifest, m))
 		n := a.nodes[name]
 		n.Files = g.manifest.Len() - len(d.Missing) - len(d.Shared)
 		a.states.Set(name, snapshotOf(name, g, d, nil))
