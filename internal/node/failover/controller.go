@@ -159,7 +159,11 @@ func (c *Controller) runRole(ctx context.Context, run RunRole, p plan) (next pla
 		between = &s
 	}
 	stop()
-	if stopErr := <-ended; stopErr != nil && !isInterruption(stopErr) {
+	switch stopErr := <-ended; {
+	case stopErr == nil || isInterruption(stopErr):
+	case ctx.Err() != nil:
+		err = errors.Join(err, stopErr)
+	default:
 		c.cfg.Log.Error("Stopping the node's role failed.", slog.Any("error", stopErr))
 	}
 	if c.isFounding(p) {
