@@ -72,7 +72,7 @@ func TestMasters_Refused(t *testing.T) {
 		{a + "  - b", `3: error: masters: an entry must look like`},
 		{a + "  - {address: y}", "an entry has no name"},
 		{a + "  - {name: b}", "b has no address"},
-		{a + "  - name: b\n    adress: y", "4: error: masters: unknown key adress; did you mean"},
+		{a + "  - name: b\n    adresse: y", "4: error: masters: unknown key adresse; did you mean"},
 		{a + "  - {name: [b], address: y}", "name must be a string"},
 		{a + "  - {name: master, address: y}", `"master" is reserved`},
 		{a + "  - {name: b, address: y, witness: 2}", "witness must be true or false"},

@@ -65,7 +65,7 @@ func (c *Controller) restore(ctx context.Context, own *replica.Replica, path str
 	if c.follower.MasterAnswers(ctx) { // a node that can't join would found a second cluster
 		return errors.New("this node isn't the master; restore the backup there")
 	}
-	f, err := os.Open(path) //nolint:gosec // the operator names the file
+	f, err := os.Open(path)
 	if err != nil {
 		return fmt.Errorf("read the backup as the node's user: %w", err)
 	}

@@ -25,7 +25,7 @@ var files = &space{
 		var lines [2]string
 		err := m.edit(func() error {
 			for i, name := range pairOf(k) {
-				text, err := os.ReadFile(filepath.Join(m.process.home, name))
+				text, err := os.ReadFile(filepath.Join(m.home, name))
 				if err != nil && !errors.Is(err, fs.ErrNotExist) {
 					return err
 				}
@@ -68,10 +68,10 @@ func (c *client) writePair(m *master, op operation) {
 		err := m.edit(func() (err error) {
 			for _, name := range pairOf(op.key) {
 				if op.arg == "" {
-					return os.RemoveAll(filepath.Join(m.process.home, path.Dir(name)))
+					return os.RemoveAll(filepath.Join(m.home, path.Dir(name)))
 				}
 				padding := strings.Repeat("#", oneOf(c.rand, 0, 100, largeFile))
-				err = errors.Join(err, writeFile(m.process.home, name, op.arg+"\n"+name+padding))
+				err = errors.Join(err, writeFile(m.home, name, op.arg+"\n"+name+padding))
 			}
 			return err
 		})

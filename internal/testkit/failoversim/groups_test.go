@@ -26,10 +26,10 @@ var members = &space{
 	apply: func(state string, op operation) (answer, next string) {
 		groups := strings.FieldsFunc(state, func(r rune) bool { return r == ',' })
 		others := slices.DeleteFunc(slices.Clone(groups), func(name string) bool { return name == op.arg })
-		switch {
-		case op.verb == agentdb.GroupsOverride:
+		switch op.verb {
+		case agentdb.GroupsOverride:
 			return answerOK, op.arg
-		case op.verb == agentdb.GroupsAppend:
+		case agentdb.GroupsAppend:
 			return answerOK, strings.Join(append(others, op.arg), ",")
 		}
 		return answerOK, cmp.Or(strings.Join(others, ","), agent.DefaultGroup)
