@@ -43,7 +43,7 @@ func TestFailover(t *testing.T) {
 			t.Errorf("%s has lost the key from before the failover", w)
 		}
 		c.explain(
-			explanation{"our", `WARNING: .*(Can't find a master|No master is elected|This node can't follow a master)`, "the nodes start and stop one by one"},
+			explanation{"our", `WARNING: .*(Can't find a master|No master is elected|This node can't follow a master|Can't replicate to)`, "the nodes start and stop one by one"},
 			explanation{theirs.node(), `ERROR: .*(Could not connect to master|Connection reset by peer)`, "the master changes"},
 			explanation{"", `\[Agent-groups (send|recv)( full)?\] .*(not "ok": Error 2003|Error 2003|didn't store all groups|keeps failing to store groups)`, missingRows},
 			explanation{theirs.node(), `wazuh-db: (WARNING|ERROR): (Unable to find the id of the group|There was an error assigning the groups|The groups were empty right after)`, missingRows},
