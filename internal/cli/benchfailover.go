@@ -11,7 +11,7 @@ import (
 
 // benchFailoverCmd benchmarks the election of the master.
 type benchFailoverCmd struct {
-	Kills   int     `default:"100" help:"Number of times to kill the master."`
+	Kills   int     `default:"20" help:"Number of times to kill the master."`
 	Rate    float64 `default:"200" help:"Enrolments per second."`
 	Uploads float64 `default:"1" help:"Rule files uploaded per second."`
 	Agents  int     `default:"1000" help:"Number of connected agents."`

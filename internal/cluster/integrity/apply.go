@@ -156,6 +156,9 @@ func (c *workerSession) move(ctx context.Context, log *slog.Logger, stage *filet
 		if taken > 0 && diff.Empty() {
 			c.w.ready.Store(true) // this worker has all files; only the master's digests for them are wrong
 		}
+		if diff.Len() == 1 && len(diff.Shared) == 1 && diff.Shared[0].Path == keysFile {
+			c.w.ready.Store(true) // while agents keep enrolling, the keys may differ at every check
+		}
 		return taken == 0, nil
 	}
 	if c.onlyMismatches(log, applied.Problems) {

@@ -94,7 +94,7 @@ func (w *Worker) Run(ctx context.Context) error {
 }
 
 // Ready reports whether the worker has been in step with its master at least once since
-// it started.
+// it started, or has needed only a newer client.keys and has got it.
 func (w *Worker) Ready() bool { return w.ready.Load() }
 
 // workerSession is the worker's state for one connection to a master.
