@@ -70,7 +70,7 @@ func (c *client) changeTeam(m *master) {
 	dir := "etc/shared/" + name
 	if c.rand.IntN(2) == 0 {
 		_, _ = c.send(m, "delete "+name, func(ctx context.Context) (string, error) {
-			if err := m.edit(func() error { return os.RemoveAll(filepath.Join(m.process.home, dir)) }); err != nil {
+			if err := m.edit(func() error { return os.RemoveAll(filepath.Join(m.home, dir)) }); err != nil {
 				return "", err
 			}
 			if err := m.agents.DeleteGroup(ctx, name); err != nil {
@@ -82,7 +82,7 @@ func (c *client) changeTeam(m *master) {
 	}
 	member, _ := c.sim.register.last(c.pick(agents, 4).String())
 	_, _ = c.send(m, "create "+name, func(ctx context.Context) (string, error) {
-		if err := m.edit(func() error { return writeFile(m.process.home, dir+"/agent.conf", "<agent_config/>") }); err != nil {
+		if err := m.edit(func() error { return writeFile(m.home, dir+"/agent.conf", "<agent_config/>") }); err != nil {
 			return "", err
 		}
 		if err := m.agents.InsertGroup(ctx, name); err != nil && !errors.As(err, new(*agentdb.QueryError)) {

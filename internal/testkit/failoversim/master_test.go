@@ -140,7 +140,7 @@ func (m *master) takeOver(ctx context.Context) (err error) {
 	if err := m.agents.Lead(ctx, m.lease); err != nil {
 		return err
 	}
-	m.users = userdb.New(userdb.Config{Home: m.process.home, UID: -1, GID: -1, NewPassword: firstPassword, Ledger: m.lease, Log: m.log})
+	m.users = userdb.New(userdb.Config{Home: m.home, UID: -1, GID: -1, NewPassword: firstPassword, Ledger: m.lease, Log: m.log})
 	if err := m.users.Adopt(ctx); err != nil {
 		return err
 	}
