@@ -74,6 +74,7 @@ type Node struct {
 	tree     *filetree.Tree
 	states   *filestate.Store
 	key      *wire.Key // the cluster's key
+	releases releases
 	agents   agents
 	enrol    enroller
 	api      api
@@ -118,6 +119,9 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 			n.Close()
 		}
 	}()
+	if err = n.chooseReleases(); err != nil {
+		return n, err
+	}
 	n.leaveToOthers(ctx)
 	n.stepAside(o.SteppedAside)
 	if err = n.addExecd(o); err != nil {

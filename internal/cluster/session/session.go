@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"testudo/internal/cluster/wire"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/runners"
@@ -139,6 +140,13 @@ func (s *Session) Name() string { return s.hello.Name }
 
 // Worker returns the worker's hello.
 func (s *Session) Worker() Hello { return s.hello }
+
+// Release returns the release in the worker's hello. A Wazuh peer has this release in
+// either role, because a Wazuh master accepts no other.
+func (s *Session) Release() release.Release {
+	r, _ := release.Parse(s.hello.Version) // the zero value has the traits of 4.7.5
+	return r
+}
 
 // Log returns the session's logger, which tags its lines with the worker's name.
 func (s *Session) Log() *slog.Logger { return s.log }

@@ -1,0 +1,47 @@
+package release
+
+import (
+	"sync/atomic"
+
+	"testudo/internal/platform/wakeup"
+)
+
+// Current holds a release that can change while the node runs. A nil or zero Current holds
+// [Baseline].
+type Current struct {
+	value   atomic.Pointer[Release]
+	changed wakeup.Broadcast
+}
+
+// NewCurrent returns a Current that holds r.
+func NewCurrent(r Release) *Current {
+	c := new(Current)
+	c.value.Store(&r)
+	return c
+}
+
+// Get returns the release.
+func (c *Current) Get() Release {
+	if c != nil {
+		if r := c.value.Load(); r != nil {
+			return *r
+		}
+	}
+	return Baseline
+}
+
+// Set replaces the release, and notifies those who wait for a change.
+func (c *Current) Set(r Release) {
+	if old := c.value.Swap(&r); old == nil || *old != r {
+		c.changed.Notify()
+	}
+}
+
+// Changed returns a channel that is closed at the next change. Call it before Get, so that
+// no change is missed.
+func (c *Current) Changed() <-chan struct{} {
+	if c == nil {
+		return nil
+	}
+	return c.changed.Next()
+}

@@ -1,0 +1,56 @@
+// Package release names the releases of Wazuh, says what differs between them, and holds
+// the release that a node presents (docs/releases.md).
+package release
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strconv"
+)
+
+// Release is a release of Wazuh, such as 4.14.7. The zero value has the traits of
+// [Baseline].
+type Release struct{ Major, Minor, Patch int }
+
+var (
+	// Baseline is the release that a node presents if nothing asks for another one.
+	Baseline = Release{4, 7, 5}
+	// Oldest is the first release whose cluster protocol Testudo speaks. Earlier ones
+	// transfer ZIP archives, and keep agents' groups in files.
+	Oldest = Release{4, 4, 0}
+	// Newest is the last release that Testudo was tested with. Later 4.x releases are
+	// taken to have its traits.
+	Newest = Release{4, 14, 7}
+)
+
+var form = regexp.MustCompile(`^([0-9]{1,5})\.([0-9]{1,5})\.([0-9]{1,5})$`)
+
+// Parse parses a version as it appears in a hello: three numbers joined by dots.
+func Parse(text string) (Release, error) {
+	parts := form.FindStringSubmatch(text)
+	if parts == nil {
+		return Release{}, fmt.Errorf("%.64q is not a version such as 4.7.5", text)
+	}
+	number := func(i int) int {
+		n, _ := strconv.Atoi(parts[i]) // the pattern allows only five digits
+		return n
+	}
+	return Release{number(1), number(2), number(3)}, nil
+}
+
+// String returns the version, such as "4.14.7".
+func (r Release) String() string { return fmt.Sprintf("%d.%d.%d", r.Major, r.Minor, r.Patch) }
+
+// Compare returns -1, 0 or 1 if r is older than, equal to or newer than other.
+func (r Release) Compare(other Release) int {
+	return cmp.Or(cmp.Compare(r.Major, other.Major), cmp.Compare(r.Minor, other.Minor), cmp.Compare(r.Patch, other.Patch))
+}
+
+// Since reports whether r is the given release or a newer one.
+func (r Release) Since(major, minor, patch int) bool {
+	return r.Compare(Release{major, minor, patch}) >= 0
+}
+
+// IsSupported reports whether Testudo speaks the cluster protocol of r.
+func (r Release) IsSupported() bool { return r.Major == Oldest.Major && r.Compare(Oldest) >= 0 }

@@ -1,0 +1,37 @@
+package release
+
+// GlobalSchema returns the schema version of global.db that a node of this release writes.
+// Testudo writes none older than that of [Baseline].
+func (r Release) GlobalSchema() int {
+	if r.Since(4, 13, 0) {
+		return 7
+	}
+	return 6
+}
+
+// AgentSchema is like GlobalSchema for the agents' own databases.
+func (r Release) AgentSchema() int {
+	switch {
+	case r.Since(4, 14, 0):
+		return 16
+	case r.Since(4, 13, 0):
+		return 15
+	case r.Since(4, 8, 0):
+		return 14
+	}
+	return 13
+}
+
+// HasStatesObject reports whether agents' states travel as one JSON object, and not as a
+// list of chunks.
+func (r Release) HasStatesObject() bool { return r.Since(4, 13, 0) }
+
+// HasDatabaseHTTP reports whether programs of this release use the agent database's HTTP
+// socket.
+func (r Release) HasDatabaseHTTP() bool { return r.Since(4, 13, 0) }
+
+// HasRulesetReload reports whether wazuh-analysisd reloads its ruleset on request.
+func (r Release) HasRulesetReload() bool { return r.Since(4, 13, 0) }
+
+// RefusesDottedNames reports whether a master refuses workers with a dot in their name.
+func (r Release) RefusesDottedNames() bool { return r.Since(4, 14, 6) }
