@@ -29,6 +29,11 @@ type plan struct {
 	listens   bool   // agents connect to all nodes
 	servesAPI bool   // Testudo nodes serve the HTTP API
 	eligible  int    // number of nodes, from the master on, that elect the master
+
+	// releases names the Wazuh release of each node or of its installation, from the master
+	// on, such as "4.14". The last one holds for all further nodes. Without any, all have
+	// 4.7.5.
+	releases []string
 }
 
 // Common combinations of Testudo ("ours") and Wazuh ("theirs"). "xUnderY" is an x
@@ -50,13 +55,16 @@ func (p plan) String() string {
 	if p.dbMode != "" {
 		text += ", " + string(p.dbMode)
 	}
+	if p.releases != nil {
+		text += ", " + strings.Join(p.releases, " ")
+	}
 	return text
 }
 
 // each runs test once per plan, in parallel with other tests.
 func each(t *testing.T, test func(t *testing.T, p plan), plans ...plan) {
 	t.Helper()
-	needReference(t)
+	plans[0].reference(t, 0)
 	t.Parallel()
 	eachAlone(t, test, plans...)
 }
@@ -65,7 +73,7 @@ func each(t *testing.T, test func(t *testing.T, p plan), plans ...plan) {
 // that are sensitive to timing.
 func eachAlone(t *testing.T, test func(t *testing.T, p plan), plans ...plan) {
 	t.Helper()
-	needReference(t)
+	plans[0].reference(t, 0)
 	for _, p := range plans {
 		t.Run(p.String(), func(t *testing.T) {
 			t.Parallel()
@@ -77,7 +85,8 @@ func eachAlone(t *testing.T, test func(t *testing.T, p plan), plans ...plan) {
 // cluster is a master and its workers.
 type cluster struct {
 	t         *testing.T
-	reference string
+	plan      plan
+	reference string // directory of the programs for the master's release
 	program   string
 	dir       string
 	port      int
@@ -123,7 +132,7 @@ func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &cluster{t: t, reference: needReference(t), program: executable, dir: dir, port: freePort(t), settings: fastIntervals(), dbMode: p.dbMode, enrols: p.enrols, listens: p.listens, servesAPI: p.servesAPI}
+	c := &cluster{t: t, plan: p, reference: p.reference(t, 0), program: executable, dir: dir, port: freePort(t), settings: fastIntervals(), dbMode: p.dbMode, enrols: p.enrols, listens: p.listens, servesAPI: p.servesAPI}
 	t.Cleanup(c.close)
 	c.explain(incompleteRuleset()...)
 	for _, f := range change {
@@ -160,6 +169,7 @@ func (c *cluster) addWorkerIn(dir string, m impl, name string) *node {
 func (c *cluster) add(m impl, role, name, dir string) *node {
 	c.t.Helper()
 	n := &node{impl: m, role: role, name: name, home: filepath.Join(c.dir, dir), dbMode: c.dbMode, cluster: c}
+	n.programs = c.plan.reference(c.t, len(c.made))
 	c.made = append(c.made, n)
 	var err error
 	switch {
@@ -220,7 +230,7 @@ func (c *cluster) makeExternal(n *node) error {
 }
 
 func (c *cluster) makeTheirs(n *node) error {
-	cmd := exec.Command(filepath.Join(c.reference, "mkhome"), n.home, n.role, n.name, key, fmt.Sprint(c.port), "127.0.0.1", "wazuh")
+	cmd := exec.Command(filepath.Join(n.programs, "mkhome"), n.home, n.role, n.name, key, fmt.Sprint(c.port), "127.0.0.1", "wazuh")
 	settings := make([]string, 0, len(c.settings))
 	for path, value := range c.settings {
 		settings = append(settings, path+"="+value)

@@ -23,7 +23,7 @@ func (n *node) startDaemon(program string, args ...string) (stop func()) {
 		t.Fatal(err)
 	}
 	defer output.Close() // the process has its own handle
-	cmd := exec.Command(filepath.Join(n.cluster.reference, program), append([]string{n.home}, args...)...)
+	cmd := exec.Command(filepath.Join(n.programs, program), append([]string{n.home}, args...)...)
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = output, output, attributes()
 	if err := cmd.Start(); err != nil {
 		t.Fatalf("start %s of %s: %v", program, n, err)

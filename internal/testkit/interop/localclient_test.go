@@ -78,7 +78,7 @@ func (n *node) call(request string) string {
 // returns its output.
 func (n *node) reference(program, input string, args ...string) string {
 	n.cluster.t.Helper()
-	cmd := exec.CommandContext(n.cluster.t.Context(), filepath.Join(n.cluster.reference, program), append([]string{n.home}, args...)...)
+	cmd := exec.CommandContext(n.cluster.t.Context(), filepath.Join(n.programs, program), append([]string{n.home}, args...)...)
 	cmd.Stdin = strings.NewReader(input)
 	var complaints bytes.Buffer
 	cmd.Stderr = &complaints

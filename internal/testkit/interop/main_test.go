@@ -41,6 +41,24 @@ func TestMain(m *testing.M) {
 // reference is the environment variable that names the directory of Wazuh's programs.
 const reference = "TESTUDO_REFERENCE_HOME"
 
+// releases is the environment variable that names a directory with one reference for each
+// release, in VERSION/home.
+const releases = "TESTUDO_REFERENCE_RELEASES"
+
+// needRelease returns the reference directory of a release such as "4.14", with any patch
+// number, or skips the test if there is none.
+func needRelease(t *testing.T, minor string) string {
+	t.Helper()
+	if os.Getenv(releases) == "" {
+		t.Skip("no real node here: " + releases + " is not set")
+	}
+	found, _ := filepath.Glob(filepath.Join(os.Getenv(releases), minor+".*", "home"))
+	if len(found) == 0 {
+		t.Skipf("no real node of %s in %s", minor, releases)
+	}
+	return found[0]
+}
+
 // needReference returns the reference directory, or skips the test if it isn't set.
 func needReference(t *testing.T) string {
 	t.Helper()

@@ -34,12 +34,13 @@ func (m impl) node() string { return string(m) + " " }
 // node is one node of a cluster: its installation directory, and its process while it
 // runs.
 type node struct {
-	impl    impl
-	role    string
-	name    string
-	home    string
-	dbMode  dbMode
-	cluster *cluster
+	impl     impl
+	role     string
+	name     string
+	home     string
+	dbMode   dbMode
+	cluster  *cluster
+	programs string // directory of the reference programs for its release
 
 	enrolPort    int    // 0 if enrolment is off
 	stopAuthd    func() // stops wazuh-authd
@@ -94,7 +95,7 @@ func (n *node) start() {
 
 func (n *node) command() *exec.Cmd {
 	if n.impl == theirs {
-		cmd := exec.Command(filepath.Join(n.cluster.reference, "run"), n.home, "-d")
+		cmd := exec.Command(filepath.Join(n.programs, "run"), n.home, "-d")
 		cmd.Env = n.environment()
 		return cmd
 	}
