@@ -94,6 +94,7 @@ const (
 	ClassNotFound      Class = "WazuhResourceNotFound"
 	ClassTooMany       Class = "WazuhTooManyRequests"
 	ClassNotAcceptable Class = "WazuhNotAcceptable"
+	ClassProxy         Class = "WazuhHAPHelperError" // since 4.9.0
 )
 
 // Title returns the class's human-readable title, or "" for an unknown class.
@@ -115,6 +116,8 @@ func (c Class) Title() string {
 		return "Too Many Requests"
 	case ClassNotAcceptable:
 		return "Not Acceptable"
+	case ClassProxy:
+		return "HAProxy Helper Error"
 	}
 	return ""
 }

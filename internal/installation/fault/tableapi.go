@@ -141,6 +141,9 @@ func define(c Code) (d definition, ok bool) {
 	if d, ok = securityCodes[c]; ok {
 		return d, true
 	}
+	if d, ok = laterCodes[c]; ok {
+		return d, true
+	}
 	if c < Upgrade || c > lastUpgrade {
 		return definition{}, false
 	}
