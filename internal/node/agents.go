@@ -178,7 +178,7 @@ func (n *Node) databaseSocket(o Options) (*wdb.Server, *unixsock.Listener, error
 func (n *Node) reconciler() *reconcile.Reconciler {
 	r := storeAdapter{n.agents.store}
 	return reconcile.New(reconcile.Config{
-		Home: n.home, IsMaster: n.isMaster.Load, NodeName: n.cfg.Cluster.NodeName, Version: n.cfg.Testudo.Version,
+		Home: n.home, IsMaster: n.isMaster.Load, NodeName: n.cfg.Cluster.NodeName, Release: n.releases.presented,
 		Agents: r, Groups: r, Self: r, Watch: n.agents.watcher.Watch, Replaced: n.agents.store.Replaced(),
 		Removed: n.removeInventory, Databases: n.agents.inventory, Expected: n.expectedAgents,
 		KeysArrived: n.keysArrived,

@@ -80,7 +80,7 @@ func enrolPortSettings(cfg *config.Config) enrolport.Config {
 		Port: auth.Port, IPv6: auth.IPv6, Home: cfg.Home, Certificate: auth.Certificate, Key: auth.CertificateKey,
 		ClientCA: auth.AgentCA, VerifyHost: auth.VerifyHost, AutoNegotiate: auth.AutoNegotiate, Ciphers: auth.Ciphers,
 		Line: enrolment.LineOptions{
-			WantPassword: auth.UsePassword, UseSourceIP: auth.UseSourceIP, Version: cfg.Testudo.Version, AllowHigher: auth.HigherVersions,
+			WantPassword: auth.UsePassword, UseSourceIP: auth.UseSourceIP, AllowHigher: auth.HigherVersions,
 		},
 		ReadTime: auth.ReadTime(), HandshakeTime: set.HandshakeTime, Connections: set.Connections,
 		Rate: float64(set.RatePerAddress), Burst: set.BurstPerAddress,
@@ -98,6 +98,7 @@ func enrolPortSettings(cfg *config.Config) enrolport.Config {
 // password.
 func (n *Node) portConfig(o Options) (enrolport.Config, error) {
 	c := enrolPortSettings(n.cfg)
+	c.Line.Release = n.releases.presented
 	c.Registrar, c.Log, c.Metrics = &n.roles, n.log, n.metrics
 	if !c.Line.WantPassword {
 		return c, nil

@@ -63,7 +63,7 @@ func (n *Node) addListener(o Options) (err error) {
 	}
 	l.handler = control.New(control.Config{
 		Store: n.agentStore(), Files: files, Groups: newAgentGroups{roles: &n.roles, own: groups, mayAsk: true}, Events: n.events(), Counts: &l.counts, Answer: requests.Answer,
-		Node: n.cfg.Cluster.NodeName, Host: cmp.Or(o.Host, host), Version: n.cfg.Testudo.Version, IsWorker: n.isWorker,
+		Node: n.cfg.Cluster.NodeName, Host: cmp.Or(o.Host, host), Release: n.releases.presented, IsWorker: n.isWorker,
 		AllowHigher: n.cfg.Remote.Secure.HigherVersions, Log: n.log,
 	})
 	requests.Attach(l.listener)

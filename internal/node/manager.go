@@ -15,7 +15,7 @@ import (
 // managerFunctions builds the API functions about this node itself.
 func (n *Node) managerFunctions() *managerapi.API {
 	cfg := managerapi.Config{
-		Dir: n.cfg.Home, Home: n.home, Version: n.cfg.Testudo.Version,
+		Dir: n.cfg.Home, Home: n.home, Release: n.releases.presented,
 		Alone: !n.cfg.Cluster.Present || n.cfg.Cluster.Disabled, Embedded: Daemons(n.cfg), Starting: n.starting,
 		StandIns: n.standIns, Key: n.cfg.Cluster.Key, HideKey: !n.cfg.Testudo.Local.ShowKey, Check: n.checkConf, Section: n.ownSection,
 		UID: atomicfile.Keep, GID: atomicfile.Keep,

@@ -92,7 +92,7 @@ func (n *Node) masterFiles(ctx context.Context, r *role, spec roleSpec) (err err
 		return fmt.Errorf("open spool of compressed files: %w", err)
 	}
 	c := integrity.MasterConfig{
-		Node: cfg.Cluster.NodeName, Version: set.Version, Items: cfg.Items,
+		Node: cfg.Cluster.NodeName, Release: n.releases.presented, Items: cfg.Items,
 		Recalculate: own.RecalculateIntegrity, MaxLocked: own.MaxLockedIntegrityTime, ReceiveTimeout: com.TimeoutReceivingFile,
 		MaxZip: com.MaxZipSize, MinZip: com.MinZipSize, Tolerance: com.ZipLimitTolerance, Level: com.CompressLevel,
 		Limits: n.manifestLimits(), Watch: set.Integrity.Watch,
@@ -220,7 +220,7 @@ func (n *Node) masterCluster(ctx context.Context, r *role, exchanges []member.Ex
 	m, cfg := r.master, n.cfg
 	own, set := cfg.Intervals.Master, cfg.Testudo
 	m.member = member.NewMaster(member.MasterConfig{
-		NodeName: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Version: set.Version,
+		NodeName: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Release: n.releases.presented,
 		Session: n.sessionConfig(int64(n.metadataLimit())),
 		Limits: member.AdmissionLimits{
 			Connections: set.Limits.Connections, PerAddress: set.Limits.ConnectionsPerAddress,

@@ -31,7 +31,7 @@ const authd = "authd"
 func (n *Node) masterAPI(r *role) ([]member.Exchange, error) {
 	m, cfg := r.master, n.cfg
 	m.nodes = nodeinfo.NewMaster(nodeinfo.MasterConfig{
-		Name: cfg.Cluster.NodeName, Version: cfg.Testudo.Version, Address: n.masterHost(),
+		Name: cfg.Cluster.NodeName, Release: n.releases.presented, Address: n.masterHost(),
 		Members: m.members, Files: m.files, Info: m.reports, Groups: m.groups, Agents: n.activeAgents(r),
 		Tree: integrity.NewReader(n.tree), Items: cfg.Items,
 	})

@@ -85,7 +85,7 @@ func (n *Node) destinations(o Options) (byService [len(notifyServices)][]forward
 		if err != nil {
 			return byService, err
 		}
-		d, err := syslogout.Destination(&set.Syslog[i], host, n.cfg.Testudo.Version)
+		d, err := syslogout.Destination(&set.Syslog[i], host, n.releases.presented)
 		if err != nil {
 			return byService, err
 		}

@@ -10,6 +10,10 @@ type releases struct {
 
 func (n *Node) chooseReleases() error {
 	r, err := release.Parse(n.cfg.Testudo.Version)
-	n.releases = releases{release.NewCurrent(r), release.NewCurrent(r)}
+	stored := r
+	if installed, ok := release.Installed(n.cfg.Home); ok {
+		stored = release.Min(r, installed)
+	}
+	n.releases = releases{release.NewCurrent(r), release.NewCurrent(stored)}
 	return err
 }

@@ -14,7 +14,7 @@ import (
 func (n *Node) publishRole() {
 	r, latest := n.metrics, n.roles.latest
 	status.Publish(r, "", func() identity {
-		return identity{n.cfg.Cluster.NodeName, string(latest().name), n.cfg.Testudo.Version, n.ready()}
+		return identity{n.cfg.Cluster.NodeName, string(latest().name), n.releases.presented.Get().String(), n.ready()}
 	})
 	status.Publish(r, "", func() masterStatus { return latest().master.status() })
 	status.Publish(r, "", func() status.Measurer {

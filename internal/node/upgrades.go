@@ -38,7 +38,7 @@ func (n *Node) addUpgrades(o Options) {
 	n.notify.listeners = append(n.notify.listeners, listener)
 	n.notify.sockets = append(n.notify.sockets, upkeep.Socket{Named: listener, Service: config.UpgradeService.Setting(), Daemon: home.ModulesDaemon})
 	u := upgrade.New(upgrade.Config{
-		Home: n.home, Node: n.cfg.Cluster.NodeName, Version: n.cfg.Testudo.Version, Settings: set, Agents: n.agents.store,
+		Home: n.home, Node: n.cfg.Cluster.NodeName, Release: n.releases.presented, Settings: set, Agents: n.agents.store,
 		AskAgent: n.askAgent, AskTasks: n.roles.askTaskManager, Downloads: o.Downloads, Log: n.log.With(logging.Task("Upgrades")),
 	})
 	n.upgrader = u

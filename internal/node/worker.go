@@ -150,7 +150,7 @@ func (n *Node) workerCluster(r *role, exchanges []member.Exchange) {
 	own, set := cfg.Intervals.Worker, cfg.Testudo
 	w.member = member.NewWorker(member.WorkerConfig{
 		Hello: session.Hello{
-			Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker), Version: set.Version,
+			Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker), Version: n.releases.presented.Get().String(),
 		},
 		Master: cfg.Cluster.MasterAddress(), Port: cfg.Cluster.Port, Finder: n.failover.Follower(),
 		Session:   n.sessionConfig(int64(set.Limits.BundleBytes)),

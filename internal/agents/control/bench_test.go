@@ -14,7 +14,7 @@ func BenchmarkKeepalive(b *testing.B) {
 	const agents = 10000
 	store := openStore(b, agents)
 	m := &fakeStore{sums: map[string]string{"default": "aa"}}
-	h := New(Config{Store: store, Files: m, Groups: &MasterGroups{Store: store}, Events: &fakeEvents{}, Node: "m1", Host: "vm", Version: "4.7.5"})
+	h := New(Config{Store: store, Files: m, Groups: &MasterGroups{Store: store}, Events: &fakeEvents{}, Node: "m1", Host: "vm"})
 	h.Attach(silentLine{})
 	run(b, h)
 	text := keepAlive("Linux |web-01 |5.15.0-91-generic |#101-Ubuntu SMP Tue Nov 14 13:30:08 UTC 2023", "aa")

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/agents/listener"
 	"testudo/internal/agents/traffic"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
@@ -89,9 +90,9 @@ type Config struct {
 	// block or retain text.
 	Answer func(from listener.Peer, text []byte)
 
-	Node    string // this node's name; "undefined" without a cluster
-	Host    string // host name
-	Version string // the manager's version, such as "4.7.5"
+	Node    string           // this node's name; "undefined" without a cluster
+	Host    string           // host name
+	Release *release.Current // the manager's
 	// IsWorker reports whether changed rows must be marked for synchronisation to the
 	// master. nil means never.
 	IsWorker func() bool

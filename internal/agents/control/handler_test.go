@@ -110,7 +110,7 @@ func (m *fakeStore) Assign(_ context.Context, id agent.ID, _ string) (string, er
 
 func newHandler(m *fakeStore) (*Handler, *fakeLine, *fakeEvents) {
 	line, events := &fakeLine{gone: map[string]bool{}}, &fakeEvents{}
-	h := New(Config{Store: m, Files: m, Groups: m, Events: events, Node: "m1", Host: "vm", Version: "4.7.5"})
+	h := New(Config{Store: m, Files: m, Groups: m, Events: events, Node: "m1", Host: "vm"})
 	h.Attach(line)
 	return h, line, events
 }
@@ -398,7 +398,7 @@ func TestManyAgents(t *testing.T) {
 	store := openStore(t, agents)
 	m := &fakeStore{sums: map[string]string{"default": "aa"}}
 	line, events := &fakeLine{}, &fakeEvents{}
-	h := New(Config{Store: store, Files: m, Groups: &MasterGroups{Store: store}, Events: events, Node: "m1", Host: "vm", Version: "4.7.5"})
+	h := New(Config{Store: store, Files: m, Groups: &MasterGroups{Store: store}, Events: events, Node: "m1", Host: "vm"})
 	h.Attach(line)
 	stop := run(t, h)
 	var all sync.WaitGroup

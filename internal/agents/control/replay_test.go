@@ -200,7 +200,7 @@ func (r *recorded) replay(t *testing.T) {
 	events := &fakeEvents{}
 	c := Config{
 		Store: script, Files: script, Groups: &MasterGroups{Store: script.groups(), InCluster: r.node != "undefined"}, Events: events,
-		Node: r.node, Host: "vm", Version: "v4.7.5", IsWorker: func() bool { return r.worker }, AllowHigher: r.allowHigher,
+		Node: r.node, Host: "vm", IsWorker: func() bool { return r.worker }, AllowHigher: r.allowHigher,
 	}
 	if r.worker {
 		c.Groups = &WorkerGroups{Ask: script.askMaster}

@@ -7,15 +7,16 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 )
 
 // LineOptions holds the node's settings that affect how request lines are parsed.
 type LineOptions struct {
 	WantPassword bool
 	Password     agent.Secret
-	UseSourceIP  bool   // default to the peer's address instead of "any"
-	Version      string // the manager's version, such as "4.7.5"
-	AllowHigher  bool   // agents may be newer than the manager
+	UseSourceIP  bool             // default to the peer's address instead of "any"
+	Release      *release.Current // the manager's
+	AllowHigher  bool             // agents may be newer than the manager
 }
 
 // ParseLine parses an agent's request and validates it in the order given in
@@ -101,7 +102,7 @@ func (l *lineReader) part(prefix, word string, size int, ends string) (value str
 
 func (l *lineReader) version(o LineOptions) (string, error) {
 	version, present, err := l.part(" V:", "version", maxVersion, "'")
-	if err == nil && present && !o.AllowHigher && Newer(version, o.Version) {
+	if err == nil && present && !o.AllowHigher && Newer(version, o.Release.Get().String()) {
 		err = refusal("Agent version must be lower or equal to manager version")
 	}
 	return version, err

@@ -16,7 +16,7 @@ import (
 var peer = netip.MustParseAddr("192.0.2.9")
 
 // manager holds the ParseLine options of a manager with default settings.
-var manager = LineOptions{Version: "4.7.5"}
+var manager = LineOptions{}
 
 // refusalText returns the text of the refusal in err, or "" if err is nil.
 func refusalText(t testing.TB, err error) string {
@@ -79,7 +79,7 @@ func TestParseLine_AddressOfThePeer(t *testing.T) {
 		"192.0.2.9": "192.0.2.9", "::ffff:192.0.2.9": "192.0.2.9",
 		"fe80::1%eth0": "FE80:0000:0000:0000:0000:0000:0000:0001",
 	} {
-		o := LineOptions{UseSourceIP: true, Version: "4.7.5"}
+		o := LineOptions{UseSourceIP: true}
 		for _, line := range []string{"OSSEC A:'ab'", "OSSEC A:'ab' IP:'src'"} {
 			if got, err := ParseLine([]byte(line), netip.MustParseAddr(from), o); got.Address != want || err != nil {
 				t.Errorf("%q from %s has %q, %v", line, from, got.Address, err)
@@ -95,7 +95,7 @@ func TestParseLine_AddressOfThePeer(t *testing.T) {
 // docs/protocol/enrolment-messages.md#the-reply that a request line alone can cause.
 func TestParseLine_Refused(t *testing.T) {
 	long := strings.Repeat("x", 256)
-	secret := LineOptions{WantPassword: true, Password: agent.NewSecret("secret"), Version: "4.7.5"}
+	secret := LineOptions{WantPassword: true, Password: agent.NewSecret("secret")}
 	const noLine = "Invalid request for new agent"
 	tests := []struct {
 		line    string
@@ -127,7 +127,7 @@ func TestParseLine_Refused(t *testing.T) {
 		{"OSSEC A:'ab' V:'" + strings.Repeat("1", 2049) + "'", manager, "Unterminated version field"},
 		{"OSSEC A:'ab' V:'" + strings.Repeat("0", 2048) + "'", manager, ""},
 		{"OSSEC A:'ab' V:'v4.8.0'", manager, "Agent version must be lower or equal to manager version"},
-		{"OSSEC A:'ab' V:'v4.8.0'", LineOptions{Version: "4.7.5", AllowHigher: true}, ""},
+		{"OSSEC A:'ab' V:'v4.8.0'", LineOptions{AllowHigher: true}, ""},
 		{"OSSEC A:'ab' G:'a", manager, "Unterminated group field"},
 		{"OSSEC A:'ab' G:'" + strings.Repeat("a", 65537) + "'", manager, "Unterminated group field"},
 		{"OSSEC A:'ab' G:''", manager, "Invalid group name: Empty Group"},
@@ -157,7 +157,7 @@ func TestParseLine_Refused(t *testing.T) {
 // TestParseLine_Order starts with a line in which every field is wrong and corrects one
 // field at a time.
 func TestParseLine_Order(t *testing.T) {
-	o := LineOptions{WantPassword: true, Password: agent.NewSecret("pw"), Version: "4.7.5"}
+	o := LineOptions{WantPassword: true, Password: agent.NewSecret("pw")}
 	for _, tc := range []struct{ line, want string }{
 		{"OSSEC PASS: no OSSEC A:'?' V:'v9.0' G:',' IP:'?' K:'", "Invalid password"},
 		{"OSSEC PASS: pw OSSEC A:'?' V:'v9.0' G:',' IP:'?' K:'", "Invalid agent name: ?"},
@@ -218,7 +218,7 @@ func TestLine_RoundTrip(t *testing.T) {
 		if err := r.Check(); err != nil {
 			t.Fatal(err)
 		}
-		o := LineOptions{WantPassword: password != "", Password: agent.NewSecret(password), Version: "4.7.5"}
+		o := LineOptions{WantPassword: password != "", Password: agent.NewSecret(password)}
 		got, err := ParseLine(r.Line(o.Password), peer, o)
 		if err != nil {
 			t.Fatal(err)
@@ -267,7 +267,7 @@ func FuzzParseLine(f *testing.F) {
 		f.Add([]byte(line), false)
 	}
 	f.Fuzz(func(t *testing.T, line []byte, password bool) {
-		o := LineOptions{WantPassword: password, Password: agent.NewSecret("secret"), Version: "4.7.5"}
+		o := LineOptions{WantPassword: password, Password: agent.NewSecret("secret")}
 		r, err := ParseLine(line, peer, o)
 		if text := refusalText(t, err); err != nil {
 			if strings.Contains(text, "secret") && !strings.Contains(string(line), "secret") {
@@ -278,7 +278,7 @@ func FuzzParseLine(f *testing.F) {
 		if err := r.Check(); err != nil {
 			t.Fatalf("%v: %v", r, err)
 		}
-		reparsed, err := ParseLine(r.Line(o.Password), peer, LineOptions{WantPassword: true, Password: o.Password, Version: "4.7.5"})
+		reparsed, err := ParseLine(r.Line(o.Password), peer, LineOptions{WantPassword: true, Password: o.Password})
 		if bytes.Count(line, []byte(",")) >= agent.MaxGroups-1 {
 			reparsed.Groups = r.Groups // skip the groups: with this many, a second parse may drop more duplicates
 		}

@@ -33,7 +33,7 @@ func TestParseLine_AsRecorded(t *testing.T) {
 		if err := json.Unmarshal(line, &recorded); err != nil {
 			t.Fatal(err)
 		}
-		o := LineOptions{WantPassword: strings.HasPrefix(recorded.Request, "OSSEC PASS: "), Version: "4.7.5"}
+		o := LineOptions{WantPassword: strings.HasPrefix(recorded.Request, "OSSEC PASS: ")}
 		if o.WantPassword {
 			o.Password = agent.NewSecret("secret")
 		}

@@ -98,7 +98,6 @@ func open(t testing.TB, change ...func(*Config)) *testServer {
 	d := newFakeRegistrar()
 	cfg := Config{
 		Addresses: []string{"127.0.0.1"}, Home: home, Registrar: d, Rate: -1, ReadTime: 10 * time.Second,
-		Line: enrolment.LineOptions{Version: "4.7.5"},
 	}
 	for _, c := range change {
 		c(&cfg)

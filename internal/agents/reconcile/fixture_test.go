@@ -159,7 +159,7 @@ func newFixture(t testing.TB, master bool) *fixture {
 	}
 	t.Cleanup(func() { root.Close() })
 	w.Reconciler = New(Config{
-		Home: root, IsMaster: func() bool { return master }, NodeName: "n1", Version: "4.7.5", Agents: w.db, Groups: w.db, Self: w.db, Health: w.board,
+		Home: root, IsMaster: func() bool { return master }, NodeName: "n1", Agents: w.db, Groups: w.db, Self: w.db, Health: w.board,
 		Removed: func(_ context.Context, id agent.ID) error {
 			w.mu.Lock()
 			defer w.mu.Unlock()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -65,7 +66,7 @@ type Config struct {
 	Home     confine.Dir
 	IsMaster func() bool // reports the node's current role; nil means worker
 	NodeName string
-	Version  string // the version reported to the cluster, such as "4.7.5"
+	Release  *release.Current // the version in the node's own row
 	Agents   Agents
 	Groups   Groups
 	Self     Self
@@ -146,11 +147,18 @@ func (r *Reconciler) Run(ctx context.Context) error {
 			}
 		})
 	}
+	presented := r.cfg.Release.Changed()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	full := time.Now() // time of the next full comparison
 	due := full
 	var rest time.Time // end of the cooldown, which limits comparisons to about 10% of the time
+	renew := func() {
+		r.forgetSelf()
+		full = time.Now()
+		due = full
+		timer.Reset(0)
+	}
 	for {
 		select {
 		case <-ctx.Done():
@@ -165,10 +173,10 @@ func (r *Reconciler) Run(ctx context.Context) error {
 				timer.Reset(time.Until(due))
 			}
 		case <-r.cfg.Replaced:
-			r.forgetSelf()
-			full = time.Now()
-			due = full
-			timer.Reset(0)
+			renew()
+		case <-presented:
+			presented = r.cfg.Release.Changed()
+			renew()
 		case <-timer.C:
 			start := time.Now()
 			full = r.next(ctx, full)

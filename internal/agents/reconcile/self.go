@@ -28,7 +28,7 @@ func (r *Reconciler) updateSelf(ctx context.Context) error {
 	columns := parseOSRelease(string(release))
 	machine := readMachine()
 	columns["os_uname"], columns["os_arch"] = machine.uname(), machine.arch
-	columns["version"] = "Wazuh v" + r.cfg.Version
+	columns["version"] = "Wazuh v" + r.cfg.Release.Get().String()
 	columns["manager_host"], columns["node_name"] = host, r.cfg.NodeName
 	columns["connection_status"], columns["sync_status"], columns["group_config_status"] = "active", "synced", "synced"
 	for name, value := range columns {

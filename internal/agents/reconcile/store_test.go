@@ -96,7 +96,7 @@ func TestReconciler_OverARealDatabase(t *testing.T) {
 	}
 	defer root.Close()
 	db := database{store}
-	r := reconcile.New(reconcile.Config{Home: root, NodeName: "w1", Version: "4.7.5", Agents: db, Groups: db, Self: db})
+	r := reconcile.New(reconcile.Config{Home: root, NodeName: "w1", Agents: db, Groups: db, Self: db})
 	const agents = 3000
 	writeKeys(t, home, agents)
 	result, err := r.Round(ctx)

@@ -228,7 +228,7 @@ var peer = netip.MustParseAddr("192.0.2.7")
 // request parses an agent's request line.
 func request(t testing.TB, line string) enrolment.Request {
 	t.Helper()
-	r, err := enrolment.ParseLine([]byte(line), peer, enrolment.LineOptions{Version: "4.7.5"})
+	r, err := enrolment.ParseLine([]byte(line), peer, enrolment.LineOptions{})
 	if err != nil {
 		t.Fatalf("%s: %v", line, err)
 	}

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/agents/taskdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
@@ -26,7 +27,7 @@ import (
 type Config struct {
 	Home     confine.Dir
 	Node     string
-	Version  string // of the node, such as "4.7.5"; the default version of upgrades
+	Release  *release.Current // of the node; the default version of upgrades
 	Settings config.Upgrades
 	Agents   interface {
 		AgentInfo(ctx context.Context, id agent.ID) (agentdb.Page, error)
@@ -113,7 +114,7 @@ func (u *Upgrader) complete(r *request) *failure {
 		return nil
 	}
 	p.File, p.Installer = "", ""
-	if p.Version = "v" + strings.TrimPrefix(cmp.Or(p.Version, u.c.Version), "v"); !plainWord.MatchString(p.Version) {
+	if p.Version = "v" + strings.TrimPrefix(cmp.Or(p.Version, u.c.Release.Get().String()), "v"); !plainWord.MatchString(p.Version) {
 		return errParameter
 	}
 	return nil
@@ -167,7 +168,7 @@ func (u *Upgrader) plan(ctx context.Context, r *request) (jobs map[agent.ID]*job
 			refused = t.check()
 		}
 		if refused == nil && r.Command == commandUpgrade && !p.Force {
-			refused = t.checkVersion(p.Version, u.c.Version)
+			refused = t.checkVersion(p.Version, u.c.Release.Get().String())
 		}
 		if refused == nil && (jobs[id] != nil || u.isTaken(id)) {
 			refused = errUpgrading

@@ -72,7 +72,7 @@ func newWorld(t *testing.T, agents ...target) *world {
 	t.Cleanup(repository.Close)
 	w.tasks = &TaskManager{DB: taskdb.New(filepath.Join(dir, taskFile)), Timeout: time.Hour, Keep: time.Hour, Log: log}
 	w.config = Config{
-		Home: home, Node: "w1", Version: "4.7.5", Settings: config.Upgrades{Repository: repository.URL, ChunkSize: 64, Parallel: 2},
+		Home: home, Node: "w1", Settings: config.Upgrades{Repository: repository.URL, ChunkSize: 64, Parallel: 2},
 		Agents: w, AskAgent: w.askAgent, Log: log,
 		AskTasks: func(ctx context.Context, message []byte) ([]byte, error) { return w.tasks.Answer(ctx, message), nil },
 	}

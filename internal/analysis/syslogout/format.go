@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/forward"
+	"testudo/internal/installation/release"
 )
 
 const (
@@ -22,7 +23,7 @@ const (
 type formatter struct {
 	format  string // see config.SyslogOutput
 	host    string
-	version string
+	version *release.Current
 }
 
 // append appends the message for a to dst, which must be empty.
@@ -34,7 +35,7 @@ func (f formatter) append(dst []byte, a *forward.Alert) []byte {
 		return m[:min(len(m), maxDatagram)]
 	case "cef":
 		m.head("CEF:0|Wazuh Inc.|Wazuh|v%s|%d|%s|%d|dvc=%s cs1=%s cs1Label=Location",
-			f.version, a.RuleID, a.Description, min(a.Level, 10), f.host, a.Origin)
+			f.version.Get(), a.RuleID, a.Description, min(a.Level, 10), f.host, a.Origin)
 		m.field(" cat=", a.Groups[0], "")
 		m.field(" src=", a.SrcIP, "")
 		m.port(" dpt=", a.DstPort, "")

@@ -16,6 +16,7 @@ import (
 
 	"testudo/internal/analysis/forward"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
 )
 
 const (
@@ -30,8 +31,8 @@ const (
 )
 
 // Destination returns the destination for a <syslog_output> section. host is the name of
-// this machine, and version the version that CEF messages show, such as "4.7.5".
-func Destination(c *config.SyslogOutput, host, version string) (forward.Destination, error) {
+// this machine, and version the release that CEF messages show.
+func Destination(c *config.SyslogOutput, host string, version *release.Current) (forward.Destination, error) {
 	address := net.JoinHostPort(c.Server, strconv.Itoa(c.Port))
 	filter, err := forward.NewFilter(c.AlertFilter)
 	if err != nil {

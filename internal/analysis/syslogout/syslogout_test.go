@@ -33,7 +33,7 @@ func listen(t *testing.T, address string) *net.UDPConn {
 func destination(t *testing.T, server *net.UDPConn, c config.SyslogOutput) forward.Destination {
 	t.Helper()
 	c.Server, c.Port = "127.0.0.1", server.LocalAddr().(*net.UDPAddr).Port
-	d, err := Destination(&c, "m.example.com", "4.7.5")
+	d, err := Destination(&c, "m.example.com", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func TestFormatter_Limits(t *testing.T) {
 		{"long log", textAlert(t, "d", "root", long), 61439, "xx.."},
 		{"no user", textAlert(t, "d", "(none)", "log"), 163, "dstip: 192.0.2.2; log"},
 	} {
-		if got := string(formatter{"default", "m", ""}.append(nil, test.alert)); len(got) != test.length || !strings.HasSuffix(got, test.end) {
+		if got := string(formatter{"default", "m", nil}.append(nil, test.alert)); len(got) != test.length || !strings.HasSuffix(got, test.end) {
 			t.Errorf("%s: %d bytes that end in %q", test.name, len(got), got[len(got)-30:])
 		}
 	}

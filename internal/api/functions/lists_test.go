@@ -96,7 +96,7 @@ func TestNodes_BeyondOnePage(t *testing.T) {
 	for i := range workers {
 		workers[i] = member.Member{Name: fmt.Sprint("w", i), Type: "worker", Version: fmt.Sprintf("4.%d.0", i)}
 	}
-	nodes := nodeinfo.NewMaster(nodeinfo.MasterConfig{Name: "m", Version: "4.7.5", Members: func() []member.Member { return workers }})
+	nodes := nodeinfo.NewMaster(nodeinfo.MasterConfig{Name: "m", Members: func() []member.Member { return workers }})
 	table := Table(Deps{Nodes: nodes})
 	f := table[slices.IndexFunc(table, func(f dapi.Function) bool { return f.Name == "get_nodes_info" })]
 	for args, want := range map[string]int{

@@ -76,7 +76,7 @@ func newWorldOver(t *testing.T, external bool) *world {
 	w.store = openStore(t, w.dir)
 	fill(t, w.store)
 	w.info = &recordedNodes{Master: nodeinfo.NewMaster(nodeinfo.MasterConfig{
-		Name: "m3", Version: "4.7.5", Address: "127.0.0.1",
+		Name: "m3", Address: "127.0.0.1",
 		Members: func() []member.Member {
 			return []member.Member{
 				{Name: "w3", Type: "worker", Version: "4.7.5", Address: "127.0.0.1"},

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/result"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 )
 
@@ -27,11 +28,11 @@ const (
 
 // Config describes the node that the functions run on.
 type Config struct {
-	Dir      string      // the installation directory
-	Home     confine.Dir // Dir, opened for confined access
-	Version  string      // e.g. "4.7.5"; used if the installation doesn't record a version
-	Alone    bool        // the cluster is disabled; replies say "manager" instead of a node name
-	Embedded []string    // daemons that this process replaces
+	Dir      string           // the installation directory
+	Home     confine.Dir      // Dir, opened for confined access
+	Release  *release.Current // the version that the node presents
+	Alone    bool             // the cluster is disabled; replies say "manager" instead of a node name
+	Embedded []string         // daemons that this process replaces
 
 	// Starting reports whether a daemon listed in Embedded is still starting. If
 	// Starting is nil, all of them count as running.

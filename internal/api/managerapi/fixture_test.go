@@ -67,7 +67,7 @@ func (h *fixture) build(cfg Config) {
 		h.t.Fatal(err)
 	}
 	h.t.Cleanup(func() { root.Close() })
-	cfg.Dir, cfg.Home, cfg.Version, cfg.UID, cfg.GID = h.dir, root, "4.7.5", -1, -1
+	cfg.Dir, cfg.Home, cfg.UID, cfg.GID = h.dir, root, -1, -1
 	cfg.Embedded = []string{"wazuh-clusterd", "wazuh-db"}
 	h.api = New(cfg)
 }

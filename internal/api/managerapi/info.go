@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"strings"
 	"time"
 
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/result"
 )
 
-// The file in which the Wazuh installer records the version, type and date of the
+// The file in which the Wazuh installer records the type and date of the
 // installation, and its size limit.
 const (
 	installFile     = "framework/wazuh/core/wazuh.json"
@@ -20,9 +19,8 @@ const (
 
 // installInfo is the content of installFile.
 type installInfo struct {
-	Type    string `json:"install_type"`
-	Version string `json:"wazuh_version"`
-	Date    string `json:"installation_date"`
+	Type string `json:"install_type"`
+	Date string `json:"installation_date"`
 }
 
 // basicInfo is the reply to get_basic_info. The field order matches Wazuh's.
@@ -49,7 +47,7 @@ func (a *API) info(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result, 
 		name, _ := now.Zone()
 		return r.Add(basicInfo{
 			Path:    a.cfg.Dir,
-			Version: cmp.Or(install.Version, "v"+strings.TrimPrefix(a.cfg.Version, "v")),
+			Version: "v" + a.cfg.Release.Get().String(),
 			Date:    result.Time(installDate(install.Date, now)),
 			Type:    cmp.Or(install.Type, "server"),
 			Agents:  "unlimited", OpenSSL: a.openSSL(ctx),

@@ -187,7 +187,7 @@ func newModel(t *testing.T, seed uint64) *model {
 		groups := NewMaster(MasterConfig{StartDelay: 5 * time.Second, Early: early}, m.groups)
 		info := agentinfo.NewMaster(agentinfo.MasterConfig{}, m.lives)
 		node := member.NewMaster(member.MasterConfig{
-			NodeName: "boss", Cluster: "wazuh", Version: "4.7.5", Session: session.Config{Key: m.key},
+			NodeName: "boss", Cluster: "wazuh", Session: session.Config{Key: m.key},
 			Limits: member.AdmissionLimits{Connections: 100, PerAddress: 100, StrangersPerAddress: 50},
 			Log:    slog.New(slog.DiscardHandler),
 		}, groups, info)

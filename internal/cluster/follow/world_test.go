@@ -118,7 +118,7 @@ func (w *world) serve(name string, l net.Listener, announcer *Announcer) *node {
 		exchanges = append(exchanges, announcer)
 	}
 	master := member.NewMaster(member.MasterConfig{
-		NodeName: name, Cluster: "wazuh", Version: "4.7.5", Log: n.lines.Logger(),
+		NodeName: name, Cluster: "wazuh", Log: n.lines.Logger(),
 		Limits:  member.AdmissionLimits{Connections: 10, PerAddress: 10, StrangersPerAddress: 10},
 		Session: session.Config{Key: peertest.NewKey(w, peertest.Key), Home: w.newHome()},
 	}, exchanges...)

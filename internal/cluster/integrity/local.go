@@ -88,7 +88,7 @@ func (l *localTree) run(ctx context.Context) error {
 func (l *localTree) loop(ctx context.Context, wake <-chan struct{}) error {
 	period := time.NewTicker(l.cfg.Recalculate)
 	defer period.Stop()
-	announced := slog.LevelInfo
+	announced, presented := slog.LevelInfo, l.cfg.Release.Changed()
 	var askers []chan<- scanned
 	for {
 		l.answer(ctx, askers, l.recalculate(ctx, announced))
@@ -98,6 +98,11 @@ func (l *localTree) loop(ctx context.Context, wake <-chan struct{}) error {
 			askers, announced, l.last = l.moreAskers(asker), slog.LevelDebug, lastScan{}
 		case <-period.C:
 			announced = slog.LevelInfo
+		case <-presented:
+			announced, presented = slog.LevelDebug, l.cfg.Release.Changed()
+			l.mu.Lock()
+			l.recordLocked()
+			l.mu.Unlock()
 		case <-wake:
 			announced = slog.LevelDebug
 		case <-ctx.Done():
@@ -210,16 +215,25 @@ func (l *localTree) accept(next *generation) *generation {
 	}
 	l.current = next
 	l.cfg.States.Set(l.cfg.Node, ownRows(l.cfg.Node, next))
-	l.cfg.States.SetNode(filestate.NodeState{
-		Node: l.cfg.Node, Role: "master", Version: l.cfg.Version, Connected: true, ConnectedSince: l.started,
-		LastCheck: next.at, LastSync: next.at, InStepSince: next.at, Files: next.manifest.Len(), ManifestSum: next.manifest.Sum(),
-	})
+	l.recordLocked()
 	l.cfg.Metrics.Set(manifestFiles, float64(next.manifest.Len()))
 	l.absent.refresh(next)
 	for wake := range l.waiting {
 		wakeup.Notify(wake)
 	}
 	return next
+}
+
+// recordLocked saves the master's own state, once it has a generation.
+func (l *localTree) recordLocked() {
+	g := l.current
+	if g == nil {
+		return
+	}
+	l.cfg.States.SetNode(filestate.NodeState{
+		Node: l.cfg.Node, Role: "master", Version: l.cfg.Release.Get().String(), Connected: true, ConnectedSince: l.started,
+		LastCheck: g.at, LastSync: g.at, InStepSince: g.at, Files: g.manifest.Len(), ManifestSum: g.manifest.Sum(),
+	})
 }
 
 func reasons(scan *filetree.Scan) map[string]string {

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -27,7 +28,7 @@ import (
 // (docs/configuration.md#clusterjson).
 type MasterConfig struct {
 	Node           string
-	Version        string
+	Release        *release.Current // shown in the master's own state
 	Items          manifest.Items
 	Recalculate    time.Duration
 	MaxLocked      time.Duration // after this time, a worker's unfinished check stops blocking its next one

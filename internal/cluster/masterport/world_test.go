@@ -93,7 +93,7 @@ func (w world) master(l net.Listener, lines *peertest.Lines) (_ *member.Master, 
 	w.check(err)
 	w.Cleanup(func() { _ = home.Close() })
 	m := member.NewMaster(member.MasterConfig{
-		NodeName: "master", Cluster: "wazuh", Version: "4.7.5", Log: lines.Logger(),
+		NodeName: "master", Cluster: "wazuh", Log: lines.Logger(),
 		Limits:  member.AdmissionLimits{Connections: 100, PerAddress: 2, StrangersPerAddress: 2},
 		Session: session.Config{Key: peertest.NewKey(w, peertest.Key), Home: home},
 	})

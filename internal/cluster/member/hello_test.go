@@ -62,8 +62,9 @@ var refusals = []refusal{
 	{"the master's own name", "master wazuh worker 4.7.5", fault.SameAsMaster, ""},
 	{"the master's own name comes before the cluster's", "master other worker 4.7.5", fault.SameAsMaster, ""},
 	{"another cluster", "w1 other worker 4.7.5", fault.WrongCluster, ""},
-	{"another cluster comes before the version", "w1 other worker 4.7.4", fault.WrongCluster, ""},
-	{"another version", "w1 wazuh worker 4.7.4", fault.WrongVersion, ""},
+	{"another cluster comes before the version", "w1 other worker 5.0.0", fault.WrongCluster, ""},
+	{"too old", "w1 wazuh worker 4.3.11", fault.WrongVersion, ""},
+	{"too new", "w1 wazuh worker 5.0.0", fault.WrongVersion, ""},
 	{"version with a v", "w1 wazuh worker v4.7.5", fault.WrongVersion, ""},
 	{"a name in use comes first", "taken other worker 4.7.4", fault.DuplicateName, "taken"},
 	{"no name", " wazuh worker 4.7.5", fault.Unspecified, "node name"},
@@ -95,7 +96,8 @@ func TestMaster_RefusesHello(t *testing.T) {
 		if w.names() != "taken" {
 			t.Errorf("members %s", w.names())
 		}
-		w.lines.Want(t, "Internal error processing request 'b'hello'': Error 3030", "Error 3028 - Worker node ID already exists: taken")
+		w.lines.Want(t, "Internal error processing request 'b'hello'': Error 3030", "Error 3028 - Worker node ID already exists: taken",
+			"the worker w1 has version 4.3.11, but this master accepts only 4.4.0 and later")
 	})
 }
 

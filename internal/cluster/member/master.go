@@ -16,6 +16,7 @@ import (
 	"testudo/internal/cluster/session"
 	"testudo/internal/cluster/wire"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -25,7 +26,7 @@ import (
 type MasterConfig struct {
 	NodeName string
 	Cluster  string
-	Version  string // workers must have the same version
+	Release  *release.Current // the master's own; workers may have any supported one
 	Session  session.Config
 	Limits   AdmissionLimits
 
@@ -43,6 +44,7 @@ type Master struct {
 	exchanges []Exchange
 	admission admission
 	strangers logging.Refusals
+	untested  sync.Once // of warnOfUntested
 	members   registry
 	history   history
 }
@@ -188,12 +190,13 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 	if err != nil {
 		m.cfg.Metrics.Inc(refusedTotal, "hello")
 		m.history.refuse(h, hostOf(conn.RemoteAddr()), err)
-		m.strangers.Log(stranger, slog.LevelError, "Internal error processing request 'b'hello'': "+logging.Quote(fault.From(err).Error()), address(conn))
+		m.strangers.Log(stranger, slog.LevelError, "Internal error processing request 'b'hello'': "+logging.Quote(fault.From(err).Error()), address(conn), m.refusalHint(h, err))
 		s.Refuse(h, err)
 		return
 	}
 	v.known()
 	m.history.welcome(w)
+	m.warnOfUntested(h)
 	m.serveMember(ctx, w, h)
 }
 

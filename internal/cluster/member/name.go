@@ -37,7 +37,7 @@ func (m *Master) check(h session.Hello) error {
 	switch {
 	case h.Cluster != m.cfg.Cluster:
 		err = fault.New(fault.WrongCluster, nil)
-	case h.Version != m.cfg.Version:
+	case !m.speaks(h.Version):
 		err = fault.New(fault.WrongVersion, nil)
 	case !nodeType.MatchString(h.Type):
 		err = fault.New(fault.Unspecified, fmt.Sprintf("node type %.32q: 1 to 32 letters, digits, '_', '-'", h.Type))

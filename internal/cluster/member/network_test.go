@@ -21,7 +21,7 @@ func onSockets(t *testing.T, host string, change func(*MasterConfig)) (*Master, 
 	t.Helper()
 	log := peertest.NewLines()
 	cfg := MasterConfig{
-		NodeName: "master", Cluster: "wazuh", Version: "4.7.5", Log: log.Logger(),
+		NodeName: "master", Cluster: "wazuh", Log: log.Logger(),
 		Limits: AdmissionLimits{Connections: 100, PerAddress: 100, StrangersPerAddress: 100},
 	}
 	cfg.Session.Key = peertest.NewKey(t, peertest.Key)
@@ -128,7 +128,7 @@ func TestNetwork_Package(t *testing.T) {
 	})
 	dir, root := homeRoot(t)
 	log := peertest.NewLines()
-	cfg := MasterConfig{NodeName: "master", Cluster: "wazuh", Version: "4.7.5", Log: log.Logger(),
+	cfg := MasterConfig{NodeName: "master", Cluster: "wazuh", Log: log.Logger(),
 		Limits: AdmissionLimits{Connections: 10, PerAddress: 10, StrangersPerAddress: 10}}
 	cfg.Session.Key, cfg.Session.Home = peertest.NewKey(t, peertest.Key), root
 	m := NewMaster(cfg, receive)

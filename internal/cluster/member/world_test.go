@@ -50,7 +50,7 @@ func newWorld(t *testing.T, change func(*MasterConfig), exchanges ...Exchange) *
 	t.Helper()
 	w := &world{t: t, network: memnet.New(), lines: peertest.NewLines(), served: make(chan error, 1)}
 	cfg := MasterConfig{
-		NodeName: "master", Cluster: "wazuh", Version: "4.7.5", Log: w.lines.Logger(),
+		NodeName: "master", Cluster: "wazuh", Log: w.lines.Logger(),
 		Limits: AdmissionLimits{Connections: 1024, PerAddress: 256, StrangersPerAddress: 64},
 	}
 	w.home, cfg.Session.Home = homeRoot(t)

@@ -47,7 +47,7 @@ func (m *Master) Nodes(f NodeFilter) (nodes []Node, total int, err error) {
 }
 
 func (m *Master) self() Node {
-	return Node{Name: m.cfg.Name, Type: typeMaster, Version: m.cfg.Version, Address: m.cfg.Address}
+	return Node{Name: m.cfg.Name, Type: typeMaster, Version: m.cfg.Release.Get().String(), Address: m.cfg.Address}
 }
 
 func nodeOf(w *member.Member) Node {

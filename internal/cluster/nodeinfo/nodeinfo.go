@@ -14,6 +14,7 @@ import (
 	"testudo/internal/cluster/integrity"
 	"testudo/internal/cluster/member"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/release"
 )
 
 // Commands that a worker sends to its master.
@@ -107,9 +108,9 @@ type (
 // MasterConfig configures a Master. Only Members is required; a nil component is
 // reported as idle.
 type MasterConfig struct {
-	Name    string // this node's name
-	Version string // the version that this node presents to others
-	Address string // the first entry of <nodes>
+	Name    string           // this node's name
+	Release *release.Current // the version that this node presents to others
+	Address string           // the first entry of <nodes>
 
 	Members func() []member.Member
 	Files   FileSync

@@ -14,15 +14,15 @@ import (
 
 // world holds the cluster state that the fake components of a Master report.
 type world struct {
-	name, version, address string
-	members                []member.Member
-	status                 map[string]*Status
-	active                 map[string]int
+	name, address string
+	members       []member.Member
+	status        map[string]*Status
+	active        map[string]int
 }
 
 func (w *world) master() *Master {
 	return NewMaster(MasterConfig{
-		Name: w.name, Version: w.version, Address: w.address,
+		Name: w.name, Address: w.address,
 		Members: func() []member.Member { return w.members },
 		Files:   filesOf{w}, Info: infoOf{w}, Groups: groupsOf{w}, Agents: w,
 	})
@@ -73,7 +73,7 @@ func worldOf(h Health) *world {
 	for _, n := range h.Nodes {
 		w.active[n.Name] = n.ActiveAgents
 		if n.Status == nil {
-			w.name, w.version, w.address = n.Name, n.Version, n.Address
+			w.name, w.address = n.Name, n.Address
 			continue
 		}
 		w.status[n.Name] = n.Status
@@ -89,7 +89,7 @@ var noon = time.Date(2026, 11, 22, 12, 0, 0, 123456000, time.UTC)
 // smallCluster returns a master with two workers. W2 has only just connected.
 func smallCluster() *world {
 	return &world{
-		name: "master", version: "4.7.5", address: "192.0.2.1",
+		name: "master", address: "192.0.2.1",
 		members: []member.Member{
 			{Name: "w1", Type: "worker", Version: "4.7.5", Address: "192.0.2.2", Connected: noon, LastKeepAlive: noon.Add(time.Minute)},
 			{Name: "W2", Type: "worker", Version: "4.7.6", Address: "192.0.2.3", Connected: noon},

@@ -24,6 +24,9 @@ var (
 	Newest = Release{4, 14, 7}
 )
 
+// SupportedRange describes the releases for which [Release.IsSupported] holds, for messages.
+const SupportedRange = "4.4.0 and later 4.x releases"
+
 var form = regexp.MustCompile(`^([0-9]{1,5})\.([0-9]{1,5})\.([0-9]{1,5})$`)
 
 // Parse parses a version as it appears in a hello: three numbers joined by dots.
@@ -52,5 +55,16 @@ func (r Release) Since(major, minor, patch int) bool {
 	return r.Compare(Release{major, minor, patch}) >= 0
 }
 
+// Min returns the older of two releases.
+func Min(a, b Release) Release {
+	if a.Compare(b) <= 0 {
+		return a
+	}
+	return b
+}
+
 // IsSupported reports whether Testudo speaks the cluster protocol of r.
 func (r Release) IsSupported() bool { return r.Major == Oldest.Major && r.Compare(Oldest) >= 0 }
+
+// IsUntested reports whether r is newer than [Newest].
+func (r Release) IsUntested() bool { return r.Compare(Newest) > 0 }

@@ -54,7 +54,7 @@ func (r *fakeRegistrar) listen(t *testing.T, password string) string {
 	ctx, end := context.WithCancel(context.Background())
 	server, err := enrolport.Listen(ctx, enrolport.Config{
 		Addresses: []string{"127.0.0.1"}, Home: root.Name(), Certificate: "cert", Key: "key", Registrar: r, Rate: -1,
-		Line: enrolment.LineOptions{WantPassword: password != "", Password: agent.NewSecret(password), Version: "4.7.5"},
+		Line: enrolment.LineOptions{WantPassword: password != "", Password: agent.NewSecret(password)},
 	})
 	if err != nil {
 		end()

@@ -57,7 +57,7 @@ func serveHome(t *testing.T, c localsock.Commands) (home string) {
 // master returns the commands of a fake master with one worker.
 func master() localsock.Commands {
 	m := nodeinfo.NewMaster(nodeinfo.MasterConfig{
-		Name: "m", Version: "4.7.5", Address: "192.0.2.1",
+		Name: "m", Address: "192.0.2.1",
 		Members: func() []member.Member {
 			return []member.Member{{Name: "w1", Type: "worker", Version: "4.7.5", Address: "192.0.2.2"}}
 		},

@@ -133,7 +133,7 @@ func (c *Cluster) Elect(name string, lease ledger.Lease) *Node {
 	}
 	n.close = append(n.close, func() { _ = spool.Close() })
 	cfg := integrity.MasterConfig{
-		Node: n.Name, Version: "4.7.5", Items: c.Config.Items, Recalculate: own.RecalculateIntegrity, MaxLocked: own.MaxLockedIntegrityTime,
+		Node: n.Name, Items: c.Config.Items, Recalculate: own.RecalculateIntegrity, MaxLocked: own.MaxLockedIntegrityTime,
 		ReceiveTimeout: com.TimeoutReceivingFile, MaxZip: com.MaxZipSize, MinZip: com.MinZipSize,
 		Tolerance: com.ZipLimitTolerance, Level: com.CompressLevel,
 		Limits:  manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
@@ -148,7 +148,7 @@ func (c *Cluster) Elect(name string, lease ledger.Lease) *Node {
 		c.T.Fatal(err)
 	}
 	master := member.NewMaster(member.MasterConfig{
-		NodeName: n.Name, Cluster: "wazuh", Version: "4.7.5", Session: c.session(root, n),
+		NodeName: n.Name, Cluster: "wazuh", Session: c.session(root, n),
 		Limits:     member.AdmissionLimits{Connections: 100, PerAddress: 100, StrangersPerAddress: 50},
 		CheckEvery: own.CheckWorkerLastKeepAlive, MaxSilence: own.MaxAllowedTimeWithoutKeepAlive,
 		ProbeTimeout: 5 * time.Second, Log: n.logger(),

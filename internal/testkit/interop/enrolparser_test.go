@@ -93,7 +93,7 @@ func (s *service) askPort(line string, groups []string) {
 	}
 	defer conn.Close()
 	answer := s.exchange(conn, []byte(line))
-	request, err := enrolment.ParseLine([]byte(line), netip.MustParseAddr("127.0.0.1"), enrolment.LineOptions{Version: "4.7.5"})
+	request, err := enrolment.ParseLine([]byte(line), netip.MustParseAddr("127.0.0.1"), enrolment.LineOptions{})
 	var refusal *enrolment.Refusal
 	if !errors.As(err, &refusal) {
 		refusal = groupRefusal(request.Groups, groups)
