@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -53,6 +54,9 @@ func (c *initCmd) createUnattended(e *env, dir string) (err error) {
 	if c.Name == "" {
 		if c.Name, err = os.Hostname(); err != nil {
 			return fmt.Errorf("name the node after this machine: %w; give --name", err)
+		}
+		if c.Role == string(config.Worker) { // later Wazuh masters refuse names with dots
+			c.Name = strings.ReplaceAll(c.Name, ".", "-")
 		}
 	}
 	if _, err := c.create(e.ctx, dir, true); err != nil {
