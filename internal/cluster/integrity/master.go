@@ -354,10 +354,9 @@ func (c *masterSession) sync(ctx context.Context, g *generation, diff manifest.D
 	began := time.Now()
 	log.Info(fmt.Sprintf("Files to create in worker: %d | Files to update in worker: %d | Files to delete in worker: %d",
 		len(diff.Missing), len(diff.Shared), len(diff.Extra)))
-	large := c.s.PeerHas(session.FeatureLarge)
 	source := c.m.pack
 	source.committed = g.committed
-	p, err := source.pack(ctx, diff, c.limit.current, large)
+	p, err := source.pack(ctx, diff, c.room())
 	if err != nil {
 		c.syncFailed(ctx, log, err)
 		return
@@ -385,6 +384,15 @@ func (c *masterSession) sync(ctx context.Context, g *generation, diff manifest.D
 		c.synced(began)
 	}
 	log.Info(fmt.Sprintf("Finished in %.3fs.", time.Since(began).Seconds()))
+}
+
+// room returns the size of the next package for this worker.
+func (c *masterSession) room() packageRoom {
+	room := packageRoom{packed: c.limit.current, large: c.s.PeerHas(session.FeatureLarge)}
+	if !c.s.PeerIsTestudo() && c.s.Release().LimitsInflation() {
+		room.inflated = c.m.cfg.MaxZip
+	}
+	return room
 }
 
 func (c *masterSession) syncFailed(ctx context.Context, log *slog.Logger, err error) {

@@ -40,29 +40,40 @@ type packer struct {
 	committed *committedFiles // the source of all files but client.keys; nil without a ledger
 }
 
+// packageRoom is the size of the packages that one worker accepts
+// (docs/protocol/integrity-exchange.md#size-limit).
+type packageRoom struct {
+	packed   int64 // compressed bytes of all files
+	large    bool  // a file above packed is accepted, if it is sent on its own
+	inflated int64 // bytes of all files and the metadata after decompression; 0 for no limit
+}
+
 // outgoing is a package of files to be sent to a worker. It holds the worker's changed
 // and missing files, in order, up to the size limit.
 type outgoing struct {
 	*packer
 	difference manifest.Difference // all differing files, including those that are left out
-	limit      int64
-	large      bool                      // the worker accepts a file larger than limit, if it is sent on its own
+	room       packageRoom
 	leftOut    map[string]string         // files left out: path to reason
 	ready      map[string]*bundle.Packed // files above largeFile, compressed in advance and not yet written, by path
 
 	// The remaining fields track the progress of writeTo.
-	remaining int64
+	remaining int64 // of room.packed
+	inflated  int64 // bytes after decompression, with the metadata
 	files     int
 	shared    int  // number of entries of difference.Shared written or left out so far
 	missing   int  // the same for difference.Missing
 	full      bool // the size limit was reached; the remaining files go in the next package
 }
 
-// pack prepares a package of at most limit bytes. The caller must release it.
-func (p *packer) pack(ctx context.Context, d manifest.Difference, limit int64, large bool) (*outgoing, error) {
+// pack prepares a package that fits into room. The caller must release it.
+func (p *packer) pack(ctx context.Context, d manifest.Difference, room packageRoom) (*outgoing, error) {
 	out := &outgoing{
-		packer: p, difference: d, limit: limit, remaining: limit, large: large,
+		packer: p, difference: d, room: room, remaining: room.packed,
 		leftOut: make(map[string]string), ready: make(map[string]*bundle.Packed),
+	}
+	if room.inflated > 0 {
+		out.inflated = manifest.Difference{Extra: d.Extra}.JSONSize() - manifest.Difference{}.JSONSize()
 	}
 	total := int64(0)
 	for _, entries := range [][]manifest.Entry{d.Shared, d.Missing} {
@@ -70,7 +81,7 @@ func (p *packer) pack(ctx context.Context, d manifest.Difference, limit int64, l
 			e := &entries[i]
 			if why := out.exclusion(e); why != "" {
 				out.leftOut[e.Path] = why
-			} else if e.Size > largeFile && total <= limit {
+			} else if e.Size > largeFile && total <= room.packed {
 				packed, err := p.get(ctx, e)
 				if ctx.Err() != nil {
 					out.release()
@@ -92,12 +103,23 @@ func (p *packer) pack(ctx context.Context, d manifest.Difference, limit int64, l
 // or "".
 func (p *outgoing) exclusion(e *manifest.Entry) string {
 	switch {
-	case e.Size > p.limit && !p.large:
-		return fmt.Sprintf(reasonTooLarge, e.Size, p.limit)
+	case e.Size > p.room.packed && !p.room.large:
+		return fmt.Sprintf(reasonTooLarge, e.Size, p.room.packed)
+	case p.inflatedSize(e) > p.room.inflated:
+		return fmt.Sprintf(reasonTooLarge, p.inflatedSize(e), p.room.inflated)
 	case bundle.CheckPath(e.Path) != nil:
 		return reasonName
 	}
 	return ""
+}
+
+// inflatedSize returns how many bytes a file and its metadata count towards room.inflated:
+// as many as a package with only this file has, or 0 if there is no such limit.
+func (p *outgoing) inflatedSize(e *manifest.Entry) int64 {
+	if p.room.inflated == 0 {
+		return 0
+	}
+	return e.Size + manifest.Difference{Missing: []manifest.Entry{*e}}.JSONSize()
 }
 
 func (p *outgoing) release() {
@@ -185,9 +207,9 @@ func (p *outgoing) write(bw *bundle.Writer, b *batch, handled *int) error {
 			p.leftOut[e.Path] = b.reasons[i]
 		}
 		if packed := b.packed[i]; packed != nil {
-			size := bundle.MemberSize(e.Path, packed.Size())
-			alone := p.large && p.files == 0
-			if size > p.remaining && !alone {
+			size, inflated := bundle.MemberSize(e.Path, packed.Size()), p.inflatedSize(&e)
+			alone := p.room.large && p.files == 0
+			if size > p.remaining && !alone || p.inflated+inflated > p.room.inflated {
 				p.full = true
 				return nil
 			}
@@ -195,6 +217,7 @@ func (p *outgoing) write(bw *bundle.Writer, b *batch, handled *int) error {
 				return err
 			}
 			p.remaining -= size
+			p.inflated += inflated
 			p.files++
 		}
 		*handled++

@@ -91,7 +91,7 @@ func TestOutgoing_LeavesOutUnsendableFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.Missing[3].Size = 1 << 30
-	p, err := pack.pack(t.Context(), d, 64<<20, false)
+	p, err := pack.pack(t.Context(), d, packageRoom{packed: 64 << 20})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestOutgoing_FileThatHasGrown(t *testing.T) {
 		d.Shared = append(d.Shared, f.entry(t, path, was))
 		f.entry(t, path, was+"another key")
 	}
-	p, err := pack.pack(t.Context(), d, 64<<20, false)
+	p, err := pack.pack(t.Context(), d, packageRoom{packed: 64 << 20})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func TestOutgoing_EndsAtTheLimit(t *testing.T) {
 	for i := range 2 * batchFiles {
 		d.Missing = append(d.Missing, f.entry(t, fmt.Sprintf("file-%03d", i), fmt.Sprint("content ", i)))
 	}
-	p, err := pack.pack(t.Context(), d, 1000, false)
+	p, err := pack.pack(t.Context(), d, packageRoom{packed: 1000})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,6 +146,38 @@ func TestOutgoing_EndsAtTheLimit(t *testing.T) {
 	}
 }
 
+// A worker of 4.14.7 counts the files and the metadata after decompression.
+func TestOutgoing_FitsAfterDecompression(t *testing.T) {
+	const limit = 5000
+	pack, f := newPacker(t)
+	d := manifest.Difference{
+		Extra:  []manifest.Entry{{Path: "gone"}, {Path: "gone too"}},
+		Shared: []manifest.Entry{f.entry(t, "too large with its metadata", strings.Repeat("x", limit-10))},
+	}
+	for i := range 10 {
+		d.Missing = append(d.Missing, f.entry(t, fmt.Sprint("file-", i), strings.Repeat(fmt.Sprint(i), 1000)))
+	}
+	for ; len(d.Missing) > 0; d.Extra = nil {
+		p, err := pack.pack(t.Context(), d, packageRoom{packed: limit, inflated: limit})
+		if err != nil {
+			t.Fatal(err)
+		}
+		members, _ := written(t, p)
+		p.release()
+		var metadata bytes.Buffer
+		if err := p.sent().WriteJSON(&metadata); err != nil || int64(metadata.Len()) != p.sent().JSONSize() {
+			t.Fatalf("wrote %d bytes of metadata, counted %d: %v", metadata.Len(), p.sent().JSONSize(), err)
+		}
+		if size := 1000*len(members) + metadata.Len(); len(members) == 0 || size > limit {
+			t.Fatalf("%d files inflate to %d bytes", len(members), size)
+		}
+		if why := p.leftOut[d.Shared[0].Path]; !strings.HasPrefix(why, "too large") {
+			t.Errorf("the large file is left out for %q", why)
+		}
+		d.Missing = d.Missing[len(members):]
+	}
+}
+
 // An aborted transfer returns its error and leaves no goroutine running.
 func TestOutgoing_Aborted(t *testing.T) {
 	pack, f := newPacker(t)
@@ -153,7 +185,7 @@ func TestOutgoing_Aborted(t *testing.T) {
 	for i := range 4 * batchFiles {
 		d.Missing = append(d.Missing, f.entry(t, fmt.Sprintf("file-%03d", i), strings.Repeat(fmt.Sprint(i), 1000)))
 	}
-	p, err := pack.pack(t.Context(), d, 1<<30, false)
+	p, err := pack.pack(t.Context(), d, packageRoom{packed: 1 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 const (
 	replyOK     = "ok"
 	replyErr    = "err"
+	replyError  = "error" // later releases refuse a long string with it
 	replyMaster = "ok-m"
 	replyWorker = "ok-c"
 )
@@ -17,7 +18,7 @@ const (
 // IsReply reports whether command is the name of a reply.
 func IsReply(command string) bool {
 	switch command {
-	case replyOK, replyErr, replyMaster, replyWorker:
+	case replyOK, replyErr, replyError, replyMaster, replyWorker:
 		return true
 	}
 	return false

@@ -19,6 +19,7 @@ type fixture struct {
 	t     *testing.T
 	lines *peertest.Lines
 	home  string
+	as    Hello // the worker of the session
 	ended chan error // receives the result of Run
 }
 
@@ -33,7 +34,7 @@ func newFixture(t *testing.T, cfg Config) *fixture {
 
 func newFixtureOver(t *testing.T, ours, theirs net.Conn, cfg Config) *fixture {
 	t.Helper()
-	fx := &fixture{t: t, lines: peertest.NewLines(), home: t.TempDir(), ended: make(chan error, 1)}
+	fx := &fixture{t: t, as: worker, lines: peertest.NewLines(), home: t.TempDir(), ended: make(chan error, 1)}
 	root, err := os.OpenRoot(fx.home)
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +56,7 @@ func (fx *fixture) run(register ...func(*Mux)) *fixture {
 	for _, r := range register {
 		r(mux)
 	}
-	fx.Establish(worker, mux, fx.lines.Logger())
+	fx.Establish(fx.as, mux, fx.lines.Logger())
 	go func() { fx.ended <- fx.Run(context.Background()) }()
 	fx.t.Cleanup(func() {
 		fx.Close(nil)

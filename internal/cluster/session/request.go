@@ -60,7 +60,14 @@ func (s *Session) start(ctx context.Context, command string, payload []byte, con
 	return s.startFrame(ctx, wire.Frame{Command: command, Payload: payload}, control)
 }
 
+// peerMessageBytes is the size of an encrypted message above which later Wazuh nodes close
+// the connection (docs/protocol/wire.md#limits-of-later-releases).
+const peerMessageBytes = 256 << 20
+
 func (s *Session) startFrame(ctx context.Context, f wire.Frame, control bool) (*call, error) {
+	if wire.SealedSize(len(f.Payload)) > peerMessageBytes && !s.PeerIsTestudo() && s.Release().LimitsMessages() {
+		return nil, fmt.Errorf("send %s: %d bytes are too many for a node of %v: %w", f.Command, len(f.Payload), s.Release(), ErrTooMuch)
+	}
 	c, err := s.calls.add(s, f.Command)
 	if err != nil {
 		return nil, s.closedOr(err)
@@ -110,7 +117,7 @@ func (c *call) wait(ctx context.Context) ([]byte, error) {
 }
 
 func (c *call) result(a answer) ([]byte, error) {
-	if a.command == replyErr {
+	if a.command == replyErr || a.command == replyError {
 		return nil, &RemoteError{c.command, fault.Parse(a.payload)}
 	}
 	return a.payload, nil

@@ -62,6 +62,27 @@ func TestRequest_ErrorReplies(t *testing.T) {
 	}
 }
 
+// Since 4.14.5, Wazuh refuses a long string above 256 MiB with the reply "error".
+func TestRequest_ReplyCalledError(t *testing.T) {
+	fx := newFixture(t, Config{}).run()
+	got := ask(fx, "new_str", "268435457")
+	fx.p.Reply("new_str", "error", "too long")
+	var remote *RemoteError
+	if o := <-got; !errors.As(o.err, &remote) || !strings.Contains(remote.Error(), "too long") {
+		t.Errorf("got %q, %v; want the peer's error", o.value, o.err)
+	}
+}
+
+// Such a node would close the connection, and so end all other requests too.
+func TestRequest_TooLargeForLaterRelease(t *testing.T) {
+	fx := newFixture(t, Config{})
+	fx.as.Version = "4.14.5"
+	fx.run()
+	if _, err := fx.Request(t.Context(), "dapi", make([]byte, 200<<20)); !errors.Is(err, ErrTooMuch) {
+		t.Errorf("got %v, want ErrTooMuch", err)
+	}
+}
+
 func TestRequest_TimeoutAndLateReply(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		fx := newFixture(t, Config{RequestTimeout: 20 * time.Second}).run()

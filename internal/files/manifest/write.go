@@ -34,6 +34,20 @@ func (d Difference) WriteJSON(w io.Writer) error {
 	return a.flush()
 }
 
+// JSONSize returns how many bytes WriteJSON writes.
+func (d Difference) JSONSize() int64 {
+	size := len(`{"missing": {}, "extra": {}, "shared": {}}`)
+	var text []byte
+	for _, entries := range [][]Entry{d.Missing, d.Extra, d.Shared} {
+		size += len(", ") * max(0, len(entries)-1)
+		for i := range entries {
+			text = appendEntry(text[:0], &entries[i])
+			size += len(text)
+		}
+	}
+	return int64(size)
+}
+
 // appender buffers JSON and writes it in large blocks. After an error it writes nothing
 // more, and flush returns that error.
 type appender struct {

@@ -35,3 +35,10 @@ func (r Release) HasRulesetReload() bool { return r.Since(4, 13, 0) }
 
 // RefusesDottedNames reports whether a master refuses workers with a dot in their name.
 func (r Release) RefusesDottedNames() bool { return r.Since(4, 14, 6) }
+
+// LimitsMessages reports whether a node refuses messages and long strings above 256 MiB.
+func (r Release) LimitsMessages() bool { return r.Since(4, 14, 5) }
+
+// LimitsInflation reports whether a node refuses a bundle that exceeds max_zip_size after
+// decompression.
+func (r Release) LimitsInflation() bool { return r.Since(4, 14, 7) }
