@@ -68,7 +68,7 @@ func (r *dbReport) write(e *env) error {
 		fmt.Fprintln(e.err, problem)
 	}
 	if r.newer {
-		fmt.Fprintf(e.err, "testudo: %s is not damaged, but a node can't use it; restore a backup of 4.7.5 or earlier with 'testudo db restore NAME'\n", r.File)
+		fmt.Fprintf(e.err, "testudo: %s is not damaged, but a node can't use it; use a later Testudo, or restore a backup from before the file's upgrade with 'testudo db restore NAME'\n", r.File)
 		return nil
 	}
 	if !r.OK {
@@ -164,7 +164,7 @@ func (r *dbReport) checkContent(c *sqlitedb.Conn) error {
 	if err := errors.Join(err, tablesErr); err != nil {
 		return err
 	}
-	r.Older = version >= 0 && version < agentdb.SchemaVersion
+	r.Older = version >= 0 && version < agentdb.BaseSchema
 	for _, name := range []string{"agent", "labels", "info", "metadata", "group", "belongs"} {
 		if !r.Older && !slices.Contains(tables, name) {
 			r.Problems = append(r.Problems, "the table "+name+" is missing")

@@ -60,7 +60,7 @@ func backupFile(ctx context.Context, dir string) (path string, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("%s does not exist; the node has never run", nodedb.FilePath)
 	}
-	if errors.Is(err, agentdb.ErrNewSchema) || err == nil && version >= 0 && version < agentdb.SchemaVersion {
+	if errors.Is(err, agentdb.ErrNewSchema) || err == nil && version >= 0 && version < agentdb.BaseSchema {
 		path, err = agentdb.BackupFile(ctx, file) // don't upgrade the schema: another release may still use the file
 		return path, errors.Join(err, handOverIfRoot(dir))
 	}

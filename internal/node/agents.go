@@ -111,6 +111,7 @@ func (n *Node) addAgents(ctx context.Context, o Options) error {
 	n.group.Add("agent database", store.Run)
 	n.group.Add("agent database socket", func(ctx context.Context) error { return socket.Serve(ctx, listener) })
 	n.group.Add("agent database backups", store.RunBackups)
+	n.group.Add("agent database upgrades", store.RunUpgrades)
 	n.agents.reconciler = n.reconciler()
 	n.group.Add("agents and groups follow files", n.agents.reconciler.Run)
 	n.group.Add("agents by state", n.newCensus().Run)
@@ -120,7 +121,7 @@ func (n *Node) addAgents(ctx context.Context, o Options) error {
 func (n *Node) openDatabase(ctx context.Context) (err error) {
 	cfg := n.cfg
 	n.agents.store, err = agentdb.Open(ctx, agentdb.Options{
-		Path: filepath.Join(cfg.Home, databaseFile), Master: n.isMaster.Load(),
+		Path: filepath.Join(cfg.Home, databaseFile), Master: n.isMaster.Load(), Release: n.releases.stored,
 		AllowWrites: cfg.Testudo.AgentDB.SQLWrites, QueryTime: cfg.Testudo.AgentDB.QueryTime,
 		Backups: agentdb.BackupOptions{Off: !cfg.Backup.Enabled, Interval: cfg.Backup.Interval, MaxFiles: cfg.Backup.MaxFiles},
 		Log:     n.log, Metrics: n.metrics, Health: n.board,

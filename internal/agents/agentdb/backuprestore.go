@@ -70,7 +70,7 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 	if err := unpack(ctx, filepath.Join(s.backupOptions().Dir, name), fresh); err != nil {
 		return err
 	}
-	if err := s.checkAndUpgrade(ctx, fresh); err != nil {
+	if err := s.checkAndUpgrade(ctx, fresh, s.wantedSchema()); err != nil {
 		return err
 	}
 	if saveFirst {
@@ -151,8 +151,8 @@ func unpack(ctx context.Context, from, to string) (err error) {
 }
 
 // checkAndUpgrade checks that a temporary copy is an intact agent database, and
-// upgrades it to the current schema.
-func (s *Store) checkAndUpgrade(ctx context.Context, path string) (err error) {
+// upgrades it if its schema is older than target.
+func (s *Store) checkAndUpgrade(ctx context.Context, path string, target int) (err error) {
 	db, version, err := openAnyVersion(ctx, path)
 	if err != nil {
 		return err
@@ -161,10 +161,10 @@ func (s *Store) checkAndUpgrade(ctx context.Context, path string) (err error) {
 	if version == noTables {
 		return ErrNotAgents
 	}
-	if err := db.QuickCheck(ctx); err != nil || version == SchemaVersion {
+	if err := db.QuickCheck(ctx); err != nil || version >= target {
 		return err
 	}
-	return s.upgrade(ctx, db, version)
+	return s.upgrade(ctx, db, version, target)
 }
 
 // keepOwner gives a file the owner of the file it replaces, if the process is allowed

@@ -1,5 +1,5 @@
 // Package agentdb stores a node's agents, labels and groups in queue/db/global.db. It
-// uses version 6 of Wazuh's schema, so Wazuh 4.7.5 and Testudo can open each other's
+// uses version 6 or 7 of Wazuh's schema, so Wazuh and Testudo can open each other's
 // file (docs/protocol/agentdb-schema.md#globaldb).
 //
 // One goroutine, the writer ([Store.Run]), makes all changes. It batches concurrent

@@ -13,9 +13,9 @@ var (
 	// returned.
 	ErrClosed = errors.New("agent database is closed")
 
-	// ErrNewSchema is returned by Open for a global.db from a Wazuh release after
-	// 4.7.5.
-	ErrNewSchema = errors.New("agent database comes from a release after 4.7.5")
+	// ErrNewSchema is returned by Open for a global.db with a version above
+	// NewestSchema.
+	ErrNewSchema = errors.New("agent database comes from a later release than Testudo knows")
 
 	// ErrNotAgents is returned by Open for an SQLite database that has no agent table.
 	ErrNotAgents = errors.New("database has no agent table")

@@ -18,7 +18,7 @@ import (
 // whatever could be saved of the old file, or else from a backup. They may be out of
 // date until the agents send them again.
 func (s *Store) refill(ctx context.Context, path string) error {
-	if s.checkAndUpgrade(ctx, path) != nil {
+	if s.checkAndUpgrade(ctx, path, s.Schema()) != nil {
 		name, err := s.unpackNewest(ctx, path)
 		if err != nil {
 			return err
@@ -26,7 +26,9 @@ func (s *Store) refill(ctx context.Context, path string) error {
 		s.log.Warn("The overwritten agent database can't be read. Agents, states and groups are restored from memory; "+
 			"labels and operating systems are those of the last backup until the agents report them again.", slog.String("backup", name))
 	}
-	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, Setup: setUp, Rollback: true})
+	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
+		Path: path, Rollback: true, Setup: func(c *sqlitedb.Conn) error { return setUp(c, s.Schema()) },
+	})
 	if err != nil {
 		return err
 	}
@@ -55,7 +57,7 @@ func (s *Store) unpackNewest(ctx context.Context, path string) (string, error) {
 		if err := os.RemoveAll(path); err != nil {
 			return "", err
 		}
-		if unpack(ctx, filepath.Join(s.backupOptions().Dir, name), path) == nil && s.checkAndUpgrade(ctx, path) == nil {
+		if unpack(ctx, filepath.Join(s.backupOptions().Dir, name), path) == nil && s.checkAndUpgrade(ctx, path, s.Schema()) == nil {
 			return name, nil
 		}
 	}

@@ -8,18 +8,24 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// SchemaVersion is the current value of db_version in the "metadata" table
+// The values of db_version in the "metadata" table that a Store works with
 // (docs/protocol/agentdb-schema.md#globaldb).
-const SchemaVersion = 6
+const (
+	BaseSchema   = 6 // Wazuh 4.7.4 to 4.12; Open always upgrades an older file
+	NewestSchema = 7 // since Wazuh 4.13
+)
 
 // managerKeepalive is the last keep-alive of the manager's own row: 31 December 9999.
 const managerKeepalive = 253402300799
 
-// schema returns the statements that create the tables. Clients see the text of the
-// CHECK constraints in error messages, so don't reformat it.
-func schema() []string {
-	return []string{
-		"CREATE TABLE agent (" + `
+// agentTable returns the statement that creates the agent table of a schema version.
+// Clients see the text of the CHECK constraints in error messages, so don't reformat it.
+func agentTable(version int) string {
+	syncValues := "'synced', 'syncreq'"
+	if version > BaseSchema {
+		syncValues += ", 'syncreq_status', 'syncreq_keepalive'"
+	}
+	return "CREATE TABLE agent (" + `
 	id INTEGER PRIMARY KEY,
 	name TEXT NOT NULL,
 	ip TEXT,
@@ -46,13 +52,19 @@ func schema() []string {
 	group_sync_status TEXT NOT NULL DEFAULT 'synced'
 		CHECK (group_sync_status IN ('synced', 'syncreq')),
 	sync_status TEXT NOT NULL DEFAULT 'synced'
-		CHECK (sync_status IN ('synced', 'syncreq')),
+		CHECK (sync_status IN (` + syncValues + `)),
 	connection_status TEXT NOT NULL DEFAULT 'never_connected'
 		CHECK (connection_status IN ('pending', 'never_connected', 'active', 'disconnected')),
 	disconnection_time INTEGER DEFAULT 0,
 	group_config_status TEXT NOT NULL DEFAULT 'not synced'
 		CHECK (group_config_status IN ('synced', 'not synced')),
-	status_code INTEGER DEFAULT 0)`,
+	status_code INTEGER DEFAULT 0)`
+}
+
+// schema returns the statements that create the tables of a schema version.
+func schema(version int) []string {
+	return []string{
+		agentTable(version),
 		"CREATE INDEX agent_name ON agent (name)",
 		"CREATE INDEX agent_ip ON agent (ip)",
 		"CREATE INDEX agent_group_hash ON agent (group_hash)",
@@ -76,10 +88,15 @@ func schema() []string {
 	}
 }
 
+// setVersion returns the statement that stores the schema version.
+func setVersion(version int) string {
+	return "REPLACE INTO metadata (key, value) VALUES ('db_version', '" + strconv.Itoa(version) + "')"
+}
+
 // firstRows returns the statements that insert the initial rows of a database.
-func firstRows() []string {
+func firstRows(version int) []string {
 	return []string{
-		"REPLACE INTO metadata (key, value) VALUES ('db_version', '" + strconv.Itoa(SchemaVersion) + "')",
+		setVersion(version),
 		"INSERT OR IGNORE INTO info (key, value) VALUES ('openssl_support', 'yes')",
 		`INSERT OR IGNORE INTO agent (id, name, ip, register_ip, date_add, last_keepalive, ` + "`group`" + `, connection_status)
 	VALUES (0, 'localhost', '127.0.0.1', '127.0.0.1', unixepoch(), ` + fmt.Sprint(managerKeepalive) + `, NULL, 'active')`,
@@ -95,13 +112,13 @@ const provisionalTable = "CREATE TABLE IF NOT EXISTS t_foreseen" +
 // noTables is the schema version that ReadVersion returns for an empty file.
 const noTables = -1
 
-// setUp creates the schema in an empty file, and checks the schema version of any
+// setUp creates the given schema in an empty file, and checks the schema version of any
 // other.
-func setUp(c *sqlitedb.Conn) error {
-	if version, err := ReadVersion(c); err != nil || version != noTables {
+func setUp(c *sqlitedb.Conn, version int) error {
+	if found, err := ReadVersion(c); err != nil || found != noTables {
 		return err
 	}
-	if err := sqlitedb.ExecAll(c, append(schema(), firstRows()...)...); err != nil {
+	if err := sqlitedb.ExecAll(c, append(schema(version), firstRows(version)...)...); err != nil {
 		return fmt.Errorf("create the tables: %w", err)
 	}
 	return nil
@@ -124,8 +141,8 @@ func ReadVersion(c *sqlitedb.Conn) (version int, err error) {
 		version = max(0, s.ColumnInt(0))
 		return nil
 	})
-	if version > SchemaVersion {
-		err = fmt.Errorf("%w: it has version %d, and Testudo reads versions up to %d", ErrNewSchema, version, SchemaVersion)
+	if version > NewestSchema {
+		err = fmt.Errorf("%w: it has version %d, and Testudo reads versions up to %d", ErrNewSchema, version, NewestSchema)
 	}
 	return version, err
 }

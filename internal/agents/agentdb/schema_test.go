@@ -87,7 +87,7 @@ func TestOpen_RefusesUnusableFiles(t *testing.T) {
 	prepare := func(t *testing.T, statements ...string) string {
 		path := filepath.Join(t.TempDir(), "global.db")
 		db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: path, Rollback: true, Setup: func(c *sqlitedb.Conn) error {
-			if err := setUp(c); err != nil {
+			if err := setUp(c, BaseSchema); err != nil {
 				return err
 			}
 			for _, q := range statements {
@@ -111,7 +111,7 @@ func TestOpen_RefusesUnusableFiles(t *testing.T) {
 		want error
 		text string
 	}{
-		{"newer", func(t *testing.T) string { return prepare(t, "UPDATE metadata SET value = '7'") }, ErrNewSchema, "version 7"},
+		{"newer", func(t *testing.T) string { return prepare(t, "UPDATE metadata SET value = '8'") }, ErrNewSchema, "version 8"},
 		{"other database", func(t *testing.T) string { return prepare(t, "DROP TABLE agent") }, ErrNotAgents, ""},
 		{"no database", func(t *testing.T) string {
 			path := filepath.Join(t.TempDir(), "global.db")

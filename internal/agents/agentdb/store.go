@@ -13,7 +13,9 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/commit"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -46,6 +48,10 @@ type Options struct {
 	// new groups are sent to the workers. Store.Lead and Store.Follow change the role.
 	Master bool
 
+	// Release decides the schema of a new file, and to which schema an older one is
+	// upgraded; see RunUpgrades. It may be nil.
+	Release *release.Current
+
 	// AllowWrites lets SQL run statements that write.
 	AllowWrites bool
 
@@ -75,6 +81,9 @@ type Store struct {
 	log  *slog.Logger
 	db   atomic.Pointer[sqlitedb.DB] // replaced by reopen
 	seed maphash.Seed
+
+	schema         atomic.Int32 // the version of the open file
+	upgradeFailing logging.Recurring
 
 	master atomic.Bool          // the current role; see Options.Master
 	term   atomic.Pointer[term] // nil unless the store has been an elected master
@@ -108,8 +117,9 @@ type Store struct {
 	misdatedSignal signal
 }
 
-// Open opens the database, creating it if necessary. A database of Wazuh 4.7.5 needs no
-// migration; an older one is backed up and upgraded. ctx applies only to the opening.
+// Open opens the database, creating it if necessary. A database that is older than
+// Options.Release asks for is backed up and upgraded. If that fails for a file of
+// BaseSchema, Open logs it and succeeds. ctx applies only to the opening.
 //
 // Open may return ErrInUse, ErrNewSchema, ErrNotAgents, sqlitedb.ErrBusy or a file
 // system error. It also returns sqlitedb.ErrNotDatabase and sqlitedb.ErrDamaged, with
@@ -130,17 +140,18 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	s.tx, s.diskFull.quiet = newTx(s), quietPeriod
 	s.master.Store(o.Master)
 	s.close = sync.OnceValue(s.shutDown)
-	release, err := claim(ctx, o.Path)
+	unlock, err := claim(ctx, o.Path)
 	if err != nil {
 		return nil, err
 	}
-	s.release = release
+	s.release = unlock
 	if err := s.upgradeOwnFile(ctx); err != nil {
-		return nil, errors.Join(withAdvice(err), release())
+		return nil, errors.Join(withAdvice(err), unlock())
 	}
 	if err := s.load(ctx); err != nil {
-		return nil, errors.Join(err, release())
+		return nil, errors.Join(err, unlock())
 	}
+	s.upgradeOpenFile(ctx, runAtOnce)
 	return s, nil
 }
 
@@ -151,7 +162,15 @@ func (s *Store) load(ctx context.Context) error {
 		return withAdvice(err)
 	}
 	s.db.Store(db)
-	if err = s.replayJournal(ctx); err == nil {
+	err = db.Read(ctx, func(c *sqlitedb.Conn) error {
+		version, err := ReadVersion(c)
+		s.schema.Store(int32(version))
+		return err
+	})
+	if err == nil {
+		err = s.replayJournal(ctx)
+	}
+	if err == nil {
 		err = db.Read(ctx, func(c *sqlitedb.Conn) error { return s.loadRoster(c, false) })
 	}
 	if err == nil {
@@ -168,8 +187,8 @@ func (s *Store) load(ctx context.Context) error {
 
 func (s *Store) openFile(ctx context.Context) (*sqlitedb.DB, error) {
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
-		Path: s.o.Path, Mode: fileMode, Readers: s.o.Readers,
-		Setup: setUp, Rollback: true, LogPages: logPages,
+		Path: s.o.Path, Mode: fileMode, Readers: s.o.Readers, Rollback: true, LogPages: logPages,
+		Setup: func(c *sqlitedb.Conn) error { return setUp(c, s.wantedSchema()) },
 	})
 	if err != nil {
 		return nil, err
@@ -193,7 +212,7 @@ func (s *Store) homePath(name string) string {
 // withAdvice adds recovery advice to the error for a file that is too new or damaged.
 func withAdvice(err error) error {
 	if errors.Is(err, ErrNewSchema) {
-		return fmt.Errorf("%w; the file is unchanged. Restore a backup of 4.7.5 or earlier with 'testudo db restore NAME'", err)
+		return fmt.Errorf("%w; the file is unchanged. Use a later Testudo, or restore a backup from before the file's upgrade with 'testudo db restore NAME'", err)
 	}
 	if sqlitedb.IsBroken(err) {
 		return fmt.Errorf("%w; restore a backup with 'testudo db restore' (backups are in backup/db), or move the file away: a worker refills its database from the master, and a master from etc/client.keys", err)

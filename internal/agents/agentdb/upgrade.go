@@ -43,7 +43,8 @@ func openAnyVersion(ctx context.Context, path string) (db *sqlitedb.DB, version 
 	return db, version, err
 }
 
-// upgradeOwnFile backs up and upgrades the store's file if it has an older version.
+// upgradeOwnFile backs up and upgrades the store's file if it is older than BaseSchema.
+// The store can't work with such a file, so a failure is an error.
 func (s *Store) upgradeOwnFile(ctx context.Context) (err error) {
 	db, version, err := openAnyVersion(ctx, s.o.Path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -54,10 +55,10 @@ func (s *Store) upgradeOwnFile(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	switch version {
-	case SchemaVersion:
+	switch {
+	case version >= BaseSchema:
 		return nil
-	case noTables:
+	case version == noTables:
 		s.suggestRestore()
 		return nil
 	}
@@ -69,7 +70,7 @@ func (s *Store) upgradeOwnFile(ctx context.Context) (err error) {
 	s.log.Info("The agent database was backed up before its upgrade.", slog.String("file", backupPathPrefix+name))
 	s.prune(true)
 	s.hadGroupFiles = version < firstGroupsVersion
-	return s.upgrade(ctx, db, version)
+	return s.upgrade(ctx, db, version, s.wantedSchema())
 }
 
 // suggestRestore logs a warning if a master starts with an empty database although
@@ -81,14 +82,18 @@ func (s *Store) suggestRestore() {
 	}
 }
 
-// upgrade brings a database from any older version to SchemaVersion in one transaction.
-func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version int) error {
+// upgrade brings a database that openAnyVersion has opened from any older version to
+// the target version, in one transaction.
+func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version, target int) error {
 	dropped := 0
 	err := db.Write(ctx, func(c *sqlitedb.Conn) (err error) {
-		if dropped, err = sqlitedb.Reshape(c, schema(), convertColumn); err != nil {
+		if version == BaseSchema {
+			return upgradeFromBase(c)
+		}
+		if dropped, err = sqlitedb.Reshape(c, schema(target), convertColumn); err != nil {
 			return err
 		}
-		if err := sqlitedb.ExecAll(c, append(firstRows(), deleteOrphans()...)...); err != nil {
+		if err := sqlitedb.ExecAll(c, append(firstRows(target), deleteOrphans()...)...); err != nil {
 			return err
 		}
 		return upgradeGroups(c, version)
@@ -96,7 +101,7 @@ func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version int) error
 	if err != nil {
 		return fmt.Errorf("upgrade %s from version %d: %w", db.Path(), version, err)
 	}
-	s.log.Info("The agent database was upgraded.", slog.Int("from", version), slog.Int("to", SchemaVersion), slog.Int("invalid_rows", dropped))
+	s.log.Info("The agent database was upgraded.", slog.Int("from", version), slog.Int("to", target), slog.Int("invalid_rows", dropped))
 	return nil
 }
 

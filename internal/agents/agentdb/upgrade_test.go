@@ -69,7 +69,7 @@ func wantRows(t *testing.T, s *Store, query, want string) {
 
 func TestUpgrade_EachVersion(t *testing.T) {
 	current := describeSchema(t, start(t))
-	for version := range SchemaVersion {
+	for version := range BaseSchema {
 		t.Run(fmt.Sprint(version), func(t *testing.T) {
 			s := startAt(t, Options{Path: oldFile(t, version), Backups: BackupOptions{MaxFiles: 1}})
 			check := func() {
@@ -123,7 +123,7 @@ func TestUpgrade_RefusalLeavesTheFile(t *testing.T) {
 	noBackup := oldFile(t, 3)
 	must(t, os.WriteFile(filepath.Join(noBackup, "../../../backup"), nil, 0o600))
 	for text, path := range map[string]string{
-		"it has version 7":    oldFile(t, 7),
+		"it has version 8":    oldFile(t, 8),
 		"before its upgrade":  noBackup,
 		"convert table agent": oldFile(t, 3, "ALTER TABLE agent DROP date_add"),
 	} {

@@ -1,0 +1,107 @@
+package agentdb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/status"
+)
+
+const (
+	condNotUpgraded = "agent-database-not-upgraded"
+
+	// upgradeRetry is how long RunUpgrades waits after a failed upgrade.
+	upgradeRetry = time.Minute
+)
+
+// Schema returns the schema version of the open file.
+func (s *Store) Schema() int { return int(s.schema.Load()) }
+
+// wantedSchema returns the schema version that Options.Release asks for.
+func (s *Store) wantedSchema() int { return s.o.Release.Get().GlobalSchema() }
+
+// RunUpgrades backs up and upgrades the open file whenever Options.Release asks for a
+// later schema than it has, until ctx is done. It logs failures and retries; the store
+// works with the old schema meanwhile. Run must be running.
+func (s *Store) RunUpgrades(ctx context.Context) error {
+	retry := time.NewTicker(upgradeRetry)
+	defer retry.Stop()
+	for {
+		changed := s.o.Release.Changed()
+		s.upgradeOpenFile(ctx, s.runExclusive)
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-changed:
+		case <-retry.C:
+		}
+	}
+}
+
+// runner calls a function at a time when nothing else writes to the database.
+type runner func(context.Context, func(context.Context) error) error
+
+// runAtOnce is the runner of a store whose writer hasn't started.
+func runAtOnce(ctx context.Context, fn func(context.Context) error) error { return fn(ctx) }
+
+// upgradeOpenFile makes one attempt to give the open file the wanted schema, and reports
+// the outcome.
+func (s *Store) upgradeOpenFile(ctx context.Context, exclusively runner) {
+	from, to := s.Schema(), s.wantedSchema()
+	if from < to {
+		backup, err := s.backUpAndUpgrade(ctx, exclusively)
+		if err != nil {
+			if ctx.Err() == nil {
+				s.reportNotUpgraded(from, to, err)
+			}
+			return
+		}
+		s.prune(true)
+		s.log.Info("The agent database was upgraded.", slog.Int("from", from), slog.Int("to", to), slog.String("backup", backupPathPrefix+backup))
+	}
+	s.o.Health.Clear(condNotUpgraded)
+}
+
+func (s *Store) reportNotUpgraded(from, to int, err error) {
+	s.upgradeFailing.Fail(s.log, slog.LevelWarn, "Can't upgrade the agent database; the node works with the old schema, and retries every minute.",
+		slog.Int("from", from), slog.Int("to", to), slog.Any("error", err))
+	s.o.Health.Raise(condNotUpgraded, status.Warning,
+		fmt.Sprintf("The agent database stays at schema %d, because its upgrade to %d failed: %s.", from, to, sqlitedb.Text(err)),
+		"Make queue/db and backup/db writable, with free space for two copies of global.db; the node retries every minute.")
+}
+
+// backUpAndUpgrade returns the name of the backup. If the upgrade fails, it deletes the
+// backup, so that repeated attempts don't fill the disk.
+func (s *Store) backUpAndUpgrade(ctx context.Context, exclusively runner) (backup string, err error) {
+	dir := s.backupOptions().Dir
+	if backup, err = s.createBackup(ctx, tagPreUpgrade); err != nil {
+		return "", fmt.Errorf("back up %s to %s: %w", s.o.Path, dir, err)
+	}
+	// The rows don't change, so the roster, the journal and unflushed marks stay valid.
+	err = exclusively(ctx, func(ctx context.Context) error {
+		err := s.db.Load().WriteWithoutForeignKeys(ctx, upgradeFromBase)
+		if err == nil {
+			s.schema.Store(NewestSchema)
+		}
+		return err
+	})
+	if err != nil {
+		return "", errors.Join(fmt.Errorf("upgrade %s: %w", s.o.Path, err), os.Remove(filepath.Join(dir, backup)))
+	}
+	return backup, nil
+}
+
+// upgradeFromBase brings a database from BaseSchema to NewestSchema. Only a constraint of
+// the agent table differs. Foreign keys must be off.
+func upgradeFromBase(c *sqlitedb.Conn) error {
+	if err := sqlitedb.Redefine(c, "agent", agentTable(NewestSchema)); err != nil {
+		return err
+	}
+	return sqlitedb.ExecAll(c, setVersion(NewestSchema))
+}

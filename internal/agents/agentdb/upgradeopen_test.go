@@ -1,0 +1,173 @@
+package agentdb
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/status"
+)
+
+// allContent selects the rows that an upgrade must keep.
+const allContent = "SELECT * FROM agent LEFT JOIN labels USING (id) LEFT JOIN belongs ON id = id_agent LEFT JOIN t_foreseen USING (id)"
+
+// startFilled returns a master's store whose agent 1 has a row in every table that refers
+// to agents, and a keep-alive that is only in the journal.
+func startFilled(t *testing.T, o Options) *Store {
+	t.Helper()
+	o.Path, o.Master = filepath.Join(t.TempDir(), "queue", "db", "global.db"), true
+	must(t, sqlitedb.MakeDir(filepath.Dir(o.Path)))
+	s, ctx := startAt(t, o), t.Context()
+	must(t, s.InsertGroup(ctx, "web"))
+	must(t, s.FollowAgent(ctx, NewAgent{ID: 1, Name: "one"}))
+	must(t, s.SetGroups(ctx, GroupChange{Mode: GroupsOverride, Sync: syncReq, Data: []AgentGroups{{ID: 1, Groups: []string{"web"}}}}))
+	must(t, s.UpdateData(ctx, Data{ID: 1, ConnectionStatus: ptr("active"), GroupConfigStatus: ptr(synced), Labels: ptr("site:north")}))
+	journalKeepalive(t, s, 4000000000)
+	return s
+}
+
+// journalKeepalive gives agent 1 a pending keep-alive.
+func journalKeepalive(t *testing.T, s *Store, at int64) {
+	t.Helper()
+	must(t, s.write(t.Context(), false, func(t *tx) error { return t.setKeepalive(1, at, true) }))
+}
+
+func wantSchema(t *testing.T, s *Store, version int) {
+	t.Helper()
+	fresh := release.Baseline
+	if version == NewestSchema {
+		fresh = release.Newest
+	}
+	want := describeSchema(t, start(t, func(o *Options) { o.Master, o.Release = true, release.NewCurrent(fresh) }))
+	if got := describeSchema(t, s); s.Schema() != version || got != want {
+		t.Errorf("schema %d:\n%s\nwant %d:\n%s", s.Schema(), got, version, want)
+	}
+	const query = "SELECT count(*) n FROM sqlite_schema WHERE sql LIKE '%syncreq_status%'"
+	if got := dump(t, s, query) == `[{"n":1}]`; got != (version == NewestSchema) {
+		t.Errorf("schema %d allows syncreq_status: %v", version, got)
+	}
+}
+
+func TestRunUpgrades_FollowsTheRelease(t *testing.T) {
+	stored, logged := release.NewCurrent(release.Release{Major: 4, Minor: 12}), make(logLines, 100)
+	s := startFilled(t, Options{Release: stored, Log: slog.New(logged)})
+	ctx, stop := context.WithCancel(t.Context())
+	var task sync.WaitGroup
+	task.Go(func() { _ = s.RunUpgrades(ctx) })
+	defer task.Wait()
+	defer stop()
+	wantSchema(t, s, BaseSchema)
+	before := dump(t, s, allContent)
+
+	stored.Set(release.Newest)
+	if line := <-logged; line != "INFO The agent database was upgraded." {
+		t.Fatal(line)
+	}
+	wantSchema(t, s, NewestSchema)
+	wantRows(t, s, allContent, before)
+	checkRoster(t, s)
+
+	must(t, s.DeleteAgent(ctx, 1))
+	wantRows(t, s, "SELECT id FROM labels UNION SELECT id_agent FROM belongs", "[]") // foreign keys are on again
+	names, _ := s.Backups()
+	if len(names) != 1 || !strings.Contains(names[0], tagPreUpgrade) {
+		t.Fatal(names)
+	}
+	must(t, s.Restore(ctx, names[0], false))
+	wantSchema(t, s, NewestSchema)
+	wantRows(t, s, allContent, before)
+}
+
+func TestUpgradeOpenFile_KeepsTheJournal(t *testing.T) {
+	stored := release.NewCurrent(release.Baseline)
+	s := startFilled(t, Options{Release: stored})
+	stored.Set(release.Newest)
+	s.upgradeOpenFile(t.Context(), func(ctx context.Context, fn func(context.Context) error) error {
+		journalKeepalive(t, s, 4000000001) // after the backup, which flushes
+		return s.runExclusive(ctx, fn)
+	})
+	if s.Schema() != NewestSchema || !s.journal.isBehind(1) {
+		t.Fatal("schema", s.Schema(), "in the journal:", s.journal.isBehind(1))
+	}
+	checkCrashCopy(t, s)
+}
+
+func TestUpgradeOpenFile_FullDisk(t *testing.T) {
+	stored, board := release.NewCurrent(release.Baseline), status.NewBoard()
+	s := startFilled(t, Options{Release: stored, Health: board})
+	before := dump(t, s, allContent)
+	limitPages(t, s, 0)
+	stored.Set(release.Newest)
+	s.upgradeOpenFile(t.Context(), s.runExclusive)
+	wantSchema(t, s, BaseSchema)
+	wantRows(t, s, allContent, before)
+	if up := board.All(); len(up) != 1 || up[0].Name != condNotUpgraded {
+		t.Errorf("conditions: %v", up)
+	}
+	if names, _ := s.Backups(); len(names) > 0 {
+		t.Errorf("the failed attempt left %v", names)
+	}
+	must(t, s.DeleteAgent(t.Context(), 1))
+	wantRows(t, s, "SELECT id FROM labels", "[]")
+
+	limitPages(t, s, 1000)
+	s.upgradeOpenFile(t.Context(), s.runExclusive)
+	wantSchema(t, s, NewestSchema)
+	if up := board.All(); len(up) > 0 {
+		t.Errorf("conditions: %v", up)
+	}
+}
+
+func TestOpen_ChoosesTheSchema(t *testing.T) {
+	s := startFilled(t, Options{})
+	before, o := dump(t, s, allContent), s.o
+	restart := func(r release.Release, want int) {
+		t.Helper()
+		must(t, s.Close())
+		o.Release = release.NewCurrent(r)
+		s = startAt(t, o)
+		wantSchema(t, s, want)
+		wantRows(t, s, allContent, before)
+	}
+	blocker := s.homePath("backup")
+	must(t, os.WriteFile(blocker, nil, 0o600))
+	restart(release.Newest, BaseSchema) // no upgrade without a backup
+	must(t, os.Remove(blocker))
+	restart(release.Newest, NewestSchema)
+	restart(release.Baseline, NewestSchema)
+
+	_, err := s.Backup(t.Context())
+	must(t, err)
+	names, _ := s.Backups()
+	for i, want := range []int{BaseSchema, NewestSchema} {
+		must(t, s.Restore(t.Context(), names[i], false))
+		wantSchema(t, s, want)
+		wantRows(t, s, allContent, before)
+	}
+
+	wantSchema(t, startAt(t, Options{Path: oldFile(t, 3), Master: true, Release: release.NewCurrent(release.Newest)}), NewestSchema)
+}
+
+// The newest backup is the one from before the upgrade.
+func TestRefill_KeepsTheSchema(t *testing.T) {
+	stored := release.NewCurrent(release.Baseline)
+	s := startFilled(t, Options{Release: stored})
+	stored.Set(release.Newest)
+	s.upgradeOpenFile(t.Context(), s.runExclusive)
+	before := dump(t, s, allContent)
+	must(t, s.db.Load().WriteWithoutTx(t.Context(), func(c *sqlitedb.Conn) error {
+		must(t, os.Truncate(s.o.Path, 0))
+		must(t, os.Truncate(s.o.Path+"-wal", 0))
+		return sqlitedb.ExecAll(c, "PRAGMA shrink_memory")
+	}))
+	must(t, s.Close())
+	s = startAt(t, Options{Path: s.o.Path, Master: true})
+	wantSchema(t, s, NewestSchema)
+	wantRows(t, s, allContent, before)
+}
