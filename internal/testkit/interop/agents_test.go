@@ -42,15 +42,20 @@ func TestAgents_BesideRealDatabase(t *testing.T) {
 		oursOverTheirs)
 }
 
+// groupRepairs returns the warnings and errors that [agentSet.steps] causes.
+func groupRepairs() []explanation {
+	return []explanation{
+		{"our worker", namesDiffering, "the test has changed their groups"},
+		{"our worker", `wazuh-db: WARNING: The groups were empty right after the set for agent`,
+			"wazuh-db warns about an empty group list; a Testudo worker gets all agents on connecting, even those without groups"},
+		{"our", `wazuh-db: ERROR: at run_worker\(\): at recv\(\): Connection reset by peer`, "a node that stops does not wait for the answer"},
+	}
+}
+
 func testAgents(t *testing.T, p plan, count int) {
 	c := newCluster(t, p)
 	k := newAgentSet(c, count)
-	c.explain(
-		explanation{"our worker", namesDiffering, "the test has changed their groups"},
-		explanation{"our worker", `wazuh-db: WARNING: The groups were empty right after the set for agent`,
-			"wazuh-db warns about an empty group list; a Testudo worker gets all agents on connecting, even those without groups"},
-		explanation{"our", `wazuh-db: ERROR: at run_worker\(\): at recv\(\): Connection reset by peer`, "a node that stops does not wait for the answer"},
-	)
+	c.explain(groupRepairs()...)
 	c.start()
 	k.enrol()
 	for _, step := range k.steps() {

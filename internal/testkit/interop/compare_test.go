@@ -121,7 +121,7 @@ func (n *node) syncSummary() (marked int, hash string, err error) {
 		return 0, "", err
 	}
 	defer c.conn.Close()
-	rows, err := c.rows("SELECT count(*) AS n FROM agent WHERE id > 0 AND 'syncreq' IN (sync_status, group_sync_status)")
+	rows, err := c.rows("SELECT count(*) AS n FROM agent WHERE id > 0 AND (sync_status != 'synced' OR group_sync_status != 'synced')")
 	if err != nil {
 		return 0, "", err
 	}

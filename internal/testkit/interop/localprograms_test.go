@@ -19,39 +19,41 @@ var timesOfHealth = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z|\d+\.\d+s|n/a|c
 
 // Testudo's cluster_control prints the same as Wazuh's, on every node.
 func TestLocalPrograms_ClusterControl(t *testing.T) {
-	each(t, func(t *testing.T, p plan) {
-		c := newCluster(t, p)
-		k := newAgentSet(c, 7)
-		if !c.offers("control") {
-			t.Skip("the reference has no cluster_control")
-		}
-		c.start()
-		k.enrol()
-		k.report(1, k.ids(nil))
-		k.assign(someGroups(k.ids(nil), 0))
-		k.waitAlike()
-		c.waitInStep()
-		for _, args := range [][]string{
-			{"-l"}, {"-l", "-fn", "w1", "m"}, {"-a"}, {"-a", "-fs", "active", "-fn", "w1"}, {"-i"}, {"-i", "more"}, {"-i", "-fn", "w2"},
-		} {
-			first := ""
-			for _, n := range c.nodes() {
-				theirs := timesOfHealth.ReplaceAllString(n.control(args...), "TIME")
-				ours := timesOfHealth.ReplaceAllString(n.ourControl(args...), "TIME")
-				if ours != theirs {
-					t.Errorf("%q at %s: ours prints\n%s\ntheirs\n%s", args, n, ours, theirs)
-				}
-				if first == "" {
-					first = theirs
-				}
-				if theirs != first {
-					t.Errorf("%q: %s says\n%s\nthe master\n%s", args, n, theirs, first)
-				}
+	each(t, testClusterControl, inInstallations(theirs), inInstallations(ours))
+}
+
+func testClusterControl(t *testing.T, p plan) {
+	c := newCluster(t, p)
+	k := newAgentSet(c, 7)
+	if !c.offers("control") {
+		t.Skip("the reference has no cluster_control")
+	}
+	c.start()
+	k.enrol()
+	k.report(1, k.ids(nil))
+	k.assign(someGroups(k.ids(nil), 0))
+	k.waitAlike()
+	c.waitInStep()
+	for _, args := range [][]string{
+		{"-l"}, {"-l", "-fn", "w1", "m"}, {"-a"}, {"-a", "-fs", "active", "-fn", "w1"}, {"-i"}, {"-i", "more"}, {"-i", "-fn", "w2"},
+	} {
+		first := ""
+		for _, n := range c.nodes() {
+			theirs := timesOfHealth.ReplaceAllString(n.control(args...), "TIME")
+			ours := timesOfHealth.ReplaceAllString(n.ourControl(args...), "TIME")
+			if ours != theirs {
+				t.Errorf("%q at %s: ours prints\n%s\ntheirs\n%s", args, n, ours, theirs)
 			}
-			t.Logf("%q at all nodes:\n%s", args, first)
+			if first == "" {
+				first = theirs
+			}
+			if theirs != first {
+				t.Errorf("%q: %s says\n%s\nthe master\n%s", args, n, theirs, first)
+			}
 		}
-		c.verify()
-	}, inInstallations(theirs), inInstallations(ours))
+		t.Logf("%q at all nodes:\n%s", args, first)
+	}
+	c.verify()
 }
 
 // question is a request to the local socket, with the expected answer.
@@ -89,21 +91,23 @@ func questions() []question {
 // Nodes of both implementations give the same answers on the local socket, to both
 // clients.
 func TestLocalPrograms_Commands(t *testing.T) {
-	each(t, func(t *testing.T, p plan) {
-		c := newCluster(t, p)
-		k := newAgentSet(c, 6)
-		c.start()
-		k.enrol()
-		k.report(1, k.ids(nil))
-		k.assign(someGroups(k.ids(nil), 0))
-		k.waitAlike()
-		c.waitInStep()
-		c.explain(explanation{"", `ERROR: \[Local [^\]]+\] \[Main\] Internal error processing request 'b'(get_nodes|dapi_fwd|nonsense)''`, "the test requests items that don't exist"})
-		for _, q := range questions() {
-			q.run(c)
-		}
-		c.verify()
-	}, inInstallations(theirs), inInstallations(ours))
+	each(t, testCommands, inInstallations(theirs), inInstallations(ours))
+}
+
+func testCommands(t *testing.T, p plan) {
+	c := newCluster(t, p)
+	k := newAgentSet(c, 6)
+	c.start()
+	k.enrol()
+	k.report(1, k.ids(nil))
+	k.assign(someGroups(k.ids(nil), 0))
+	k.waitAlike()
+	c.waitInStep()
+	c.explain(explanation{"", `ERROR: \[Local [^\]]+\] \[Main\] Internal error processing request 'b'(get_nodes|dapi_fwd|nonsense)''`, "the test requests items that don't exist"})
+	for _, q := range questions() {
+		q.run(c)
+	}
+	c.verify()
 }
 
 // run sends the question to the selected nodes with each client and compares the
@@ -143,33 +147,35 @@ func (q question) run(c *cluster) {
 // and gets the right error if it can't. This works between Testudo and Wazuh in both
 // directions.
 func TestLocalPrograms_Sendsync(t *testing.T) {
-	each(t, func(t *testing.T, p plan) {
-		c := newCluster(t, p)
-		c.explain(explanation{"", `ERROR: \[Master\] \[SendSync\] Error in SendSync \(parameters \{'daemon_name': '(remoted|nobody)'`, "there is no such daemon"})
-		c.start()
-		c.waitInStep()
-		heard := c.master.serveDaemon("queue/sockets/auth", `{"error":0,"data":{"id":"001","key":"Köln"}}`)
-		const message = `{"daemon_name": "authd", "message": {"function": "add", "arguments": {"name": "a", "ip": "any"}}}`
-		w := c.workers[0]
-		for _, a := range c.localClients() {
-			for _, command := range []string{"sendsync", "sendasync"} {
-				if command == "sendsync" && a.impl == theirs {
-					continue // Wazuh's Python client doesn't read the delayed reply; only its C programs do
-				}
-				if got := a.ask(w, command, message); normalise(got) != `{"data":{"id":"001","key":"Köln"},"error":0}` {
-					t.Errorf("%s at %s, by %s client: %s", command, w, a.impl, got)
-				}
-				if got := normalise(<-heard); got != `{"arguments":{"ip":"any","name":"a"},"function":"add"}` {
-					t.Errorf("the daemon heard %s", got)
-				}
-				if got := a.ask(w, command, `{"daemon_name": "remoted", "message": "x"}`); !strings.Contains(got, "1013") {
-					t.Errorf("%s to a daemon that is not there, at %s, by %s client: %s", command, w, a.impl, got)
-				}
-				if got := a.ask(w, command, `{"daemon_name": "nobody", "message": "x"}`); !strings.Contains(got, "1014") {
-					t.Errorf("%s to an unknown daemon, at %s, by %s client: %s", command, w, a.impl, got)
-				}
+	each(t, testSendsync, plan{master: theirs, workers: []impl{ours}, dbMode: installed}, plan{master: ours, workers: []impl{theirs}, dbMode: installed})
+}
+
+func testSendsync(t *testing.T, p plan) {
+	c := newCluster(t, p)
+	c.explain(explanation{"", `ERROR: \[Master\] \[SendSync\] Error in SendSync \(parameters \{'daemon_name': '(remoted|nobody)'`, "there is no such daemon"})
+	c.start()
+	c.waitInStep()
+	heard := c.master.serveDaemon("queue/sockets/auth", `{"error":0,"data":{"id":"001","key":"Köln"}}`)
+	const message = `{"daemon_name": "authd", "message": {"function": "add", "arguments": {"name": "a", "ip": "any"}}}`
+	w := c.workers[0]
+	for _, a := range c.localClients() {
+		for _, command := range []string{"sendsync", "sendasync"} {
+			if command == "sendsync" && a.impl == theirs {
+				continue // Wazuh's Python client doesn't read the delayed reply; only its C programs do
+			}
+			if got := a.ask(w, command, message); normalise(got) != `{"data":{"id":"001","key":"Köln"},"error":0}` {
+				t.Errorf("%s at %s, by %s client: %s", command, w, a.impl, got)
+			}
+			if got := normalise(<-heard); got != `{"arguments":{"ip":"any","name":"a"},"function":"add"}` {
+				t.Errorf("the daemon heard %s", got)
+			}
+			if got := a.ask(w, command, `{"daemon_name": "remoted", "message": "x"}`); !strings.Contains(got, "1013") {
+				t.Errorf("%s to a daemon that is not there, at %s, by %s client: %s", command, w, a.impl, got)
+			}
+			if got := a.ask(w, command, `{"daemon_name": "nobody", "message": "x"}`); !strings.Contains(got, "1014") {
+				t.Errorf("%s to an unknown daemon, at %s, by %s client: %s", command, w, a.impl, got)
 			}
 		}
-		c.verify()
-	}, plan{master: theirs, workers: []impl{ours}, dbMode: installed}, plan{master: ours, workers: []impl{theirs}, dbMode: installed})
+	}
+	c.verify()
 }

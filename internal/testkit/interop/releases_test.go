@@ -1,7 +1,11 @@
 package interop
 
 import (
+	"fmt"
+	"net"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 )
 
@@ -27,4 +31,194 @@ func (n *node) version() string {
 		return "4.7.5"
 	}
 	return filepath.Base(filepath.Dir(n.programs))
+}
+
+// inEachRelease returns each plan once for each release under test.
+func inEachRelease(plans ...plan) (all []plan) {
+	for _, r := range []string{"4.7", "4.9", "4.11", "4.14"} {
+		for _, p := range plans {
+			all = append(all, p.of(r))
+		}
+	}
+	return all
+}
+
+// The tests for 4.7.5 pass with real nodes of each release, in both roles. No Testudo node
+// is told the version.
+func TestReleases_Files(t *testing.T) {
+	each(t, testFiles, inEachRelease(mixedUnder(theirs), mixedUnder(ours))...)
+}
+
+func TestReleases_Agents(t *testing.T) {
+	each(t, func(t *testing.T, p plan) { testAgents(t, p, 60) }, inEachRelease(mixedUnder(theirs), mixedUnder(ours))...)
+}
+
+func TestReleases_AgentsBesideRealDatabase(t *testing.T) {
+	each(t, func(t *testing.T, p plan) { testAgents(t, p, 60) }, inEachRelease(
+		plan{master: ours, workers: []impl{theirs}, dbMode: external},
+		plan{master: theirs, workers: []impl{ours}, dbMode: external})...)
+}
+
+func TestReleases_ManyAgents(t *testing.T) {
+	each(t, func(t *testing.T, p plan) { testAgents(t, p, 5000) }, theirsUnderOurs.of("4.14"), oursUnderTheirs.of("4.14"))
+}
+
+func TestReleases_Requests(t *testing.T) {
+	each(t, testRequests, inEachRelease(inInstallations(theirs), inInstallations(ours))...)
+}
+
+func TestReleases_AgentRequests(t *testing.T) {
+	each(t, testAgentRequests, inEachRelease(inInstallations(theirs), inInstallations(ours))...)
+}
+
+func TestReleases_LocalPrograms(t *testing.T) {
+	plans := []plan{inInstallations(theirs).of("4.14"), inInstallations(ours).of("4.14")}
+	t.Run("cluster_control", func(t *testing.T) { each(t, testClusterControl, plans...) })
+	t.Run("commands", func(t *testing.T) { each(t, testCommands, plans...) })
+	t.Run("sendsync", func(t *testing.T) { each(t, testSendsync, plans...) })
+}
+
+// One Testudo master serves real workers of four releases and a Testudo worker: files,
+// states, groups, and calls from each node to all.
+func TestReleases_SideBySide(t *testing.T) {
+	workers := []impl{theirs, theirs, theirs, theirs, ours}
+	each(t, testSideBySide, plan{master: ours, workers: workers}.of("4.7", "4.7", "4.9", "4.11", "4.14"))
+}
+
+// The same holds for the releases before 4.7.
+func TestReleases_OlderWorkers(t *testing.T) {
+	each(t, testSideBySide, plan{master: ours, workers: []impl{theirs, theirs, theirs}}.of("4.7", "4.4", "4.5", "4.6"))
+}
+
+func testSideBySide(t *testing.T, p plan) {
+	c := newCluster(t, p)
+	k := newAgentSet(c, 60)
+	c.explain(groupRepairs()...)
+	c.explain(mergedAnew())
+	c.start()
+	k.enrol()
+	for _, step := range k.steps() {
+		step.do()
+		k.waitAlike()
+		t.Log("databases agree after:", step.name)
+	}
+	c.master.write(rules, ruleFile("for all releases"))
+	c.master.write(lists+"large", noise(1, 6<<20))
+	c.waitInStep()
+
+	listed := request{module: wazuhCluster, function: "get_nodes_info", kind: masterNode, async: true, client: "lc", nodes: c.names()}
+	synced := request{module: wazuhCluster, function: "get_ruleset_sync_status", kind: distributed, async: true, nodes: c.names(), broadcasting: true}
+	synced.args = map[string]any{"master_md5": c.hashes(), "node_list": "*"}
+	for _, from := range c.nodes() {
+		ask := func(r request) string { return normalise(from.askByOurs("dapi", r.json())) }
+		if from.impl == theirs {
+			ask = func(r request) string { return normalise(from.call(r.json())) }
+		}
+		nodes, states := ask(listed), ask(synced)
+		for _, w := range c.workers {
+			if want := fmt.Sprintf(`"name":%q,"type":"worker","version":%q`, w.name, w.version()); w.impl == theirs && !strings.Contains(nodes, want) {
+				t.Errorf("%s lists no %s in %s", from, want, nodes)
+			}
+			if want := fmt.Sprintf(`{"name":%q,"synced":true}`, w.name); !strings.Contains(states, want) {
+				t.Errorf("%s gets no %s in %s", from, want, states)
+			}
+		}
+	}
+	k.verify()
+}
+
+// waitPresents waits until the master lists the node with the given version.
+func (n *node) waitPresents(version string) {
+	n.cluster.t.Helper()
+	wait(n.cluster.t, waitTimeout, func() string {
+		answer := normalise(n.cluster.master.askByOurs("get_nodes", "{}"))
+		if !strings.Contains(answer, fmt.Sprintf(`"name":%q,"type":%q,"version":%q`, n.name, n.role, version)) {
+			return fmt.Sprintf("%s doesn't present %s: %s%s", n, version, answer, n.tail())
+		}
+		return ""
+	})
+}
+
+// Real workers go from 4.7.5 to 4.14 one by one, and the cluster never stops. The Testudo
+// nodes rise with the last of them.
+func TestReleases_RollingUpgrade(t *testing.T) {
+	each(t, func(t *testing.T, p plan) {
+		c := newCluster(t, p)
+		k := newAgentSet(c, 30)
+		c.explain(shutdownErrors()...)
+		c.explain(mergedAnew())
+		c.start()
+		k.enrol()
+		k.assign(someGroups(k.ids(nil), 0))
+		for i, old := range slices.Clone(c.workers[:2]) {
+			c.master.waitPresents(old.version())
+			old.stop()
+			w := c.addWorkerIn(old.name+"-new", theirs, old.name)
+			c.workers[i] = w
+			for _, id := range k.ids(old) {
+				k.at[id] = w
+			}
+			w.start()
+			w.waitFor(0, connected)
+			c.waitEqual()
+			k.insert(w)
+			k.report(i+1, k.ids(nil))
+			k.waitAlike()
+		}
+		c.master.waitPresents(c.workers[0].version())
+		c.workers[2].waitPresents(c.workers[0].version())
+		k.report(3, k.ids(nil))
+		k.verify()
+	}, plan{master: ours, workers: []impl{theirs, theirs, ours}}.of("4.7", "4.7", "4.7", "4.7", "4.14"))
+}
+
+// Files that compress well reach a 4.14 worker in several bundles, none of which inflates
+// beyond max_zip_size.
+func TestReleases_BundlesFitAfterDecompression(t *testing.T) {
+	each(t, func(t *testing.T, p plan) {
+		c := newCluster(t, p, func(s map[string]string) {
+			s["intervals.communication.max_zip_size"] = "2000000"
+			s["intervals.communication.min_zip_size"] = "1000000"
+		})
+		for i := range 10 {
+			c.master.write(fmt.Sprint(lists, "list", i), strings.Repeat(fmt.Sprintf("key%d:value\n", i), 60_000))
+		}
+		c.start()
+		c.verify()
+	}, theirsUnderOurs.of("4.14"))
+}
+
+// A Testudo worker says why a 4.14 master refuses it, and joins once the reason is gone.
+func TestReleases_Refused(t *testing.T) {
+	each(t, func(t *testing.T, p plan) {
+		c := newCluster(t, p)
+		w := c.workers[0]
+		c.explain(
+			explanation{"", `3060|node_name|Error during handshake`, "the name has a dot"},
+			explanation{"", `Too many connections from|The master closed the connection|Connection reset by peer`, "ten connections are open"},
+		)
+		c.startMaster()
+		w.replace("etc/ossec.conf", ">w1<", ">w1.example<")
+		w.start()
+		w.waitFor(0, `Error 3060 .*hint=.*dot`)
+		w.stop()
+		w.replace("etc/ossec.conf", ">w1.example<", ">w1<")
+
+		var others []net.Conn
+		for range 10 {
+			conn, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", c.port))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
+			others = append(others, conn)
+		}
+		w.start()
+		w.waitFor(0, `The master closed the connection .*10 connections from one address`)
+		for _, conn := range others {
+			conn.Close()
+		}
+		w.waitFor(0, connected)
+		c.verify()
+	}, oursUnderTheirs.of("4.14"))
 }

@@ -77,22 +77,24 @@ func (c *cluster) hashes() map[string]string {
 // Every node gives the same answer to a request, both through its socket and through
 // Wazuh's API code.
 func TestRequests(t *testing.T) {
-	each(t, func(t *testing.T, p plan) {
-		c := newCluster(t, p)
-		c.explain(
-			explanation{"their master", `ERROR: \[[^\]]+\] \[D API\] (Unhandled exception: int\(\) argument|Error executing API request locally: .* unexpected keyword)`, "the request is invalid"},
-			explanation{"our master", `ERROR: \[Master\] \[D API\] Error in distributed API: (answers cannot be merged|merge answers|arguments of)`, "the request is invalid"},
-		)
-		c.start()
-		c.waitInStep()
-		for _, n := range c.nodes() {
-			n.fakeDaemons()
-		}
-		for _, r := range requestsFor(c) {
-			r.run(c)
-		}
-		c.verify()
-	}, inInstallations(theirs), inInstallations(ours))
+	each(t, testRequests, inInstallations(theirs), inInstallations(ours))
+}
+
+func testRequests(t *testing.T, p plan) {
+	c := newCluster(t, p)
+	c.explain(
+		explanation{"their master", `ERROR: \[[^\]]+\] \[D API\] (Unhandled exception: int\(\) argument|Error executing API request locally: .* unexpected keyword)`, "the request is invalid"},
+		explanation{"our master", `ERROR: \[Master\] \[D API\] Error in distributed API: (answers cannot be merged|merge answers|arguments of)`, "the request is invalid"},
+	)
+	c.start()
+	c.waitInStep()
+	for _, n := range c.nodes() {
+		n.fakeDaemons()
+	}
+	for _, r := range requestsFor(c) {
+		r.run(c)
+	}
+	c.verify()
 }
 
 // run sends the request to every node and compares the answers.
@@ -169,31 +171,33 @@ func inOrder(name string, v any) any {
 // A request about agents on several nodes runs on each of them, and the results are
 // merged into one answer.
 func TestRequests_Agents(t *testing.T) {
-	each(t, func(t *testing.T, p plan) {
-		c := newCluster(t, p)
-		k := newAgentSet(c, 9)
-		k.at[9], k.at[4] = c.master, c.master
-		c.start()
-		k.enrol()
-		k.report(1, k.ids(nil))
-		k.disconnect([]int{6})
-		k.assign(someGroups(k.ids(nil), 0))
-		k.waitAlike()
+	each(t, testAgentRequests, inInstallations(theirs), inInstallations(ours))
+}
+
+func testAgentRequests(t *testing.T, p plan) {
+	c := newCluster(t, p)
+	k := newAgentSet(c, 9)
+	k.at[9], k.at[4] = c.master, c.master
+	c.start()
+	k.enrol()
+	k.report(1, k.ids(nil))
+	k.disconnect([]int{6})
+	k.assign(someGroups(k.ids(nil), 0))
+	k.waitAlike()
+	for _, n := range c.nodes() {
+		n.fakeDaemons()
+		n.listenToAgents()
+	}
+	for _, r := range requestsForAgents(c) {
+		r.run(c)
+		if r.sent == "" {
+			continue
+		}
 		for _, n := range c.nodes() {
-			n.fakeDaemons()
-			n.listenToAgents()
+			n.checkSent(r.sent, k.ids(n))
 		}
-		for _, r := range requestsForAgents(c) {
-			r.run(c)
-			if r.sent == "" {
-				continue
-			}
-			for _, n := range c.nodes() {
-				n.checkSent(r.sent, k.ids(n))
-			}
-		}
-		c.verify()
-	}, inInstallations(theirs), inInstallations(ours))
+	}
+	c.verify()
 }
 
 func requestsForAgents(c *cluster) []requestCase {
