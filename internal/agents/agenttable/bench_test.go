@@ -58,7 +58,7 @@ func BenchmarkRun(b *testing.B) {
 						db.rows("DELETE FROM " + c.clear)
 						b.StartTimer()
 					}
-					if reply, err := Run(db.conn, commands[i%len(commands)], testTime); err != nil || reply[0] != 'o' {
+					if reply, err := Run(db.conn, Oldest, commands[i%len(commands)], testTime); err != nil || reply[0] != 'o' {
 						b.Fatal(reply, err)
 					}
 				}

@@ -11,6 +11,7 @@ import (
 var tablesByName = map[string]*table{
 	"osinfo": systems, "hwinfo": hardware, "packages": packages, "hotfixes": hotfixes, "processes": processes,
 	"ports": ports, "network_iface": interfaces, "network_protocol": protocols, "network_address": addresses,
+	"users": users, "groups": userGroups, "browser_extensions": extensions, "services": services,
 }
 
 // runDBSync executes "TABLE OPERATION JSON", one change to the agent's inventory.
@@ -25,7 +26,7 @@ func runDBSync(s *session, args string) string {
 	if record == "" {
 		return syntaxError("dbsync", name)
 	}
-	if t := tablesByName[name]; t != nil && t.applyChange(s, operation, record) {
+	if t := s.tableFor(tablesByName[name]); t != nil && t.applyChange(s, operation, record) {
 		return "ok "
 	}
 	return "err"
@@ -76,9 +77,9 @@ func changeValue(kind columnKind, m member) (v value, ok bool) {
 		return text(m.text), m.isString()
 	}
 	switch kind {
-	case speed:
+	case fraction:
 		return positiveFloat(m.float()), ok
-	case positive, percent:
+	case natural, positive, percent:
 		return kind.limit(m.integer()), ok
 	default:
 		return integer(m.integer()), ok // the table refuses numbers that are out of range

@@ -23,9 +23,14 @@ type testDB struct {
 
 func newFile(t testing.TB) *sqlitedb.DB {
 	t.Helper()
+	return newFileOf(t, Oldest)
+}
+
+func newFileOf(t testing.TB, version Version) *sqlitedb.DB {
+	t.Helper()
 	db, err := sqlitedb.Open(context.Background(), sqlitedb.Options{
 		Path:  filepath.Join(t.TempDir(), "001.db"),
-		Setup: func(c *sqlitedb.Conn) error { return sqlitedb.ExecAll(c, append(Schema(), FirstRows()...)...) },
+		Setup: func(c *sqlitedb.Conn) error { return Create(c, version) },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -58,11 +63,23 @@ func (db testDB) runAt(command string, now time.Time) string {
 	if statement, ok := strings.CutPrefix(command, "sql "); ok {
 		return "ok [" + strings.Join(db.rows(statement), ",") + "]"
 	}
-	reply, err := Run(db.conn, command, now)
+	reply, err := Run(db.conn, db.version(), command, now)
 	if err != nil {
 		db.t.Errorf("%.200s: %v", command, err)
 	}
 	return reply
+}
+
+func (db testDB) version() (v Version) {
+	db.t.Helper()
+	err := sqlitedb.Select(db.conn, "SELECT value FROM metadata WHERE key = 'db_version'", func(row *sqlitedb.Stmt) error {
+		v = Version(row.ColumnInt(0))
+		return nil
+	})
+	if err != nil {
+		db.t.Error(err)
+	}
+	return v
 }
 
 // rows returns each row of a statement as a JSON object.

@@ -25,7 +25,7 @@ func (m *Memory) Query(_ context.Context, request string) (string, error) {
 		if c, err = sqlitedb.OpenMemory(); err != nil {
 			return "", err
 		}
-		if err := sqlitedb.ExecAll(c, append(append(Schema(), FirstRows()...), "BEGIN")...); err != nil {
+		if err := errors.Join(sqlitedb.Exec(c, "BEGIN"), Create(c, Newest)); err != nil {
 			return "", errors.Join(err, c.Close())
 		}
 		if m.agents == nil {
@@ -33,7 +33,7 @@ func (m *Memory) Query(_ context.Context, request string) (string, error) {
 		}
 		m.agents[id] = c
 	}
-	return Run(c, command, time.Now())
+	return Run(c, Newest, command, time.Now())
 }
 
 // Post is Query without the reply.

@@ -8,23 +8,24 @@ import (
 )
 
 // Run executes one command, a request without its prefix "agent NNN ", inside the
-// caller's open transaction and returns the complete reply. A refused command changes
-// nothing and returns an "err ..." reply with a nil error. An error is a failure of the
-// database itself, after which the caller must roll back.
+// caller's open transaction and returns the complete reply. version is that of the
+// database, and must be writable. A refused command changes nothing and returns an
+// "err ..." reply with a nil error. An error is a failure of the database itself, after
+// which the caller must roll back.
 //
 // The replies to "package get" and "hotfix get" consist of several messages; see
 // [CutMessage].
-func Run(c *sqlitedb.Conn, command string, now time.Time) (reply string, err error) {
+func Run(c *sqlitedb.Conn, version Version, command string, now time.Time) (reply string, err error) {
 	command, _, _ = strings.Cut(command, "\x00")
 	name, args, found := cutEscaped(command, ' ')
 	v := lookup(name)
 	switch {
-	case v == nil:
+	case v == nil || v == findings && !version.hasFindings():
 		return syntaxError("DB", name), nil
-	case !found || v == unknownComponent:
+	case !found || v == unknownComponent || v.subject == syncSubject && version.LacksTable(name):
 		return syntaxError(v.subject, name), nil
 	}
-	s := &session{conn: c, now: now.Unix()}
+	s := &session{conn: c, version: version, now: now.Unix()}
 	if reply = v.run(s, args); s.err != nil {
 		return "", s.err
 	}
@@ -50,18 +51,23 @@ var verbs = map[string]*verb{
 	"rootcheck": {"Rootcheck", runRootcheck},
 	"sca":       {"DB", runSCA},
 	"ciscat":    {"DB", runCISCAT},
-	"vuln_cves": {"vuln_cves", runVulnerabilities},
+	"vuln_cves": findings,
 
 	"dbsync":                        {"DB", runDBSync},
-	"syscollector_osinfo":           {"Syscollector", systems.runSync},
-	"syscollector_hwinfo":           {"Syscollector", hardware.runSync},
-	"syscollector_packages":         {"Syscollector", packages.runSync},
-	"syscollector_hotfixes":         {"Syscollector", hotfixes.runSync},
-	"syscollector_processes":        {"Syscollector", processes.runSync},
-	"syscollector_ports":            {"Syscollector", ports.runSync},
-	"syscollector_network_iface":    {"Syscollector", interfaces.runSync},
-	"syscollector_network_protocol": {"Syscollector", protocols.runSync},
-	"syscollector_network_address":  {"Syscollector", addresses.runSync},
+	"syscollector_osinfo":           {syncSubject, systems.runSync},
+	"syscollector_hwinfo":           {syncSubject, hardware.runSync},
+	"syscollector_packages":         {syncSubject, packages.runSync},
+	"syscollector_hotfixes":         {syncSubject, hotfixes.runSync},
+	"syscollector_processes":        {syncSubject, processes.runSync},
+	"syscollector_ports":            {syncSubject, ports.runSync},
+	"syscollector_network_iface":    {syncSubject, interfaces.runSync},
+	"syscollector_network_protocol": {syncSubject, protocols.runSync},
+	"syscollector_network_address":  {syncSubject, addresses.runSync},
+
+	"syscollector_users":              {syncSubject, users.runSync},
+	"syscollector_groups":             {syncSubject, userGroups.runSync},
+	"syscollector_browser_extensions": {syncSubject, extensions.runSync},
+	"syscollector_services":           {syncSubject, services.runSync},
 
 	"osinfo":   {"DB", runOSInfo},
 	"package":  {"DB", runPackage},
@@ -74,9 +80,18 @@ var verbs = map[string]*verb{
 	"netaddr":  {"DB", addressScan.run},
 }
 
+// The verbs that synchronise an inventory table have this prefix and this subject.
+const (
+	syncPrefix  = "syscollector_"
+	syncSubject = "Syscollector"
+)
+
+// findings is the verb for the table of vulnerabilities.
+var findings = &verb{"vuln_cves", runVulnerabilities}
+
 // unknownComponent stands for a misspelt inventory component, which has an error reply
 // of its own.
-var unknownComponent = &verb{subject: "Syscollector"}
+var unknownComponent = &verb{subject: syncSubject}
 
 // lookup returns the verb with this name, or nil.
 func lookup(name string) *verb {

@@ -24,7 +24,7 @@ func TestRun_FullDisk(t *testing.T) {
 	} {
 		err := file.Write(t.Context(), func(c *sqlitedb.Conn) error {
 			testDB{t, c}.rows("PRAGMA max_page_count = 1") // SQLite raises it to the current size
-			reply, err := Run(c, command, testTime)
+			reply, err := Run(c, Oldest, command, testTime)
 			if reply != "" {
 				t.Errorf("%.30s: reply %q", command, reply)
 			}
@@ -100,7 +100,7 @@ func FuzzRun(f *testing.F) {
 			db := testDB{t, c}
 			for command := range strings.SplitSeq(commands, "\n") {
 				before := db.rows("SELECT total_changes()")[0]
-				reply, err := Run(c, command, testTime)
+				reply, err := Run(c, db.version(), command, testTime)
 				switch status, _, _ := strings.Cut(reply, " "); {
 				case err != nil || status != "ok" && status != "due" && status != "err":
 					t.Errorf("%q: got %q, %v", command, reply, err)

@@ -99,7 +99,7 @@ func readCheck(message string) (args []value, ok bool) {
 	if result.kind == absent {
 		*result = member{jsonString, notApplicable}
 	}
-	ok = ok && scan != 0 && id != 0 && policy.isString() && title.isString()
+	ok = ok && (scan != 0 || m[0].isNumber()) && (id != 0 || check[0].isNumber()) && policy.isString() && title.isString()
 	args = append(make([]value, 0, len(checkMembers)+2), integer(id))
 	for _, c := range check[1:] {
 		ok = ok && (c.isString() || c.kind == absent)

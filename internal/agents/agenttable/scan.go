@@ -30,6 +30,7 @@ var (
 	hardwareScan  = &scanVerb{hardware, 9, hardware.replace, "HW info", "HW", nil}
 	systemScan    = &scanVerb{systems, 17, systems.replace, "OS info", "OS", nil}
 	packageScan   = &scanVerb{packages, 16, packages.insert + keepExisting, "package info", "package", nil}
+	triagedScan   = &scanVerb{triagedPackages, 16, triagedPackages.insert + keepExisting, "package info", "package", nil}
 	hotfixScan    = &scanVerb{hotfixes, 3, hotfixes.insert, "hotfix info", "hotfix", nil}
 	processScan   = &scanVerb{processes, 30, processes.insert, "Process", "Process", []*table{processes}}
 	portScan      = &scanVerb{ports, 13, ports.replace, "Port", "Port", []*table{ports}}
@@ -102,7 +103,7 @@ func scanValue(kind columnKind, part string) value {
 		return addressFamily(leadingInt(part) != 0)
 	case signed:
 		return integer(leadingInt(part))
-	case speed:
+	case fraction:
 		f, _ := strconv.ParseFloat(jsontext.LenientNumber(strings.TrimSpace(part)), 64) // 0 if there is no number
 		return positiveFloat(f)
 	default:
@@ -113,14 +114,16 @@ func scanValue(kind columnKind, part string) value {
 // runOSInfo executes "set", which stores a scan's operating system, and the
 // vulnerability detector's "get" and "set_triaged".
 func runOSInfo(s *session, command string) string {
-	switch action, args := cutAction(command); action {
+	action, args := cutAction(command)
+	if action == "set_triaged" && s.version.hasFindings() {
+		s.exec(`UPDATE sys_osinfo SET triaged = 1`)
+		return "ok"
+	}
+	switch action {
 	case "":
 		return "err Missing osinfo action"
 	case "get":
 		return getSystem(s)
-	case "set_triaged":
-		s.exec(`UPDATE sys_osinfo SET triaged = 1`)
-		return "ok"
 	case "set":
 		parts := make([]string, systemScan.parts)
 		switch n := splitBars(args, parts); n {
@@ -135,16 +138,25 @@ func runOSInfo(s *session, command string) string {
 	}
 }
 
-// inheritTriage copies the vulnerability detector's notes from the packages of earlier
-// scans to the same packages of the scan ?1. CROSS JOIN makes SQLite look those up by key.
+// These statements copy the vulnerability detector's notes from the packages of earlier
+// scans to the same packages of the scan ?1.
+var (
+	inheritNotes  = inheritance("", "")
+	inheritTriage = inheritance(", old.triaged", ", triaged = coalesce(notes.triaged, 0)")
+)
+
+// inheritance returns such a statement, with a further column to read and to set. CROSS
+// JOIN makes SQLite look the packages up by key.
 //
 //nolint:misspell // an SQL keyword
-const inheritTriage = `WITH notes AS MATERIALIZED (
-	SELECT p.rowid AS id, old.cpe, old.msu_name, old.triaged FROM sys_programs AS old CROSS JOIN sys_programs AS p
+func inheritance(read, set string) string {
+	return `WITH notes AS MATERIALIZED (
+	SELECT p.rowid AS id, old.cpe, old.msu_name` + read + ` FROM sys_programs AS old CROSS JOIN sys_programs AS p
 	WHERE old.scan_id <> ?1 AND p.scan_id = ?1 AND p.name IS old.name AND p.version IS old.version
 	AND p.architecture IS old.architecture AND p.format IS old.format AND p.vendor IS old.vendor)
-UPDATE sys_programs SET cpe = notes.cpe, msu_name = notes.msu_name, triaged = coalesce(notes.triaged, 0)
+UPDATE sys_programs SET cpe = notes.cpe, msu_name = notes.msu_name` + set + `
 FROM notes WHERE sys_programs.rowid = notes.id`
+}
 
 // runPackage executes "save", "del" and the vulnerability detector's "get".
 func runPackage(s *session, command string) string {
@@ -158,9 +170,16 @@ func runPackage(s *session, command string) string {
 		if n := splitBars(args, parts); n < len(parts) {
 			return syntaxError(packageScan.subject, parts[n-1])
 		}
+		if s.version.hasFindings() {
+			return triagedScan.save(s, parts)
+		}
 		return packageScan.save(s, parts)
 	case "del":
-		s.exec(inheritTriage, optionalText(args))
+		if s.version.hasFindings() {
+			s.exec(inheritTriage, optionalText(args))
+		} else {
+			s.exec(inheritNotes, optionalText(args))
+		}
 		return packages.endScan(s, args)
 	default:
 		return syntaxError(packageScan.subject, action)

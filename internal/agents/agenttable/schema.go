@@ -1,32 +1,28 @@
 package agenttable
 
-import (
-	"slices"
-	"strconv"
-)
+import "slices"
 
-// SchemaVersion is the current db_version in the metadata table
-// (docs/protocol/agent-tables.md).
-const SchemaVersion = 13
-
-// Schema returns the statements that create an agent's database, in order. Tables,
-// columns, keys and checks match Wazuh's, because other programs rely on them. The
-// foreign keys of the interface and policy tables are omitted, since they are never
-// enforced. For the indexes that differ, see [Reindex].
-func Schema() []string {
-	return slices.Concat(inventoryTables(), otherTables(), syncIndexes(), triggers())
+// OldestSchema returns the statements that create an agent's database of the version
+// [Oldest], in order; [Upgrade] has the differences of later versions. Tables, columns,
+// keys and checks match Wazuh's, because other programs rely on them. The foreign keys of
+// the interface and policy tables are omitted, since they are never enforced. For the
+// indexes that differ, see [Reindex].
+func OldestSchema() []string {
+	return slices.Concat(inventoryTables(), otherTables(), createIndexes(Oldest), triggers())
 }
 
-// inventoryTables returns the tables that the API's inventory endpoints read.
-func inventoryTables() []string {
-	return []string{
-		`CREATE TABLE sys_osinfo (
+const systemTable = `CREATE TABLE sys_osinfo (
   scan_id INTEGER, scan_time TEXT, hostname TEXT, architecture TEXT, os_name TEXT, os_version TEXT,
   os_codename TEXT, os_major TEXT, os_minor TEXT, os_patch TEXT, os_build TEXT, os_platform TEXT,
   sysname TEXT, release TEXT, version TEXT, os_release TEXT,
   checksum TEXT NOT NULL CHECK (checksum <> ''), os_display_version TEXT,
   triaged INTEGER(1) DEFAULT 0, reference TEXT NOT NULL DEFAULT '',
-  PRIMARY KEY (scan_id, os_name))`,
+  PRIMARY KEY (scan_id, os_name))`
+
+// inventoryTables returns the tables that the API's inventory endpoints read.
+func inventoryTables() []string {
+	return []string{
+		systemTable,
 
 		`CREATE TABLE sys_hwinfo (
   scan_id INTEGER, scan_time TEXT, board_serial TEXT, cpu_name TEXT, cpu_cores INTEGER, cpu_mhz REAL,
@@ -81,10 +77,10 @@ func inventoryTables() []string {
 	}
 }
 
-// FirstRows returns the statements that insert the initial rows of a new database.
+// FirstRows returns the statements that insert the initial rows of [OldestSchema].
 func FirstRows() []string {
 	return []string{
-		`REPLACE INTO metadata (key, value) VALUES ('db_version', '` + strconv.Itoa(SchemaVersion) + `')`,
+		setVersion(Oldest),
 		`INSERT OR IGNORE INTO scan_info (module) VALUES ('fim'), ('syscollector')`,
 		`INSERT INTO vuln_metadata (LAST_PARTIAL_SCAN, LAST_FULL_SCAN) SELECT 0, 0 WHERE NOT EXISTS (SELECT 1 FROM vuln_metadata)`,
 		`INSERT OR IGNORE INTO sync_info (component) VALUES ('fim'), ('fim_file'), ('fim_registry'),

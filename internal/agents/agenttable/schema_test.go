@@ -23,7 +23,7 @@ func (db testDB) plan(statement string) string {
 
 // A synchronisation checks many small ranges, so none may read or sort a whole table.
 func TestSchema_RangesAndKeysUseIndexes(t *testing.T) {
-	inTransaction(t, newFile(t), func(db testDB) {
+	inTransaction(t, newFileOf(t, Newest), func(db testDB) {
 		want := func(statement, constraint string) {
 			t.Helper()
 			plan := db.plan(statement)
@@ -53,7 +53,7 @@ func TestSchema_RangesAndKeysUseIndexes(t *testing.T) {
 				want(statement, ">? AND ")
 			}
 		}
-		if plan := db.plan(inheritTriage); !strings.Contains(plan, "name=?") {
+		if plan := db.plan(inheritNotes); !strings.Contains(plan, "name=?") {
 			t.Errorf("the end of a package scan compares all pairs of packages: %s", plan)
 		}
 	})
@@ -71,10 +71,10 @@ func TestReindex(t *testing.T) {
 			db.rows(statement)
 		}
 		for _, wantNeeded := range []bool{true, false} {
-			if needed, err := NeedsReindex(db.conn); needed != wantNeeded || err != nil {
+			if needed, err := NeedsReindex(db.conn, Oldest); needed != wantNeeded || err != nil {
 				t.Errorf("NeedsReindex = %v, %v; want %v", needed, err, wantNeeded)
 			}
-			if err := Reindex(db.conn); err != nil {
+			if err := Reindex(db.conn, Oldest); err != nil {
 				t.Error(err)
 			}
 			if got := db.rows(schema); !slices.Equal(got, want) {

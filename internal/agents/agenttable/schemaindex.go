@@ -6,52 +6,75 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Reindex gives a database of the current version, which Wazuh may have created, the
-// indexes and triggers of [Schema]. It does nothing if the database has them already.
+// Reindex gives a database of a writable version, which Wazuh may have created or
+// upgraded, our indexes and triggers. It changes nothing if the database has them already.
 // Call it in a transaction. Wazuh works with both sets of indexes.
 //
 // Wazuh has seven indexes on fim_entry, which make a write three times as expensive as
 // it needs to be, and none on the item_id by which the inventory is synchronised.
-// Eight more only repeat the first column of their table's primary key.
-func Reindex(c *sqlitedb.Conn) error {
-	indexes := []string{
+// Eight more only repeat the first column of their table's primary key, and nothing uses
+// the one on sys_services.
+func Reindex(c *sqlitedb.Conn, v Version) error {
+	statements := slices.Concat(dropAll("INDEX",
 		"fim_full_path_index", "fim_file_index", "fim_date_index", "fim_type_full_path_index", "fim_type_file_index",
-		"fim_type_full_path_checksum_index", "fim_type_file_checksum_index",
-		"programs_id", "processes_id", "netiface_id", "netproto_id", "netaddr_id", "hotfix_id", "rules_id_check_index", "comp_id_check_index",
+		"fim_type_full_path_checksum_index", "fim_type_file_checksum_index", "programs_id", "processes_id", "netiface_id",
+		"netproto_id", "netaddr_id", "hotfix_id", "rules_id_check_index", "comp_id_check_index", "services_id",
+	), createIndexes(v))
+	if v.hasFindings() {
+		statements = slices.Concat(statements, dropTriggers(), triggers())
 	}
-	outdated := []string{"obsolete_vulnerabilities", "hotfix_insert", "hotfix_delete"}
-	statements := make([]string, 0, len(indexes)+len(outdated))
-	for _, name := range indexes {
-		statements = append(statements, "DROP INDEX IF EXISTS "+name)
-	}
-	for _, name := range outdated {
-		statements = append(statements, "DROP TRIGGER IF EXISTS "+name)
-	}
-	return sqlitedb.ExecAll(c, slices.Concat(statements, syncIndexes(), triggers())...)
+	return sqlitedb.ExecAll(c, statements...)
 }
 
-// NeedsReindex reports whether the database lacks the changes of [Reindex].
-func NeedsReindex(c *sqlitedb.Conn) (needed bool, err error) {
-	needed = true
-	err = sqlitedb.SelectOnce(c, "SELECT 1 FROM sqlite_schema WHERE name = 'fim_file_sync'", func(*sqlitedb.Stmt) error {
-		needed = false
+func dropAll(kind string, names ...string) []string {
+	statements := make([]string, len(names))
+	for i, name := range names {
+		statements[i] = "DROP " + kind + " IF EXISTS " + name
+	}
+	return statements
+}
+
+// NeedsReindex reports whether the database lacks an index that [Reindex] creates.
+func NeedsReindex(c *sqlitedb.Conn, v Version) (needed bool, err error) {
+	var present []string
+	err = sqlitedb.SelectOnce(c, "SELECT name FROM sqlite_schema WHERE type = 'index'", func(row *sqlitedb.Stmt) error {
+		present = append(present, row.ColumnText(0))
 		return nil
 	})
-	return needed, err
+	return slices.ContainsFunc(syncIndexes, func(i index) bool { return i.since <= v && !slices.Contains(present, i.name) }), err
 }
 
-// syncIndexes returns the indexes for the synchronisation's ranges of keys. Those on
+// index is an index that exists from a version on.
+type index struct {
+	since            Version
+	name, definition string
+}
+
+// syncIndexes lists the indexes for the synchronisation's ranges of keys. Those on
 // fim_entry include the checksum, so that a check needn't read the table.
-func syncIndexes() []string {
-	return []string{
-		`CREATE INDEX IF NOT EXISTS fim_file_sync ON fim_entry (file, type, checksum)`,
-		`CREATE INDEX IF NOT EXISTS fim_registry_sync ON fim_entry (type, full_path, checksum) WHERE type <> 'file'`,
-		`CREATE INDEX IF NOT EXISTS programs_sync ON sys_programs (item_id)`,
-		`CREATE INDEX IF NOT EXISTS ports_sync ON sys_ports (item_id)`,
-		`CREATE INDEX IF NOT EXISTS netiface_sync ON sys_netiface (item_id)`,
-		`CREATE INDEX IF NOT EXISTS netproto_sync ON sys_netproto (item_id)`,
-		`CREATE INDEX IF NOT EXISTS netaddr_sync ON sys_netaddr (item_id)`,
+var syncIndexes = []index{
+	{Oldest, "fim_file_sync", "fim_entry (file, type, checksum)"},
+	{Oldest, "fim_registry_sync", "fim_entry (type, full_path, checksum) WHERE type <> 'file'"},
+	{Oldest, "programs_sync", "sys_programs (item_id)"},
+	{Oldest, "ports_sync", "sys_ports (item_id)"},
+	{Oldest, "netiface_sync", "sys_netiface (item_id)"},
+	{Oldest, "netproto_sync", "sys_netproto (item_id)"},
+	{Oldest, "netaddr_sync", "sys_netaddr (item_id)"},
+	{withAccounts, "browser_extensions_sync", "sys_browser_extensions (item_id)"},
+	{withAccounts, "services_sync", "sys_services (item_id)"},
+}
+
+func createIndexes(v Version) (statements []string) {
+	for _, i := range syncIndexes {
+		if i.since <= v {
+			statements = append(statements, "CREATE INDEX IF NOT EXISTS "+i.name+" ON "+i.definition)
+		}
 	}
+	return statements
+}
+
+func dropTriggers() []string {
+	return dropAll("TRIGGER", "obsolete_vulnerabilities", "hotfix_insert", "hotfix_delete")
 }
 
 // triggers returns the triggers for the vulnerability detector. Removing a package marks

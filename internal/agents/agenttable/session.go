@@ -6,6 +6,7 @@ import "testudo/internal/platform/sqlitedb"
 // database and skips all later statements, so a command needs to handle only refusals.
 type session struct {
 	conn    *sqlitedb.Conn
+	version Version
 	now     int64 // Unix time
 	err     error // failure of the database
 	refusal error // the last constraint violation

@@ -12,11 +12,11 @@ func (t *table) runSync(s *session, command string) string {
 	action, args, found := cutEscaped(command, ' ')
 	switch {
 	case !found:
-		return syntaxError("Syscollector", action)
+		return syntaxError(syncSubject, action)
 	case action == "save2":
-		return okOr(t.saveState(s, args), "err Cannot save Syscollector")
+		return okOr(s.tableFor(t).saveState(s, args), "err Cannot save Syscollector")
 	}
-	return t.sync.synchronise(s, "Syscollector", action, args)
+	return t.sync.synchronise(s, syncSubject, action, args)
 }
 
 // saveState stores the row in the member "attributes" of state, and replaces any row
@@ -59,7 +59,12 @@ func stateValue(kind columnKind, m member) value {
 		return addressFamily(m.text == "ipv6")
 	case familyNumber:
 		return addressFamily(m.integer() != 0)
-	case speed:
+	case natural:
+		if !m.isNumber() {
+			return value{}
+		}
+		return kind.limit(m.integer())
+	case fraction:
 		return positiveFloat(m.float())
 	default:
 		return kind.limit(m.integer())
@@ -77,7 +82,7 @@ func addressFamily(isIPv6 bool) value {
 // accepted. The operating system and the hardware keep only the new row.
 func (t *table) store(s *session, statement string, row []value) bool {
 	switch t.name {
-	case "sys_hotfixes", "sys_processes":
+	case "sys_hotfixes", "sys_processes", "sys_users", "sys_groups":
 		return !t.hasNullKey(row) && s.exec(statement, row...)
 	case "sys_hwinfo":
 		return s.exec(t.replace, row...) && s.exec(`DELETE FROM sys_hwinfo WHERE rowid <> last_insert_rowid()`)
@@ -99,8 +104,12 @@ func (t *table) storeSystem(s *session, row []value) bool {
 	}
 	sum := sha1.Sum(identity) //nolint:gosec // see the import
 	reference := text(hex.EncodeToString(sum[:]))
-	triaged, _ := s.first(`SELECT iif(reference = ?1, triaged, 0) FROM sys_osinfo`, reference)
+	annotate, triaged := `UPDATE sys_osinfo SET reference = ?1`, ""
+	if s.version.hasFindings() {
+		annotate = `UPDATE sys_osinfo SET reference = ?1, triaged = ?2`
+		triaged, _ = s.first(`SELECT iif(reference = ?1, triaged, 0) FROM sys_osinfo`, reference)
+	}
 	return s.exec(t.replace, row...) &&
 		s.exec(`DELETE FROM sys_osinfo WHERE rowid <> last_insert_rowid()`) &&
-		s.exec(`UPDATE sys_osinfo SET reference = ?1, triaged = ?2`, reference, integer(leadingInt(triaged)))
+		s.exec(annotate, reference, integer(leadingInt(triaged)))
 }

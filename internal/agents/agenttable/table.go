@@ -1,8 +1,8 @@
 package agenttable
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -27,21 +27,23 @@ const (
 
 	count    // an integer that isn't negative
 	signed   // any integer
+	natural  // an integer; NULL if it is missing or negative
 	nonZero  // an integer above 0 that a change must include
 	positive // an integer; NULL unless above 0
 	percent  // like positive, but NULL above 100
-	speed    // like positive, but keeps the fraction
+	fraction // like positive, but keeps the fraction
 )
 
 func (k columnKind) isText() bool { return k < count }
 
 // maxColumns is the largest number of parameters of a statement on an inventory table.
-const maxColumns = 32
+const maxColumns = 36
 
 // table is an inventory table. Its statements take the values of columns as their
 // parameters.
 type table struct {
 	name    string
+	since   Version  // the first version that has the table
 	columns []column // in the order of an old agent's scan; the last is the checksum
 	members []string // the member names of columns
 	sync    *component
@@ -54,45 +56,60 @@ type table struct {
 
 // The inventory tables. A star marks the columns of the primary key.
 var (
-	systems = newTable("sys_osinfo", "osinfo", "os_name",
+	systems = newTable(Oldest, "sys_osinfo", "osinfo", "os_name",
 		columns(plainText, `scan_time hostname architecture os_name* os_version os_codename os_major os_minor os_build
 			os_platform sysname release version os_release os_patch os_display_version`))
 
-	hardware = newTable("sys_hwinfo", "hwinfo", "board_serial",
-		columns(plainText, "scan_time board_serial* cpu_name"), columns(positive, "cpu_cores"), columns(speed, "cpu_mhz"),
+	hardware = newTable(Oldest, "sys_hwinfo", "hwinfo", "board_serial",
+		columns(plainText, "scan_time board_serial* cpu_name"), columns(positive, "cpu_cores"), columns(fraction, "cpu_mhz"),
 		columns(positive, "ram_total ram_free"), columns(percent, "ram_usage"))
 
-	packages = newTable("sys_programs", "packages", "item_id",
+	packages = newTable(Oldest, "sys_programs", "packages", "item_id",
 		columns(plainText, "scan_time"), columns(requiredText, "format*"), columns(plainText, "name* priority"),
 		[]column{{name: "section", member: "groups"}}, columns(count, "size"),
 		columns(plainText, "vendor install_time version* architecture* multiarch source description"),
 		columns(requiredText, "location*"), columns(plainText, "item_id"))
 
-	hotfixes = newTable("sys_hotfixes", "hotfixes", "hotfix", columns(plainText, "scan_time hotfix*"))
+	hotfixes = newTable(Oldest, "sys_hotfixes", "hotfixes", "hotfix", columns(plainText, "scan_time hotfix*"))
 
-	processes = newTable("sys_processes", "processes", "pid",
+	processes = newTable(Oldest, "sys_processes", "processes", "pid",
 		columns(plainText, "scan_time"), columns(processID, "pid*"), columns(plainText, "name state"),
 		columns(count, "ppid utime stime"), columns(plainText, "cmd argvs euser ruser suser egroup rgroup sgroup fgroup"),
 		columns(count, "priority"), columns(signed, "nice"),
 		columns(count, "size vm_size resident share start_time pgrp session nlwp tgid tty processor"))
 
-	ports = newTable("sys_ports", "ports", "item_id",
+	ports = newTable(Oldest, "sys_ports", "ports", "item_id",
 		columns(plainText, "scan_time protocol* local_ip*"), columns(count, "local_port*"), columns(plainText, "remote_ip"),
 		columns(count, "remote_port tx_queue rx_queue inode*"), columns(plainText, "state"), columns(count, "pid"),
 		columns(plainText, "process item_id"))
 
-	interfaces = newTable("sys_netiface", "netinfo", "item_id",
+	interfaces = newTable(Oldest, "sys_netiface", "netinfo", "item_id",
 		columns(plainText, "scan_time name* adapter type state"), columns(nonZero, "mtu"), columns(plainText, "mac"),
 		columns(count, "tx_packets rx_packets tx_bytes rx_bytes tx_errors rx_errors tx_dropped rx_dropped"),
 		columns(plainText, "item_id"))
 
-	protocols = newTable("sys_netproto", "netproto", "item_id",
+	protocols = newTable(Oldest, "sys_netproto", "netproto", "item_id",
 		columns(plainText, "iface*"), columns(family, "type*"), columns(plainText, "gateway"),
 		columns(requiredText, "dhcp"), columns(count, "metric"), columns(plainText, "item_id"))
 
-	addresses = newTable("sys_netaddr", "netaddress", "item_id",
+	addresses = newTable(Oldest, "sys_netaddr", "netaddress", "item_id",
 		columns(plainText, "iface*"), columns(familyNumber, "proto*"), columns(plainText, "address* netmask broadcast item_id"))
+
+	// triagedPackages takes the place of packages in versions with findings.
+	triagedPackages = packages.withInserts(", triaged", ", 0")
 )
+
+// tableFor returns the form of t for the session's database, or nil if the database lacks
+// the table.
+func (s *session) tableFor(t *table) *table {
+	switch {
+	case t == nil || t.since > s.version:
+		return nil
+	case t == packages && s.version.hasFindings():
+		return triagedPackages
+	}
+	return t
+}
 
 // columns returns columns of one kind, given their names separated by white space.
 func columns(kind columnKind, names string) (list []column) {
@@ -105,54 +122,69 @@ func columns(kind columnKind, names string) (list []column) {
 
 // newTable builds the statements for a table. componentName is its name in sync_info
 // without the prefix, and syncKey is the column by which the agent synchronises it.
-func newTable(name, componentName, syncKey string, groups ...[]column) *table {
-	t := &table{name: name}
+func newTable(since Version, name, componentName, syncKey string, groups ...[]column) *table {
+	t := &table{name: name, since: since}
 	for _, group := range groups {
 		t.columns = append(t.columns, group...)
 	}
 	t.columns = append(t.columns, columns(requiredText, "checksum")...)
 
 	// Current agents use the scan id 0. Naming it lets SQLite use the primary key,
-	// which begins with the scan id in all tables but sys_ports.
+	// which begins with the scan id in the oldest tables except sys_ports.
 	scope := "scan_id = 0"
-	var extraName, extraValue string
-	switch name {
-	case "sys_ports":
+	if name == "sys_ports" || since > Oldest {
 		scope = "TRUE"
-	case "sys_programs":
-		extraName, extraValue = ", triaged", ", 0"
 	}
-	var names, params, defaulted, assignments []string //nolint:prealloc // runs once for each table
 	where := " WHERE " + scope
 	for i, c := range t.columns {
-		param := fmt.Sprintf("?%d", i+1)
 		t.members = append(t.members, c.member)
-		names, params = append(names, c.name), append(params, param)
-		defaulted = append(defaulted, c.kind.withDefault(param))
 		if c.key {
-			where += " AND " + c.name + " IS " + c.kind.withDefault(param)
-		} else {
-			assignments = append(assignments, c.name+" = "+param)
+			where += " AND " + c.name + " IS " + c.kind.withDefault(parameter(i))
 		}
 	}
-	into := func(values []string, scanID string) string {
-		return " INTO " + name + " (" + strings.Join(names, ", ") + ", scan_id" + extraName + ") VALUES (" +
-			strings.Join(values, ", ") + ", " + scanID + extraValue + ")"
-	}
-	set := " SET " + strings.Join(assignments, ", ")
-	t.upsert = "INSERT" + into(defaulted, "0") + " ON CONFLICT DO UPDATE" + set
-	t.update = "UPDATE " + name + set + where
+	t.update = "UPDATE " + name + t.assignments() + where
 	t.remove = "DELETE FROM " + name + where
-	t.removeOlder = "DELETE FROM " + name + " WHERE " + syncKey + " = " + params[slices.Index(names, syncKey)] +
+	t.removeOlder = "DELETE FROM " + name + " WHERE " + syncKey + " = " + parameter(slices.Index(t.members, syncKey)) +
 		" AND rowid <> last_insert_rowid()"
-	t.insert = "INSERT" + into(params, "?")
-	t.replace = "REPLACE" + into(params, "?")
 	t.removeOtherScans = "DELETE FROM " + name + " WHERE scan_id <> ?1"
 	if syncKey == "item_id" { // has an index of its own
 		scope = "TRUE"
 	}
 	t.sync = inventoryComponent("syscollector-"+componentName, name, scope, syncKey)
-	return t
+	return t.withInserts("", "")
+}
+
+// parameter returns the SQL parameter for the column with index i.
+func parameter(i int) string { return "?" + strconv.Itoa(i+1) }
+
+// assignments returns the SET clause for all columns outside the primary key.
+func (t *table) assignments() string {
+	var list []string
+	for i, c := range t.columns {
+		if !c.key {
+			list = append(list, c.name+" = "+parameter(i))
+		}
+	}
+	return " SET " + strings.Join(list, ", ")
+}
+
+// withInserts returns a copy of t with the statements that insert a row. They append
+// extraNames to the list of columns, and extraValues to the list of values.
+func (t *table) withInserts(extraNames, extraValues string) *table {
+	n := len(t.columns)
+	names, params, defaulted := make([]string, n), make([]string, n), make([]string, n)
+	for i, c := range t.columns {
+		names[i], params[i], defaulted[i] = c.name, parameter(i), c.kind.withDefault(parameter(i))
+	}
+	into := func(values []string, scanID string) string {
+		return " INTO " + t.name + " (" + strings.Join(names, ", ") + ", scan_id" + extraNames + ") VALUES (" +
+			strings.Join(values, ", ") + ", " + scanID + extraValues + ")"
+	}
+	clone := *t
+	clone.upsert = "INSERT" + into(defaulted, "0") + " ON CONFLICT DO UPDATE" + t.assignments()
+	clone.insert = "INSERT" + into(params, "?")
+	clone.replace = "REPLACE" + into(params, "?")
+	return &clone
 }
 
 // withDefault returns the SQL expression for a parameter in a new row, where a missing
@@ -180,7 +212,7 @@ func (t *table) hasNullKey(row []value) bool {
 
 // limit returns n for a numeric column of kind k, or NULL if n is out of its range.
 func (k columnKind) limit(n int64) value {
-	if k == signed || k == count && n == 0 || n > 0 && (k != percent || n <= 100) {
+	if k == signed || (k == count || k == natural) && n == 0 || n > 0 && (k != percent || n <= 100) {
 		return integer(n)
 	}
 	return value{}

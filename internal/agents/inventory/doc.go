@@ -10,6 +10,7 @@
 // rollback. All other methods commit before they return. During a policy scan, Query
 // takes the previous results from a cache and needs no file.
 //
-// The first request for a missing database creates it. The number of open files is
-// limited: one is closed to make room for the next.
+// The first request for a missing database creates it, and the first request for one
+// that is older than Options.Release upgrades it. The number of open files is limited:
+// one is closed to make room for the next.
 package inventory

@@ -101,10 +101,23 @@ func (s *Store) discard(f *file, cause error) {
 
 // noteRefusal reports that a posted command was answered with an error.
 func (s *Store) noteRefusal(f *file, text, reply string) {
+	if f.version.LacksTable(text) {
+		s.noteLackingTable(f)
+		return
+	}
 	s.refusals.Fail(s.o.Log, slog.LevelWarn, "The database refused data that an agent sent.",
 		slog.String("agent", f.id.String()), slog.String("command", text[:min(len(text), maxLogged)]), slog.String("reply", reply))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counts.Refused++
 	s.forgetResultsLocked(f)
+}
+
+// noteLackingTable reports, once for all agents, that a newer agent sends more kinds of
+// inventory than its database has tables for.
+func (s *Store) noteLackingTable(f *file) {
+	s.lackingTables.Do(func() {
+		s.o.Log.Info("An agent reports users, groups, services or browser extensions. Rules see their changes, but storing them needs the databases of release 4.14; see the setting version.",
+			"agent", f.id.String(), "schema", int(f.version))
+	})
 }

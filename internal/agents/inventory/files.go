@@ -48,62 +48,63 @@ func (s *Store) onDisk(id agent.ID) bool {
 
 func (s *Store) path(id agent.ID) string { return filepath.Join(s.o.Dir, fileName(id)) }
 
-// openFile opens the agent's database, creating it if necessary. readOnly is true if it
-// must not be changed.
-func (s *Store) openFile(ctx context.Context, id agent.ID) (db *sqlitedb.DB, readOnly bool, err error) {
-	if _, err = os.Stat(s.path(id)); errors.Is(err, fs.ErrNotExist) {
+// openFile opens a locked file, creating or upgrading it if necessary.
+func (s *Store) openFile(ctx context.Context, f *file) (err error) {
+	path := s.path(f.id)
+	if _, err = os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		// SQLite would apply the journal of a deleted database to the new one.
-		if err = removeSidecars(s.path(id)); err == nil {
-			err = s.create(s.path(id))
+		if err = removeSidecars(path); err == nil {
+			err = s.create(path)
 		}
 	}
 	if err == nil {
-		db, readOnly, err = s.openExisting(ctx, id)
+		f.db, err = s.openExisting(ctx, f)
 	}
 	if err != nil {
-		return nil, false, fmt.Errorf("%w: %w", ErrOpen, err)
+		return fmt.Errorf("%w: %w", ErrOpen, err)
 	}
-	return db, readOnly, nil
+	return nil
 }
 
-func (s *Store) openExisting(ctx context.Context, id agent.ID) (db *sqlitedb.DB, readOnly bool, err error) {
-	var version int
+// openExisting opens a locked file and sets f.version.
+func (s *Store) openExisting(ctx context.Context, f *file) (db *sqlitedb.DB, err error) {
+	var found agenttable.Version
 	var needsReindex bool
 	o := sqlitedb.Options{
-		Path:          s.path(id),
+		Path:          s.path(f.id),
 		Existing:      true, // keep the file's journal mode, which other programs rely on
 		Readers:       1,
 		NoForeignKeys: true, // Wazuh's files contain rows whose parent rows don't exist
 		BusyTimeout:   busyTimeout,
 		Setup: func(c *sqlitedb.Conn) (err error) {
-			if version, err = readVersion(c); err == nil && version == agenttable.SchemaVersion {
-				needsReindex, err = agenttable.NeedsReindex(c)
+			if found, err = readVersion(c); err == nil && found.IsWritable() {
+				needsReindex, err = agenttable.NeedsReindex(c, found)
 			}
 			return err
 		},
 	}
 	if db, err = sqlitedb.Open(ctx, o); err != nil {
-		return nil, false, err
+		return nil, err
 	}
-	if needsReindex {
-		s.reindex(ctx, db)
-	}
-	current, err := s.makeCurrent(ctx, db, version)
-	if err == nil && !current {
+	f.version = found
+	err = s.makeCurrent(ctx, f, db)
+	if err == nil && f.isReadOnly() {
 		if err := db.Close(); err != nil {
-			return nil, false, err
+			return nil, err
 		}
 		o.ReadOnly = true
-		db, err = sqlitedb.Open(ctx, o)
-		return db, true, err
+		return sqlitedb.Open(ctx, o)
 	}
 	if err == nil {
+		if needsReindex && f.version == found { // an upgrade has replaced the indexes
+			s.reindex(ctx, db, found)
+		}
 		err = db.Protect(ctx, sqlitedb.Protection{Log: s.o.Log, Health: s.o.Health, Refill: s.refill})
 	}
 	if err != nil {
-		return nil, false, errors.Join(err, db.Close())
+		return nil, errors.Join(err, db.Close())
 	}
-	return db, false, nil
+	return db, nil
 }
 
 // refill implements [sqlitedb.Protection.Refill]. It is called after another program
@@ -118,7 +119,7 @@ func (s *Store) refill(_ context.Context, path string) error {
 
 // create writes an empty database to path.
 func (s *Store) create(path string) error {
-	data, err := s.template.get(s.o.Dir)
+	data, err := s.template.get(s.o.Dir, s.wantedVersion())
 	if err != nil {
 		return fmt.Errorf("make an empty database: %w", err)
 	}
@@ -136,19 +137,22 @@ func (s *Store) create(path string) error {
 // builds an empty database.
 const templateName = ".template-"
 
-// template holds the bytes of an empty database. It is built on first use.
+// template holds the bytes of an empty database. It is built on first use, and again
+// when the version changes.
 type template struct {
-	mu   sync.Mutex
-	data []byte
+	mu      sync.Mutex
+	version agenttable.Version
+	data    []byte
 }
 
 // get returns the template's bytes. If building it fails, for example on a full disk,
 // the next call tries again.
-func (t *template) get(dir string) (data []byte, err error) {
+func (t *template) get(dir string, version agenttable.Version) (data []byte, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.data == nil {
-		t.data, err = newTemplate(dir)
+	if t.data == nil || t.version != version {
+		t.version = version
+		t.data, err = newTemplate(dir, version)
 	}
 	return t.data, err
 }
@@ -169,7 +173,7 @@ func removeLeftovers(root *os.Root) error {
 var unfinishedName = regexp.MustCompile(`^\.\d+\.db\.`)
 
 // newTemplate builds an empty database below dir and returns its bytes.
-func newTemplate(dir string) (data []byte, err error) {
+func newTemplate(dir string, version agenttable.Version) (data []byte, err error) {
 	work, err := os.MkdirTemp(dir, templateName+"*")
 	if err != nil {
 		return nil, err
@@ -183,9 +187,7 @@ func newTemplate(dir string) (data []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	err = db.Write(ctx, func(c *sqlitedb.Conn) error {
-		return sqlitedb.ExecAll(c, append(agenttable.Schema(), agenttable.FirstRows()...)...)
-	})
+	err = db.Write(ctx, func(c *sqlitedb.Conn) error { return agenttable.Create(c, version) })
 	if err := errors.Join(err, db.Close()); err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ func (s *Store) atLimit(f *file) bool {
 
 // runWithoutGrowth is like [agenttable.Run], but undoes a command that makes the file
 // grow, and returns replyFull. The agent can still delete rows and reuse their space.
-func runWithoutGrowth(conn *sqlitedb.Conn, c command) (reply string, err error) {
+func runWithoutGrowth(conn *sqlitedb.Conn, version agenttable.Version, c command) (reply string, err error) {
 	before, err := pageCount(conn)
 	if err != nil {
 		return "", err
@@ -34,7 +34,7 @@ func runWithoutGrowth(conn *sqlitedb.Conn, c command) (reply string, err error) 
 	if err := sqlitedb.Exec(conn, "SAVEPOINT command"); err != nil {
 		return "", err
 	}
-	if reply, err = agenttable.Run(conn, c.text, c.arrived); err != nil {
+	if reply, err = agenttable.Run(conn, version, c.text, c.arrived); err != nil {
 		return "", err // the end of the transaction releases the savepoint
 	}
 	after, err := pageCount(conn)

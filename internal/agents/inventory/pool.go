@@ -45,6 +45,9 @@ func (s *Store) cacheFullLocked() bool {
 // ensureOpen opens a locked file unless it is open already. It closes other files to
 // make room, and waits if they are all in use.
 func (s *Store) ensureOpen(ctx context.Context, f *file) (err error) {
+	if f.db != nil && f.tx == nil && s.isUpgradeDue(f) {
+		s.closeFile(f) // opening it again upgrades it
+	}
 	s.checkStamp(f)
 	if f.db != nil {
 		return nil
@@ -53,7 +56,7 @@ func (s *Store) ensureOpen(ctx context.Context, f *file) (err error) {
 		return err
 	}
 	// An upgrade may take long. Finish it, or the next request would start it again.
-	if f.db, f.readOnly, err = s.openFile(context.WithoutCancel(ctx), f.id); err != nil {
+	if err = s.openFile(context.WithoutCancel(ctx), f); err != nil {
 		s.mu.Lock()
 		delete(s.open, f)
 		s.mu.Unlock()

@@ -13,7 +13,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"testudo/internal/agents/agenttable"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
@@ -36,6 +38,10 @@ type Options struct {
 	Log      *slog.Logger  // nil disables logging
 	Health   *status.Board // receives reports of files that can't be written; may be nil
 	Backups  string        // directory for the backups taken before an upgrade; defaults to Dir
+
+	// Release decides the schema version of new files. Older files are upgraded to that
+	// version at their next use. nil means release.Baseline.
+	Release *release.Current
 
 	// MaxIdle is how many files stay open although their agents send nothing; 0 means 64.
 	MaxIdle int
@@ -71,6 +77,8 @@ type Store struct {
 
 	refusals, failures, losses logging.Recurring
 	reindexFailures, fullFiles logging.Recurring
+	upgradeFailures            logging.Recurring
+	lackingTables              sync.Once
 
 	mu          sync.Mutex
 	files       map[agent.ID]*file // the agents that have a database or queued commands
@@ -107,14 +115,18 @@ type file struct {
 	results    *cachedResults // nil unless the results of policy checks are cached
 
 	// Guarded by the file's lock (see Store.lock), or by Store.mu while it is unlocked.
-	db       *sqlitedb.DB // nil while closed
-	readOnly bool         // db is too new, or its upgrade failed
-	tx       *sqlitedb.Tx // nil between transactions
-	full     bool         // the file was at Options.FileBytes when tx began
-	taken    []command    // uncommitted commands from queue, in order
-	ran      int          // how many of them have run in tx
-	stamp    *stamp       // nil if the file isn't known to exist, or is in use
+	db        *sqlitedb.DB       // nil while closed
+	version   agenttable.Version // of db; unless it is writable, db is opened for reading only
+	upgradeAt time.Time          // the earliest time to repeat a failed upgrade of a writable version
+	tx        *sqlitedb.Tx       // nil between transactions
+	full      bool               // the file was at Options.FileBytes when tx began
+	taken     []command          // uncommitted commands from queue, in order
+	ran       int                // how many of them have run in tx
+	stamp     *stamp             // nil if the file isn't known to exist, or is in use
 }
+
+// isReadOnly reports whether the open database is too new, or too old and can't be upgraded.
+func (f *file) isReadOnly() bool { return !f.version.IsWritable() }
 
 // Open returns a Store for a directory, which must exist. Databases are opened on
 // demand. The caller must call Close, which writes the queued commands.

@@ -111,22 +111,26 @@ func (s *Store) catchUp(ctx context.Context, f *file) error {
 	return nil
 }
 
-// begin opens the file and starts a transaction, unless it has one.
+// begin opens the file and starts a transaction, unless it has one. It first commits a
+// transaction that holds up an upgrade.
 func (s *Store) begin(ctx context.Context, f *file) (err error) {
-	if f.tx != nil {
+	if f.tx != nil && !s.isUpgradeDue(f) {
 		return nil
+	}
+	if err := s.commit(f); err != nil {
+		return err
 	}
 	if err := s.ensureOpen(ctx, f); err != nil {
 		return err
 	}
-	if f.readOnly {
+	if f.isReadOnly() {
 		return errReadOnly
 	}
 	f.full = s.atLimit(f)
 	if f.tx, err = f.db.Begin(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}
-	return f.tx.Do(checkVersion)
+	return f.tx.Do(f.checkVersion)
 }
 
 // run executes one command in the open transaction. A fault that concerns only this
@@ -142,9 +146,9 @@ func (s *Store) run(f *file, c command) (reply string, err error) {
 	}()
 	err = f.tx.Do(func(conn *sqlitedb.Conn) (err error) {
 		if f.full {
-			reply, err = runWithoutGrowth(conn, c)
+			reply, err = runWithoutGrowth(conn, f.version, c)
 		} else {
-			reply, err = agenttable.Run(conn, c.text, c.arrived)
+			reply, err = agenttable.Run(conn, f.version, c.text, c.arrived)
 		}
 		return err
 	})

@@ -22,11 +22,15 @@ const noTables = -1
 // checkTimeout limits how long closeIfUnusable waits for another program's lock.
 const checkTimeout = 5 * time.Second
 
+// upgradePause is the time between two attempts to upgrade a file that stays in use. Each
+// attempt copies the file.
+const upgradePause = 10 * time.Minute
+
 // readVersion returns the schema version. It is 0 for files from Wazuh releases before
 // 3.8.
-func readVersion(c *sqlitedb.Conn) (version int, err error) {
+func readVersion(c *sqlitedb.Conn) (version agenttable.Version, err error) {
 	err = sqlitedb.Select(c, "SELECT value FROM metadata WHERE key = 'db_version'", func(s *sqlitedb.Stmt) error {
-		version = max(0, s.ColumnInt(0))
+		version = agenttable.Version(max(0, s.ColumnInt(0)))
 		return nil
 	})
 	if !sqlitedb.IsStatementError(err) {
@@ -39,34 +43,54 @@ func readVersion(c *sqlitedb.Conn) (version int, err error) {
 	return 0, err
 }
 
-// checkVersion returns errOverwritten unless an open database still has the current
-// schema.
-func checkVersion(c *sqlitedb.Conn) error {
+// checkVersion returns errOverwritten unless the open database still has the version with
+// which it was opened.
+func (f *file) checkVersion(c *sqlitedb.Conn) error {
 	version, err := readVersion(c)
-	if err == nil && version != agenttable.SchemaVersion {
+	if err == nil && version != f.version {
 		return errOverwritten
 	}
 	return err
 }
 
-// makeCurrent upgrades a database that has an older schema. It returns false if the
-// database must only be read, because it is too new or can't be converted. An error
-// means that a later attempt may succeed, or that the file is damaged.
-func (s *Store) makeCurrent(ctx context.Context, db *sqlitedb.DB, version int) (bool, error) {
-	switch {
-	case version > agenttable.SchemaVersion:
-		s.o.Log.Warn("The database of an agent comes from a release after 4.7.5; it is read but not changed. Delete it to start an empty one.",
-			"file", db.Path(), "version", version, "supported", agenttable.SchemaVersion)
-		return false, nil
-	case version < agenttable.SchemaVersion:
-		err := s.upgrade(ctx, db, version)
-		if err == nil || sqlitedb.IsBroken(err) || sqlitedb.IsFull(err) || errors.Is(err, syscall.ENOSPC) || errors.Is(err, sqlitedb.ErrBusy) {
-			return err == nil, err
-		}
-		s.o.Log.Error("Can't upgrade the database of an agent; it is read but not changed. Correct this and restart the node.", "error", err)
-		return false, nil
+// wantedVersion returns the version of new and upgraded files.
+func (s *Store) wantedVersion() agenttable.Version {
+	return agenttable.Version(s.o.Release.Get().AgentSchema())
+}
+
+// isUpgradeDue reports whether a writable file should be upgraded before its next use.
+func (s *Store) isUpgradeDue(f *file) bool {
+	return f.version.IsWritable() && f.version < s.wantedVersion() && !time.Now().Before(f.upgradeAt)
+}
+
+// makeCurrent upgrades the database of a locked file if its version is older than the
+// wanted one, and updates f.version. A database that can't be upgraded keeps its version.
+// An error means that a later attempt may succeed, or that the file is damaged.
+func (s *Store) makeCurrent(ctx context.Context, f *file, db *sqlitedb.DB) error {
+	if f.version > agenttable.Newest {
+		s.o.Log.Warn("The database of an agent comes from a release after 4.14; it is read but not changed. Delete it to start an empty one.",
+			"file", db.Path(), "version", int(f.version), "supported", int(agenttable.Newest))
+		return nil
 	}
-	return true, nil
+	if f.version.IsWritable() && !s.isUpgradeDue(f) {
+		return nil
+	}
+	wanted := s.wantedVersion()
+	switch err := s.upgrade(ctx, db, f.version, wanted); {
+	case err == nil:
+		f.version = wanted
+	case sqlitedb.IsBroken(err):
+		return err
+	case f.version.IsWritable():
+		f.upgradeAt = time.Now().Add(upgradePause)
+		s.upgradeFailures.Fail(s.o.Log, slog.LevelError, "Can't upgrade the database of an agent; it keeps its version and stays in use. Retrying in 10 minutes.",
+			slog.String("file", db.Path()), slog.Any("error", err))
+	case sqlitedb.IsFull(err) || errors.Is(err, syscall.ENOSPC) || errors.Is(err, sqlitedb.ErrBusy):
+		return err
+	default:
+		s.o.Log.Error("Can't upgrade the database of an agent; it is read but not changed. Correct this and restart the node.", "error", err)
+	}
+	return nil
 }
 
 // convert calls fn in a transaction. Unlike db.Write, it gives up after busyTimeout if
@@ -84,39 +108,50 @@ func convert(ctx context.Context, db *sqlitedb.DB, fn func(*sqlitedb.Conn) error
 
 // reindex gives a database that Wazuh created our indexes. The database also works
 // without them, so a failure is only logged.
-func (s *Store) reindex(ctx context.Context, db *sqlitedb.DB) {
-	if err := convert(ctx, db, agenttable.Reindex); err != nil {
+func (s *Store) reindex(ctx context.Context, db *sqlitedb.DB, version agenttable.Version) {
+	if err := convert(ctx, db, func(c *sqlitedb.Conn) error { return agenttable.Reindex(c, version) }); err != nil {
 		s.reindexFailures.Fail(s.o.Log, slog.LevelWarn, "Can't replace the indexes of an agent's database; writing to it is slower.",
 			slog.String("file", db.Path()), slog.Any("error", err))
 	}
 }
 
-// upgrade backs up a database of any older version and brings it to the current one in
-// one transaction.
-func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version int) error {
-	backup := filepath.Join(s.o.Backups, fmt.Sprintf("%s-backup-v%d-pre_upgrade", filepath.Base(db.Path()), version))
-	if version != noTables {
+// upgrade backs up a database of any older version and brings it to a writable one in one
+// transaction.
+func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, from, to agenttable.Version) error {
+	backup := filepath.Join(s.o.Backups, fmt.Sprintf("%s-backup-v%d-pre_upgrade", filepath.Base(db.Path()), from))
+	if from != noTables {
 		if err := errors.Join(sqlitedb.MakeDir(s.o.Backups), db.Backup(ctx, backup)); err != nil {
-			return fmt.Errorf("before the upgrade from version %d: %w", version, err)
+			return fmt.Errorf("before the upgrade from version %d: %w", from, err)
 		}
 	}
 	dropped := 0
 	err := convert(ctx, db, func(c *sqlitedb.Conn) (err error) {
-		if dropped, err = sqlitedb.Reshape(c, agenttable.Schema(), convertColumn); err != nil {
-			return err
+		if from < agenttable.Oldest {
+			if dropped, err = reshape(c); err != nil {
+				return err
+			}
 		}
-		return sqlitedb.ExecAll(c, agenttable.FirstRows()...)
+		return agenttable.Upgrade(c, max(from, agenttable.Oldest), to)
 	})
 	switch {
 	case err != nil:
-		return fmt.Errorf("upgrade %s from version %d: %w", db.Path(), version, err)
-	case version == noTables:
+		return fmt.Errorf("upgrade %s from version %d: %w", db.Path(), from, err)
+	case from == noTables:
 		s.o.Log.Warn("The database of an agent was emptied; its inventory is missing until the agent sends it again.", "file", db.Path())
 	default:
 		s.o.Log.Info("The database of an agent was upgraded.",
-			"file", db.Path(), "from", version, "to", agenttable.SchemaVersion, "invalid_rows", dropped, "backup", backup)
+			"file", db.Path(), "from", int(from), "to", int(to), "invalid_rows", dropped, "backup", backup)
 	}
 	return nil
+}
+
+// reshape brings a database to the oldest writable version, and returns the number of rows
+// that this version forbids.
+func reshape(c *sqlitedb.Conn) (dropped int, err error) {
+	if dropped, err = sqlitedb.Reshape(c, agenttable.OldestSchema(), convertColumn); err != nil {
+		return 0, err
+	}
+	return dropped, sqlitedb.ExecAll(c, agenttable.FirstRows()...)
 }
 
 // convertColumn returns the SQL expression that fills a column from a table of any
@@ -167,19 +202,19 @@ func attributeNames() string {
 
 // closeIfUnusable is called for a locked file without a transaction after a request has
 // failed; cause is the request's error. If the file is damaged, or was emptied or
-// replaced by an older one since it was opened, closeIfUnusable closes it and returns
+// replaced by another version since it was opened, closeIfUnusable closes it and returns
 // true, which tells the caller to retry the request. A damaged file is also renamed.
 func (s *Store) closeIfUnusable(ctx context.Context, f *file, cause error) bool {
 	var check error
-	if f.db != nil && !f.readOnly && !errors.Is(cause, sqlitedb.ErrBusy) {
+	if f.db != nil && !f.isReadOnly() && !errors.Is(cause, sqlitedb.ErrBusy) {
 		ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 		defer cancel()
-		check = f.db.Read(ctx, checkVersion)
+		check = f.db.Read(ctx, f.checkVersion)
 	}
 	damaged := sqlitedb.IsBroken(cause) || sqlitedb.IsBroken(check)
 	// The warning in makeCurrent tells the operator to delete a file that is only read,
 	// so sqlitedb doesn't restore it.
-	deleted := f.db != nil && f.readOnly && !s.onDisk(f.id)
+	deleted := f.db != nil && f.isReadOnly() && !s.onDisk(f.id)
 	if !damaged && !deleted && !errors.Is(check, errOverwritten) {
 		return false
 	}

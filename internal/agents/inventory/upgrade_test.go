@@ -75,7 +75,7 @@ func TestUpgrade_EachVersion(t *testing.T) {
 			" FROM metadata, fim_entry f, sys_programs p, sys_ports, sca_check, notes, vuln_metadata"
 		want = `[{"r":"13|HKLM|registry_key|ARCHIVE, HIDDEN|9007199254740993|legacy|''|5|not applicable|mine|0"}]`
 	)
-	for id := range agent.ID(agenttable.SchemaVersion) {
+	for id := range agent.ID(agenttable.Oldest) {
 		oldFile(t, s.path(id), int(id))
 		if got := query(t, s, id, rows); got != want {
 			t.Errorf("version %d: %s", id, got)
@@ -95,7 +95,7 @@ func TestUpgrade_EachVersion(t *testing.T) {
 
 func TestUpgrade_NewerIsOnlyRead(t *testing.T) {
 	s := openStore(t, Options{})
-	oldFile(t, s.path(1), agenttable.SchemaVersion+1)
+	oldFile(t, s.path(1), int(agenttable.Newest)+1)
 	before, _ := os.ReadFile(s.path(1))
 	must(t, s.Post(t.Context(), 1, hotfix("KB0")))
 	query(t, s, 1, "SELECT * FROM notes")
