@@ -109,7 +109,7 @@ func (r *Renderer) fileTime(seconds string) time.Time {
 // inodeNumber returns the low 32 bits of an inode, which is all that Wazuh's
 // alerts.json shows.
 func inodeNumber(inode string) int32 {
-	n, _ := strconv.ParseInt(inode, 10, 64) // the decoder has formatted the number
+	n, _ := strconv.ParseInt(inode, 10, 64) // clamps a number that is out of range, like atoi
 	return int32(n)
 }
 

@@ -38,7 +38,16 @@ var components = map[string]module.Socket{
 	"syscollector_packages":         module.ModulesSocket,
 	"syscollector_ports":            module.ModulesSocket,
 	"syscollector_processes":        module.ModulesSocket,
+
+	// Agents send these since Wazuh 4.14.
+	"syscollector_browser_extensions": module.ModulesSocket,
+	"syscollector_groups":             module.ModulesSocket,
+	"syscollector_services":           module.ModulesSocket,
+	"syscollector_users":              module.ModulesSocket,
 }
+
+// lacksTable starts the reply of a database that is too old to have a component's table.
+const lacksTable = "err Invalid Syscollector query syntax, near 'syscollector_"
 
 // These errors use Wazuh's wording, which operators search for.
 var (
@@ -136,6 +145,8 @@ func (d *Decoder) check(ctx context.Context, m message, request string) error {
 		return fmt.Errorf("dbsync: Cannot get response from database: %w", err)
 	}
 	switch status, result, _ := strings.Cut(answer, " "); {
+	case strings.HasPrefix(answer, lacksTable):
+		return nil // any reply would make the agent send rows that can't be stored
 	case status != "ok":
 		return fmt.Errorf("dbsync: Bad response from database: %.128s", result)
 	case result == "":

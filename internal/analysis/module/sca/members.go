@@ -49,13 +49,13 @@ func (m *members) optionalText(object cjson.Value, name string) cjson.Value {
 	return value
 }
 
-// id returns a required number other than 0.
+// id returns a required number. Agents since Wazuh 4.9 accept policies with the check 0.
 func (m *members) id(object cjson.Value, name string) int {
-	id := m.value(object, name).Int()
-	if id == 0 {
-		m.reject(name, "a number other than 0")
+	id := m.value(object, name)
+	if id.Int() == 0 && !id.IsNumber() {
+		m.reject(name, "a number")
 	}
-	return id
+	return id.Int()
 }
 
 // maxPolicyID is the maximum length in bytes of a policy's id. It keeps a dump request

@@ -58,6 +58,33 @@ var deltaColumns = map[string][]column{
 		os_codename=codename os_major=major os_minor=minor os_patch=patch os_build=build
 		os_platform=platform sysname release version os_release
 		os_display_version=display_version`),
+
+	// Agents send these tables since Wazuh 4.14.
+	"users": columns("user.", `user_name user_full_name user_home user_id user_uid_signed
+		user_uuid user_groups user_group_id user_group_id_signed user_created user_roles
+		user_shell user_type user_is_hidden user_is_remote user_last_login
+		user_auth_failed_count user_auth_failed_timestamp user_password_last_change
+		user_password_expiration_date user_password_hash_algorithm user_password_inactive_days
+		user_password_max_days_between_changes user_password_min_days_between_changes
+		user_password_status user_password_warning_days_before_expiration process_pid host_ip
+		login_status login_tty login_type`),
+	"groups": columns("group.", `group_id group_name group_description group_id_signed
+		group_uuid group_is_hidden group_users`),
+	"browser_extensions": columns("browser_extension.", `browser_name user_id package_name
+		package_id package_version package_description package_vendor package_build_version
+		package_path browser_profile_name browser_profile_path package_reference
+		package_permissions package_type package_enabled package_visible package_autoupdate
+		package_persistent package_from_webstore browser_profile_referenced package_installed
+		file_hash_sha256`),
+	"services": columns("service.", `service_id service_name service_description service_type
+		service_state service_sub_state service_enabled service_start_type service_restart
+		service_frequency service_starts_on_mount service_starts_on_path_modified
+		service_starts_on_not_empty_directory service_inetd_compatibility process_pid
+		process_executable process_args process_user_name process_group_name
+		process_working_directory process_root_directory file_path service_address
+		log_file_path error_log_file_path service_exit_code service_win32_exit_code
+		service_following service_object_path service_target_ephemeral_id service_target_type
+		service_target_address`),
 }
 
 // The columns of the rows in old agents' scans, in the order of the request's arguments.
