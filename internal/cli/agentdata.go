@@ -19,7 +19,7 @@ import (
 type agentDataCmd struct {
 	nodeFlags
 	Agent  string   `arg:"" help:"ID or name of the agent; 000 for the master itself."`
-	Kind   string   `arg:"" enum:"files,os,hardware,packages,hotfixes,processes,ports,interfaces,addresses,gateways,sca,rootcheck,ciscat" help:"What to show: files, os, hardware, packages, hotfixes, processes, ports, interfaces, addresses, gateways, sca, rootcheck or ciscat."`
+	Kind   string   `arg:"" enum:"files,os,hardware,packages,hotfixes,processes,ports,interfaces,addresses,gateways,users,groups,services,extensions,sca,rootcheck,ciscat" help:"What to show: files, os, hardware, packages, hotfixes, processes, ports, interfaces, addresses, gateways, users, groups, services, extensions (of browsers), sca, rootcheck or ciscat."`
 	Policy string   `placeholder:"ID" help:"With sca: list the checks of this policy."`
 	Search string   `placeholder:"TEXT" help:"Only rows that contain this text. In it, % stands for any text and _ for any character."`
 	Query  string   `placeholder:"QUERY" help:"Only rows that match this API query, such as 'name~ssh;size>100'."`
@@ -55,6 +55,10 @@ var dataKinds = map[string]dataKind{
 	"interfaces": inventoryKind("netiface", "name type state mtu mac", "name"),
 	"addresses":  inventoryKind("netaddr", "iface proto address netmask", "iface"),
 	"gateways":   inventoryKind("netproto", "iface type gateway dhcp", "iface"),
+	"users":      inventoryKind("users", "user.name user.id user.group_id user.home user.shell", "user.name"),
+	"groups":     inventoryKind("groups", "group.name group.id group.users", "group.name"),
+	"services":   inventoryKind("services", "service.id service.state service.enabled service.description", "service.id"),
+	"extensions": inventoryKind("browser_extensions", "browser.name user.id package.name package.version", "package.name"),
 	"sca":        {"wazuh.sca", "get_sca_list", "", "policy_id pass fail invalid score end_scan", "policy_id"},
 	"rootcheck":  {"wazuh.rootcheck", "get_rootcheck_agent", "", "status date_last log", ""},
 	"ciscat":     {"wazuh.ciscat", "get_ciscat_results", "", "benchmark profile pass fail score scan.time", ""},
@@ -192,6 +196,9 @@ func dataTable(names []string, items []result.Object, width int) string {
 func fieldText(item result.Object, name string) string {
 	outer, inner, nested := strings.Cut(name, ".")
 	value := item.Get(outer)
+	if value == nil {
+		value, nested = item.Get(name), false // the only member of its object
+	}
 	if value == nil {
 		return "-"
 	}

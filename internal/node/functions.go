@@ -25,7 +25,7 @@ func (n *Node) addFunctions() {
 	ruleset := rulesetapi.New(rulesetapi.Config{Home: n.home, Identity: home.Identity, ExternalAnalysis: !n.cfg.AnalysisEmbedded(), Loads: n.uploadCheck()})
 	n.api.parts = []functions.Part{
 		agents, changes, n.managerFunctions(), ruleset, n.tokens,
-		moduleapi.New(moduleapi.Config{Home: n.home, Database: n.agents.queries, Agents: changes}),
+		moduleapi.New(moduleapi.Config{Home: n.home, Database: n.agents.queries, Agents: changes, Release: n.releases.presented}),
 		mitreapi.New(mitreapi.Config{Path: filepath.Join(n.cfg.Home, mitreFile), Techniques: ruleset.Techniques}),
 		n.scannerFunctions(changes),
 	}

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 )
 
@@ -35,6 +36,7 @@ type Config struct {
 	Home     confine.Dir
 	Database wdb.Querier
 	Agents   Agents
+	Release  *release.Current // decides the wording of answers; may be nil
 	Now      func() time.Time // defaults to time.Now
 
 	// AnswerBytes limits the size of the items in one answer. The default is 64 MiB.

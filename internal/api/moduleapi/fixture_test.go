@@ -20,6 +20,7 @@ import (
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 	"testudo/internal/testkit/shortdir"
 	"testudo/internal/testkit/sqlfile"
 )
@@ -32,6 +33,7 @@ type fixture struct {
 	dir    string
 	server *wdb.Server
 	cfg    Config
+	stored *release.Current
 }
 
 func must(t testing.TB, err error) {
@@ -44,7 +46,7 @@ func must(t testing.TB, err error) {
 // newFixture creates the node. The statements add to the data of agents 001 and 002.
 func newFixture(t testing.TB, statements ...string) *fixture {
 	t.Helper()
-	f := &fixture{TB: t, dir: shortdir.New(t)}
+	f := &fixture{TB: t, dir: shortdir.New(t), stored: new(release.Current)}
 	data := sqlfile.Agent(t, append(sqlfile.Read(t, "testdata/agent.sql"), statements...)...)
 	keys := ""
 	for _, id := range []int{1, 2, 3, 5} {
@@ -55,7 +57,7 @@ func newFixture(t testing.TB, statements ...string) *fixture {
 		must(t, os.WriteFile(f.path(name), content, 0o660))
 	}
 	store := f.openAgents()
-	inv, err := inventory.Open(inventory.Options{Dir: f.path("queue/db")})
+	inv, err := inventory.Open(inventory.Options{Dir: f.path("queue/db"), Release: f.stored})
 	must(t, err)
 	root, err := os.OpenRoot(f.dir)
 	must(t, err)

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
+	"testudo/internal/installation/release"
 	"testudo/internal/testkit/recording"
 )
 
@@ -83,7 +84,12 @@ func TestRead(t *testing.T) {
 // Every field of the inventory names an existing column.
 func TestInventory_AllFields(t *testing.T) {
 	f := newFixture(t)
-	for kind := range inventoryViews {
+	f.stored.Set(release.Newest)
+	for kind, v := range inventoryViews {
+		if v.optional {
+			_, err := f.server.Query(t.Context(), "agent 001 dbsync "+kind+` INSERTED {"checksum":"c"}`)
+			must(t, err)
+		}
 		got := summary(f.ask(`syscollector.get_item_agent "element_type": "` + kind + `", "search": {"value": "nothing", "negation": true}`))
 		if !strings.HasPrefix(got, "{scan") {
 			t.Errorf("%s: %s", kind, got)

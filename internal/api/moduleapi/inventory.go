@@ -54,6 +54,51 @@ var inventoryViews = map[string]*view{
 	"netiface": scanView("sys_netiface", "scan.id# scan.time@ name adapter type state mtu# mac "+
 		"tx.packets# tx.bytes# tx.errors# tx.dropped# rx.packets# rx.bytes# rx.errors# rx.dropped#", nil),
 	"hotfixes": scanView("sys_hotfixes", "scan_id# scan_time@ hotfix", nil),
+
+	"users": laterView("sys_users", "user.name user.full_name user.home user.id# user.uid_signed# user.uuid user.groups "+
+		"user.group_id# user.group_id_signed# user.created# user.roles user.shell user.type user.is_hidden# user.is_remote# "+
+		"user.last_login# user.auth_failed_count# user.auth_failed_timestamp# user.password_expiration_date# "+
+		"user.password_hash_algorithm user.password_inactive_days# user.password_last_change# "+
+		"user.password_max_days_between_changes# user.password_min_days_between_changes# user.password_status "+
+		"user.password_warning_days_before_expiration# process_pid# host_ip login.status# login.tty login.type"),
+	"groups": laterView("sys_groups", "group.id# group.name group.description group.id_signed# group.uuid group.is_hidden# group.users"),
+	"browser_extensions": laterView("sys_browser_extensions", "browser.name browser.profile_name browser.profile_path "+
+		"browser.profile_referenced# user.id package.name package.id package.version package.description package.vendor "+
+		"package.build_version package.path package.reference package.permissions package.type package.enabled# "+
+		"package.autoupdate# package.visible# package.persistent# package.from_webstore# package.installed file_hash.sha256"),
+	"services": laterView("sys_services", "service.id service.name service.description service.type service.state "+
+		"service.sub_state service.enabled service.start_type service.restart service.frequency# service.starts_on_mount# "+
+		"service.starts_on_path_modified service.starts_on_not_empty_directory service.inetd_compatibility# service.address "+
+		"service.exit_code# service.win32_exit_code# service.following service.object_path service.target_ephemeral_id# "+
+		"service.target_type service.target_address process.pid# process.executable process.args process.user_name "+
+		"process.group_name process.working_directory process.root_directory file.path log_file.path error_log_file.path"),
+}
+
+// laterView returns a view of a table that Wazuh 4.14 has added. It has the fields of the
+// scan and the checksum besides the named ones.
+func laterView(table, names string) *view {
+	v := scanView(table, "scan.id# scan.time@ "+names+" checksum", nil)
+	v.loneFlat, v.optional = true, true
+	return v
+}
+
+// errNoTable is the cause of the error that [view.checkTable] returns.
+var errNoTable = errors.New("the agent's database lacks the table")
+
+// checkTable fails with error 2007 if db lacks the view's table. An empty list would say
+// that the agent has no such items.
+func (v *view) checkTable(ctx context.Context, db query.SQLQuerier) error {
+	if !v.optional {
+		return nil
+	}
+	found, err := numbers(ctx, db, query.Statement{SQL: "SELECT 1 FROM sqlite_master WHERE name = ?", Args: []any{v.from}, Columns: 1})
+	if err != nil || len(found) > 0 {
+		return err
+	}
+	return &fault.Error{
+		Code: fault.DatabaseRead, Class: fault.ClassBadRequest, Err: errNoTable,
+		Extra: "The agent's node doesn't store this information, because it keeps the databases of a release before 4.14",
+	}
 }
 
 // unixFields are the fields of the element type "os" that Windows agents don't have.
@@ -121,6 +166,9 @@ func (a *API) addAgents(ctx context.Context, r *result.Affected, s *agentapi.Sel
 		if err != nil {
 			return err
 		}
+		if err := l.view.checkTable(ctx, db); err != nil {
+			return err
+		}
 		return l.addTo(ctx, r, db, result.Member{Name: "agent_id", Value: json.RawMessage(strconv.Quote(id.String()))})
 	}
 	for _, id := range s.Enrolled(r) {
@@ -128,7 +176,7 @@ func (a *API) addAgents(ctx context.Context, r *result.Affected, s *agentapi.Sel
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case errors.Is(err, errNoDatabase) && !s.Named: // the agent has reported nothing
-		case fault.Has(err, fault.UnknownAgent):
+		case fault.Has(err, fault.UnknownAgent), errors.Is(err, errNoTable):
 			r.Fail(fault.From(err), fault.TextID(id.String()))
 		case err != nil:
 			return err

@@ -49,12 +49,21 @@ var (
 	}
 )
 
+// newSCAResult returns an empty result whose messages name the subject "sca" and a suffix.
+func (a *API) newSCAResult(suffix string) *result.Affected {
+	subject := "sca" + suffix
+	if a.cfg.Release.Get().CapitalisesSCA() {
+		subject = "SCA" + suffix
+	}
+	return &result.Affected{
+		AllMsg: "All selected " + subject + " information was returned", SomeMsg: "Some " + subject + " information was not returned",
+		NoneMsg: "No " + subject + " information was returned",
+	}
+}
+
 // policies implements sca.get_sca_list.
 func (a *API) policies(ctx context.Context, s *agentapi.Selection, args listArgs) (*result.Affected, error) {
-	r := &result.Affected{
-		AllMsg: "All selected sca information was returned", SomeMsg: "Some sca information was not returned",
-		NoneMsg: "No sca information was returned",
-	}
+	r := a.newSCAResult("")
 	ids := s.Enrolled(r)
 	if len(ids) == 0 {
 		return r, nil
@@ -77,10 +86,7 @@ type checksArgs struct {
 
 // checks implements sca.get_sca_checks.
 func (a *API) checks(ctx context.Context, s *agentapi.Selection, args checksArgs) (*result.Affected, error) {
-	r := &result.Affected{
-		AllMsg: "All selected sca/policy information was returned", SomeMsg: "Some sca/policy information was not returned",
-		NoneMsg: "No sca/policy information was returned",
-	}
+	r := a.newSCAResult("/policy")
 	ids := s.Enrolled(r)
 	if len(ids) == 0 {
 		return r, nil

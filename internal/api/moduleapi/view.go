@@ -23,6 +23,8 @@ type view struct {
 	aliases    map[string]string // other names of fields in filters
 	formats    map[string]format // by field; other fields are returned as stored
 	flat       bool              // return a field "a.b" under that name, not as member b of an object a
+	loneFlat   bool              // like flat, but only if the item has no other member of a, and a isn't "scan"
+	optional   bool              // databases of earlier releases lack the table
 	keepEmpty  bool              // a distinct list also has the rows in which a selected field is empty
 }
 
@@ -54,14 +56,14 @@ func (v *view) item(selected []*query.Field, row []json.RawMessage) result.Objec
 	var nested result.Object
 	for i, f := range selected {
 		value := row[i]
-		if value == nil || string(value) == `"(null)"` { // Wazuh treats this text as a missing value
+		if isMissing(value) {
 			continue
 		}
 		if convert := v.formats[f.Name]; convert != nil {
 			value = convert(value)
 		}
 		outer, inner, isNested := strings.Cut(f.Name, ".")
-		if !isNested || v.flat {
+		if !isNested || v.flat || v.loneFlat && outer != "scan" && countMembers(outer, selected, row) == 1 {
 			item = append(item, result.Member{Name: f.Name, Value: value})
 			continue
 		}
@@ -72,6 +74,19 @@ func (v *view) item(selected []*query.Field, row []json.RawMessage) result.Objec
 		item[len(item)-1].Value = nested.JSON()
 	}
 	return item
+}
+
+// isMissing reports whether a stored value is NULL, or a text that Wazuh treats as NULL.
+func isMissing(stored json.RawMessage) bool { return stored == nil || string(stored) == `"(null)"` }
+
+// countMembers returns how many fields "outer.NAME" have a value in a row.
+func countMembers(outer string, selected []*query.Field, row []json.RawMessage) (n int) {
+	for i, f := range selected {
+		if rest, ok := strings.CutPrefix(f.Name, outer); ok && strings.HasPrefix(rest, ".") && !isMissing(row[i]) {
+			n++
+		}
+	}
+	return n
 }
 
 // maxSeconds is the last second of the year 9999. Python can't represent later times.

@@ -130,6 +130,9 @@ func (o ordering) keys(item json.RawMessage) ([]sortKey, error) {
 		if !o.whole {
 			value = lookUp(item, f.path)
 		}
+		if value == nil && len(f.path) > 1 { // some items have the field "a.b" under that name
+			value = lookUp(item, []string{strings.Join(f.path, ".")})
+		}
 		var err error
 		if keys[i], err = f.cast(value); err != nil {
 			return nil, err

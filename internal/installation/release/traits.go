@@ -42,3 +42,6 @@ func (r Release) LimitsMessages() bool { return r.Since(4, 14, 5) }
 // LimitsInflation reports whether a node refuses a bundle that exceeds max_zip_size after
 // decompression.
 func (r Release) LimitsInflation() bool { return r.Since(4, 14, 7) }
+
+// CapitalisesSCA reports whether the API's messages have "SCA" in place of "sca".
+func (r Release) CapitalisesSCA() bool { return r.Since(4, 9, 0) }
