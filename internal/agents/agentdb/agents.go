@@ -6,7 +6,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// The two values of sync_status and group_sync_status.
+// The values of group_sync_status. The column sync_status can have two more; see syncMark.
 const (
 	synced  = "synced"
 	syncReq = "syncreq"
@@ -126,8 +126,10 @@ func (t *tx) deleteAgent(id agent.ID) error {
 func (s *Store) UpdateKeepalive(ctx context.Context, id agent.ID, status, sync string) error {
 	return s.write(ctx, false, func(t *tx) error {
 		before, known := t.get(id)
-		if known && string(before.status) == status && before.disconnectedAt == 0 && before.code == 0 && (sync == synced || sync == syncReq) {
-			return t.setKeepalive(id, t.time, sync == syncReq)
+		sync := t.syncToStore(id, sync)
+		mark, valid := parseMark(sync)
+		if known && string(before.status) == status && before.disconnectedAt == 0 && before.code == 0 && valid {
+			return t.setKeepaliveMark(id, t.time, mark)
 		}
 		err := t.exec("UPDATE agent SET last_keepalive = ?1, connection_status = ?2, sync_status = ?3,"+
 			" disconnection_time = 0, status_code = 0 WHERE id = ?4", t.time, status, sync, int64(id))
@@ -149,7 +151,9 @@ func (r *record) clearFingerprints() { r.fingerprint, r.ackedFingerprint = 0, 0 
 // setStatus updates the record after connection_status and sync_status were written to
 // the row.
 func (r *record) setStatus(status, sync string) {
-	r.status, r.syncreq, r.syncDirty = agent.Status(status), sync == syncReq, false
+	mark, _ := parseMark(sync)
+	r.status = agent.Status(status)
+	r.setMark(mark)
 }
 
 // UpdateConnectionStatus stores an agent's connection status and the status code that
@@ -157,7 +161,7 @@ func (r *record) setStatus(status, sync string) {
 // otherwise.
 func (s *Store) UpdateConnectionStatus(ctx context.Context, id agent.ID, status, sync string, code int64) error {
 	return s.write(ctx, false, func(t *tx) error {
-		disconnectedAt := int64(0)
+		sync, disconnectedAt := t.syncToStore(id, sync), int64(0)
 		if status == string(agent.Disconnected) {
 			disconnectedAt = t.time
 		}
@@ -177,6 +181,7 @@ func (s *Store) UpdateConnectionStatus(ctx context.Context, id agent.ID, status,
 // UpdateStatusCode stores an agent's status code and version.
 func (s *Store) UpdateStatusCode(ctx context.Context, id agent.ID, code int64, sync string, version *string) error {
 	return s.write(ctx, false, func(t *tx) error {
+		sync := t.syncToStore(id, sync)
 		err := t.exec("UPDATE agent SET status_code = ?1, version = ?2, sync_status = ?3 WHERE id = ?4",
 			code, version, sync, int64(id))
 		if err != nil {
@@ -185,7 +190,7 @@ func (s *Store) UpdateStatusCode(ctx context.Context, id agent.ID, code int64, s
 		if r := t.edit(id); r != nil {
 			r.code, r.version = int32(code), orEmpty(version)
 			r.clearFingerprints()
-			r.syncreq, r.syncDirty = sync == syncReq, false
+			r.setStatus(string(r.status), sync)
 		}
 		return nil
 	})

@@ -89,6 +89,7 @@ func appendID(dst []byte, id agent.ID) []byte {
 
 // disconnect marks one agent as disconnected at the time of the transaction.
 func (t *tx) disconnect(id agent.ID, sync string, code int64) error {
+	sync = t.syncToStore(id, sync)
 	err := t.exec("UPDATE agent SET connection_status = 'disconnected', disconnection_time = ?1, status_code = ?2,"+
 		" sync_status = ?3 WHERE id = ?4", t.time, code, sync, int64(id))
 	if err != nil {
@@ -108,7 +109,7 @@ const batchSize = 512
 // ResetConnections disconnects all active and pending agents except agent 0. A node
 // calls it at startup. It works in batches, so other writes may interleave.
 func (s *Store) ResetConnections(ctx context.Context, sync string) error {
-	if sync != synced && sync != syncReq {
+	if _, valid := parseMark(sync); !valid {
 		return s.rejectSyncStatus(ctx, sync)
 	}
 	return s.updateMatching(ctx, (*record).isConnected, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
@@ -201,10 +202,13 @@ func (s *Store) updateMatching(ctx context.Context, match func(*record) bool, ch
 // disconnected, since they are likely to reconnect soon, to this node or another.
 func (s *Store) ReportAll(ctx context.Context, node string) error {
 	mine := func(r *record) bool {
-		return r.node == node && !r.syncreq && r.id > agent.Manager &&
+		return r.node == node && r.mark() != markRow && r.id > agent.Manager &&
 			r.status != agent.NeverConnected && (r.status != agent.Disconnected || r.code != codeReset)
 	}
 	return s.updateMatching(ctx, mine, func(t *tx, id agent.ID) error {
+		if r, _ := t.get(id); r.partial.isPartial() { // the file may have this mark, which setSyncreq can't replace
+			return t.setKeepalive(id, nullTime, true)
+		}
 		t.setSyncreq(id, true)
 		return nil
 	})

@@ -50,7 +50,7 @@ func (s *Store) UpdateData(ctx context.Context, d Data) error {
 	return s.write(ctx, false, func(t *tx) error {
 		sync := synced
 		if d.SyncStatus != nil {
-			sync = *d.SyncStatus
+			sync = t.syncToStore(d.ID, *d.SyncStatus)
 		}
 		before, known := t.get(d.ID)
 		if known && before.fingerprint == fingerprint {
@@ -89,8 +89,8 @@ func (t *tx) keepaliveTime(id agent.ID) int64 {
 // updateSeen does the work of UpdateData when the agent's data hasn't changed. It
 // writes only the last keep-alive, the connection status and the sync status.
 func (t *tx) updateSeen(d *Data, sync string, before agent.Status) error {
-	if orEmpty(d.ConnectionStatus) == string(before) && (sync == synced || sync == syncReq) {
-		return t.setKeepalive(d.ID, t.keepaliveTime(d.ID), sync == syncReq)
+	if mark, valid := parseMark(sync); valid && orEmpty(d.ConnectionStatus) == string(before) {
+		return t.setKeepaliveMark(d.ID, t.keepaliveTime(d.ID), mark)
 	}
 	err := t.exec("UPDATE agent SET last_keepalive = ?1, connection_status = ?2, sync_status = ?3 WHERE id = ?4",
 		t.keepaliveTime(d.ID), d.ConnectionStatus, sync, int64(d.ID))

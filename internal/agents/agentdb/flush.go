@@ -32,7 +32,8 @@ const (
 )
 
 // setSyncreq sets whether an agent has changes to send to the master. It changes only
-// the in-memory record; the row's sync_status is written later.
+// the in-memory record; the row's sync_status is written later. It leaves record.partial
+// as it is.
 func (t *tx) setSyncreq(id agent.ID, syncreq bool) {
 	if r := t.edit(id); r != nil && r.syncreq != syncreq {
 		r.syncreq, r.syncDirty = syncreq, !r.syncDirty
@@ -99,7 +100,7 @@ func (s *Store) afterFlush(l *flushTimer, flush *op) {
 func (t *tx) flushSyncStatus(ids []agent.ID) error {
 	for _, id := range ids {
 		if r, ok := t.get(id); ok && r.syncDirty {
-			if err := t.setKeepalive(id, nullTime, r.syncreq); err != nil {
+			if err := t.setKeepaliveMark(id, nullTime, r.mark()); err != nil {
 				return err
 			}
 		}
@@ -214,14 +215,14 @@ func (n *readGuard) mayRead(table, column string) bool {
 func (s *Store) flushDirectly(c *sqlitedb.Conn) error {
 	for _, id := range s.journal.allBehind() {
 		if r, ok := s.roster.get(id); ok {
-			if err := writeKeepalive(c, id, journalEntry{r.keepalive, r.syncreq}); err != nil {
+			if err := writeKeepalive(c, id, journalEntry{r.keepalive, r.mark()}); err != nil {
 				return err
 			}
 		}
 	}
 	for _, id := range s.roster.dirtyIDs(int(s.roster.dirtyCount.Load())) {
 		r, _ := s.roster.get(id)
-		if err := writeSyncStatus(c, id, r.syncreq); err != nil {
+		if err := writeSyncStatus(c, id, r.mark()); err != nil {
 			return err
 		}
 	}

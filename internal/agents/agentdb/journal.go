@@ -131,11 +131,15 @@ func (j *journal) allBehind() (ids []agent.ID) {
 	return ids
 }
 
-// setKeepalive sets an agent's last keep-alive (nullTime keeps the old one) and whether
-// the agent must be sent to the master (syncreq). A newer keep-alive goes to the
-// journal if possible; any other change goes to the agent's row. An unknown agent is
-// ignored.
+// setKeepalive is setKeepaliveMark with the mark "syncreq" or "synced".
 func (t *tx) setKeepalive(id agent.ID, keepalive int64, syncreq bool) error {
+	return t.setKeepaliveMark(id, keepalive, markIf(syncreq))
+}
+
+// setKeepaliveMark sets an agent's last keep-alive (nullTime keeps the old one) and its
+// sync_status. A newer keep-alive goes to the journal if possible; any other change goes
+// to the agent's row. An unknown agent is ignored.
+func (t *tx) setKeepaliveMark(id agent.ID, keepalive int64, mark syncMark) error {
 	r := t.edit(id)
 	if r == nil {
 		return nil
@@ -144,19 +148,20 @@ func (t *tx) setKeepalive(id agent.ID, keepalive int64, syncreq bool) error {
 		keepalive = r.keepalive
 	}
 	var err error
-	switch inFile := r.syncreq != r.syncDirty; {
+	switch {
 	case r.keepalive != nullTime && keepalive > r.keepalive && t.s.journal.accepts(t.time):
 		t.journal.deferred[id] = struct{}{}
 		delete(t.journal.flushed, id)
 	case keepalive != r.keepalive:
-		err = writeKeepalive(t.c, id, journalEntry{keepalive, syncreq})
-	case syncreq != inFile:
-		err = writeSyncStatus(t.c, id, syncreq)
+		err = writeKeepalive(t.c, id, journalEntry{keepalive, mark})
+	case mark != r.storedMark():
+		err = writeSyncStatus(t.c, id, mark)
 	}
 	if err != nil {
 		return asQueryError(err)
 	}
-	r.keepalive, r.syncreq, r.syncDirty = keepalive, syncreq, false
+	r.keepalive = keepalive
+	r.setMark(mark)
 	return nil
 }
 
@@ -169,14 +174,14 @@ func writeKeepalive(c *sqlitedb.Conn, id agent.ID, entry journalEntry) error {
 		return err
 	}
 	bindTime(st, 1, entry.keepalive)
-	st.BindText(2, syncText(entry.syncreq))
+	st.BindText(2, entry.mark.String())
 	st.BindInt64(3, int64(id))
 	_, err = st.Step()
 	return err
 }
 
-func writeSyncStatus(c *sqlitedb.Conn, id agent.ID, syncreq bool) error {
-	return sqlitedb.Exec(c, "UPDATE agent SET sync_status = ?1 WHERE id = ?2", syncText(syncreq), int64(id))
+func writeSyncStatus(c *sqlitedb.Conn, id agent.ID, mark syncMark) error {
+	return sqlitedb.Exec(c, "UPDATE agent SET sync_status = ?1 WHERE id = ?2", mark.String(), int64(id))
 }
 
 // flushKeepalives copies the given agents' keep-alives from the journal to their rows,
@@ -187,7 +192,7 @@ func (t *tx) flushKeepalives(ids []agent.ID) error {
 			continue
 		}
 		if r, ok := t.get(id); ok {
-			if err := writeKeepalive(t.c, id, journalEntry{r.keepalive, r.syncreq}); err != nil {
+			if err := writeKeepalive(t.c, id, journalEntry{r.keepalive, r.mark()}); err != nil {
 				return asQueryError(err)
 			}
 		}
@@ -202,13 +207,6 @@ func timeOrNil(at int64) any {
 		return nil
 	}
 	return at
-}
-
-func syncText(syncreq bool) string {
-	if syncreq {
-		return syncReq
-	}
-	return synced
 }
 
 // flushJournalBatch flushes the next batch of agents. After the last batch it deletes
@@ -235,7 +233,7 @@ func (t *tx) flushJournalBatch() error {
 // journalEntry holds the column values that all agents of one entry share.
 type journalEntry struct {
 	keepalive int64
-	syncreq   bool
+	mark      syncMark
 }
 
 // writeJournal appends a transaction's entries just before the commit.
@@ -249,13 +247,13 @@ func (t *tx) writeJournal() error {
 		r := &t.records[i]
 		t.journal.entered, t.journal.behind = append(t.journal.entered, id), append(t.journal.behind, deferred || r.syncDirty)
 		r.syncDirty = false
-		entry := journalEntry{r.keepalive, r.syncreq}
+		entry := journalEntry{r.keepalive, r.mark()}
 		entries[entry] = append(strconv.AppendInt(entries[entry], int64(id), 10), ',')
 	}
 	for entry, ids := range entries {
 		t.journal.number++
 		err := t.exec("INSERT INTO t_keepalive (number, last_keepalive, sync_status, agents) VALUES (?1, ?2, ?3, ?4)",
-			t.journal.number, timeOrNil(entry.keepalive), syncText(entry.syncreq), string(ids[:len(ids)-1]))
+			t.journal.number, timeOrNil(entry.keepalive), entry.mark.String(), string(ids[:len(ids)-1]))
 		if err != nil {
 			return err
 		}
@@ -323,7 +321,7 @@ func (s *Store) replayJournal(ctx context.Context) error {
 			s.log.Warn("The keep-alive journal has invalid agent ids; they are ignored.", slog.Int("names", malformed))
 		}
 		for id, entry := range last {
-			if err := sqlitedb.Exec(c, replayQuery, timeOrNil(entry.keepalive), syncText(entry.syncreq), int64(id)); err != nil {
+			if err := sqlitedb.Exec(c, replayQuery, timeOrNil(entry.keepalive), entry.mark.String(), int64(id)); err != nil {
 				return err
 			}
 		}
@@ -347,7 +345,8 @@ func readJournal(c *sqlitedb.Conn) (last map[agent.ID]journalEntry, malformed in
 	last = make(map[agent.ID]journalEntry)
 	const query = "SELECT last_keepalive, sync_status, agents FROM t_keepalive ORDER BY number"
 	err = sqlitedb.Select(c, query, func(st *sqlitedb.Stmt) error {
-		entry := journalEntry{keepalive: nullTime, syncreq: st.ColumnText(1) == syncReq}
+		entry := journalEntry{keepalive: nullTime}
+		entry.mark, _ = parseMark(st.ColumnText(1))
 		if !st.ColumnIsNull(0) {
 			entry.keepalive = st.ColumnInt64(0)
 		}

@@ -43,7 +43,8 @@ func (s *Store) UpdateSeen(ctx context.Context, ids []agent.ID, sync string) err
 				if r, ok := t.get(id); !ok || r.status != agent.Active {
 					continue
 				}
-				if err := t.setKeepalive(id, t.keepaliveTime(id), sync == syncReq); err != nil {
+				mark, _ := parseMark(t.syncToStore(id, sync))
+				if err := t.setKeepaliveMark(id, t.keepaliveTime(id), mark); err != nil {
 					return err
 				}
 			}
@@ -60,6 +61,7 @@ func (s *Store) UpdateSeen(ctx context.Context, ids []agent.ID, sync string) err
 // pending. This lets other nodes learn where the agent is before its first keep-alive.
 func (s *Store) UpdateArrival(ctx context.Context, id agent.ID, node, sync string) error {
 	return s.write(ctx, false, func(t *tx) error {
+		sync := t.syncToStore(id, sync)
 		err := t.exec("UPDATE agent SET last_keepalive = ?1, connection_status = 'pending', sync_status = ?2, node_name = ?3,"+
 			" disconnection_time = 0, status_code = 0 WHERE id = ?4", t.time, sync, node, int64(id))
 		if err != nil {

@@ -109,7 +109,7 @@ func writeRecord(c *sqlitedb.Conn, r *record) error {
 			" ON CONFLICT DO UPDATE SET (" + columns + ") = (" + values + ")"
 	)
 	err := sqlitedb.Exec(c, upsert, r.id, r.name, r.hasIP, r.ip, r.node, r.version, timeOrNil(r.keepalive), r.addedAt,
-		timeOrNil(r.disconnectedAt), r.status, syncText(r.syncreq != r.syncDirty), syncText(r.groupsPending), r.code, nullCode)
+		timeOrNil(r.disconnectedAt), r.status, r.storedMark().String(), markIf(r.groupsPending).String(), r.code, nullCode)
 	if err != nil {
 		return err
 	}

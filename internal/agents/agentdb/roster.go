@@ -30,12 +30,13 @@ const (
 // record is the in-memory copy of an agent's most used columns. NULL strings are "".
 type record struct {
 	id            agent.ID
-	hasIP         bool  // the column ip is not NULL
-	syncreq       bool  // the agent's data must be sent to the master (sync_status)
-	groupsPending bool  // its groups must be sent to the workers (group_sync_status)
-	syncDirty     bool  // syncreq has changed, but isn't written to the row yet; see flush.go
-	code          int32 // status_code, or nullCode
-	heardAt       int32 // when keepalive last changed, as a value of steady.Seconds
+	hasIP         bool     // the column ip is not NULL
+	syncreq       bool     // the agent's data must be sent to the master (sync_status)
+	groupsPending bool     // its groups must be sent to the workers (group_sync_status)
+	syncDirty     bool     // syncreq has changed, but isn't written to the row yet; see flush.go
+	partial       syncMark // the mark that syncreq stands for, if it isn't markRow; see record.mark
+	code          int32    // status_code, or nullCode
+	heardAt       int32    // when keepalive last changed, as a value of steady.Seconds
 
 	// groupsSeq is a version number of the agent's groups. It changes with every group
 	// change that must be sent to the workers.

@@ -44,7 +44,8 @@ func checkRoster(t testing.TB, s *Store) {
 		return sqlitedb.Select(c, selectRecord+" ORDER BY id", func(st *sqlitedb.Stmt) error {
 			r := readRecord(st)
 			if what, named := journal[r.id]; named {
-				r.keepalive, r.syncreq = what.keepalive, what.syncreq
+				r.keepalive = what.keepalive
+				r.setMark(what.mark)
 			}
 			want = append(want, r)
 			if r.id != 0 {

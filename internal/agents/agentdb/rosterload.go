@@ -79,10 +79,11 @@ func readRecord(st *sqlitedb.Stmt) record {
 		addedAt:        st.ColumnInt64(7),
 		disconnectedAt: nullTime,
 		status:         agent.Status(st.ColumnText(9)),
-		syncreq:        st.ColumnText(10) == syncReq,
 		groupsPending:  st.ColumnText(11) == syncReq,
 		code:           nullCode,
 	}
+	mark, _ := parseMark(st.ColumnText(10))
+	c.setMark(mark)
 	if !st.ColumnIsNull(8) {
 		c.disconnectedAt = st.ColumnInt64(8)
 	}

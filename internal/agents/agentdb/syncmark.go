@@ -1,0 +1,76 @@
+package agentdb
+
+import (
+	"slices"
+
+	"testudo/internal/installation/agent"
+)
+
+// syncMark is a value of sync_status: how much of an agent's row the master lacks
+// (docs/protocol/agentdb-schema.md#pending-marks). Each mark includes the lower ones.
+type syncMark uint8
+
+const (
+	markSynced    syncMark = iota
+	markKeepalive          // needs NewestSchema
+	markStatus             // needs NewestSchema
+	markRow
+)
+
+var markTexts = [...]string{synced, "syncreq_keepalive", "syncreq_status", syncReq}
+
+// String returns the mark as the column holds it.
+func (m syncMark) String() string { return markTexts[m] }
+
+// isPartial reports whether the mark asks for less than the whole row.
+func (m syncMark) isPartial() bool { return m == markKeepalive || m == markStatus }
+
+// parseMark returns markSynced and false for a text that no schema allows.
+func parseMark(text string) (m syncMark, valid bool) {
+	i := slices.Index(markTexts[:], text)
+	return syncMark(max(i, 0)), i >= 0
+}
+
+// markIf returns markRow or markSynced.
+func markIf(pending bool) syncMark {
+	if pending {
+		return markRow
+	}
+	return markSynced
+}
+
+// mark returns the agent's current sync_status.
+func (r *record) mark() syncMark { return r.pendingMark(r.syncreq) }
+
+// storedMark returns the sync_status that the file has, in the row or in the journal.
+func (r *record) storedMark() syncMark { return r.pendingMark(r.syncreq != r.syncDirty) }
+
+func (r *record) pendingMark(pending bool) syncMark {
+	if pending && r.partial.isPartial() {
+		return r.partial
+	}
+	return markIf(pending)
+}
+
+// setMark updates the record after m was written to the file.
+func (r *record) setMark(m syncMark) {
+	r.syncreq, r.syncDirty, r.partial = m != markSynced, false, markSynced
+	if m.isPartial() {
+		r.partial = m
+	}
+}
+
+// syncToStore returns the sync_status to write when a caller asks for the given one. A
+// partial mark never replaces a higher one, and becomes "syncreq" in a schema that lacks
+// it. An invalid text is returned unchanged, for SQLite to refuse.
+func (t *tx) syncToStore(id agent.ID, requested string) string {
+	m, _ := parseMark(requested)
+	switch {
+	case !m.isPartial():
+		return requested
+	case t.s.Schema() == BaseSchema:
+		return syncReq
+	}
+	r, _ := t.get(id)
+	return max(m, r.mark()).String()
+}
