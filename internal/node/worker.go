@@ -46,7 +46,7 @@ func (n *Node) buildWorker(ctx context.Context, r *role) error {
 	if err != nil {
 		return err
 	}
-	n.workerCluster(r, slices.Concat(n.workerAgents(), []member.Exchange{r.worker.files, n.failover.Follower()}, api, n.workerSightings()))
+	n.workerCluster(r, slices.Concat(n.workerAgents(daemons), []member.Exchange{r.worker.files, n.failover.Follower()}, api, n.workerSightings()))
 	n.workerKeys(r)
 	return nil
 }
@@ -132,11 +132,11 @@ func (n *Node) keepNewKeys(ctx context.Context, local *keystore.Local) error {
 }
 
 // workerAgents returns the worker's ends of agent-info and agent-groups.
-func (n *Node) workerAgents() []member.Exchange {
+func (n *Node) workerAgents(daemons *sendsync.Worker) []member.Exchange {
 	own := n.cfg.Intervals.Worker
 	return []member.Exchange{
 		agentinfo.NewWorker(agentinfo.WorkerConfig{
-			Node: n.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: pushInterval,
+			Node: n.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: pushInterval, Ask: daemons.Ask,
 		}, n.agents.infoSource()),
 		agentgroups.NewWorker(agentgroups.WorkerConfig{
 			Timeout: own.TimeoutAgentGroups, Mismatches: own.AgentGroupsMismatchLimit,

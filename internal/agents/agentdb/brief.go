@@ -183,8 +183,8 @@ func readTime(text string) (int64, error) {
 }
 
 // SetBrief stores a worker's brief report (see PendingBrief) on the master. It returns
-// the agents whose fingerprint differs from that of the stored row; the worker must
-// send their full rows. Unknown agents are skipped. If list is malformed, SetBrief
+// the agents whose fingerprint differs from that of the stored row, or that have no
+// row; the worker must send their full rows. If list is malformed, SetBrief
 // writes nothing and returns ErrSyntax.
 //
 // Like SetSyncInfo, it skips a row that is older than the stored one, unless the row
@@ -221,18 +221,22 @@ func (s *Store) SetBrief(ctx context.Context, list []byte) (refused []agent.ID, 
 func (t *tx) setBrief(r *briefRow) (taken bool, err error) {
 	ours, known := t.get(r.id)
 	switch {
-	case !known:
-		return true, nil
-	case ours.fingerprint != r.fingerprint:
+	case !known || ours.fingerprint != r.fingerprint:
 		return false, nil
 	case !isNode(ours.node) && t.isBefore(r.keepalive, ours.keepalive):
 		return true, nil
-	case ours.status == r.status && ours.disconnectedAt == r.disconnectedAt && ours.code == r.code && r.keepalive != nullTime:
-		return true, t.setKeepalive(r.id, r.keepalive, false)
+	}
+	return true, t.setVolatile(&ours, r)
+}
+
+// setVolatile writes the values of r, except its fingerprint, to the agent ours.
+func (t *tx) setVolatile(ours *record, r *briefRow) error {
+	if ours.status == r.status && ours.disconnectedAt == r.disconnectedAt && ours.code == r.code && r.keepalive != nullTime {
+		return t.setKeepalive(r.id, r.keepalive, false)
 	}
 	st, err := t.c.Prepare(volatileQuery)
 	if err != nil {
-		return false, asQueryError(err)
+		return asQueryError(err)
 	}
 	bindTime(st, 1, r.keepalive)
 	st.BindText(2, string(r.status))
@@ -244,12 +248,12 @@ func (t *tx) setBrief(r *briefRow) (taken bool, err error) {
 	}
 	st.BindInt64(5, int64(r.id))
 	if err := step(st); err != nil {
-		return false, err
+		return err
 	}
 	c := t.edit(r.id)
 	c.keepalive, c.disconnectedAt, c.code = r.keepalive, r.disconnectedAt, r.code
 	c.setStatus(string(r.status), synced)
-	return true, nil
+	return nil
 }
 
 func bindTime(st *sqlitedb.Stmt, param int, at int64) {

@@ -135,7 +135,7 @@ func TestBrief_UnknownAgent(t *testing.T) {
 	worker, master := workerAndMaster(t)
 	must(t, master.DeleteAgent(t.Context(), 2))
 	must(t, worker.UpdateKeepalive(t.Context(), 2, "pending", syncReq))
-	if sent, refused := sendBrief(t, worker, master); sent != "[002]" || len(refused) > 0 {
+	if sent, refused := sendBrief(t, worker, master); sent != "[002]" || len(refused) != 1 {
 		t.Error(sent, refused)
 	}
 }

@@ -199,6 +199,23 @@ func (s *Store) confirmInfo(ctx context.Context, pending []pendingAgent) error {
 	return s.confirmEach(ctx, pending, func(t *tx, d pendingAgent) { t.setSyncreq(d.id, false) })
 }
 
+// ReportAgain marks agents for sending to the master, and makes earlier confirm
+// functions skip them.
+func (s *Store) ReportAgain(ctx context.Context, ids []agent.ID) error {
+	for batch := range slices.Chunk(ids, batchSize) {
+		err := s.write(ctx, false, func(t *tx) error {
+			for _, id := range batch {
+				t.setSyncreq(id, true) // the edit counts as a change even if the mark is set
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // confirmEach calls fn, in batches, for each agent that hasn't changed since it was
 // listed.
 func (s *Store) confirmEach(ctx context.Context, pending []pendingAgent, fn func(*tx, pendingAgent)) error {

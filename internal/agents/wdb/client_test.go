@@ -228,7 +228,7 @@ func TestExternal_Requests(t *testing.T) {
 // wazuh-db marks rows as synced when they are read. So External must return unconfirmed
 // rows again, before newer ones.
 func TestExternal_PendingInfoUntilConfirmed(t *testing.T) {
-	pages := []string{`due [{"id":1},{"id":2}]`, `ok [{"id":3}]`, `ok []`, `ok [{"id":1,"x":2}]`}
+	pages := []string{`due [{"id":1,"name":"a"},{"id":2,"name":"a"}]`, `ok [{"id":3,"name":"a"}]`, `ok []`, `ok [{"id":1,"name":"b"}]`}
 	f := newFakeServer(t, func(string) string {
 		if len(pages) == 0 {
 			return "ok []"
@@ -253,14 +253,14 @@ func TestExternal_PendingInfoUntilConfirmed(t *testing.T) {
 		}
 		return confirm
 	}
-	pending(2, true, `[{"id":1},{"id":2}]`)
-	pending(100, false, `[{"id":1},{"id":2}]`, `[{"id":3}]`)
-	first := pending(1, true, `[{"id":1},{"id":2}]`)
+	pending(2, true, `[{"id":1,"name":"a"},{"id":2,"name":"a"}]`)
+	pending(100, false, `[{"id":1,"name":"a"},{"id":2,"name":"a"}]`, `[{"id":3,"name":"a"}]`)
+	first := pending(1, true, `[{"id":1,"name":"a"},{"id":2,"name":"a"}]`)
 	if err := first(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	all := pending(100, false, `[{"id":3}]`)
-	newer := pending(100, false, `[{"id":3}]`, `[{"id":1,"x":2}]`)
+	all := pending(100, false, `[{"id":3,"name":"a"}]`)
+	newer := pending(100, false, `[{"id":3,"name":"a"}]`, `[{"id":1,"name":"b"}]`)
 	for _, confirm := range []func(context.Context) error{all, all, newer} {
 		if err := confirm(t.Context()); err != nil {
 			t.Fatal(err)
@@ -270,7 +270,7 @@ func TestExternal_PendingInfoUntilConfirmed(t *testing.T) {
 }
 
 func TestExternal_LimitsUnconfirmedBytes(t *testing.T) {
-	big := `due [{"id":1,"x":"` + strings.Repeat("x", 50_000) + `"}]`
+	big := `due [{"id":1,"name":"` + strings.Repeat("x", 50_000) + `"}]`
 	f := newFakeServer(t, func(string) string { return big })
 	e := NewExternal(f.dial(ClientOptions{}), nil)
 	e.info.limit = 1 << 20

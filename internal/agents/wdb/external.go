@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"strconv"
 	"strings"
+	"sync"
 
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/installation/agent"
@@ -27,6 +28,9 @@ type External struct {
 	log    *slog.Logger
 	info   unconfirmed
 	groups unconfirmed
+
+	partialMu sync.Mutex
+	partial   []agent.ID // agents whose marks were cleared for a partial row; see PendingInfo
 }
 
 // NewExternal returns an External that uses client; log may be nil.

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 	"testudo/internal/installation/fault"
 )
 
@@ -22,8 +24,12 @@ func (e *External) ReportAll(ctx context.Context, node string) error {
 // chunks until confirm is called, and returns them again before newer ones. Once it
 // holds 64 MiB of unconfirmed chunks it stops reading, and the remaining rows wait in
 // the database.
+//
+// The wazuh-db of 4.13 and later returns only a few columns of an agent whose other
+// columns haven't changed. PendingInfo marks such agents again and reads their complete
+// rows.
 func (e *External) PendingInfo(ctx context.Context, maxAgents int) (chunks [][]byte, more bool, confirm func(context.Context) error, err error) {
-	left, err := e.fetchPages(ctx, &e.info, "global sync-agent-info-get {}", maxAgents)
+	left, err := e.fetchInfo(ctx, maxAgents)
 	if err != nil {
 		return nil, false, nil, fmt.Errorf("read the agent data to be sent: %w", err)
 	}
@@ -31,9 +37,48 @@ func (e *External) PendingInfo(ctx context.Context, maxAgents int) (chunks [][]b
 	return chunks, more || left, confirm, nil
 }
 
+// fetchInfo reads complete rows into e.info, like fetchPages. Partial rows of the second
+// pass are left to the next call, because new ones never stop arriving.
+func (e *External) fetchInfo(ctx context.Context, maxAgents int) (left bool, err error) {
+	e.partialMu.Lock()
+	defer e.partialMu.Unlock()
+	for range 2 {
+		left, err = e.fetchPages(ctx, &e.info, "global sync-agent-info-get {}", maxAgents, e.dropPartialLocked)
+		slices.Sort(e.partial)
+		if e.partial = slices.Compact(e.partial); err != nil || len(e.partial) == 0 {
+			return left, err
+		}
+		if err := e.ReportAgain(ctx, e.partial); err != nil {
+			return false, err
+		}
+		e.partial = nil
+	}
+	return left, nil
+}
+
+// dropPartialLocked moves the agents with partial rows from page to e.partial.
+func (e *External) dropPartialLocked(page []byte) []byte {
+	rows, err := agentreport.Split(page)
+	if err != nil {
+		return page // the master reports what is wrong with it
+	}
+	before := len(e.partial)
+	rows = slices.DeleteFunc(rows, func(row agentreport.Row) bool {
+		if !row.HasName {
+			e.partial = append(e.partial, row.ID)
+		}
+		return !row.HasName
+	})
+	if len(e.partial) == before {
+		return page
+	}
+	return agentreport.Join(rows)
+}
+
 // fetchPages reads pages from the database into the buffer k until k is full or holds
 // maxAgents agents (0 means no limit). left reports whether the database may have more.
-func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request string, maxAgents int) (left bool, err error) {
+// filter, if not nil, returns the part of a page to keep.
+func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request string, maxAgents int, filter func([]byte) []byte) (left bool, err error) {
 	for {
 		agents, full, first := k.size()
 		if first {
@@ -49,6 +94,10 @@ func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request strin
 		if err != nil {
 			return false, err
 		}
+		size := len(page)
+		if filter != nil {
+			page = filter(page)
+		}
 		n, empty, err := countAgents(page)
 		if err != nil {
 			return false, err
@@ -59,7 +108,7 @@ func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request strin
 		if status != StatusMore {
 			return false, nil
 		}
-		if empty {
+		if empty && len(page) == size {
 			return false, errStuck
 		}
 	}
@@ -99,7 +148,7 @@ func (e *External) SetSyncInfo(ctx context.Context, list []byte) error {
 // PendingInfo.
 func (e *External) PendingGroups(ctx context.Context) (chunks [][]byte, confirm func(context.Context) error, err error) {
 	const request = `global sync-agent-groups-get {"condition": "sync_status", "set_synced": true, "get_global_hash": true}`
-	if _, err := e.fetchPages(ctx, &e.groups, request, 0); err != nil {
+	if _, err := e.fetchPages(ctx, &e.groups, request, 0, nil); err != nil {
 		return nil, nil, fmt.Errorf("read the groups to be sent: %w", err)
 	}
 	chunks, _, confirm = e.groups.deliver(0)

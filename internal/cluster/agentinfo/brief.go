@@ -62,7 +62,9 @@ func (c *masterLink) sendBoth(ctx context.Context, log *slog.Logger, total *chun
 		if len(list) == 0 || err != nil {
 			return nil, err
 		}
-		return &portion{chunks: list, last: last, confirm: func(ctx context.Context, _ []agent.ID) error { return confirm(ctx) }}, nil
+		return &portion{chunks: list, last: last, confirm: func(ctx context.Context, missing []agent.ID) error {
+			return c.confirmExcept(ctx, log, confirm, missing)
+		}}, nil
 	}})
 	if err == nil {
 		c.w.partial.Recovered(log, "The master has stored all agents.")

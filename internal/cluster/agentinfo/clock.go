@@ -57,6 +57,9 @@ var (
 	briefTimes = regexp.MustCompile(`\d+ (\d+|-) [a-z] (\d+|-) [^;]*;`)
 )
 
+// toOwnTime converts a time of a clock that is lead seconds ahead, capped at now.
+func toOwnTime(at, lead, now int64) int64 { return min(max(at-lead, 1), now) }
+
 // toOwnClock returns the chunk with lead subtracted from its timestamps, capped at the
 // current time. A timestamp of 0 means "never" and is kept.
 func toOwnClock(chunk []byte, times *regexp.Regexp, lead int64) []byte {
@@ -70,7 +73,7 @@ func toOwnClock(chunk []byte, times *regexp.Regexp, lead int64) []byte {
 			if err != nil || at == 0 {
 				continue
 			}
-			out = strconv.AppendInt(append(out, chunk[done:span[0]]...), min(max(at-lead, 1), now), 10)
+			out = strconv.AppendInt(append(out, chunk[done:span[0]]...), toOwnTime(at, lead, now), 10)
 			done = span[1]
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 	"testudo/internal/platform/status"
 )
 
@@ -46,6 +47,9 @@ type Source interface {
 	// ReportAll marks all agents of the node as pending, so that they are sent to the
 	// master.
 	ReportAll(ctx context.Context, node string) error
+	// ReportAgain keeps agents pending that the master couldn't store. Call it before the
+	// confirm function of their rows.
+	ReportAgain(ctx context.Context, ids []agent.ID) error
 	// PendingInfo returns the rows of at most max pending agents, as JSON lists of
 	// about 64 kB. Call confirm when the master has stored them; agents that have
 	// changed again since stay pending.
@@ -56,6 +60,11 @@ type Source interface {
 type Sink interface {
 	// SetSyncInfo stores a JSON list of agents.
 	SetSyncInfo(ctx context.Context, list []byte) error
+	// SetUpdates stores keep-alives and status changes.
+	SetUpdates(ctx context.Context, updates []agentreport.Update) error
+	// Missing returns the agents of ids that the database doesn't have. The other
+	// methods may skip them without an error.
+	Missing(ctx context.Context, ids []agent.ID) ([]agent.ID, error)
 }
 
 // BriefSource is a Source that can also send brief rows. A brief row holds only the

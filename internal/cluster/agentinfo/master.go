@@ -10,6 +10,8 @@ import (
 	"testudo/internal/cluster/chunks"
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
 
@@ -41,6 +43,7 @@ type Master struct {
 	cfg     MasterConfig
 	sink    Sink
 	writing chan struct{} // semaphore that limits how many uploads are stored at once
+	backlog backlog
 
 	mu      sync.Mutex
 	workers map[string]*workerLink // connected workers, by name
@@ -50,7 +53,10 @@ type Master struct {
 func NewMaster(cfg MasterConfig, sink Sink) *Master {
 	cfg.Timeout = cmp.Or(cfg.Timeout, 40*time.Second)
 	cfg.Bytes = cmp.Or(cfg.Bytes, 256<<20)
-	return &Master{cfg: cfg, sink: sink, writing: make(chan struct{}, cmp.Or(cfg.Writing, 2)), workers: make(map[string]*workerLink)}
+	return &Master{
+		cfg: cfg, sink: sink, writing: make(chan struct{}, cmp.Or(cfg.Writing, 2)), workers: make(map[string]*workerLink),
+		backlog: backlog{sink: sink, maxBytes: maxBacklog, held: make(map[agent.ID]*heldState)},
+	}
 }
 
 // Status returns the state of the exchange with a worker, and false if the worker is
@@ -92,6 +98,8 @@ type workerLink struct {
 	mu    sync.Mutex
 	last  Status
 	clock workerClock
+
+	lastGrant, previousGrant time.Time // when the worker got its last two permissions
 }
 
 // Offer implements member.Exchange.
@@ -100,7 +108,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	mux.Handle(cmdPermission, c.permission)
 	mux.Handle(cmdString, c.inbox.Handle(chunks.Kind{
 		Name: exchangeName, Task: task, Command: setCommand, Done: cmdDone, Failed: cmdFailed,
-		Store: c.store, After: c.finished,
+		Store: c.store, StoreObject: c.storeObject, After: c.finished,
 	}))
 	if sink, ok := m.sink.(BriefSink); ok {
 		mux.Handle(cmdBrief, c.inbox.Handle(chunks.Kind{
@@ -127,16 +135,33 @@ func (c *workerLink) storeBrief(ctx context.Context, log *slog.Logger, sink Brie
 }
 
 // run keeps c in the master's map of connected workers until the session ends.
+// Meanwhile it retries the backlog.
 func (c *workerLink) run(ctx context.Context) {
 	name := c.s.Name()
 	c.m.mu.Lock()
 	c.m.workers[name] = c
 	c.m.mu.Unlock()
-	<-ctx.Done()
+	c.retryBacklog(ctx)
 	c.m.mu.Lock()
 	defer c.m.mu.Unlock()
 	if c.m.workers[name] == c {
 		delete(c.m.workers, name)
+	}
+}
+
+func (c *workerLink) retryBacklog(ctx context.Context) {
+	log := c.s.Log().With(logging.Task(task))
+	tick := time.NewTicker(retryPause)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+			attempt, cancel := context.WithTimeout(ctx, c.m.cfg.Timeout)
+			c.m.backlog.retry(attempt, log)
+			cancel()
+		case <-ctx.Done():
+			return
+		}
 	}
 }
 
@@ -150,14 +175,39 @@ func (c *workerLink) permission(_ context.Context, s *session.Session, payload [
 	if open, _ := c.inbox.Open(); open > 0 || c.m.held() >= c.m.cfg.Bytes {
 		return session.OK("False"), nil
 	}
+	c.mu.Lock()
+	c.previousGrant, c.lastGrant = c.lastGrant, time.Now()
+	c.mu.Unlock()
 	return session.OK("True"), nil
 }
 
-// store writes the chunks of one upload into the database.
+// store writes the chunks of one upload into the database. The result for a Testudo
+// worker names the agents that the database doesn't have, so that it sends them again.
 func (c *workerLink) store(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
-	return c.storeWith(ctx, log, list, func(ctx context.Context, chunk []byte) error {
+	var missing []agent.ID
+	r, err := c.storeWith(ctx, log, list, func(ctx context.Context, chunk []byte) error {
+		if c.s.PeerHas(session.FeatureAgents) {
+			rows, _ := agentreport.Split(chunk) // SetSyncInfo judges a malformed chunk
+			some, err := c.m.sink.Missing(ctx, agentreport.IDs(rows))
+			if err != nil {
+				return err
+			}
+			missing = append(missing, some...)
+		}
 		return c.m.sink.SetSyncInfo(ctx, toOwnClock(chunk, wholeTimes, c.lead()))
 	})
+	r.Whole = missing
+	return r, err
+}
+
+// takeTurn waits until an upload may be stored. Call release afterwards.
+func (m *Master) takeTurn(ctx context.Context) (release func(), err error) {
+	select {
+	case m.writing <- struct{}{}:
+		return func() { <-m.writing }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 // lead returns how many seconds the worker's clock is ahead of ours.
@@ -168,12 +218,11 @@ func (c *workerLink) lead() int64 {
 }
 
 func (c *workerLink) storeWith(ctx context.Context, log *slog.Logger, list [][]byte, put func(context.Context, []byte) error) (chunks.Result, error) {
-	select {
-	case c.m.writing <- struct{}{}:
-		defer func() { <-c.m.writing }()
-	case <-ctx.Done():
-		return chunks.Result{}, ctx.Err()
+	release, err := c.m.takeTurn(ctx)
+	if err != nil {
+		return chunks.Result{}, err
 	}
+	defer release()
 	ctx, cancel := context.WithTimeout(ctx, c.m.cfg.Timeout)
 	defer cancel()
 	r, err := chunks.Store(ctx, log, exchangeName, list, put)

@@ -12,6 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -80,6 +82,15 @@ func (s *source) ReportAll(_ context.Context, node string) error {
 	return nil
 }
 
+func (s *source) ReportAgain(_ context.Context, ids []agent.ID) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, id := range ids {
+		s.pending.Change(int(id))
+	}
+	return nil
+}
+
 func (s *source) PendingInfo(_ context.Context, most int) ([][]byte, bool, func(context.Context) error, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -115,11 +126,13 @@ func (s *source) PendingInfo(_ context.Context, most int) ([][]byte, bool, func(
 
 // sink is a master's database in memory.
 type sink struct {
-	mu     sync.Mutex
-	agents map[int]state
-	stored int
-	bad    func(state) error // returns an error for an agent that can't be stored
-	slow   time.Duration
+	mu      sync.Mutex
+	agents  map[int]state
+	stored  int
+	bad     func(state) error // returns an error for an agent that can't be stored
+	slow    time.Duration
+	lacks   map[agent.ID]bool // agents that it skips without an error
+	updates []agentreport.Update
 }
 
 func newSink() *sink { return &sink{agents: map[int]state{}} }
@@ -144,10 +157,32 @@ func (s *sink) SetSyncInfo(ctx context.Context, list []byte) error {
 				return err
 			}
 		}
-		s.agents[a.ID] = a
-		s.stored++
+		if !s.lacks[agent.ID(a.ID)] {
+			s.agents[a.ID] = a
+			s.stored++
+		}
 	}
 	return nil
+}
+
+func (s *sink) SetUpdates(_ context.Context, updates []agentreport.Update) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.updates = append(s.updates, updates...)
+	return nil
+}
+
+func (s *sink) Missing(_ context.Context, ids []agent.ID) ([]agent.ID, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(ids), func(id agent.ID) bool { return !s.lacks[id] }), nil
+}
+
+// change runs f with the sink locked.
+func (s *sink) change(f func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f()
 }
 
 func (s *sink) count() int {

@@ -14,7 +14,10 @@ import (
 )
 
 // collected is a Sink that records the lists it gets.
-type collected struct{ lists []string }
+type collected struct {
+	sink
+	lists []string
+}
 
 func (c *collected) SetSyncInfo(_ context.Context, list []byte) error {
 	c.lists = append(c.lists, string(list))
@@ -65,6 +68,8 @@ func TestRecording_WorkerToOurMaster(t *testing.T) {
 
 // fixedSource is a Source that returns the same chunks until they are confirmed.
 type fixedSource struct {
+	Source // nil: no other method is called
+
 	list      [][]byte
 	confirmed int
 }

@@ -11,6 +11,8 @@ import (
 
 	"testudo/internal/cluster/chunks"
 	"testudo/internal/cluster/session"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
 )
@@ -28,6 +30,10 @@ type WorkerConfig struct {
 
 	Agents int // agents read from the database per batch; 0 means 20,000
 	Bytes  int // approximate size of one upload; 0 means 4 MiB
+
+	// Ask sends a request to a daemon of the master, as sendsync.Worker.Ask does. Without
+	// it, the worker trusts a Wazuh master to have every agent.
+	Ask func(ctx context.Context, client string, request []byte) ([]byte, error)
 }
 
 const (
@@ -51,11 +57,12 @@ type Worker struct {
 	cfg WorkerConfig
 	src Source
 
-	ahead    int // multiplier of the batch size cfg.Agents; used only by the current session
-	failed   logging.Recurring
-	source   logging.Recurring
-	partial  logging.Recurring
-	unmarked logging.Recurring
+	ahead     int // multiplier of the batch size cfg.Agents; used only by the current session
+	failed    logging.Recurring
+	source    logging.Recurring
+	partial   logging.Recurring
+	unmarked  logging.Recurring
+	unchecked logging.Recurring
 
 	mu   sync.Mutex
 	last Status
@@ -84,7 +91,8 @@ type masterLink struct {
 	outbox    chunks.Outbox
 	allMarked bool // all agents have been marked as pending
 
-	brief BriefSource // nil if only complete agent rows are sent
+	brief BriefSource       // nil if only complete agent rows are sent
+	known map[agent.ID]bool // agents that the database of a Wazuh master has
 }
 
 // Offer registers the handlers for a new session with the master, and returns the task
@@ -243,6 +251,11 @@ func (c *masterLink) sendAll(ctx context.Context, log *slog.Logger) (total chunk
 		if len(list) == 0 {
 			return total, nil
 		}
+		missing, err := c.unknownAtMaster(ctx, log, list)
+		if err != nil {
+			return total, err
+		}
+		total.Whole = nil
 		err = c.send(ctx, log, list, &first, &total)
 		if errors.Is(err, chunks.ErrIncomplete) {
 			// Agents that the master can't store stay at the head of the queue. Read a
@@ -252,14 +265,44 @@ func (c *masterLink) sendAll(ctx context.Context, log *slog.Logger) (total chunk
 		if err != nil {
 			return total, err
 		}
-		c.w.ahead = 1
 		c.w.partial.Recovered(log, "The master has stored all agents.")
-		if err := confirm(ctx); err != nil {
+		missing = append(missing, total.Whole...)
+		if err := c.confirmExcept(ctx, log, confirm, missing); err != nil {
 			return total, fmt.Errorf("mark agents as sent: %w", err)
 		}
-		more = left
+		if left && 2*len(missing) >= c.w.cfg.Agents*c.w.ahead { // they would fill the next batch too
+			c.w.ahead = min(c.w.ahead*2, maxAhead)
+			return total, nil
+		}
+		c.w.ahead, more = 1, left
 	}
 	return total, nil
+}
+
+// confirmExcept calls confirm, but keeps the agents pending that the master's database
+// doesn't have.
+func (c *masterLink) confirmExcept(ctx context.Context, log *slog.Logger, confirm func(context.Context) error, missing []agent.ID) error {
+	if len(missing) > 0 {
+		log.Debug("The master may not have all agents yet; their states will be sent again.", "agents", len(missing), "first", missing[0].String())
+		if err := c.w.src.ReportAgain(ctx, missing); err != nil {
+			return err
+		}
+	}
+	return confirm(ctx)
+}
+
+// sendsObjects reports whether the master takes an object in place of a list of chunks.
+func (c *masterLink) sendsObjects() bool {
+	return !c.s.PeerIsTestudo() && c.s.Release().HasStatesObject()
+}
+
+// encode returns an upload with the given chunks, and the count that the master reports
+// if it stores all of them. For an object that is the number of its members.
+func (c *masterLink) encode(list [][]byte) (text []byte, count int) {
+	if c.sendsObjects() {
+		return chunks.EncodeObject(setCommand, payload, agentreport.ToObject(list)), 1
+	}
+	return chunks.Encode(setCommand, payload, list), len(list)
 }
 
 // send groups the chunks into uploads of bounded size, sends them and waits for the
@@ -279,6 +322,7 @@ func (c *masterLink) send(ctx context.Context, log *slog.Logger, list [][]byte, 
 		r, err := p.sent.Wait(ctx, c.w.cfg.Patience)
 		total.Chunks += r.Chunks
 		total.Errors = append(total.Errors, r.Errors...)
+		total.Whole = append(total.Whole, r.Whole...)
 		if err == nil && !r.All(p.chunks) {
 			fewer = chunks.ErrIncomplete
 		}
@@ -297,11 +341,12 @@ func (c *masterLink) send(ctx context.Context, log *slog.Logger, list [][]byte, 
 		}
 		*first = false
 		n := fit(list, c.w.cfg.Bytes)
-		sent, err := c.outbox.Send(ctx, c.s, chunks.Encode(setCommand, payload, list[:n]))
+		text, count := c.encode(list[:n])
+		sent, err := c.outbox.Send(ctx, c.s, text)
 		if err != nil {
 			return err
 		}
-		open = append(open, part{sent, n})
+		open = append(open, part{sent, count})
 		list = list[n:]
 	}
 	for len(open) > 0 {

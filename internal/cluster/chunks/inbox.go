@@ -28,6 +28,8 @@ type Kind struct {
 	// Store stores the chunks of one upload. It returns an error only if it stored
 	// nothing.
 	Store func(ctx context.Context, log *slog.Logger, chunks [][]byte) (Result, error)
+	// StoreObject, if set, is like Store for an upload with a String.Object.
+	StoreObject func(ctx context.Context, log *slog.Logger, object []byte) (Result, error)
 	// After, if set, runs after the result is sent to the peer and before it is logged.
 	After func(ctx context.Context, log *slog.Logger, began time.Time, chunks [][]byte, r Result)
 	// Finally, if set, runs after the result is logged.
@@ -163,13 +165,20 @@ func (j job) do(ctx context.Context, log *slog.Logger) (chunks [][]byte, r Resul
 		return nil, r, fail(fault.StringAbsent, "error while trying to access string under task_id b'%s'.", logging.Quote(j.id))
 	}
 	str, err := Decode(j.data)
+	if err == nil && str.Object != nil && j.kind.StoreObject == nil {
+		err = errors.New("'chunks' is not a list")
+	}
 	if err != nil {
 		return nil, r, fail(fault.NotJSON, "error while trying to load JSON: %v", err)
 	}
 	if str.Command != j.kind.Command {
 		log.Warn("The peer sent an unexpected database command; using ours instead.", "theirs", logging.Cut(str.Command))
 	}
-	r, err = j.kind.Store(ctx, log, str.Chunks)
+	if str.Object != nil {
+		r, err = j.kind.StoreObject(ctx, log, str.Object)
+	} else {
+		r, err = j.kind.Store(ctx, log, str.Chunks)
+	}
 	if err != nil {
 		return nil, r, fail(fault.Chunks, "error processing %s chunks in process pool: %v", j.kind.Name, err)
 	}

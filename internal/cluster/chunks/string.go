@@ -32,6 +32,9 @@ type String struct {
 	// never run it; the receiver uses Kind.Store instead.
 	Command string
 	Chunks  [][]byte
+	// Object is set instead of Chunks if the member "chunks" is a JSON object, as in the
+	// agent-info of Wazuh 4.13 and later.
+	Object []byte
 }
 
 // Decode decodes an uploaded list of chunks in place: it overwrites data, and the
@@ -45,8 +48,10 @@ func Decode(data []byte) (String, error) {
 		switch key := string(s.Key()); {
 		case key == "set_data_command" && s.Peek() == '"':
 			out.Command = readShort(&s, 256)
+		case key == "chunks" && s.Peek() == '{':
+			found, out.Chunks, out.Object = true, nil, s.Value(maxDepth-1)
 		case key == "chunks":
-			found, out.Chunks = true, nil
+			found, out.Chunks, out.Object = true, nil, nil
 			for s.Enter('['); s.More(']'); {
 				if len(out.Chunks) == MaxChunks {
 					return String{}, ErrTooMany
@@ -83,7 +88,7 @@ func readShort(s *jsontext.Scanner[[]byte], limit int) string {
 // be a JSON object. Invalid UTF-8 becomes U+FFFD, because a Wazuh 4.7.5 node would
 // otherwise reject the whole upload.
 func Encode(command, payload string, chunks [][]byte) []byte {
-	head := `{"set_data_command": "` + command + `", "payload": ` + payload + `, "chunks": `
+	head := encodeHead(command, payload)
 	size := len(head) + len("[]}")
 	for _, c := range chunks {
 		// Each quote needs a backslash. Leave a little room for the rarer escapes too.
@@ -91,6 +96,15 @@ func Encode(command, payload string, chunks [][]byte) []byte {
 	}
 	dst := append(make([]byte, 0, size), head...)
 	return append(jsontext.AppendArray(dst, chunks, jsontext.AppendASCII), '}')
+}
+
+// EncodeObject is like Encode for an upload that holds a JSON object in place of chunks.
+func EncodeObject(command, payload string, object []byte) []byte {
+	return slices.Concat([]byte(encodeHead(command, payload)), object, []byte("}"))
+}
+
+func encodeHead(command, payload string) string {
+	return `{"set_data_command": "` + command + `", "payload": ` + payload + `, "chunks": `
 }
 
 // Groups is a decoded agent-groups chunk.

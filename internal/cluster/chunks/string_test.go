@@ -63,7 +63,7 @@ func TestDecode(t *testing.T) {
 func TestDecode_Refused(t *testing.T) {
 	for _, text := range []string{
 		``, ` `, `null`, `[]`, `"chunks"`, `{`, `{"chunks"`, `{"chunks":`, `{"chunks":[`, `{"chunks":["`, `{"chunks":["a`, `{"chunks":["a"`,
-		`{"chunks":["a"]`, `{"chunks":["a",]}`, `{"chunks":["a" "b"]}`, `{"chunks":[1]}`, `{"chunks":{}}`, `{"chunks":null}`, `{"chunks":["a"]}x`,
+		`{"chunks":["a"]`, `{"chunks":["a",]}`, `{"chunks":["a" "b"]}`, `{"chunks":[1]}`, `{"chunks":{]}`, `{"chunks":null}`, `{"chunks":["a"]}x`,
 		`{"chunks":["\x"]}`, `{"chunks":["\u12"]}`, `{"chunks":["\u12g4"]}`, `{"chunks":["\"]}`, `{"chunks":["` + "\n" + `"]}`,
 		`{"a":tru,"chunks":[]}`, `{"a":-,"chunks":[]}`, `{"a":,"chunks":[]}`, `{"a":"\`, `{a:1}`, `{"a" 1}`,
 		`{"a":` + strings.Repeat("[", 1000) + strings.Repeat("]", 1000) + `,"chunks":[]}`,

@@ -60,9 +60,15 @@ func ByHand(got chan<- string, commands ...string) func(*End) {
 // don't negotiate extensions and treat each other as Wazuh 4.7.5 nodes.
 func Connect(t *testing.T, worker string, plain bool, asMaster, asWorker func(*End)) (m, w *End, stop func()) {
 	t.Helper()
+	return ConnectAs(t, "4.7.5", worker, plain, asMaster, asWorker)
+}
+
+// ConnectAs is like Connect, with the given version in the worker's hello.
+func ConnectAs(t *testing.T, version, worker string, plain bool, asMaster, asWorker func(*End)) (m, w *End, stop func()) {
+	t.Helper()
 	key := peertest.NewKey(t, peertest.Key)
 	local, remote := memnet.Pipe()
-	hello := session.Hello{Name: worker, Cluster: "wazuh", Type: "worker", Version: "4.7.5"}
+	hello := session.Hello{Name: worker, Cluster: "wazuh", Type: "worker", Version: version}
 	m = &End{Session: session.New(local, session.Config{Key: key}), Log: peertest.NewLines(), Mux: session.NewMux()}
 	w = &End{Session: session.New(remote, session.Config{Key: key}), Log: peertest.NewLines(), Mux: session.NewMux()}
 	asMaster(m)

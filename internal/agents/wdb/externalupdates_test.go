@@ -1,0 +1,75 @@
+package wdb
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
+)
+
+func TestExternal_SetUpdates(t *testing.T) {
+	checkUpdates(t, external(t, newWorld(t, Options{SQLWrites: true}).socket))
+}
+
+func TestReference_SetUpdates(t *testing.T) { checkUpdates(t, external(t, reference(t))) }
+
+func checkUpdates(t *testing.T, e *External) {
+	t.Helper()
+	ctx, stored := t.Context(), time.Now().Unix()-100
+	updates := []agentreport.Update{
+		{ID: 1, Status: agent.Active, Node: "w1", Seen: stored + 10, Version: "it's"},
+		{ID: 2, Status: agent.Disconnected, Node: "w1", DisconnectedAt: 5, Code: 3},
+		{ID: 3, Status: agent.Disconnected, Node: "old", DisconnectedAt: 5, Code: 3},
+		{ID: 4, Status: agent.Active, Node: "old", Seen: stored - 1},
+		{ID: 5, Status: agent.Pending, Node: "new", Seen: stored + 1},
+	}
+	for _, u := range updates {
+		if err := e.AddAgent(ctx, agent.Key{ID: u.ID, Name: u.ID.String(), Address: "any", Secret: agent.NewSecret("k")}, 5); err != nil {
+			t.Fatal(err)
+		}
+		if err := e.SetSyncInfo(ctx, fmt.Appendf(nil, `[{"id":%d,"name":"a","version":"v","node_name":"w1","last_keepalive":%d,`+
+			`"connection_status":"active","disconnection_time":0,"status_code":0,"group_config_status":"synced"}]`, u.ID, stored)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := e.SetUpdates(ctx, updates); err != nil {
+		t.Fatal(err)
+	}
+	got, err := e.SQL(ctx, fmt.Sprintf("SELECT group_concat(node_name || ' ' || (last_keepalive - %d) || ' ' || connection_status || ' ' ||"+
+		" disconnection_time || ' ' || status_code || ' ' || version) AS r FROM agent WHERE id > 0", stored))
+	const want = `[{"r":"w1 10 active 0 0 it's,w1 0 disconnected 5 3 v,w1 0 active 0 0 v,w1 0 active 0 0 v,new 1 pending 0 0 v"}]`
+	if err != nil || string(got) != want {
+		t.Errorf("got %s, %v\nwant %s", got, err, want)
+	}
+	if missing, err := e.Missing(ctx, []agent.ID{1, 77}); err != nil || !slices.Equal(missing, []agent.ID{77}) {
+		t.Errorf("missing: %v, %v", missing, err)
+	}
+}
+
+// The wazuh-db of 4.13 and later clears the mark of an agent for which it returns only a
+// few columns. Such an agent must not be lost, even if marking it again fails at first.
+func TestExternal_PartialRowsAreReadAgain(t *testing.T) {
+	replies := []string{
+		`due [{"id":2,"last_keepalive":5}]`, `ok [{"id":1,"name":"a"},{"id":3,"connection_status":"pending"}]`, "err locked",
+		"ok []", "ok []", `ok [{"id":2,"name":"b"},{"id":3,"name":"c"}]`,
+	}
+	f := newFakeServer(t, func(string) (reply string) {
+		reply, replies = replies[0], replies[1:]
+		return reply
+	})
+	e := NewExternal(f.dial(ClientOptions{}), nil)
+	if _, _, _, err := e.PendingInfo(t.Context(), 0); err == nil {
+		t.Error("the refusal isn't reported")
+	}
+	chunks, _, _, err := e.PendingInfo(t.Context(), 0)
+	if got := fmt.Sprintf("%s", chunks); err != nil || got != `[[{"id":1,"name":"a"}] [{"id":2,"name":"b"},{"id":3,"name":"c"}]]` {
+		t.Errorf("chunks %s, error %v", got, err)
+	}
+	if requests := f.requests(); !strings.HasSuffix(requests[len(requests)-2], "sync_status = 'syncreq' WHERE id IN (2,3)") {
+		t.Errorf("requests %q", requests)
+	}
+}

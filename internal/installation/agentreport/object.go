@@ -1,0 +1,175 @@
+package agentreport
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/jsontext"
+)
+
+// The members of an object. Each is named after the mark that its agents had.
+const (
+	memberRows       = "syncreq"
+	memberKeepalives = "syncreq_keepalive"
+	memberStatuses   = "syncreq_status"
+)
+
+// MaxAgents bounds the entries of one object, because a tiny entry costs ten times its
+// size in memory.
+const MaxAgents = 500_000
+
+var (
+	// ErrTooMany is returned for an object with more than MaxAgents entries.
+	ErrTooMany = fmt.Errorf("more than %d agents", MaxAgents)
+
+	errNoID = errors.New("an agent has no 'id'")
+)
+
+// Object is a decoded object.
+type Object struct {
+	Rows    []Row // in the form of a list
+	Updates []Update
+	Members int // number of members, which Wazuh reports as the number of chunks
+}
+
+// Update is a keep-alive or a change of the connection status.
+type Update struct {
+	ID             agent.ID
+	IsKeepalive    bool
+	Status         agent.Status
+	DisconnectedAt int64
+	Code           int32
+	Version        string // "" keeps the stored one
+
+	// An object names neither the node nor the time. Its receiver sets them.
+	Node string // the worker that sent the update; "" if that isn't known
+	Seen int64  // the agent was connected at this Unix time or later; 0 keeps the stored time
+}
+
+// IsConnected reports whether the update sets the agent to active or pending.
+func (u *Update) IsConnected() bool { return u.Status == agent.Active || u.Status == agent.Pending }
+
+// ParseObject decodes an object. The result doesn't point into text.
+func ParseObject(text []byte) (Object, error) {
+	var o Object
+	s := jsontext.NewScanner(text, jsontext.Strict)
+	for s.Enter('{'); s.More('}'); {
+		o.Members++
+		member := string(s.Key())
+		if member != memberRows && member != memberKeepalives && member != memberStatuses || s.Peek() == 'n' {
+			s.Skip(maxDepth)
+			continue
+		}
+		for s.Enter('['); s.More(']'); {
+			switch {
+			case len(o.Rows)+len(o.Updates) == MaxAgents:
+				return Object{}, ErrTooMany
+			case member == memberRows:
+				o.Rows = append(o.Rows, convertRow(&s))
+			default:
+				o.Updates = append(o.Updates, readUpdate(&s, member == memberKeepalives))
+			}
+		}
+	}
+	if err := s.End(); err != nil {
+		return Object{}, err
+	}
+	return o, nil
+}
+
+// convertRow reads a complete row of an object, and returns it in the form of a list.
+// There each label names its agent, and only an empty array removes the stored labels.
+func convertRow(s *scanner) Row {
+	var row Row
+	var labels []byte
+	hasID, text := false, append(make([]byte, 0, 32), '{')
+	for s.Enter('{'); s.More('}'); {
+		key := s.Key()
+		switch string(key) {
+		case "id":
+			row.ID, hasID = agent.ID(readNumber(s)), true
+		case "labels":
+			labels = s.Value(maxDepth)
+		default:
+			row.HasName = row.HasName || string(key) == "name"
+			text = append(jsontext.AppendRaw(text, key), ':')
+			text = append(append(text, s.Value(maxDepth)...), ',')
+		}
+	}
+	if !hasID {
+		s.Fail(errNoID)
+	}
+	text = append(appendID(text, row.ID), `,"labels":[`...)
+	if len(labels) > 0 && labels[0] == '[' {
+		inner := jsontext.NewScanner(labels, jsontext.Strict)
+		for inner.Enter('['); inner.More(']'); {
+			text, row.HasLabels = convertLabel(text, &inner, row.ID, row.HasLabels)
+		}
+		if err := inner.Err(); err != nil {
+			s.Fail(fmt.Errorf("labels of agent %s: %w", row.ID, err))
+		}
+	}
+	row.JSON = append(text, "]}"...)
+	return row
+}
+
+func appendID(dst []byte, id agent.ID) []byte {
+	return strconv.AppendInt(append(dst, `"id":`...), int64(id), 10)
+}
+
+// convertLabel reads a label and appends it to dst, unless it is empty. An object leaves
+// out an empty key or value. hasLabels says whether dst ends with a label, before and after.
+func convertLabel(dst []byte, s *scanner, id agent.ID, hasLabels bool) ([]byte, bool) {
+	var key, value []byte
+	for s.Enter('{'); s.More('}'); {
+		switch string(s.Key()) {
+		case "key":
+			key = s.String()
+		case "value":
+			value = s.String()
+		default:
+			s.Skip(maxDepth)
+		}
+	}
+	if len(key)+len(value) == 0 {
+		return dst, hasLabels
+	}
+	if hasLabels {
+		dst = append(dst, ',')
+	}
+	dst = append(appendID(append(dst, '{'), id), `,"key":`...)
+	dst = append(jsontext.AppendRaw(dst, key), `,"value":`...)
+	return append(jsontext.AppendRaw(dst, value), '}'), true
+}
+
+func readUpdate(s *scanner, isKeepalive bool) Update {
+	u, hasID := Update{IsKeepalive: isKeepalive}, false
+	for s.Enter('{'); s.More('}'); {
+		switch string(s.Key()) {
+		case "id":
+			u.ID, hasID = agent.ID(readNumber(s)), true
+		case "version":
+			u.Version = string(s.String())
+		case "connection_status":
+			u.Status = agent.Status(s.String())
+		case "disconnection_time":
+			u.DisconnectedAt = int64(readNumber(s))
+		case "status_code":
+			u.Code = readNumber(s)
+		default:
+			s.Skip(maxDepth)
+		}
+	}
+	switch {
+	case !hasID:
+		s.Fail(errNoID)
+	case isKeepalive:
+		u.Status, u.DisconnectedAt, u.Code = agent.Active, 0, 0
+	case !slices.Contains(agent.Statuses(), u.Status):
+		s.Fail(fmt.Errorf("agent %s has the unknown connection_status %.32q", u.ID, u.Status))
+	}
+	return u
+}
