@@ -30,6 +30,7 @@ type GroupsQuery struct {
 	LastID            agent.ID // return only ids above this one, and never agent 0
 	SetSynced         bool     // mark the returned agents' groups as synced
 	GlobalHash        bool     // add the global group hash to the last page
+	Names             bool     // add each agent's name
 	RegistrationDelta int64    // skip agents added within this many seconds
 }
 
@@ -100,6 +101,9 @@ func (s *Store) groupsPage(c *sqlitedb.Conn, q GroupsQuery, now int64) (page Pag
 	if err != nil {
 		return Page{}, nil, err
 	}
+	if q.Names {
+		w.agents = s.roster
+	}
 	after := max(q.LastID, agent.Manager)
 	for q.Condition != GroupsNone && !w.p.full {
 		candidates := s.roster.groupCandidates(after, q, now, groupsCandidates)
@@ -156,8 +160,9 @@ func (r *roster) groupCandidates(after agent.ID, q GroupsQuery, now int64, limit
 
 // groupPage collects the agents of one page.
 type groupPage struct {
-	p     *pager
-	names map[int64][]byte // group names as JSON strings, by id
+	p      *pager
+	names  map[int64][]byte // group names as JSON strings, by id
+	agents *roster          // the source of agents' names; nil to leave them out
 }
 
 func newGroupPage(c *sqlitedb.Conn) (*groupPage, error) {
@@ -185,6 +190,10 @@ func (w *groupPage) add(id agent.ID, of []relation) bool {
 	return w.p.add(func(dst []byte) []byte {
 		dst = append(dst, `{"id":`...)
 		dst = strconv.AppendInt(dst, int64(id), 10)
+		if w.agents != nil {
+			r, _ := w.agents.get(id)
+			dst = appendText(append(dst, `,"name":`...), r.name)
+		}
 		dst = append(dst, `,"groups":[`...)
 		for i, r := range of {
 			if i > 0 {

@@ -228,3 +228,29 @@ func (s *Store) Query(ctx context.Context, statement string, args []any, each fu
 	}
 	return s.read(ctx, func(c *sqlitedb.Conn) error { return s.recent.Select(c, statement, each, args...) })
 }
+
+// AgentNames returns the names of the given agents, from memory. It omits unknown agents.
+func (s *Store) AgentNames(_ context.Context, ids []agent.ID) (map[agent.ID]string, error) {
+	names := make(map[agent.ID]string, len(ids))
+	for _, id := range ids {
+		if r, ok := s.roster.get(id); ok {
+			names[id] = r.name
+		}
+	}
+	return names, nil
+}
+
+// EachContext calls the function each for every agent, including agent 0, with the JSON
+// object {"id":…,"version":…,"name":…,"ip":…}. The function must not keep the slice.
+func (s *Store) EachContext(ctx context.Context, each func(row []byte)) error {
+	var m members
+	var row []byte
+	return s.Query(ctx, "SELECT id, version, name, ip FROM agent ORDER BY id", nil, func(st *sqlitedb.Stmt) error {
+		if m == nil {
+			m = membersOf(st)
+		}
+		row = m.appendRow(row[:0], st)
+		each(row)
+		return nil
+	})
+}

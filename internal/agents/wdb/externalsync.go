@@ -204,7 +204,7 @@ func lastAgent(page []byte) (agent.ID, bool) {
 // SetSyncGroups stores a JSON list of agents and their groups, received from the
 // master.
 func (e *External) SetSyncGroups(ctx context.Context, data []byte) error {
-	return e.client.run(ctx, `global set-agent-groups {"mode":"override","sync_status":"synced","data":`+string(data)+"}")
+	return e.overrideNamed(ctx, data)
 }
 
 // RecalculateGroupHashes rebuilds every agent's list of group names and its hash.

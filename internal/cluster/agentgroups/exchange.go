@@ -56,6 +56,8 @@ type Source interface {
 	// AllGroups returns the groups of all agents, in chunks that carry no checksum. It
 	// first recomputes the group checksums stored in the database.
 	AllGroups(ctx context.Context) (chunks [][]byte, err error)
+	// AgentNames returns the names of the given agents. It omits unknown agents.
+	AgentNames(ctx context.Context, ids []agent.ID) (map[agent.ID]string, error)
 }
 
 // Changer is implemented by a Source that signals its changes. One value on the channel

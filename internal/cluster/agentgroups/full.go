@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/cluster/chunks"
 	"testudo/internal/platform/logging"
 )
 
@@ -22,10 +21,9 @@ type fullCache struct {
 
 // fullSync is the encoded groups of all agents.
 type fullSync struct {
-	number     uint64 // Master.number when the database was read: the last message built for workers
-	lastChange uint64 // Master.lastChange at that time: the last message that contained changes
-	text       []byte // nil when there are no agents
-	chunks     int
+	number     uint64       // Master.number when the database was read: the last message built for workers
+	lastChange uint64       // Master.lastChange at that time: the last message that contained changes
+	groups     *assignments // nil when there are no agents
 	read       time.Time
 }
 
@@ -54,10 +52,10 @@ func (m *Master) readFull(ctx context.Context, log *slog.Logger) (*fullSync, err
 		return nil, err
 	}
 	list = slices.DeleteFunc(list, isEmptyChunk)
-	if e.chunks = len(list); e.chunks > 0 {
-		e.text = chunks.Encode(setCommand, payload, list)
+	if len(list) > 0 {
+		e.groups = newAssignments(list)
 	}
-	log.Debug(fmt.Sprintf("Obtained %d chunks of data in %.3fs.", e.chunks, time.Since(e.read).Seconds()))
+	log.Debug(fmt.Sprintf("Obtained %d chunks of data in %.3fs.", len(list), time.Since(e.read).Seconds()))
 	m.full.cached = e
 	return e, nil
 }
@@ -77,12 +75,12 @@ func (c *workerLink) sendFull(ctx context.Context) {
 	if err != nil {
 		c.failed.Fail(log, slog.LevelError, "Could not obtain data from wazuh-db: "+logging.Quote(err.Error()))
 	}
-	if err != nil || all.text == nil {
+	if err != nil || all.groups == nil {
 		log.Info(fmt.Sprintf("Finished in %.3fs. Updated 0 chunks.", time.Since(began).Seconds()))
 		return
 	}
 	log.Debug("Sending chunks.")
-	r, ok := c.transfer(ctx, log, &c.fullOutbox, all.text, all.chunks)
+	r, ok := c.transfer(ctx, log, &c.fullOutbox, all.groups)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.full.Ended, c.full.Chunks = time.Now(), r.Chunks

@@ -69,9 +69,8 @@ type Master struct {
 // message.
 type message struct {
 	number       uint64
-	text         []byte // the changes and the checksum
-	chunks       int
-	checksumOnly []byte            // the message without its changes; nil if it has no checksum
+	changes      *assignments      // with the checksum
+	checksumOnly *assignments      // the message without its changes; nil if it has no checksum
 	digest       [sha256.Size]byte // hash of the changes; zero if there are none
 }
 
@@ -296,14 +295,10 @@ const noAgents = `[{"data":[]`
 // message builds the next message for the workers. If it has changes, it is added to
 // m.open until the workers have stored it.
 func (m *Master) message(list [][]byte, confirm func(context.Context) error, workers []*workerLink) *message {
-	msg := &message{text: chunks.Encode(setCommand, payload, list), chunks: len(list)}
+	msg := &message{changes: newAssignments(list)}
 	last, err := chunks.ParseGroups(bytes.Clone(list[len(list)-1]))
 	if err == nil && last.HasHash {
-		hash := "null"
-		if last.Hash != "" {
-			hash = `"` + last.Hash + `"`
-		}
-		msg.checksumOnly = chunks.Encode(setCommand, payload, [][]byte{[]byte(noAgents + `,"hash":` + hash + `}]`)})
+		msg.checksumOnly = newAssignments([][]byte{chunkOf(nil, last)})
 		list = slices.Clone(list)
 		list[len(list)-1] = last.Data
 	}

@@ -152,6 +152,18 @@ func (s *source) AllGroups(context.Context) ([][]byte, error) {
 	return s.groups.list(s.groups.ids(), s.perChunk), nil
 }
 
+func (s *source) AgentNames(_ context.Context, ids []agent.ID) (map[agent.ID]string, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	names := map[agent.ID]string{}
+	for _, id := range ids {
+		if _, known := s.groups[id]; known {
+			names[id] = "agent-" + id.String()
+		}
+	}
+	return names, s.err
+}
+
 // sink is a worker's database in memory. It knows only the agents in its map.
 type sink struct {
 	mu     sync.Mutex

@@ -171,13 +171,13 @@ func (c *workerLink) send(ctx context.Context, msg *message) {
 	log.Info("Starting.")
 	c.mu.Lock()
 	c.last = Status{Started: time.Now()}
-	text, n := msg.text, msg.chunks
+	groups := msg.changes
 	if c.storedDigest == msg.digest && msg.checksumOnly != nil && msg.digest != [sha256.Size]byte{} {
-		text, n = msg.checksumOnly, 1 // the worker already has these changes, so send only the checksum
+		groups = msg.checksumOnly // the worker already has these changes, so send only the checksum
 	}
 	c.mu.Unlock()
 	log.Debug("Sending chunks.")
-	r, ok := c.transfer(ctx, log, &c.changesOutbox, text, n)
+	r, ok := c.transfer(ctx, log, &c.changesOutbox, groups)
 	if ctx.Err() != nil {
 		return
 	}
@@ -200,16 +200,23 @@ func (c *workerLink) send(ctx context.Context, msg *message) {
 	}
 }
 
-// transfer sends text, waits for the result and logs it. ok is true if the worker
-// stored all n chunks.
-func (c *workerLink) transfer(ctx context.Context, log *slog.Logger, box *chunks.Outbox, text []byte, n int) (r chunks.Result, ok bool) {
+// transfer sends groups, waits for the result and logs it. ok is true if the worker
+// stored all chunks.
+func (c *workerLink) transfer(ctx context.Context, log *slog.Logger, box *chunks.Outbox, groups *assignments) (r chunks.Result, ok bool) {
+	form, err := c.formOf(ctx, groups)
+	if err != nil {
+		if ctx.Err() == nil {
+			c.failed.Fail(log, slog.LevelError, "Could not obtain data from wazuh-db: "+logging.Quote(err.Error()))
+		}
+		return r, false
+	}
 	box.Forget() // only one transfer runs at a time
-	sent, err := box.Send(ctx, c.s, text)
+	sent, err := box.Send(ctx, c.s, form.text)
 	if err == nil {
 		r, err = sent.Wait(ctx, c.m.cfg.Patience)
 	}
 	if ctx.Err() == nil {
-		c.problem.Record(chunks.Failure(r, err, n))
+		c.problem.Record(chunks.Failure(r, err, form.chunks))
 	}
 	var peer *chunks.PeerError
 	switch {
@@ -229,7 +236,7 @@ func (c *workerLink) transfer(ctx context.Context, log *slog.Logger, box *chunks
 	} else {
 		log.Info(line)
 	}
-	if !r.All(n) {
+	if !r.All(form.chunks) {
 		c.partial.Fail(log, slog.LevelWarn, "The worker didn't store all groups; sending them again.")
 		return r, false
 	}

@@ -45,3 +45,27 @@ func (r Release) LimitsInflation() bool { return r.Since(4, 14, 7) }
 
 // CapitalisesSCA reports whether the API's messages have "SCA" in place of "sca".
 func (r Release) CapitalisesSCA() bool { return r.Since(4, 9, 0) }
+
+// HasNamesWithGroups reports whether an agent's name travels with its groups. Without the
+// name, a worker's wazuh-db deletes the agent's groups and stores no new ones.
+func (r Release) HasNamesWithGroups() bool { return r.Since(4, 13, 0) }
+
+// HasAgentsContext reports whether wazuh-db knows "get-all-agents context".
+func (r Release) HasAgentsContext() bool { return r.Since(4, 8, 0) }
+
+// ChecksInsertedGroups reports whether wazuh-db refuses to insert an agent with an invalid
+// group name.
+func (r Release) ChecksInsertedGroups() bool {
+	return r.Since(4, 14, 5) || r.Since(4, 10, 4) && !r.Since(4, 11, 0)
+}
+
+// ListsInStatistics reports whether wazuh-db's statistics list a verb of the actor "agent".
+func (r Release) ListsInStatistics(verb string) bool {
+	switch verb {
+	case "vuln_cves":
+		return !r.Since(4, 8, 0)
+	case "syscollector_users", "syscollector_groups", "syscollector_browser_extensions", "syscollector_services":
+		return r.Since(4, 14, 0)
+	}
+	return true
+}
