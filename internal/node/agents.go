@@ -170,7 +170,7 @@ func (n *Node) databaseSocket(o Options) (*wdb.Server, *unixsock.Listener, error
 		Path: filepath.Join(n.cfg.Home, databaseSocket), UID: o.UID, GID: o.GID,
 		Connections: set.Connections, MessageBytes: int(set.MessageBytes), MessageTime: set.MessageTime, QueryTime: set.QueryTime,
 		SQLWrites: set.SQLWrites, Mitre: filepath.Join(n.cfg.Home, mitreFile), Tasks: filepath.Join(n.cfg.Home, taskDatabase),
-		Backup: n.cfg.Backup, Internal: n.cfg.Database, Log: n.log, Metrics: n.metrics,
+		Release: n.releases.stored, Backup: n.cfg.Backup, Internal: n.cfg.Database, Log: n.log, Metrics: n.metrics,
 	})
 	listener, err := server.Listen()
 	return server, listener, err

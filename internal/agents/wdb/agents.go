@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
+	"strings"
 
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/installation/agent"
@@ -78,8 +80,19 @@ func (s *Server) insertAgent(ctx context.Context, args string) reply {
 			ID: m.id(), Name: m.string("name"), DateAdd: m.number("date_add"), IP: m.optional("ip"),
 			RegisterIP: m.optional("register_ip"), InternalKey: m.optional("internal_key"), Group: m.optional("group"),
 		}
-		return func() error { return s.store.InsertAgent(ctx, a) }
+		return func() error {
+			if a.Group != nil && s.o.Release.Get().ChecksInsertedGroups() && hasInvalidGroup(*a.Group) {
+				return ErrBadName
+			}
+			return s.store.InsertAgent(ctx, a)
+		}
 	})
+}
+
+// hasInvalidGroup reports whether a comma-separated list has an invalid group name. It
+// ignores empty names.
+func hasInvalidGroup(list string) bool {
+	return slices.ContainsFunc(strings.Split(list, ","), func(name string) bool { return name != "" && agent.CheckGroupName(name) != nil })
 }
 
 func (s *Server) renameAgent(ctx context.Context, args string) reply {
@@ -152,11 +165,33 @@ func (s *Server) findAgent(ctx context.Context, args string) reply {
 
 func (s *Server) allAgents(ctx context.Context, args string) reply {
 	w := words(args)
-	if len(w) < 2 || w[0] != "last_id" {
+	switch {
+	case len(w) > 0 && w[0] == "context":
+		return s.agentsContext(ctx)
+	case (len(w) == 0 || w[0] != "last_id") && s.o.Release.Get().HasAgentsContext():
+		return fail("Invalid arguments 'last_id' or 'context' not found")
+	case len(w) < 2 || w[0] != "last_id":
 		return fail("Invalid arguments 'last_id' not found")
 	}
 	after, _ := number(w[1])
 	return s.rows(s.store.AllAgents(ctx, agentID(after)))
+}
+
+// agentsContext answers "get-all-agents context" with one message for each agent, in the
+// form that sendLeading takes. The reply holds all agents, so it counts as a query.
+func (s *Server) agentsContext(ctx context.Context) reply {
+	const failure = "Error getting agents from global.db."
+	leave, err := s.queries.acquire(ctx)
+	if err != nil {
+		return s.okOrFail(err, failure)
+	}
+	defer leave()
+	var r reply
+	err = s.store.EachContext(ctx, func(row []byte) { r = append(append(append(r, "due "...), row...), '\n') })
+	if err != nil {
+		return s.okOrFail(err, failure)
+	}
+	return append(r, okText("[]")...)
 }
 
 func (s *Server) agentsByStatus(ctx context.Context, args string) reply {

@@ -121,7 +121,7 @@ func (s *Server) syncGroups(ctx context.Context, args string) reply {
 	if err != nil {
 		return badJSON(args)
 	}
-	var q agentdb.GroupsQuery
+	q := agentdb.GroupsQuery{Names: s.o.Release.Get().HasNamesWithGroups()}
 	good := true
 	condition := v.get("condition")
 	if condition.d != nil {

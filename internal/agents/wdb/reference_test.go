@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/installation/release"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -94,6 +95,14 @@ func reference(t *testing.T) string {
 	return ""
 }
 
+// referencePair returns a client of Wazuh's wazuh-db, and our server for the same release.
+func referencePair(t *testing.T) (theirs *rawClient, ours *world) {
+	t.Helper()
+	socket := reference(t)
+	installed, _ := release.Installed(strings.TrimSuffix(socket, "queue/db/wdb"))
+	return newRawClient(t, socket), newWorld(t, Options{SQLWrites: true, Release: release.NewCurrent(installed)})
+}
+
 // unixTime matches Unix timestamps, so that withoutNow can mask those of the current
 // run.
 var unixTime = regexp.MustCompile(`\b1[0-9]{9}\b`)
@@ -112,8 +121,7 @@ func withoutNow(reply string, begun time.Time) string {
 // gives a reason for a difference.
 func TestReference_SameAnswers(t *testing.T) {
 	begun := time.Now()
-	theirs := newRawClient(t, reference(t))
-	w := newWorld(t, Options{SQLWrites: true})
+	theirs, w := referencePair(t)
 	ours := newRawClient(t, w.socket)
 	for _, c := range readExamples(t) {
 		want, got := theirs.ask(c.text), ours.ask(c.text)
@@ -137,8 +145,7 @@ func TestReference_SameAnswers(t *testing.T) {
 
 // Our server and Wazuh's split long results into pages at the same agent.
 func TestReference_SamePages(t *testing.T) {
-	theirs := newRawClient(t, reference(t))
-	w := newWorld(t, Options{SQLWrites: true})
+	theirs, w := referencePair(t)
 	ours := newRawClient(t, w.socket)
 	both := func(request string) {
 		t.Helper()

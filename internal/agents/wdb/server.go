@@ -15,6 +15,7 @@ import (
 	"testudo/internal/agents/taskdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -36,6 +37,9 @@ type Options struct {
 	SQLWrites    bool          // allow "sql" to modify the database
 	Mitre        string        // path of the MITRE database, HOME/var/db/mitre.db; "" for none
 	Tasks        string        // path of the task database, HOME/queue/tasks/tasks.db; "" for none
+
+	// Release decides the replies that differ between Wazuh's releases. It may be nil.
+	Release *release.Current
 
 	// The settings that the JSON command getconfig reports.
 	Backup   config.Backup
@@ -140,7 +144,7 @@ func (s *Server) handle(ctx context.Context, conn *unixsock.Conn, message []byte
 	started := time.Now()
 	text, line := cleanRequest(message)
 	r, actorName := s.execute(ctx, text)
-	if actorName == "agent" && bytes.HasPrefix(r, []byte("due ")) {
+	if bytes.HasPrefix(r, []byte("due {")) { // a message for each row
 		if r = sendLeading(conn, string(r)); r == nil {
 			conn.Hangup()
 			return nil
@@ -160,12 +164,12 @@ func (s *Server) handle(ctx context.Context, conn *unixsock.Conn, message []byte
 // execute waits until the limit on concurrent requests allows another one, and then
 // answers the request.
 func (s *Server) execute(ctx context.Context, text string) (r reply, actorName string) {
-	release, err := s.requests.acquire(ctx)
+	leave, err := s.requests.acquire(ctx)
 	if err != nil {
 		return fail("Too many requests are under way"), "none"
 	}
 	defer func() {
-		release()
+		leave()
 		// Recover, so that a bug fails only this request and not the whole node.
 		if v := recover(); v != nil {
 			s.o.Log.Error("Internal error while answering a request on the database socket.", "panic", v, "stack", string(debug.Stack()))

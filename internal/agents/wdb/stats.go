@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"sync/atomic"
 	"time"
+
+	"testudo/internal/installation/release"
 )
 
 // actorStats counts the requests to one database (actor), and the time spent on them.
@@ -52,19 +54,21 @@ func (s *Server) appendStats(dst []byte, prefix string, figure func(*verbStats) 
 		}
 		parts = appendFigure(parts, name, n)
 		parts = append(parts, `,"`+name+`_breakdown":`...)
-		parts = a.appendBreakdown(parts, figure)
+		parts = a.appendBreakdown(parts, s.o.Release.Get(), figure)
 	}
 	dst = appendFigure(append(dst, '{'), prefix, sum)
 	dst = append(dst, `,"`+prefix+`_breakdown":{`...)
 	return append(append(dst, parts...), "}}"...)
 }
 
-// appendBreakdown writes {"db":{...},"tables":{"GROUP":{...}}}.
-func (a *actor) appendBreakdown(dst []byte, figure func(*verbStats) int64) []byte {
+// appendBreakdown writes {"db":{...},"tables":{"GROUP":{...}}}, with the verbs that the
+// release lists.
+func (a *actor) appendBreakdown(dst []byte, r release.Release, figure func(*verbStats) int64) []byte {
+	verbs := slices.DeleteFunc(slices.Clone(a.verbs), func(v verb) bool { return !r.ListsInStatistics(v.name) })
 	dst = append(dst, '{')
 	tables := false
-	for i := 0; i < len(a.verbs); {
-		group := a.verbs[i].group
+	for i := 0; i < len(verbs); {
+		group := verbs[i].group
 		if group != "db" && !tables {
 			tables = true
 			dst = append(dst, `,"tables":{`...)
@@ -72,11 +76,11 @@ func (a *actor) appendBreakdown(dst []byte, figure func(*verbStats) int64) []byt
 			dst = append(dst, ',')
 		}
 		dst = append(dst, `"`+group+`":{`...)
-		for first := true; i < len(a.verbs) && a.verbs[i].group == group; i, first = i+1, false {
+		for first := true; i < len(verbs) && verbs[i].group == group; i, first = i+1, false {
 			if !first {
 				dst = append(dst, ',')
 			}
-			dst = appendFigure(dst, a.verbs[i].name, figure(&a.stats.verbs[i]))
+			dst = appendFigure(dst, verbs[i].name, figure(&a.stats.verbs[a.byName[verbs[i].name]]))
 		}
 		dst = append(dst, '}')
 	}

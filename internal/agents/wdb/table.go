@@ -85,6 +85,7 @@ func (s *Server) agentVerbs() []verb {
 		{"syscheck", "fim_file fim_registry fim_registry_key fim_registry_value syscheck"},
 		{"syscollector", "syscollector_hotfixes syscollector_hwinfo syscollector_network_address syscollector_network_iface " +
 			"syscollector_network_protocol syscollector_osinfo syscollector_packages syscollector_ports syscollector_processes " +
+			"syscollector_users syscollector_groups syscollector_browser_extensions syscollector_services " +
 			"hardware hotfix netaddr netinfo netproto osinfo package port process"},
 		{"vulnerability", "vuln_cves"},
 	} {

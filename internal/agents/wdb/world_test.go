@@ -55,7 +55,7 @@ func worldAt(t testing.TB, home string, o Options) *world {
 		}
 	}
 	var err error
-	w.store, err = agentdb.Open(ctx, agentdb.Options{Path: filepath.Join(home, "queue/db/global.db"), Master: true, AllowWrites: true})
+	w.store, err = agentdb.Open(ctx, agentdb.Options{Path: filepath.Join(home, "queue/db/global.db"), Master: true, AllowWrites: true, Release: o.Release})
 	if err != nil {
 		t.Fatal(err)
 	}
