@@ -44,6 +44,10 @@ var syncedSets = []syncedSet{
 	inventorySet("network_iface", "sys_netiface", "item_id", `"name":"KEYALT","item_id":"KEY"`, 40),
 	inventorySet("network_protocol", "sys_netproto", "item_id", `"iface":"KEYALT","dhcp":"unknown","item_id":"KEY"`, 40),
 	inventorySet("network_address", "sys_netaddr", "item_id", `"iface":"e","address":"KEYALT","item_id":"KEY"`, 40),
+	inventorySet("users", "sys_users", "user_name", `"user_name":"KEY"`, 40),
+	inventorySet("groups", "sys_groups", "group_name", `"group_name":"KEY"`, 40),
+	inventorySet("browser_extensions", "sys_browser_extensions", "item_id", `"package_name":"KEYALT","item_id":"KEY"`, 40),
+	inventorySet("services", "sys_services", "item_id", `"service_id":"KEYALT","file_path":"","item_id":"KEY"`, 40),
 }
 
 // fakeAgent plays the agent's side of the synchronisation of one component.
@@ -146,7 +150,7 @@ func (a *fakeAgent) damage() {
 func TestRun_SynchronisationConverges(t *testing.T) {
 	for i, set := range syncedSets {
 		t.Run(set.verb, func(t *testing.T) {
-			inTransaction(t, newFile(t), func(db testDB) {
+			inTransaction(t, newFileOf(t, Newest), func(db testDB) {
 				a := &fakeAgent{syncedSet: set, db: db, random: rand.New(rand.NewPCG(13, uint64(i))), sums: map[string]string{}}
 				for round := 0; round < 60 && !t.Failed(); round++ {
 					if round%2 == 0 { // in the other rounds, the agent's checksum is the one that matched last

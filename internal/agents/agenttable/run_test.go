@@ -94,9 +94,10 @@ func FuzzRun(f *testing.F) {
 			}
 		}
 	}
-	file, errRollBack := newFile(f), errors.New("roll back")
+	f.Add(`dbsync users INSERTED {"user_name":"u","user_id":1,"checksum":"c"}` + "\n" + `syscollector_services save2 {"attributes":{"checksum":"c"}}`)
+	files, errRollBack := []*sqlitedb.DB{newFile(f), newFileOf(f, Newest)}, errors.New("roll back")
 	f.Fuzz(func(t *testing.T, commands string) {
-		err := file.Write(context.Background(), func(c *sqlitedb.Conn) error {
+		err := files[len(commands)%len(files)].Write(context.Background(), func(c *sqlitedb.Conn) error {
 			db := testDB{t, c}
 			for command := range strings.SplitSeq(commands, "\n") {
 				before := db.rows("SELECT total_changes()")[0]

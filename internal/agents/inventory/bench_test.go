@@ -3,12 +3,14 @@ package inventory
 import (
 	"crypto/sha1"
 	"fmt"
+	"os"
 	"strconv"
 	"syscall"
 	"testing"
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 )
 
 func checksum(n int) string { return fmt.Sprintf("%x", sha1.Sum([]byte(strconv.Itoa(n)))) }
@@ -79,4 +81,24 @@ func cpuTime(b *testing.B) time.Duration {
 	var usage syscall.Rusage
 	must(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+// BenchmarkUpgrade measures how long the first request waits for the backup and the upgrade
+// from version 13 to 16, in a file with 1,000 packages and 5,000 monitored files.
+func BenchmarkUpgrade(b *testing.B) {
+	old := openStore(b, Options{})
+	for i := range 5000 {
+		must(b, old.Post(b.Context(), 1, fileCommand(i)))
+		must(b, old.Post(b.Context(), 1, packageCommand(i%1000)))
+	}
+	must(b, old.CloseFile(b.Context(), 1))
+	data, err := os.ReadFile(old.path(1))
+	must(b, err)
+	s := openStore(b, Options{Release: release.NewCurrent(release.Newest)})
+	for id := agent.ID(1); b.Loop(); id++ {
+		b.StopTimer()
+		must(b, os.WriteFile(s.path(id), data, fileMode))
+		b.StartTimer()
+		must(b, s.Commit(b.Context(), id))
+	}
 }

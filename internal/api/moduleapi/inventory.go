@@ -96,7 +96,7 @@ func (v *view) checkTable(ctx context.Context, db query.SQLQuerier) error {
 		return err
 	}
 	return &fault.Error{
-		Code: fault.DatabaseRead, Class: fault.ClassBadRequest, Err: errNoTable,
+		Code: fault.DatabaseRead, Class: fault.ClassInternal, Err: errNoTable,
 		Extra: "The agent's node doesn't store this information, because it keeps the databases of a release before 4.14",
 	}
 }

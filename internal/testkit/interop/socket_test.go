@@ -37,6 +37,11 @@ func (c *dbConn) ask(request string) (word, payload string, err error) {
 	if _, err := c.conn.Write(append(message, request...)); err != nil {
 		return "", "", err
 	}
+	return c.receive()
+}
+
+// receive is like ask for the next message of an answer.
+func (c *dbConn) receive() (word, payload string, err error) {
 	var size [4]byte
 	if _, err := io.ReadFull(c.conn, size[:]); err != nil {
 		return "", "", err

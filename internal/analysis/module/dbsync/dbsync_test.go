@@ -140,3 +140,12 @@ func TestDecode_DatabaseFails(t *testing.T) {
 		}
 	}
 }
+
+// The agent gets no reply, which would make it send its rows, and nothing is logged.
+func TestDecode_DatabaseLacksTheTable(t *testing.T) {
+	n := &fakeNode{answer: "err Invalid Syscollector query syntax, near 'syscollector_users'"}
+	err := n.decode(t, "[001] (web) any->syscollector", `{"component":"syscollector_users","type":"integrity_check_global","data":{"id":1}}`)
+	if want := []string{`query agent 001 syscollector_users integrity_check_global {"id":1}`}; err != "" || !slices.Equal(n.calls, want) {
+		t.Errorf("error %q, calls %q", err, n.calls)
+	}
+}

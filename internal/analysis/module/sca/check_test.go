@@ -41,6 +41,10 @@ func TestDecode_Checks(t *testing.T) {
 		},
 		Fields: checkFields("description=D", "compliance.cis=1.1,1.2", "compliance.a|b=5", `file=["/x", " /y"]`, "result=failed", "reason=why"),
 	}, {
+		Name: "id 0", Text: `{"type":"check","id":0,"policy":"Pol","policy_id":"p1","check":{"id":0,"title":"T","result":"failed"}}`,
+		Answers: map[string]string{"sca query 0": "ok found failed"},
+		Traffic: []string{"query sca query 0", "post sca update 0|failed||0"},
+	}, {
 		Name: "new without a result", Text: checkMessage(""), Answers: unknown,
 		Traffic: []string{"query sca query 7", "post sca insert " + checkMessage(`,"result":"not applicable"`)},
 		Fields:  checkFields("result=not applicable"),

@@ -21,6 +21,16 @@ func TestDecode_Deltas(t *testing.T) {
 		Traffic: []string{`post dbsync packages INSERTED {"name":"vim","GROUPS":"editors","size":2400,"checksum":"1"}`},
 		Fields:  []string{"type=dbsync_packages", "program.name=vim", "program.section=editors", "program.size=2400", "operation_type=INSERTED"},
 	}, {
+		Name:    "user",
+		Text:    `{"type":"dbsync_users","operation":"INSERTED","data":{"user_name":"root","user_id":0,"login_tty":"tty1"}}`,
+		Traffic: []string{`post dbsync users INSERTED {"user_name":"root","user_id":0,"login_tty":"tty1"}`},
+		Fields:  []string{"type=dbsync_users", "user.user_name=root", "user.user_id=0", "user.login_tty=tty1", "operation_type=INSERTED"},
+	}, {
+		Name:    "browser extension",
+		Text:    `{"type":"dbsync_browser_extensions","operation":"DELETED","data":{"package_name":"x"}}`,
+		Traffic: []string{`post dbsync browser_extensions DELETED {"package_name":"x"}`},
+		Fields:  []string{"type=dbsync_browser_extensions", "browser_extension.package_name=x", "operation_type=DELETED"},
+	}, {
 		Name:    "numbers and other types",
 		Text:    `{"type":"dbsync_hwinfo","operation":"MODIFIED","data":{"board_serial":true,"cpu_name":["a"],"cpu_mhz":2.5,"ram_total":4294967296}}`,
 		Traffic: []string{`post dbsync hwinfo MODIFIED {"board_serial":true,"cpu_name":["a"],"cpu_mhz":2.5,"ram_total":4294967296}`},
