@@ -132,13 +132,6 @@ func TestDecode_JSON(t *testing.T) {
 			},
 		},
 		{
-			"inodes as strings", changeOf(`"path":"/a","type":"deleted","attributes":{"type":"file","inode":"18446744073709551615"},"old_attributes":{"inode":"7"}`),
-			outcome{
-				Decoder: "syscheck_deleted", Full: "File '/a' deleted\nMode: (null)\n", Requests: []string{"delete /a"},
-				Fields: "file=/a; inode=18446744073709551615; inode_before=7; entry_type=file; event_type=deleted",
-			},
-		},
-		{
 			"members of the wrong type", changeOf(`"path":"/a","type":"deleted","mode":1,"changed_attributes":[1],"audit":[1],"attributes":{"type":"file","size":"1","uid":0,"inode":1e99}`),
 			outcome{
 				Decoder: "syscheck_deleted", Full: "File '/a' deleted\nMode: (null)\n", Requests: []string{"delete /a"},
@@ -215,5 +208,13 @@ func TestDecode_LongTextsAreShortened(t *testing.T) {
 		if got := decode(t, &fakeDatabase{}, defaults, changeOf(`"type":"modified",`+test.members)); !strings.Contains(got.Full, test.want) {
 			t.Errorf("%s: got\n%s\nwant it to contain\n%s", test.name, got.Full, test.want)
 		}
+	}
+}
+
+func TestDecode_InodesAsStrings(t *testing.T) {
+	got := decode(t, &fakeDatabase{}, defaults, changeOf(`"path":"/a","type":"modified","changed_attributes":["inode"],`+
+		`"attributes":{"type":"file","inode":"18446744073709551615"},"old_attributes":{"inode":"7"}`))
+	if !strings.Contains(got.Fields, "inode=18446744073709551615; inode_before=7") || !strings.Contains(got.Full, "Old inode was: '7'") {
+		t.Errorf("%+v", got)
 	}
 }
