@@ -1,5 +1,5 @@
 // Package password hashes and verifies the passwords of API users (docs/tokens.md).
-// It writes argon2id, and also understands the PBKDF2 hashes of Wazuh 4.7.5.
+// It writes argon2id, and also understands the PBKDF2 and scrypt hashes of Wazuh.
 package password
 
 import (
@@ -44,8 +44,8 @@ type Config struct {
 	Parallel int  // hashes computed at once; the default is half of the processors, 1 to 4
 	Waiting  int  // callers that may wait for their turn; the default is 256
 
-	// Shared reports whether Wazuh's own API reads the same database. It understands
-	// only PBKDF2, so new hashes then have that form. Nil means false.
+	// Shared reports whether Wazuh's own API reads the same database. All its releases
+	// understand PBKDF2, so new hashes then have that form. Nil means false.
 	Shared func() bool
 }
 
@@ -88,7 +88,7 @@ func (h *Hasher) Verify(ctx context.Context, hash, password string) (bool, error
 }
 
 // Outdated reports whether a hash should be replaced when its password is next known:
-// it has another form than Hash would write, or a lower cost.
+// it has a lower cost than Hash would use, or its form doesn't fit Config.Shared.
 func (h *Hasher) Outdated(hash string) bool {
 	s, _, err := parse(hash)
 	if err != nil {

@@ -14,12 +14,13 @@ import (
 // uses, and the reference library of Argon2.
 const (
 	wazuhHash  = "pbkdf2:sha256:1000$leFF4i9qPsQyVn1B$b348ab90ea3a8b1694ea0144c82bd12834a136ee4d1987b292b7deffa34d009d"
+	laterHash  = "scrypt:1024:8:1$LC0XkjABhV8bmB5L$c24602d66b4b57fe1c2e6051afde3205e003c3f1ae9e453a4f2158b5e5d6cd3e4d810c649abd0d6efea526592f675041961b2a184812e82e9704a76ede837903"
 	argon2Hash = "$argon2id$v=19$m=64,t=2,p=1$xvU1XYoFF0MxIfwR6xXfzg$15KOdyS6OAvw4Bgg/1HNft2vJqdkQBESDQXORF9DVh0"
 )
 
 func TestVerify(t *testing.T) {
 	h := New(Config{Cost: Cheap})
-	for _, hash := range []string{wazuhHash, argon2Hash} {
+	for _, hash := range []string{wazuhHash, laterHash, argon2Hash} {
 		for given, want := range map[string]bool{"Sésame-1": true, "sésame-1": false, "Sésame-1!": false, "": false} {
 			if got, err := h.Verify(t.Context(), hash, given); got != want || err != nil {
 				t.Errorf("Verify(%s, %q) = %t, %v; want %t", hash, given, got, err, want)
@@ -38,6 +39,10 @@ func TestVerify_RefusesUnusableHashes(t *testing.T) {
 		"too many rounds": strings.Replace(wazuhHash, ":1000", ":2000001", 1),
 		"short key":       wazuhHash[:len(wazuhHash)-2],
 		"no key":          wazuhHash[:strings.LastIndexByte(wazuhHash, '$')+1],
+		"scrypt's memory": strings.Replace(laterHash, ":1024:", ":131072:", 1),
+		"scrypt's cost":   strings.Replace(laterHash, ":1024:", ":1023:", 1),
+		"scrypt's block":  strings.Replace(laterHash, ":8:", ":0:", 1),
+		"scrypt's passes": strings.Replace(laterHash, ":1$", ":11$", 1),
 		"argon2i":         strings.Replace(argon2Hash, "argon2id", "argon2i", 1),
 		"old version":     strings.Replace(argon2Hash, "v=19", "v=16", 1),
 		"too much memory": strings.Replace(argon2Hash, "m=64", "m=4194304", 1),
@@ -162,5 +167,13 @@ func BenchmarkVerify(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+func TestOutdated_ScryptStaysWhileWazuhReadsIt(t *testing.T) {
+	for _, shared := range []bool{true, false} {
+		if got := New(Config{Shared: func() bool { return shared }}).Outdated(laterHash); got == shared {
+			t.Errorf("shared %t: outdated %t", shared, got)
+		}
 	}
 }

@@ -10,11 +10,14 @@ import (
 	"strings"
 
 	"golang.org/x/crypto/argon2"
+	"golang.org/x/crypto/scrypt"
 )
 
 const (
 	saltBytes = 16
 	keyBytes  = 32
+
+	scryptKeyBytes = 64
 )
 
 // Limits on the parameters of a stored hash, so that a damaged database can't make one
@@ -25,6 +28,8 @@ const (
 	maxPasses    = 10
 	maxLanes     = 16
 	maxRounds    = 2_000_000
+
+	maxScryptBlock = 64
 )
 
 // scheme is a hash function with its parameters and salt.
@@ -40,14 +45,18 @@ func parse(hash string) (scheme, []byte, error) {
 	}
 	var s scheme
 	var key []byte
-	switch parts := strings.Split(hash, "$"); len(parts) {
-	case 3:
+	size := keyBytes
+	switch parts := strings.Split(hash, "$"); {
+	case len(parts) == 3 && strings.HasPrefix(hash, "scrypt:"):
+		s, key = parseScrypt(parts[0], parts[1], parts[2])
+		size = scryptKeyBytes
+	case len(parts) == 3:
 		s, key = parsePBKDF2(parts[0], parts[1], parts[2])
-	case 6:
+	case len(parts) == 6:
 		s, key = parseArgon2id(parts[3], parts[4], parts[5])
 	}
 	// Encoding the hash again checks its fixed parts and rejects unusual spellings.
-	if len(key) != keyBytes || s.encode(key) != hash {
+	if len(key) != size || s.encode(key) != hash {
 		return nil, nil, ErrFormat
 	}
 	return s, key, nil
@@ -113,4 +122,35 @@ func (p pbkdf2SHA256) derive(password string) ([]byte, error) {
 
 func (p pbkdf2SHA256) encode(key []byte) string {
 	return fmt.Sprintf("%s%d$%s$%x", pbkdf2Prefix, p.rounds, p.salt, key)
+}
+
+// scryptHash is stored as Wazuh stores it since 4.9: scrypt:N:R:P$SALT$HEX. The salt is
+// used as text.
+type scryptHash struct {
+	n, r, p int
+	salt    string
+}
+
+const scryptMethod = "scrypt:%d:%d:%d"
+
+// parseScrypt returns a nil key for invalid input.
+func parseScrypt(method, salt, key string) (s scryptHash, decoded []byte) {
+	const maxBlocks = maxMemoryKiB << 10 / 128 // scrypt needs N*R blocks of 128 bytes
+	_, err := fmt.Sscanf(method, scryptMethod, &s.n, &s.r, &s.p)
+	if err != nil || s.n < 2 || s.n&(s.n-1) != 0 || s.r < 1 || s.r > maxScryptBlock || s.n > maxBlocks/s.r || s.p < 1 || s.p > maxPasses {
+		return s, nil
+	}
+	if decoded, err = hex.DecodeString(key); err != nil {
+		return s, nil
+	}
+	s.salt = salt
+	return s, decoded
+}
+
+func (s scryptHash) derive(password string) ([]byte, error) {
+	return scrypt.Key([]byte(password), []byte(s.salt), s.n, s.r, s.p, scryptKeyBytes)
+}
+
+func (s scryptHash) encode(key []byte) string {
+	return fmt.Sprintf(scryptMethod+"$%s$%x", s.n, s.r, s.p, s.salt, key)
 }

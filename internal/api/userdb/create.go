@@ -75,7 +75,7 @@ func (s *Store) create(ctx context.Context, keep func([]Credential) error) ([]Cr
 	if err := s.removeJournals(); err != nil {
 		return nil, err
 	}
-	if err := s.writeDatabase(defaults(hashes)); err != nil {
+	if err := s.writeDatabase(defaults(s.cfg.Release.Get(), hashes)); err != nil {
 		return nil, err
 	}
 	return credentials, nil

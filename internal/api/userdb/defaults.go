@@ -1,9 +1,14 @@
 package userdb
 
 import (
+	"context"
+	"log/slog"
+	"slices"
 	"strings"
 
 	"testudo/internal/api/rbac"
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/sqlitedb"
 )
 
 // DefaultUsers lists the users of a new database; their ids are 1 and 2. In Wazuh, each
@@ -15,7 +20,7 @@ const (
 	administrator = 1 // the role of the default users and the default rules
 )
 
-// The default roles, rules and policies. Clients refer to them by id, which is the
+// The default roles, rules and policies of Wazuh 4.7.5. Clients refer to them by id, which is the
 // position in the list, starting at 1.
 var (
 	defaultRoles = []struct {
@@ -77,23 +82,83 @@ var (
 	}
 )
 
-// defaults returns the content of a new database, in which the default users have the
-// given hashes.
-func defaults(hashes [2]string) *Snapshot {
+// The first default policy, which allows agent:uninstall in later releases.
+const agentsPolicy = 1
+
+var (
+	withoutUninstall = allow(defaultPolicies[agentsPolicy-1].actions, "*:*:*")
+	withUninstall    = allow(defaultPolicies[agentsPolicy-1].actions+" agent:uninstall", "*:*:*")
+)
+
+func allow(actions, resources string) []byte {
+	policy := rbac.Policy{Actions: strings.Fields(actions), Resources: strings.Fields(resources), Effect: "allow"}
+	return policy.JSON()
+}
+
+// defaults returns the content of a new database of the given release, in which the default
+// users have the given hashes.
+func defaults(of release.Release, hashes [2]string) *Snapshot {
 	s := newSnapshot()
 	for i, name := range DefaultUsers {
 		s.Users[i+1] = &User{ID: i + 1, Name: name, Hash: hashes[i], RunAs: true, Roles: []int{administrator}}
 	}
+	ids := map[int]int{} // by position in defaultPolicies; a policy that is left out leaves no gap
+	for i, p := range defaultPolicies {
+		if !of.HasIndexer() || !strings.HasPrefix(p.actions, "vulnerability:") {
+			id := len(s.Policies) + 1
+			ids[i+1], s.Policies[id] = id, &Definition{ID: id, Name: p.name, JSON: allow(p.actions, p.resources)}
+		}
+	}
+	if of.HasUninstallRight() {
+		s.Policies[agentsPolicy].JSON = withUninstall
+	}
 	for i, r := range defaultRoles {
-		s.Roles[i+1] = &Role{ID: i + 1, Name: r.name, Policies: r.policies}
+		role := &Role{ID: i + 1, Name: r.name}
+		for _, position := range r.policies {
+			if id, ok := ids[position]; ok {
+				role.Policies = append(role.Policies, id)
+			}
+		}
+		s.Roles[i+1] = role
 	}
 	for i, r := range defaultRules {
 		s.Rules[i+1] = &Definition{ID: i + 1, Name: r.name, JSON: []byte(r.rule)}
 		s.Roles[administrator].Rules = append(s.Roles[administrator].Rules, i+1)
 	}
-	for i, p := range defaultPolicies {
-		policy := rbac.Policy{Actions: strings.Fields(p.actions), Resources: strings.Fields(p.resources), Effect: "allow"}
-		s.Policies[i+1] = &Definition{ID: i + 1, Name: p.name, JSON: policy.JSON()}
-	}
 	return s
+}
+
+// lacksUninstall reports whether agentsPolicy is that of a release without agent:uninstall,
+// and can get the action. It can't if another policy has that definition already.
+func (s *Snapshot) lacksUninstall() bool {
+	if p := s.Policies[agentsPolicy]; p == nil || !slices.Equal(p.JSON, withoutUninstall) {
+		return false
+	}
+	for _, p := range s.Policies {
+		if slices.Equal(p.JSON, withUninstall) {
+			return false
+		}
+	}
+	return true
+}
+
+// completeDefaults adds agent:uninstall to a database that was created before the home's
+// release had that action (docs/users.md#defaults-by-release). It returns the content after
+// the change, or before if the change fails. Tokens stay valid, because nobody loses a right.
+func (s *Store) completeDefaults(ctx context.Context, before *Snapshot) *Snapshot {
+	if s.cfg.NewPassword == nil || !s.cfg.Release.Get().HasUninstallRight() || !before.lacksUninstall() || s.incomplete.Swap(true) {
+		return before
+	}
+	after, err := s.Update(ctx, func(tx *Tx) error {
+		if !tx.Before.lacksUninstall() {
+			return nil
+		}
+		return sqlitedb.Exec(tx.c, "UPDATE policies SET policy = ? WHERE id = ?", string(withUninstall), agentsPolicy)
+	})
+	s.incomplete.Store(err != nil && ctx.Err() == nil) // Update has logged the error
+	if err != nil {
+		return before
+	}
+	s.cfg.Log.Info("Added the action agent:uninstall to a default policy of the API.", slog.String("policy", defaultPolicies[agentsPolicy-1].name))
+	return after
 }

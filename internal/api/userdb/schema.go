@@ -7,7 +7,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// schemaVersion is the user_version of a Wazuh 4.7.5 database. Earlier releases left it 0.
+// schemaVersion is the user_version of a database of Wazuh 4.7.5 to 4.14. Early releases left it 0.
 const schemaVersion = 1
 
 // timeLayout is the form of the created_at columns, in UTC.

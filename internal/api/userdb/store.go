@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
@@ -53,6 +54,9 @@ type Config struct {
 	// Store neither creates nor upgrades the database.
 	NewPassword func(ctx context.Context, user string) (password, hash string, err error)
 
+	// Release chooses the default policies. Nil means those of Wazuh 4.7.5.
+	Release *release.Current
+
 	// Ledger, unless it is nil, gets every change before the files do. The Store is then
 	// for one term, and Adopt must succeed before any other use.
 	Ledger ledger.Lease
@@ -65,6 +69,8 @@ type Config struct {
 type Store struct {
 	cfg      Config
 	failures logging.Recurring
+
+	incomplete atomic.Bool // completeDefaults is running, or has failed and isn't tried again
 
 	lock         chan struct{} // holds a value while the fields below are in use
 	closed       bool
@@ -109,7 +115,10 @@ func (s *Store) Read(ctx context.Context) (snapshot *Snapshot, err error) {
 		snapshot, err = s.read(ctx)
 		return err
 	})
-	return snapshot, err
+	if err != nil {
+		return snapshot, err
+	}
+	return s.completeDefaults(ctx, snapshot), nil
 }
 
 func (s *Store) read(ctx context.Context) (snapshot *Snapshot, err error) {

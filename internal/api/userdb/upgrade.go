@@ -59,7 +59,7 @@ func (s *Store) upgrade(ctx context.Context) error {
 // upgraded returns the current defaults, combined with the passwords and the own objects
 // of an old database.
 func (s *Store) upgraded(ctx context.Context, old *Snapshot) (*Snapshot, error) {
-	next := defaults([2]string{})
+	next := defaults(s.cfg.Release.Get(), [2]string{})
 	for id, u := range next.Users {
 		if kept := old.Users[id]; kept != nil {
 			u.Hash, u.RunAs, u.created = kept.Hash, kept.RunAs, kept.created
@@ -82,7 +82,7 @@ func (s *Store) upgraded(ctx context.Context, old *Snapshot) (*Snapshot, error) 
 					continue // the new defaults have their own links
 				}
 				if newOwner == 0 || newMember == 0 {
-					s.cfg.Log.Warn("Dropped a link to a default that Wazuh 4.7.5 doesn't have.",
+					s.cfg.Log.Warn("Dropped a link to a default that Wazuh "+s.cfg.Release.Get().String()+" doesn't have.",
 						slog.String(r.Owner.Singular(), old.name(r.Owner, owner)), slog.String(r.Member.Singular(), old.name(r.Member, member)))
 					continue
 				}
