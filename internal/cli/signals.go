@@ -29,12 +29,17 @@ func endingSignal(ctx context.Context) syscall.Signal {
 // signal returns the signal that interrupted the program, or 0.
 func (e *env) signal() syscall.Signal { return endingSignal(e.ctx) }
 
+// repeatTime is how long further SIGTERMs count as the first one. The wazuh-control of later
+// releases sends one for each daemon that the node replaces.
+const repeatTime = 10 * time.Second
+
 // withSignals returns a context that is cancelled by the first SIGINT or SIGTERM. A
-// second signal has its default effect and ends the program at once.
+// second signal has its default effect and ends the program at once, but see repeatTime.
 func withSignals(parent context.Context) (ctx context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(parent)
 	arrived := make(chan os.Signal, 1)
 	signal.Notify(arrived, syscall.SIGINT, syscall.SIGTERM)
+	stopped := make(chan struct{})
 	var task sync.WaitGroup
 	task.Go(func() {
 		defer signal.Stop(arrived)
@@ -42,12 +47,32 @@ func withSignals(parent context.Context) (ctx context.Context, stop func()) {
 		case s := <-arrived:
 			number, _ := s.(syscall.Signal)
 			cancel(&signalError{number})
+			if number == syscall.SIGTERM {
+				ignoreRepeats(arrived, stopped)
+			}
 		case <-ctx.Done():
 		}
 	})
 	return ctx, func() {
 		cancel(context.Canceled)
+		close(stopped)
 		task.Wait()
+	}
+}
+
+// ignoreRepeats drops SIGTERMs for repeatTime, or until stopped is closed.
+func ignoreRepeats(arrived <-chan os.Signal, stopped <-chan struct{}) {
+	for over := time.After(repeatTime); ; {
+		select {
+		case s := <-arrived:
+			if s == syscall.SIGINT {
+				_ = endBySignal(syscall.SIGINT) // returns only if the signal is ignored
+			}
+		case <-over:
+			return
+		case <-stopped:
+			return
+		}
 	}
 }
 

@@ -1,0 +1,21 @@
+package cli
+
+import (
+	"os"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestIgnoreRepeats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		arrived, start := make(chan os.Signal, 2), time.Now()
+		arrived <- syscall.SIGTERM
+		arrived <- syscall.SIGTERM
+		ignoreRepeats(arrived, nil)
+		if len(arrived) != 0 || time.Since(start) != repeatTime {
+			t.Errorf("returned after %v with %d signals left", time.Since(start), len(arrived))
+		}
+	})
+}
