@@ -65,9 +65,12 @@ func handOverHome(cfg *config.Config, to identity) error {
 // created as root, because the wazuh account doesn't own its directory.
 const timestampsPath = "queue/agents-timestamp"
 
-// keyFiles returns the patterns of the files that enrolment writes. Wazuh's wazuh-authd
-// runs as root and may leave them owned by root.
-func keyFiles() []string { return []string{home.KeysPath, timestampsPath, "var/run/testudo-keys.*"} }
+// keyFiles returns the patterns of the files that enrolment writes or reads. Wazuh's
+// wazuh-authd runs as root and may leave them owned by root.
+func keyFiles() []string {
+	auth := config.Default("").Auth // not the configured paths: the wazuh account can change ossec.conf
+	return []string{home.KeysPath, timestampsPath, "var/run/testudo-keys.*", auth.Certificate, auth.CertificateKey}
+}
 
 // makeTimestamps creates the timestamps file if it is missing. A worker needs it too,
 // because it can become master-eligible while it runs.

@@ -66,8 +66,10 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 		Env:      module.Env{Database: n.agents.queries, Sender: n.analysis.outbox, Log: log},
 		Settings: &n.cfg.Analysis, Home: n.cfg.Home, UID: o.UID, GID: o.GID,
 	})
+	settings := n.cfg.Analysis
+	settings.Release = n.homeRelease()
 	c := service.Config{
-		Home: n.cfg.Home, Settings: &n.cfg.Analysis, NodeName: n.cfg.Cluster.NodeName,
+		Home: n.cfg.Home, Settings: &settings, NodeName: n.cfg.Cluster.NodeName,
 		UID: o.UID, GID: o.GID, Health: n.board, Metrics: n.metrics, Log: n.log,
 		Database: n.agents.queries, Labels: n.labels(), Techniques: n.techniques(ctx),
 		Modules: modules.Worker, Responses: n.addResponses(o, log),
@@ -90,6 +92,7 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 // reloadAnalysis rereads the configuration files and returns the analysis settings.
 func (n *Node) reloadAnalysis() (*config.Analysis, error) {
 	cfg, problems := config.Load(loadOptions(n.cfg))
+	cfg.Analysis.Release = n.homeRelease()
 	return &cfg.Analysis, config.Error(problems)
 }
 

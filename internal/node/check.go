@@ -53,6 +53,9 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 	} else if err := runAs(uid, gid, asNode); err != nil {
 		c.add(config.SeverityError, "", "", "can't become user "+home.Account+": "+err.Error())
 	}
+	if c.readsPairAsRoot() {
+		c.certificates(time.Now())
+	}
 	if c.running {
 		c.ports(ctx) // outside runAs: the wazuh account may not see which ports the running node holds
 	}

@@ -9,9 +9,9 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 
-	"testudo/internal/api/httpapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/node/failover"
 )
@@ -20,7 +20,7 @@ import (
 type wantedPort struct {
 	setting  string
 	protocol string // "tcp" or "udp"
-	family   string // "4" for IPv4 only, "" for IPv4 and IPv6
+	family   string // "4" or "6" for one family, "" for IPv4 and IPv6
 	address  string
 	service  string // setting that leaves this port to another daemon if set to "external"; may be empty
 }
@@ -65,7 +65,9 @@ func wantedPorts(cfg *config.Config) (ports []wantedPort) {
 		}
 	}
 	if cfg.ServesAPI() {
-		add(apiSetting, config.APIService.Setting(), "tcp", httpapi.Network(cfg.API.Host) == "tcp", cfg.API.Address())
+		for _, port := range cfg.API.Ports() {
+			ports = append(ports, wantedPort{apiSetting, "tcp", strings.TrimPrefix(port.Network, "tcp"), port.Address, config.APIService.Setting()})
+		}
 	}
 	if address := cfg.Testudo.Metrics.Address; address != "" {
 		add(metricsSetting, "", "tcp", true, address)

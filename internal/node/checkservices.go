@@ -24,10 +24,24 @@ import (
 // the enrolment port.
 func (c *startCheck) enrolment() {
 	if c.cfg.EnrolmentEmbedded() && c.cfg.Auth.RemoteEnrollment {
-		c.certificates(time.Now())
+		if !c.readsPairAsRoot() {
+			c.certificates(time.Now())
+		}
+		c.agentCA()
 		c.ciphers()
 		c.password()
 	}
+}
+
+// readsPairAsRoot reports whether the enrolment port has the certificate and key that
+// Wazuh's installer leaves to root. A node that starts as root takes them over.
+func (c *startCheck) readsPairAsRoot() bool {
+	auth, standard := &c.cfg.Auth, config.Default("").Auth
+	isStandard := func(name, want string) bool {
+		return certificate.Path(c.cfg.Home, name) == certificate.Path(c.cfg.Home, want) && c.isHandedOver(want)
+	}
+	return c.cfg.EnrolmentEmbedded() && auth.RemoteEnrollment &&
+		isStandard(auth.Certificate, standard.Certificate) && isStandard(auth.CertificateKey, standard.CertificateKey)
 }
 
 func (c *startCheck) certificates(now time.Time) {
@@ -44,6 +58,10 @@ func (c *startCheck) certificates(now time.Time) {
 				fmt.Sprintf("certificate %s expired on %s: agents that verify it can't enrol", auth.Certificate, until.UTC().Format(time.DateOnly)))
 		}
 	}
+}
+
+func (c *startCheck) agentCA() {
+	auth := &c.cfg.Auth
 	if auth.AgentCA == "" {
 		return
 	}

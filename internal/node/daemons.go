@@ -8,6 +8,7 @@ import (
 	"testudo/internal/api/managerapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/status"
 )
 
@@ -37,6 +38,15 @@ func Daemons(cfg *config.Config) []string {
 		daemons = append(daemons, home.APIDaemon)
 	}
 	return daemons
+}
+
+// homeRelease returns the release that the home's ruleset, integrations and users belong to:
+// that of its installation, or else the stored one.
+func (n *Node) homeRelease() *release.Current {
+	if n.cfg.Installed != (release.Release{}) {
+		return n.cfg.HomeRelease()
+	}
+	return n.releases.stored
 }
 
 // provide adds the task of a service that the node runs; see config.Config.Runs. The

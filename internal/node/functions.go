@@ -48,7 +48,7 @@ func (n *Node) functionRegistry(r *role, deps functions.Deps) (*dapi.Registry, e
 // agentFunctions returns the API functions for agents and groups: first those that
 // read, then those that make changes.
 func (n *Node) agentFunctions() (*agentapi.API, *agentapi.Changes) {
-	read := agentapi.Config{Home: n.home}
+	read := agentapi.Config{Home: n.home, Release: n.releases.presented}
 	change := agentapi.ChangeConfig{
 		Home: n.home, Dir: n.cfg.Home, Owner: groups.Owner{UID: atomicfile.Keep, GID: atomicfile.Keep}, Log: n.log,
 	}

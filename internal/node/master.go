@@ -169,7 +169,7 @@ func (n *Node) masterUsers(ctx context.Context, r *role, lease ledger.Lease) err
 	m := r.master
 	m.hasher = newHasher(n.cfg, n.options.PasswordCost)
 	c := UsersConfig(n.cfg, m.hasher, n.options.UID, n.options.GID)
-	c.Ledger, c.Log, c.Board = lease, n.log, r.board
+	c.Ledger, c.Log, c.Board, c.Release = lease, n.log, r.board, n.homeRelease()
 	m.users = userdb.New(c)
 	if lease != nil {
 		if err := m.users.Adopt(ctx); err != nil {

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/forward"
 	"testudo/internal/analysis/integration"
 	"testudo/internal/analysis/mail"
+	"testudo/internal/analysis/socketout"
 	"testudo/internal/analysis/syslogout"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/upkeep"
@@ -40,10 +41,14 @@ func (n *Node) addNotifications(o Options) error {
 	if err != nil {
 		return fmt.Errorf("send alerts: %w", err)
 	}
+	all := slices.Concat(byService[:]...)
+	for _, socket := range n.cfg.Notifications.Sockets {
+		all = append(all, socketout.Destination(socket, n.cfg.Home))
+	}
 	log := n.log.With(logging.Task("Notifications"))
 	n.notify.forwarders, err = forward.New(forward.Options{
 		Home: n.home, UID: o.UID, GID: o.GID, MaxAge: n.cfg.Testudo.Notifications.MaxAge, Log: log, Health: n.board,
-	}, slices.Concat(byService[:]...))
+	}, all)
 	if err != nil {
 		log.Warn("Can't delete old files in "+forward.StateDir+"; remove them by hand.", "error", err)
 	}
@@ -54,6 +59,9 @@ func (n *Node) addNotifications(o Options) error {
 			n.addConfigSocket(service, o, forward.ConfigSections(&n.cfg.Notifications, service))
 			rest = rest[count:]
 		}
+	}
+	if len(rest) > 0 {
+		n.group.Add("alerts to sockets", rest.Run)
 	}
 	for _, s := range n.notify.forwarders.Status() {
 		log.Info("Sending alerts.", "destination", s.Name)
@@ -74,7 +82,7 @@ func (n *Node) destinations(o Options) (byService [len(notifyServices)][]forward
 	}
 	isDebug := func() bool { return n.log.Enabled(context.Background(), slog.LevelDebug) }
 	for i := range set.Integrations {
-		d, err := integration.Destination(&set.Integrations[i], integration.Options{Home: n.home, UID: o.UID, GID: o.GID, Debug: isDebug})
+		d, err := integration.Destination(&set.Integrations[i], integration.Options{Home: n.home, UID: o.UID, GID: o.GID, Debug: isDebug, Release: n.homeRelease()})
 		if err != nil {
 			return byService, err
 		}

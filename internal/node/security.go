@@ -15,7 +15,7 @@ import (
 func NewHasher(cfg *config.Config) *password.Hasher { return newHasher(cfg, password.Default) }
 
 func newHasher(cfg *config.Config, cost password.Cost) *password.Hasher {
-	return password.New(password.Config{Cost: cost, Shared: func() bool {
+	return password.New(password.Config{Cost: cost, Parallel: cfg.API.LoginPool, Shared: func() bool {
 		_, err := os.Stat(filepath.Join(cfg.Home, "bin/wazuh-apid"))
 		return err == nil
 	}})
@@ -25,7 +25,7 @@ func newHasher(cfg *config.Config, cost password.Cost) *password.Hasher {
 // gid are the owner of new files; -1 keeps the process's user.
 func UsersConfig(cfg *config.Config, hasher *password.Hasher, uid, gid int) userdb.Config {
 	return userdb.Config{
-		Home: cfg.Home, UID: uid, GID: gid,
+		Home: cfg.Home, UID: uid, GID: gid, Release: cfg.HomeRelease(),
 		NewPassword: func(ctx context.Context, user string) (first, hash string, err error) {
 			first = password.Random()
 			if cfg.Testudo.Users.DefaultPasswords {

@@ -126,9 +126,18 @@ func (r *jsonReader) field(m *member, value string) {
 	switch {
 	case m.isStatic:
 		r.set(m.static, value)
+	case m.path == "user" && r.isUserAlias():
+		r.set(event.DstUser, value)
 	case m != &r.paths.root:
 		r.addDynamic(m.path, value)
 	}
+}
+
+// isUserAlias reports whether the top-level key "user" stands for dstuser. It does in later
+// releases, unless the event has that field already.
+func (r *jsonReader) isUserAlias() bool {
+	user, _ := r.event.Static.Get(event.DstUser)
+	return user == "" && r.decoders.release.Get().HasJSONUserAlias()
 }
 
 // JSONFields stores JSON members as fields, for the built-in decoders. It works like the

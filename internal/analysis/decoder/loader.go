@@ -5,6 +5,7 @@ import (
 
 	"testudo/internal/analysis/match"
 	"testudo/internal/analysis/rulexml"
+	"testudo/internal/installation/release"
 )
 
 // defaultMaxFields is the default of analysisd.decoder_order_size.
@@ -16,6 +17,9 @@ const LocalFile = "etc/decoders/local_decoder.xml"
 // Options configures a Loader.
 type Options struct {
 	MaxFields int // decoder_order_size; 0 means 256
+
+	// Release is the release of Wazuh whose decoding the Set follows. Nil means 4.7.5.
+	Release *release.Current
 
 	// Literal registers a fixed string that a pattern requires, and returns the number
 	// by which a match.Scanner will report it. Decoders use the scanner's results to
@@ -44,7 +48,7 @@ func NewLoader(o Options) *Loader {
 	}
 	return &Loader{
 		options: o,
-		set:     &Set{names: make(map[string]bool), maxFields: o.MaxFields},
+		set:     &Set{names: make(map[string]bool), maxFields: o.MaxFields, release: o.Release},
 		regexes: make(map[regexKey]*pattern),
 	}
 }

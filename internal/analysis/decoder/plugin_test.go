@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/installation/release"
 )
 
 // withPlugin returns a harness whose decoder runs the plugin on every event without a
@@ -114,6 +115,26 @@ func TestJSON(t *testing.T) {
 				t.Errorf("%s\ngot  %q\nwant %q", test.log, got, test.want)
 			}
 		})
+	}
+}
+
+func TestJSON_UserIsDstUserInLaterReleases(t *testing.T) {
+	h := withPlugin(t, "JSON_Decoder", "")
+	h.decoders.release = release.NewCurrent(release.Baseline)
+	decode := func(log string) string { return fields(h.decode(t, log, "test", time.Time{})) }
+	if got := decode(`{"user":"a"}`); got != "user:a" {
+		t.Errorf("4.7.5 decodes %s", got)
+	}
+	h.decoders.release.Set(release.Newest)
+	for log, want := range map[string]string{
+		`{"user":"a"}`:               "dstuser=a",
+		`{"user":"a","dstuser":"b"}`: "dstuser=b",
+		`{"dstuser":"b","user":"a"}`: "dstuser=b user:a",
+		`{"user":{"user":"a"}}`:      "user.user:a",
+	} {
+		if got := decode(log); got != want {
+			t.Errorf("%s: got %s, want %s", log, got, want)
+		}
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/match"
+	"testudo/internal/installation/release"
 )
 
 // Set holds the decoders of a ruleset. It is safe for concurrent use.
@@ -20,6 +21,7 @@ type Set struct {
 	choices   choices // index that narrows down the decoders in unnamed
 	names     map[string]bool
 	maxFields int
+	release   *release.Current
 }
 
 // builtIn lists the decoders for messages from the agent's modules. They aren't defined

@@ -18,6 +18,7 @@ import (
 
 	"testudo/internal/analysis/forward"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 )
 
@@ -26,6 +27,8 @@ type Options struct {
 	Home     confine.Dir
 	UID, GID int         // owner of a new forward.StateDir; -1 keeps the process's user
 	Debug    func() bool // reports whether programs should get the argument "debug"
+
+	Release *release.Current // of the programs; nil means 4.7.5
 }
 
 // integration is one <integration> section.

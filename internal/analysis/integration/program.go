@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -13,7 +14,8 @@ import (
 )
 
 // run starts the program for one alert. Its arguments are the file with the alert, the
-// API key, the hook URL, "debug" and the file with the options; each may be empty.
+// API key, the hook URL, "debug" and the file with the options; each may be empty. Later
+// releases add the timeout in seconds and the number of retries.
 func (i *integration) run(ctx context.Context, command []string, a *forward.Alert) error {
 	text := a.Record + "\n"
 	if !i.IsJSON() {
@@ -44,13 +46,21 @@ func (i *integration) run(ctx context.Context, command []string, a *forward.Aler
 		key, hook = "", ""
 	}
 	command = append(command, filepath.Join(i.home, base+".alert"), key, hook)
-	if i.o.Debug() {
-		command = append(command, "debug", options)
-	} else {
-		command = append(command, "", options, "> /dev/null 2>&1") // Wazuh passes this text as an argument
-	}
-	p.Args = command
+	p.Args = append(command, i.lastArguments(options)...)
 	return p.Run(ctx)
+}
+
+// lastArguments returns the arguments behind the hook URL.
+func (i *integration) lastArguments(options string) []string {
+	args := []string{"", options}
+	if i.o.Release.Get().PassesIntegrationLimits() {
+		args = append(args, strconv.Itoa(int(i.Timeout/time.Second)), strconv.Itoa(i.Retries))
+	}
+	if i.o.Debug() {
+		args[0] = "debug"
+		return args
+	}
+	return append(args, "> /dev/null 2>&1") // Wazuh passes this text as an argument
 }
 
 // assignments returns an alert as assignments to shell variables, which older programs

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/analysis/forward"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 )
 
@@ -104,6 +105,18 @@ func TestProgram_GetsSecretsWithoutShowingThem(t *testing.T) {
 				t.Errorf("error %v\n got %q\nwant %q", err, got, want)
 			}
 		})
+	}
+}
+
+func TestProgram_GetsLimitsInLaterReleases(t *testing.T) {
+	for debug, want := range map[bool]string{true: "debug|o|30|3", false: "|o|30|3|> /dev/null 2>&1"} {
+		i := integration{
+			Integration: &config.Integration{Timeout: 30 * time.Second, Retries: 3},
+			o:           Options{Debug: func() bool { return debug }, Release: release.NewCurrent(release.Newest)},
+		}
+		if got := strings.Join(i.lastArguments("o"), "|"); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
 	}
 }
 

@@ -176,7 +176,9 @@ func (f *file) description(d *draft, name string, e *rulexml.Element) error {
 		if len(e.Text) > maxText+1 || len(d.groups) > maxText+1 {
 			return f.Refuse(fmt.Sprintf("(1104): Maximum string size reached for: %s.", e.Text))
 		}
-		d.groups += e.Text
+		if d.groups += e.Text; f.options.JoinGroups {
+			d.groups = strings.ReplaceAll(d.groups, "\n", "")
+		}
 	case "cve":
 		f.join(&d.cve, e.Text)
 	case "info":

@@ -16,6 +16,7 @@ type Options struct {
 	Lists      map[string]*list.List  // CDB lists, keyed by the path that rules give in <list>
 	Timeframe  int                    // default_timeframe in seconds; 0 means 360
 	MaxFields  int                    // maximum <field> conditions per rule (decoder_order_size); 0 means 256
+	JoinGroups bool                   // drop the line breaks in a rule's <group>
 
 	// Literal is called with each fixed string that the log must contain for a pattern
 	// to match. It returns the number by which a match.Scanner will report that string.

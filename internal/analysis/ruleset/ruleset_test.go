@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"testudo/internal/installation/release"
 )
 
 // newHome writes files to a temporary installation directory and returns its path.
@@ -82,6 +84,20 @@ func TestLoad(t *testing.T) {
 	for i, p := range problems {
 		if i >= len(want) || p.Text != want[i] || !p.Warning {
 			t.Errorf("problem %d: %v", i, p)
+		}
+	}
+}
+
+func TestLoad_LineBreaksInGroups(t *testing.T) {
+	home := newHome(t, map[string]string{"ruleset/decoders/a.xml": decoders,
+		"ruleset/rules/a.xml": "<group name=\"g,\"><rule id=\"1\" level=\"1\"><description>d</description><group>a,\nb,</group></rule></group>"})
+	for of, want := range map[release.Release]string{release.Baseline: "g,a,\nb,", release.Newest: "g,a,b,"} {
+		r, problems, err := Load(home, Settings{Release: release.NewCurrent(of)})
+		if err != nil {
+			t.Fatal(err, problems)
+		}
+		if got := r.Rules.Roots[0].Rule.Groups; got != want {
+			t.Errorf("%v: groups %q, want %q", of, got, want)
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"syscall"
+
+	"testudo/internal/installation/release"
 )
 
 // Source is an uncompiled ruleset: its files in load order, and the options that affect
@@ -16,6 +18,7 @@ type Source struct {
 
 	DefaultTimeframe int // see Settings
 	DecoderOrderSize int
+	Release          *release.Current // isn't saved
 }
 
 // File is one file of a Source.
@@ -38,7 +41,7 @@ func Read(home string, s Settings) (*Source, error) {
 	}
 	return &Source{
 		Decoders: readFiles(home, decoders), Lists: readFiles(home, s.lists()), Rules: readFiles(home, rules),
-		DefaultTimeframe: s.DefaultTimeframe, DecoderOrderSize: s.DecoderOrderSize,
+		DefaultTimeframe: s.DefaultTimeframe, DecoderOrderSize: s.DecoderOrderSize, Release: s.Release,
 	}, nil
 }
 

@@ -60,6 +60,7 @@ func (l *loader) fallBack(faults []*ruleset.Problem) *ruleset.Ruleset {
 	var rules *ruleset.Ruleset
 	saved, err := ruleset.ReadSaved(l.c.Home)
 	if err == nil {
+		saved.Release = l.settings.Release
 		rules, _, err = saved.Compile()
 	}
 	switch {

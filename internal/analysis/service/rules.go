@@ -53,5 +53,6 @@ func RulesetSettings(a *config.Analysis) ruleset.Settings {
 		DecoderDirs: dirs(r.DecoderDirs), DecoderIncludes: r.DecoderIncludes, DecoderExcludes: r.DecoderExcludes,
 		RuleDirs: dirs(r.RuleDirs), RuleIncludes: r.RuleIncludes, RuleExcludes: r.RuleExcludes,
 		Lists: r.Lists, DefaultTimeframe: a.Options.DefaultTimeframe, DecoderOrderSize: a.Options.DecoderOrderSize,
+		Release: a.Release,
 	}
 }

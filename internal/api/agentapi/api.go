@@ -8,6 +8,7 @@ import (
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/query"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -71,6 +72,8 @@ type Config struct {
 	Database Database
 	Tasks    query.SQLQuerier // the task database; nil if there is none
 	Now      func() time.Time // defaults to time.Now
+
+	Release *release.Current // the version that the node presents
 }
 
 // API implements the read-only functions for agents and groups.

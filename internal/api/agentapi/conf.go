@@ -47,7 +47,7 @@ func (a *API) agentConf(_ context.Context, c *dapi.Call, args agentConfArgs) (re
 	if args.Raw {
 		return dataResult(string(text))
 	}
-	shown, err := agentConfPage(text, &req)
+	shown, err := a.agentConfPage(text, &req)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func dataResult(v any) (result.Result, error) {
 
 // agentConfPage parses an agent.conf and returns the requested page of its
 // <agent_config> blocks, with their total number.
-func agentConfPage(text []byte, req *query.Request) (result.Object, error) {
+func (a *API) agentConfPage(text []byte, req *query.Request) (result.Object, error) {
 	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{})
 	if err != nil {
 		read, problem := rulexml.ParseStrict(text) // fall back to the parser that agents use
@@ -74,7 +74,7 @@ func agentConfPage(text []byte, req *query.Request) (result.Object, error) {
 		}
 		roots = ossecjson.FromDaemon(read)
 	}
-	parts, err := ossecjson.Agent(roots)
+	parts, err := ossecjson.Agent(a.cfg.Release.Get(), roots)
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +153,7 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 	}
 	switch kind {
 	case typeConf:
-		shown, err := agentConfPage(text, &query.Request{})
+		shown, err := a.agentConfPage(text, &query.Request{})
 		if err != nil {
 			return nil, err
 		}

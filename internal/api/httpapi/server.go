@@ -42,10 +42,10 @@ type Server struct {
 	rates  *rates
 	bodies admit.Quota[string] // by user
 
-	listener net.Listener           // nil while the port isn't open
-	address  atomic.Pointer[string] // of listener
-	unserved logging.Recurring
-	refusals logging.Refusals
+	listeners []net.Listener         // one for each address; nil while the port isn't open
+	address   atomic.Pointer[string] // of the first listener
+	unserved  logging.Recurring
+	refusals  logging.Refusals
 
 	life     context.Context // ends when running requests must give up
 	handlers sync.RWMutex    // each running request holds a read lock
@@ -72,28 +72,42 @@ func New(ctx context.Context, cfg Config) (*Server, error) {
 
 // listen tries to open the port, and reports the outcome.
 func (s *Server) listen(ctx context.Context) {
-	listener, remedy, err := s.open(ctx)
+	listeners, remedy, err := s.open(ctx)
 	if err != nil {
 		s.cfg.Board.Raise(Unserved, status.Warning, fmt.Sprintf("The API isn't served: %v.", err), remedy)
 		s.unserved.Fail(s.cfg.Log, slog.LevelError, "Can't serve the API; trying again. "+remedy, slog.Any("error", err))
 		return
 	}
-	address := listener.Addr().String()
-	s.listener = listener
+	address := listeners[0].Addr().String()
+	s.listeners = listeners
 	s.address.Store(&address)
 	s.cfg.Board.Clear(Unserved)
-	s.cfg.Log.Info("Serving the API.", slog.String("address", s.cfg.Settings.Address()), slog.Bool("https", s.tls != nil))
-	s.access.message(slog.LevelInfo, "Listening on "+s.cfg.Settings.Address()+"..")
+	for _, port := range s.cfg.Settings.Ports() {
+		s.cfg.Log.Info("Serving the API.", slog.String("address", port.Address), slog.Bool("https", s.tls != nil))
+		s.access.message(slog.LevelInfo, "Listening on "+port.Address+"..")
+	}
 }
 
-func (s *Server) open(ctx context.Context) (listener net.Listener, remedy string, err error) {
+// open opens all addresses or none.
+func (s *Server) open(ctx context.Context) (listeners []net.Listener, remedy string, err error) {
 	if s.tls != nil {
 		if err := s.tls.start(); err != nil {
 			return nil, "Correct the files in " + config.APITLSDir + ", or the section https of api.yaml.", err
 		}
 	}
-	var lc net.ListenConfig
-	listener, err = lc.Listen(ctx, Network(s.cfg.Settings.Host), s.cfg.Settings.Address())
+	for _, port := range s.cfg.Settings.Ports() {
+		listener, remedy, err := s.openPort(ctx, port)
+		if err != nil {
+			closeListeners(listeners)
+			return nil, remedy, err
+		}
+		listeners = append(listeners, listener)
+	}
+	return listeners, "", nil
+}
+
+func (s *Server) openPort(ctx context.Context, port config.APIPort) (listener net.Listener, remedy string, err error) {
+	listener, err = new(net.ListenConfig).Listen(ctx, port.Network, port.Address)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return nil, "Stop the program that has the port, or change port in " + config.APIConfPath + " and restart the node.", err
 	} else if err != nil {
@@ -106,12 +120,10 @@ func (s *Server) open(ctx context.Context) (listener net.Listener, remedy string
 	return listener, "", nil
 }
 
-// Network returns the network for net.Listen. Without it, 0.0.0.0 would accept IPv6 too.
-func Network(host string) string {
-	if net.ParseIP(host).To4() != nil {
-		return "tcp4"
+func closeListeners(listeners []net.Listener) {
+	for _, listener := range listeners {
+		_ = listener.Close() // already closed if Run has served it
 	}
-	return "tcp"
 }
 
 // Run serves requests until ctx ends. Running requests then get Limits.StopTime to finish,
@@ -125,7 +137,7 @@ func (s *Server) Run(ctx context.Context) error {
 	for _, file := range s.access.files() {
 		tasks.Go(func() { _ = file.Run(life) }) // it logs its errors and returns nil
 	}
-	for s.listener == nil {
+	for s.listeners == nil {
 		if !lifecycle.Sleep(ctx, s.cfg.Limits.CheckTime) {
 			return nil
 		}
@@ -135,8 +147,10 @@ func (s *Server) Run(ctx context.Context) error {
 		tasks.Go(func() { s.tls.watch(life) })
 	}
 	server := s.newHTTPServer()
-	failed := make(chan error, 1)
-	tasks.Go(func() { failed <- server.Serve(s.listener) })
+	failed := make(chan error, len(s.listeners))
+	for _, listener := range s.listeners {
+		tasks.Go(func() { failed <- server.Serve(listener) })
+	}
 	var err error
 	select {
 	case <-ctx.Done():
@@ -182,9 +196,7 @@ func (s *Server) stop(life context.Context, end context.CancelFunc, server *http
 
 // Close closes the port and the logs. It must not be called while Run is running.
 func (s *Server) Close() error {
-	if s.listener != nil {
-		_ = s.listener.Close() // already closed if Run has served it
-	}
+	closeListeners(s.listeners)
 	return s.access.close()
 }
 

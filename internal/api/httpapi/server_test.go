@@ -47,6 +47,23 @@ func TestStop_CancelsLongRequests(t *testing.T) {
 	}
 }
 
+func TestHostList(t *testing.T) {
+	f := start(t, plainHTTP+"host: [127.0.0.1, localhost]\n", nil)
+	if len(f.listeners) != 2 {
+		t.Fatalf("%d listeners, want 2", len(f.listeners))
+	}
+	for _, listener := range f.listeners {
+		conn, err := net.Dial("tcp", listener.Addr().String())
+		must(t, err)
+		_, err = conn.Write([]byte(head("GET /agents")))
+		must(t, err)
+		if got := statusOn(t, conn); got != http.StatusUnauthorized {
+			t.Errorf("%s answers %d", listener.Addr(), got)
+		}
+		must(t, conn.Close())
+	}
+}
+
 func TestPortInUse(t *testing.T) {
 	port := freeport.New(t)
 	other, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port})

@@ -52,6 +52,8 @@ type Config struct {
 	// Section may be nil.
 	Section func(component, name string) (section any, replaced bool)
 
+	VirusTotalURL string // where uploaded keys of VirusTotal are checked; the default is that service
+
 	UID, GID int // owner of a written ossec.conf; a negative value keeps the owner
 
 	// SocketTimeout limits one exchange with a daemon. The default is 30 s.

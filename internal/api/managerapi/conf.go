@@ -11,6 +11,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/installation/release"
 )
 
 // maxConfBytes limits the size of ossec.conf, for both reading and writing.
@@ -37,7 +38,7 @@ func (a *API) readConf(_ context.Context, c *dapi.Call, args confArgs) (result.R
 		}
 		var item json.RawMessage
 		if err == nil {
-			item, err = confItem(text, args)
+			item, err = confItem(a.cfg.Release.Get(), text, args)
 		}
 		if err != nil {
 			return a.failNode(c, r, err)
@@ -62,12 +63,12 @@ func (a *API) confText() ([]byte, error) {
 
 // confItem converts ossec.conf, or the requested section or field of it, to JSON.
 // Errors: fault.UnknownComponent, InvalidSection, SectionAbsent, InvalidField.
-func confItem(text []byte, args confArgs) (json.RawMessage, error) {
+func confItem(of release.Release, text []byte, args confArgs) (json.RawMessage, error) {
 	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: maxConfBytes})
 	if err != nil {
 		return nil, fault.Wrap(fault.UnknownComponent, err.Error(), err)
 	}
-	sections, err := ossecjson.Main(roots)
+	sections, err := ossecjson.Main(of, roots)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +77,7 @@ func confItem(text []byte, args confArgs) (json.RawMessage, error) {
 	}
 	section := sections.Get(args.Section)
 	switch {
-	case !ossecjson.Known(args.Section):
+	case !ossecjson.Known(of, args.Section):
 		return nil, fault.New(fault.InvalidSection, args.Section)
 	case section == nil:
 		return nil, fault.New(fault.SectionAbsent, args.Section)

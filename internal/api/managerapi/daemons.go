@@ -171,6 +171,9 @@ func (a *API) status(_ context.Context, c *dapi.Call, _ noArgs) (result.Result, 
 		}
 		var item result.Object
 		for _, s := range states {
+			if s.Daemon == "wazuh-dbd" && s.State == Stopped && !a.cfg.Release.Get().HasDatabaseOutput() {
+				continue
+			}
 			if err := item.Set(s.Daemon, s.State); err != nil {
 				return err
 			}

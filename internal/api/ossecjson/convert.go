@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -22,15 +23,21 @@ const (
 	module    = "wodle" // a section whose name is in its "name" attribute
 )
 
-// Main converts ossec.conf. Sections keep the order of their first occurrence. It
+// conversion is the state of converting one file.
+type conversion struct {
+	of   release.Release
+	left budget
+}
+
+// Main converts ossec.conf as the given release does. Sections keep the order of their first occurrence. It
 // returns fault.UnknownComponent if the file can't be converted.
-func Main(roots []*ossecxml.Element) (result.Object, error) {
-	sections, left := new(object), budget(maxParts)
+func Main(of release.Release, roots []*ossecxml.Element) (result.Object, error) {
+	sections, c := new(object), &conversion{of, maxParts}
 	for _, root := range roots {
 		if root.Name != mainRoot {
 			continue
 		}
-		if err := convert(&left, sections, root); err != nil {
+		if err := convert(c, sections, root); err != nil {
 			return nil, err
 		}
 	}
@@ -40,10 +47,10 @@ func Main(roots []*ossecxml.Element) (result.Object, error) {
 // Agent converts agent.conf. It returns one {"filters": {...}, "config": {...}} for
 // each distinct set of attributes on <agent_config>, or fault.UnknownComponent if the
 // file can't be converted.
-func Agent(roots []*ossecxml.Element) ([]json.RawMessage, error) {
+func Agent(of release.Release, roots []*ossecxml.Element) ([]json.RawMessage, error) {
 	type block struct{ filters, config *object }
 	var blocks []block
-	places, left := map[string]int{}, budget(maxParts)
+	places, c := map[string]int{}, &conversion{of, maxParts}
 	for _, root := range roots {
 		if root.Name != agentRoot {
 			continue
@@ -55,7 +62,7 @@ func Agent(roots []*ossecxml.Element) ([]json.RawMessage, error) {
 			places[key] = at
 			blocks = append(blocks, block{attributes(root), new(object)})
 		}
-		if err := convert(&left, blocks[at].config, root); err != nil {
+		if err := convert(c, blocks[at].config, root); err != nil {
 			return nil, err
 		}
 	}
@@ -85,7 +92,7 @@ func filterKey(root *ossecxml.Element) string {
 }
 
 // convert adds the sections of root to sections.
-func convert(left *budget, sections *object, root *ossecxml.Element) error {
+func convert(c *conversion, sections *object, root *ossecxml.Element) error {
 	for _, e := range root.Children {
 		name := e.Name
 		if name == module {
@@ -94,24 +101,24 @@ func convert(left *budget, sections *object, root *ossecxml.Element) error {
 				return fault.New(fault.UnknownComponent, "a <wodle> has no name")
 			}
 		}
-		if rule, known := sectionRules[name]; known {
-			addSection(left, sections, name, rule, e)
+		if rule, known := ruleOf(c.of, name); known {
+			addSection(c, sections, name, rule, e)
 		}
-		if *left < 0 {
+		if c.left < 0 {
 			return fault.New(fault.UnknownComponent, fmt.Sprintf("lists of more than %d parts", maxParts))
 		}
 	}
 	return nil
 }
 
-func addSection(left *budget, sections *object, name string, rule sectionRule, e *ossecxml.Element) {
+func addSection(c *conversion, sections *object, name string, rule sectionRule, e *ossecxml.Element) {
 	there := sections.get(name)
 	into := new(object)
 	if merged, ok := there.(*object); ok && rule.kind == merges {
 		into = merged
 	}
 	for _, option := range e.Children {
-		addOption(left, into, name, rule, option)
+		addOption(c, into, name, rule, option)
 	}
 	switch rule.kind {
 	case repeats:
@@ -124,12 +131,15 @@ func addSection(left *budget, sections *object, name string, rule sectionRule, e
 
 // addOption adds an option to its section. A repeated option replaces the earlier value
 // unless it is a list. Empty options are ignored.
-func addOption(left *budget, into *object, section string, rule sectionRule, option *ossecxml.Element) {
+func addOption(c *conversion, into *object, section string, rule sectionRule, option *ossecxml.Element) {
 	if read := converters[section+"/"+option.Name]; read != nil {
-		read(left, into, option)
+		read(&c.left, into, option)
 		return
 	}
 	value := valueOf(option, "")
+	if c.of.ListsNestedOptions() {
+		value = valueOf(option, everyChild)
+	}
 	switch {
 	case value == nil:
 	case slices.Contains(rule.lists, option.Name):
@@ -138,6 +148,9 @@ func addOption(left *budget, into *object, section string, rule sectionRule, opt
 		into.set(option.Name, value)
 	}
 }
+
+// everyChild tells valueOf to collect all child elements in arrays, at every depth.
+const everyChild = "*"
 
 // valueOf converts an element to its text, to nil if it is empty, or to an object of
 // its attributes and children. The parameter "list" names the child element that may
@@ -151,11 +164,13 @@ func valueOf(e *ossecxml.Element, list string) any {
 		o.set("item", textOf(e))
 	}
 	for _, child := range e.Children {
-		value := valueOf(child, "")
-		if child.Name == list {
-			o.add(child.Name, value)
-		} else {
-			o.set(child.Name, value)
+		switch list {
+		case everyChild:
+			o.add(child.Name, valueOf(child, everyChild))
+		case child.Name:
+			o.add(child.Name, valueOf(child, ""))
+		default:
+			o.set(child.Name, valueOf(child, ""))
 		}
 	}
 	return o

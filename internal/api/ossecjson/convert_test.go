@@ -9,6 +9,7 @@ import (
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/installation/release"
 )
 
 // TestMain_Sections compares the conversion with the observed output of a Wazuh node
@@ -77,7 +78,7 @@ func TestMain_Sections(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			got, err := Main(parse(t, "<ossec_config>"+test.conf+"</ossec_config>"))
+			got, err := Main(release.Baseline, parse(t, "<ossec_config>"+test.conf+"</ossec_config>"))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -97,7 +98,7 @@ func TestMain_Roots(t *testing.T) {
 		"<OSSEC_CONFIG><global/></OSSEC_CONFIG>": `{"global":{}}`,
 		"<ossec_config><auth><aa>1</aa></auth></ossec_config><x/><ossec_config><auth><bb>1</bb></auth></ossec_config>": `{"auth":{"aa":"1","bb":"1"}}`,
 	} {
-		got, err := Main(parse(t, text))
+		got, err := Main(release.Baseline, parse(t, text))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -108,7 +109,7 @@ func TestMain_Roots(t *testing.T) {
 }
 
 func TestAgent(t *testing.T) {
-	items, err := Agent(parse(t, `<agent_config os="Linux" name="a"><syscheck><directories>/a</directories></syscheck></agent_config>`+
+	items, err := Agent(release.Baseline, parse(t, `<agent_config os="Linux" name="a"><syscheck><directories>/a</directories></syscheck></agent_config>`+
 		`<agent_config><client_buffer/></agent_config><agent_config name="a" os="Linux"><syscheck><directories>/b</directories></syscheck></agent_config>`))
 	if err != nil {
 		t.Fatal(err)
@@ -131,7 +132,7 @@ func TestMain_Refused(t *testing.T) {
 	}
 	for name, conf := range tests {
 		t.Run(name, func(t *testing.T) {
-			if _, err := Main(parse(t, "<ossec_config>"+conf+"</ossec_config>")); !fault.Has(err, fault.UnknownComponent) {
+			if _, err := Main(release.Baseline, parse(t, "<ossec_config>"+conf+"</ossec_config>")); !fault.Has(err, fault.UnknownComponent) {
 				t.Errorf("error %v, want 1101", err)
 			}
 		})
@@ -152,10 +153,10 @@ func FuzzMain(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if o, err := Main(roots); err == nil && !json.Valid(o.JSON()) {
+		if o, err := Main(release.Newest, roots); err == nil && !json.Valid(o.JSON()) {
 			t.Errorf("not JSON: %s", o.JSON())
 		}
-		items, err := Agent(roots)
+		items, err := Agent(release.Newest, roots)
 		if err != nil {
 			return
 		}
@@ -184,4 +185,26 @@ func compact(t *testing.T, o result.Object) string {
 		t.Fatal(err)
 	}
 	return b.String()
+}
+
+func TestMain_LaterReleases(t *testing.T) {
+	const conf = `<ossec_config><indexer><hosts><host>a</host><host>b</host></hosts><ssl><cas><ca>c</ca></cas><key>k</key></ssl></indexer>
+<localfile><filter field="F">x</filter><ignore>y</ignore></localfile><anti_tampering><p>yes</p></anti_tampering>
+<vulnerability-detector/><vulnerability-detection><a>1</a></vulnerability-detection><vulnerability-detection/><database_output/></ossec_config>`
+	const (
+		indexer = `{"indexer":{"hosts":["a","b"],"ssl":{"cas":[{"ca":["c"]}],"key":["k"]}},`
+		plain   = `"localfile":[{"filter":{"field":"F","item":"x"},"ignore":"y"}],`
+		lists   = `"localfile":[{"filter":[{"field":"F","item":"x"}],"ignore":["y"]}],`
+	)
+	for of, want := range map[release.Release]string{
+		release.Baseline:     `{` + plain + `"vulnerability-detector":{},"database_output":{}}`,
+		{Major: 4, Minor: 8}: indexer + plain + `"vulnerability-detection":{},"database_output":{}}`,
+		release.Newest:       indexer + lists + `"anti_tampering":{"p":"yes"},"vulnerability-detection":{}}`,
+	} {
+		got, err := Main(of, parse(t, conf))
+		var compact bytes.Buffer
+		if err != nil || json.Compact(&compact, got.JSON()) != nil || compact.String() != want {
+			t.Errorf("%v: %v\n got %s\nwant %s", of, err, got.JSON(), want)
+		}
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/installation/release"
 )
 
 // kind specifies how repeated sections are combined.
@@ -21,7 +22,7 @@ type sectionRule struct {
 	lists []string // options that are lists
 }
 
-// sectionRules lists the sections that the API shows. Other sections are omitted.
+// sectionRules lists the sections that the API of 4.7.5 shows. Other sections are omitted.
 var sectionRules = map[string]sectionRule{
 	"active-response": {kind: repeats},
 	"agentless":       {kind: repeats},
@@ -52,10 +53,32 @@ var sectionRules = map[string]sectionRule{
 	"vulnerability-detector": {lists: []string{"feed"}},
 }
 
+// ruleOf returns the rule of a section, if the API of the given release shows it.
+func ruleOf(of release.Release, section string) (rule sectionRule, known bool) {
+	rule, known = sectionRules[section]
+	switch section {
+	case "vulnerability-detection", "indexer":
+		return sectionRule{kind: replaces}, of.HasIndexer()
+	case "anti_tampering":
+		return sectionRule{kind: replaces}, of.HasUninstallRight()
+	case "vulnerability-detector":
+		known = !of.HasIndexer()
+	case "database_output":
+		known = of.HasDatabaseOutput()
+	case "localfile":
+		if of.HasLogFilters() {
+			rule.lists = []string{"filter", "ignore"}
+		}
+	}
+	return rule, known
+}
+
 // converters maps "section/option" to the conversion function, for the options that
 // need special handling.
 var converters = map[string]func(b *budget, into *object, option *ossecxml.Element){
 	"cluster/nodes":                   childTexts,
+	"cluster/haproxy_helper":          helper,
+	"indexer/hosts":                   childTexts,
 	"sca/policies":                    childTexts,
 	"labels/label":                    label,
 	"localfile/query":                 query,
@@ -171,6 +194,16 @@ func commaLists(b *budget, into *object, option *ossecxml.Element) {
 	into.set(option.Name, o)
 }
 
+// helper converts <haproxy_helper>, whose <excluded_nodes> is a list of texts.
+func helper(b *budget, into *object, option *ossecxml.Element) {
+	commaLists(b, into, option)
+	if o, ok := into.get(option.Name).(*object); ok && option.Child("excluded_nodes") != nil {
+		nodes := option.Child("excluded_nodes")
+		o.set(nodes.Name, []any{})
+		childTexts(b, o, nodes)
+	}
+}
+
 // provider converts a <provider>, collecting its <os> children in a list.
 func provider(_ *budget, into *object, option *ossecxml.Element) {
 	if value := valueOf(option, "os"); value != nil {
@@ -198,8 +231,8 @@ func (b *budget) split(text string, values int, f func(part string)) {
 	}
 }
 
-// Known reports whether the API shows the named section.
-func Known(section string) bool {
-	_, known := sectionRules[section]
+// Known reports whether the API of a release shows the named section.
+func Known(of release.Release, section string) bool {
+	_, known := ruleOf(of, section)
 	return known
 }

@@ -1,6 +1,10 @@
 package config
 
-import "time"
+import (
+	"time"
+
+	"testudo/internal/installation/release"
+)
 
 // Analysis holds the settings of event analysis, from ossec.conf and the internal
 // options analysisd.* (docs/analysis.md). They are read only if AnalysisEmbedded is
@@ -31,6 +35,8 @@ type Analysis struct {
 	Responses []ActiveResponse
 	Reported  ReportedSettings
 	Options   AnalysisOptions
+
+	Release *release.Current // see Config.HomeRelease; nil means 4.7.5
 }
 
 // EPSLimit is the events-per-second limit, from <limits><eps>. It allows at most

@@ -7,6 +7,7 @@ import "path/filepath"
 // if confFile can't be read or the cluster is disabled.
 func LoadAnalysis(home, confFile string) (a *Analysis, ok bool) {
 	c := Default(home)
+	c.findRelease()
 	conf := &report{file: confFile}
 	if conf.readClusterFile(c, nil) == nil || c.Cluster.Disabled {
 		return nil, false

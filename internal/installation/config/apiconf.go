@@ -40,6 +40,10 @@ type APIConf struct {
 		Requests      int `json:"max_request_per_minute"`
 	} `json:"access"`
 	Upload APIConfUpload `json:"upload_configuration"`
+
+	// The settings of later releases; see Shown.
+	Hosts     []string `json:"-"` // "host" if it is a list; Host is then its first item
+	LoginPool int      `json:"-"` // authentication_pool_size; 0 if it isn't set
 }
 
 // APIConfTLS is the "https" section of api.yaml. Key, Certificate and CA are paths that
@@ -87,6 +91,13 @@ type APIConfUpload struct {
 	Agents struct {
 		HigherVersions APIConfAllow `json:"allow_higher_versions"`
 	} `json:"agents"`
+
+	// The settings of later releases; see APIConf.Shown.
+	Indexer    APIConfAllow `json:"-"`
+	VirusTotal struct {
+		Allow        bool `json:"allow"`         // keys of free accounts
+		MinimumQuota int  `json:"minimum_quota"` // the hourly quota of such a key
+	} `json:"-"`
 }
 
 // APIConfCommands says whether an uploaded configuration may contain commands to
@@ -138,10 +149,11 @@ func defaultAPIConf() APIConf {
 	c.Upload.RemoteCommands.LocalFile = APIConfCommands{Allow: true, Exceptions: []string{}}
 	c.Upload.RemoteCommands.Module = APIConfCommands{Allow: true, Exceptions: []string{}}
 	c.Upload.Limits.EPS.Allow, c.Upload.Agents.HigherVersions.Allow = true, true
+	c.Upload.Indexer.Allow, c.Upload.VirusTotal.Allow, c.Upload.VirusTotal.MinimumQuota = true, true, 240
 	return c
 }
 
-// Address returns the HOST:PORT on which the API listens.
+// Address returns the first HOST:PORT on which the API listens.
 func (c *APIConf) Address() string { return net.JoinHostPort(c.Host, strconv.Itoa(c.Port)) }
 
 // URL returns the address at which a client on the same machine reaches the API.

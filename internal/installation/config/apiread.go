@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"testudo/internal/installation/release"
 )
 
 // ReadAPIConf reads api.yaml from the installation directory home, for callers that don't
@@ -19,6 +21,7 @@ import (
 // uploads. The error names the line of the first mistake.
 func ReadAPIConf(home string) (APIConf, error) {
 	c := &Config{Home: home, sources: map[string]string{}}
+	c.Installed, _ = release.Installed(home)
 	problems := c.readAPIFile(true)
 	return c.API, firstAPIError(problems)
 }
@@ -47,7 +50,7 @@ func (c *Config) ServesAPI() bool { return c.Runs(APIService) && c.APIError == n
 // readAPI sets c.API and c.APIError. Errors in api.yaml only turn the API off, so it
 // returns them as warnings.
 func (c *Config) readAPI() []Problem {
-	own := &Config{Home: c.Home, sources: map[string]string{}}
+	own := &Config{Home: c.Home, Installed: c.Installed, sources: map[string]string{}}
 	problems := own.readAPIFile(false)
 	c.API, c.APIError = own.API, firstAPIError(problems)
 	if !c.Runs(APIService) {
@@ -89,7 +92,11 @@ func (c *Config) apiRelations() (problems []Problem) {
 	if !c.API.DropRights { // the node's account can replace api.yaml, so the file must not grant root
 		note(SeverityWarning, "drop_privileges", "this option has no effect: the API runs as the node's user, which is root only if the node is started with -r")
 	}
-	if host, err := netip.ParseAddr(c.API.Host); !c.API.HTTPS.Enabled && c.API.Host != "localhost" && (err != nil || !host.IsLoopback()) {
+	isRemote := func(host string) bool {
+		address, err := netip.ParseAddr(host)
+		return host != "localhost" && (err != nil || !address.IsLoopback())
+	}
+	if !c.API.HTTPS.Enabled && slices.ContainsFunc(c.API.hosts(), isRemote) {
 		note(SeverityWarning, "https.enabled", "passwords and tokens cross the network unencrypted; turn HTTPS on, or set host to 127.0.0.1")
 	}
 	return problems
@@ -100,6 +107,9 @@ func (c *Config) apiRelations() (problems []Problem) {
 func (c *Config) readAPIFile(lenient bool) []Problem {
 	r := &report{file: filepath.Join(c.Home, APIConfPath)}
 	c.API = defaultAPIConf()
+	if c.Installed.HasAPIHostList() {
+		c.API.Hosts = allHosts()
+	}
 	defer c.resolveTLSFiles()
 	data, err := readSmall(r.file)
 	if err != nil {
@@ -119,6 +129,9 @@ func (c *Config) readAPIFile(lenient bool) []Problem {
 				f.min, f.max, f.check = math.Inf(-1), math.Inf(1), anyText
 			}
 		}
+		host := d.fields["host"]
+		delete(d.fields, "host")
+		d.special["host"] = func(n *node) { d.host(host, n) }
 		d.object(root, "")
 	}
 	api := &c.API
@@ -150,7 +163,8 @@ func (n *node) normalise() {
 }
 
 // resolveTLSFiles turns the names of the TLS files into paths. Wazuh looks for each name
-// in lower case; the name as written counts if only that file exists.
+// in lower case, or in later releases as written. The other form counts if only that file
+// exists.
 func (c *Config) resolveTLSFiles() {
 	exists := func(path string) bool {
 		_, err := os.Lstat(path)
@@ -159,7 +173,7 @@ func (c *Config) resolveTLSFiles() {
 	for _, name := range []*string{&c.API.HTTPS.Key, &c.API.HTTPS.Certificate, &c.API.HTTPS.CA} {
 		written := filepath.Join(c.Home, APITLSDir, filepath.Base(*name))
 		*name = filepath.Join(c.Home, APITLSDir, strings.ToLower(filepath.Base(*name)))
-		if written != *name && exists(written) && !exists(*name) {
+		if written != *name && exists(written) && (!exists(*name) || c.Installed.KeepsTLSNames()) {
 			*name = written
 		}
 	}
@@ -228,13 +242,14 @@ func apiFields() []field {
 		plain("drop_privileges", func(a *APIConf) any { return &a.DropRights }),
 		plain("experimental_features", func(a *APIConf) any { return &a.Experimental }),
 		number("max_upload_size", 0, 1<<50, func(a *APIConf) any { return &a.MaxUploadSize }),
+		number("authentication_pool_size", 1, 50, func(a *APIConf) any { return &a.LoginPool }),
 		number("intervals.request_timeout", 0, most, func(a *APIConf) any { return &a.Intervals.RequestTimeout }),
 		plain("https.enabled", func(a *APIConf) any { return &a.HTTPS.Enabled }),
 		text("https.key", checkTLSName, func(a *APIConf) any { return &a.HTTPS.Key }),
 		text("https.cert", checkTLSName, func(a *APIConf) any { return &a.HTTPS.Certificate }),
 		plain("https.use_ca", func(a *APIConf) any { return &a.HTTPS.UseCA }),
 		text("https.ca", checkTLSName, func(a *APIConf) any { return &a.HTTPS.CA }),
-		text("https.ssl_protocol", oneOfAnyCase("TLS", "TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"), func(a *APIConf) any { return &a.HTTPS.Protocol }),
+		text("https.ssl_protocol", oneOfAnyCase("TLS", "TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3", "auto"), func(a *APIConf) any { return &a.HTTPS.Protocol }),
 		plain("https.ssl_ciphers", func(a *APIConf) any { return &a.HTTPS.Ciphers }),
 		plain("logs.level", func(a *APIConf) any { return &a.Logs.Level }),
 		text("logs.format", oneOfAnyCase("plain", "json", "plain,json", "json,plain"), func(a *APIConf) any { return &a.Logs.Format }),
@@ -252,6 +267,9 @@ func apiFields() []field {
 		plain(upload+"remote_commands.wodle_command.allow", func(a *APIConf) any { return &a.Upload.RemoteCommands.Module.Allow }),
 		plain(upload+"limits.eps.allow", func(a *APIConf) any { return &a.Upload.Limits.EPS.Allow }),
 		plain(upload+"agents.allow_higher_versions.allow", func(a *APIConf) any { return &a.Upload.Agents.HigherVersions.Allow }),
+		plain(upload+"indexer.allow", func(a *APIConf) any { return &a.Upload.Indexer.Allow }),
+		plain(upload+"integrations.virustotal.public_key.allow", func(a *APIConf) any { return &a.Upload.VirusTotal.Allow }),
+		number(upload+"integrations.virustotal.public_key.minimum_quota", -most, most, func(a *APIConf) any { return &a.Upload.VirusTotal.MinimumQuota }),
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/release"
 )
 
 // Config is the whole configuration of a node. It does not change after Load.
@@ -15,6 +16,8 @@ type Config struct {
 	// ConfFile is the path of the ossec.conf that Load read. It is empty if the Config
 	// didn't come from Load.
 	ConfFile string
+	// Installed is the release of the Wazuh installation in the home; zero if there is none.
+	Installed release.Release
 	// Cluster is the <cluster> section of ossec.conf.
 	Cluster Cluster
 	// Items, Intervals and DistributedAPI come from cluster.json.

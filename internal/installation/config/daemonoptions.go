@@ -124,7 +124,7 @@ func (f *field) setOption(c *Config, text string) error {
 // doesn't call a name misspelt if it appears in the shipped file, which may come from a
 // Wazuh release with other options.
 func (o *optionFile) strayLines(values, shipped map[string]optionValue) {
-	known := append(slices.Clone(otherOptions), debugOption)
+	known := slices.Concat(otherOptions, ineffectiveOptions, []string{debugOption})
 	for _, f := range slices.Concat(optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields(), mailOptionFields(),
 		dailyOptionFields(), monitorOptionFields()) {
 		known = append(known, f.path)

@@ -68,6 +68,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	}
 	c.findDaemons(o.AsClusterd)
 	settings.readSettings(c) // read this first: it decides which services the node runs itself
+	c.findRelease()
 	installed.readClusterJSON(c, false)
 	own.readClusterJSON(c, true)
 	if lines := conf.readClusterFile(c, o.ConfText); lines != nil {
@@ -85,6 +86,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 		c.readLenientOptions(monitorOptionFields(), shipped, local)
 	}
 	c.readDaemonOptions(shipped, local)
+	c.laterOptions(local)
 
 	return c, slices.Concat(installed.problems, own.problems, c.clusterRelations(), conf.problems,
 		shipped.problems, local.problems, settings.problems, c.settingsRelations(), c.mastersRelations(),

@@ -13,6 +13,7 @@ type Notifications struct {
 	Mail         Mail
 	Integrations []Integration
 	Syslog       []SyslogOutput
+	Sockets      []SocketOutput
 	// Unusable lists the destinations that were left out because of a mistake in their
 	// settings. Such a mistake doesn't keep a node from starting.
 	Unusable []Problem
@@ -105,6 +106,13 @@ type SyslogOutput struct {
 	AlertFilter
 }
 
+// SocketOutput is a <socket> section that <forward_to> names.
+type SocketOutput struct {
+	Name   string
+	Path   string // relative to the installation directory
+	Stream bool   // <mode> is tcp; otherwise each alert is a datagram
+}
+
 func defaultNotifications() Notifications {
 	return Notifications{Mail: Mail{MaxPerHour: 12, StrictChecking: true, Grouping: true}}
 }
@@ -153,6 +161,9 @@ func (c *Config) explainNotifications(add func(path, value string)) {
 	}
 	for i := range n.Integrations {
 		add(numbered("integration", i), strconv.Quote(n.Integrations[i].Name)+n.Integrations[i].describe())
+	}
+	for i, out := range n.Sockets {
+		add(numbered("socket", i), fmt.Sprintf("%q location=%q stream=%t", out.Name, out.Path, out.Stream))
 	}
 	for i, out := range n.Syslog {
 		add(numbered("syslog_output", i), fmt.Sprintf("%q port=%d format=%s%s", out.Server, out.Port, out.Format, out.describe()))

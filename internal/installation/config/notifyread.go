@@ -52,6 +52,7 @@ func (d *daemonReader) notifications(roots []*ossecxml.Element) {
 		json: childText(global, "jsonout_output") != "no",
 		text: childText(global, "alerts_log") != "no" && childText(global, "custom_alert_output") == "",
 	}
+	d.laterSections(global, sections, files)
 	if d.config.Runs(MailService) {
 		d.mail(global, sections["email_alerts"], files)
 	}

@@ -12,21 +12,21 @@ import (
 // confRoot is the element that holds the sections of ossec.conf.
 const confRoot = "ossec_config"
 
-// knownSections are the sections of ossec.conf that any Wazuh 4.7.5 daemon reads.
-var knownSections = strings.Fields(`active-response agent-key-polling agent-upgrade agentless alerts auth client
+// knownSections are the sections of ossec.conf that any daemon of Wazuh 4.7.5 to 4.14 reads.
+var knownSections = strings.Fields(`active-response agent-key-polling agent-upgrade agentless alerts anti_tampering auth client
 	client_buffer cluster command database_output email_alerts fluent-forward gcp-bucket gcp-pubsub github global
-	integration labels localfile logging ms-graph office365 remote reports rootcheck rule_test ruleset sca socket
-	syscheck syslog_output task-manager vulnerability-detector wdb wodle`)
+	indexer integration labels localfile logging ms-graph office365 remote reports rootcheck rule_test ruleset sca socket
+	syscheck syslog_output task-manager vulnerability-detection vulnerability-detector wdb wodle`)
 
 // sharedOptions lists the valid options of those elements that several services read,
 // keyed by the element's path. The list is needed to detect unknown options, because
 // each service's reader knows only its own.
 var sharedOptions = map[string][]string{
 	"global": strings.Fields(`agents_disconnection_alert_time agents_disconnection_time alerts_log compress_alerts
-		custom_alert_output email_from email_idsname email_log_source email_maxperhour email_notification
-		email_reply_to email_to geoip6_db_path geoip_db_path geoipdb helo_server host_information integrity_checking
+		cti-url custom_alert_output email_from email_idsname email_log_source email_maxperhour email_notification
+		email_reply_to email_to forward_to geoip6_db_path geoip_db_path geoipdb helo_server host_information integrity_checking
 		jsonout_output limits logall logall_json max_output_size memory_size prelude_log_level prelude_output
-		prelude_profile queue_size rootkit_detection rotate_interval smtp_server stats white_list zeromq_client_cert
+		prelude_profile queue_size rootkit_detection rotate_interval smtp_server stats update_check white_list zeromq_client_cert
 		zeromq_output zeromq_server_cert zeromq_uri`),
 	"global.limits":     {"eps"},
 	"global.limits.eps": {"maximum", "timeframe"},

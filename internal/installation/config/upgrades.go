@@ -42,7 +42,7 @@ func (d *daemonReader) upgrades(modules, managers []*ossecxml.Element) {
 		r := reader(section, upgradeOptions)
 		u.Enabled = r.choice("enabled", "yes", "no") == "yes" && u.Enabled
 		u.Repository = cmp.Or(r.text("wpk_repository"), u.Repository)
-		u.ChunkSize = r.number("chunk_size", u.ChunkSize, 64, 32768)
+		u.ChunkSize = r.number("chunk_size", u.ChunkSize, 64, 60000)
 		u.Parallel = cmp.Or(r.number("max_threads", u.Parallel, 0, 256), runtime.NumCPU())
 	}
 	for _, section := range managers {

@@ -20,7 +20,9 @@ func (x *exam) api(ctx context.Context) {
 		return
 	}
 	settings := &x.cfg.API
-	x.port(ctx, "API", settings.Address(), Warning, "Stop the other program, or set another port in "+config.APIConfPath+".")
+	for _, port := range settings.Ports() {
+		x.port(ctx, "API", port.Address, Warning, "Stop the other program, or set another port in "+config.APIConfPath+".")
+	}
 	if !settings.HTTPS.Enabled {
 		return
 	}

@@ -1,0 +1,75 @@
+package managerapi
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
+)
+
+func TestUpdateConf_LaterRestrictions(t *testing.T) {
+	quotas := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		key := r.Header.Get("X-Apikey")
+		if key == "key-hangs-up" {
+			panic(http.ErrAbortHandler)
+		}
+		if quota, ok := map[string]int{"key-free": 240, "key-paid": 9000}[key]; ok && r.URL.Path == "/api/v3/users/"+key+"/overall_quotas" {
+			fmt.Fprintf(w, `{"data": {"api_requests_hourly": {"user": {"allowed": %d}}}}`, quota)
+		}
+	}))
+	defer quotas.Close()
+	const (
+		command = "<localfile><log_format>command</log_format><command>df</command></localfile>"
+		indexer = "<indexer><enabled>no</enabled></indexer>"
+	)
+	with := func(sections string) string { return conf("w3") + "<ossec_config>" + sections + "</ossec_config>" }
+	virusTotal := func(key string) string {
+		return command + indexer + "<integration><name>virustotal</name><api_key>" + key + "</api_key></integration>"
+	}
+	for _, test := range []struct {
+		of       release.Release
+		sections string
+		want     fault.Code
+	}{
+		{release.Baseline, command + indexer, fault.RemoteCommand},
+		{release.Newest, command + "<indexer>\n  <!-- off --><enabled>no</enabled>\n</indexer>", 0},
+		{release.Newest, strings.Replace(command, "df", "id", 1) + indexer, fault.RemoteCommand},
+		{release.Newest, command + indexer + `<wodle name="command"><command>id</command></wodle>`, fault.RemoteCommand},
+		{release.Newest, command, fault.ProtectedSection},
+		{release.Newest, command + indexer + "<auth><agents><allow_higher_versions>yes</allow_higher_versions></agents></auth>", fault.HigherVersions},
+		{release.Newest, virusTotal("key-paid"), 0},
+		{release.Newest, virusTotal("key-free"), fault.PublicVirusTotal},
+		{release.Newest, virusTotal("key-unknown"), fault.VirusTotalCheck},
+		{release.Newest, virusTotal("key-hangs-up"), fault.VirusTotalCheck},
+	} {
+		h := newFixture(t)
+		h.uninstallExecutor()
+		h.build(Config{Release: release.NewCurrent(test.of), VirusTotalURL: quotas.URL})
+		h.write(config.ConfPath, with(command+indexer))
+		h.write(config.APIConfPath, `upload_configuration: {remote_commands: {localfile: {allow: no}, wodle_command: {allow: no}},
+  agents: {allow_higher_versions: {allow: no}}, indexer: {allow: no}, integrations: {virustotal: {public_key: {allow: no}}}}`)
+		outcome := h.update(with(test.sections))
+		if test.want == 0 {
+			if h.read(config.ConfPath) != with(test.sections) {
+				t.Errorf("%s: %s", test.sections, outcome.JSON())
+			}
+		} else if got := h.failure(outcome); got.Code != test.want || strings.Contains(got.Error(), "key-") {
+			t.Errorf("%s: %v, want error %d", test.sections, got, test.want)
+		}
+	}
+}
+
+func TestStatus_WithoutRemovedDaemon(t *testing.T) {
+	h := newFixture(t)
+	for _, of := range []release.Release{release.Baseline, release.Newest} {
+		h.build(Config{Release: release.NewCurrent(of)})
+		if got := h.items(h.call("wazuh.manager.get_status", `{}`)); strings.Contains(got, "wazuh-dbd") != (of == release.Baseline) {
+			t.Errorf("%v: %s", of, got)
+		}
+	}
+}

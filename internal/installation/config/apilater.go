@@ -1,0 +1,105 @@
+package config
+
+import (
+	"cmp"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"testudo/internal/installation/release"
+)
+
+// maxAPIHosts bounds the list "host" in api.yaml.
+const maxAPIHosts = 16
+
+// allHosts is the default of "host" in the releases in which it is a list.
+func allHosts() []string { return []string{"0.0.0.0", "::"} }
+
+// APIPort is an address on which the API listens, in the terms of net.Listen.
+type APIPort struct{ Network, Address string }
+
+// Ports returns the addresses on which the API listens; there is at least one.
+func (c *APIConf) Ports() []APIPort {
+	port := strconv.Itoa(c.Port)
+	if slices.Contains(c.Hosts, "0.0.0.0") && slices.Contains(c.Hosts, "::") {
+		return []APIPort{{"tcp", ":" + port}} // works on a machine without IPv6 too
+	}
+	var ports []APIPort
+	for _, host := range c.hosts() {
+		p := APIPort{"tcp", net.JoinHostPort(host, port)}
+		if ip := net.ParseIP(host); ip.To4() != nil {
+			p.Network = "tcp4" // otherwise 0.0.0.0 would accept IPv6 too
+		} else if ip != nil && len(c.Hosts) > 0 {
+			p.Network = "tcp6"
+		}
+		if !slices.Contains(ports, p) {
+			ports = append(ports, p)
+		}
+	}
+	return ports
+}
+
+func (c *APIConf) hosts() []string {
+	if len(c.Hosts) > 0 {
+		return c.Hosts
+	}
+	return []string{c.Host}
+}
+
+// host applies "host", which is one name or a list of names.
+func (d *decoder) host(single *field, n *node) {
+	api := &d.config.API
+	hosts, isList := n.texts()
+	api.Hosts = nil
+	switch {
+	case !isList:
+		d.field(single, n)
+	case len(hosts) == 0 || len(hosts) > maxAPIHosts:
+		d.errorf(n.line, "host", "must list 1 to %d addresses", maxAPIHosts)
+	default:
+		for i, host := range hosts {
+			if err := single.check(host); err != nil {
+				d.errorf(n.list[i].line, "host", "%s", err)
+				return
+			}
+			hosts[i] = strings.ToLower(host)
+		}
+		d.field(single, n.list[0])
+		api.Hosts = hosts
+	}
+}
+
+// Shown returns the settings as the API of a release shows them, ready for encoding/json.
+func (c *APIConf) Shown(r release.Release) any {
+	type upload struct {
+		APIConfUpload
+		Indexer      APIConfAllow `json:"indexer"`
+		Integrations any          `json:"integrations"`
+	}
+	if !r.HasIndexer() {
+		return c
+	}
+	shown := struct {
+		Host any `json:"host"`
+		APIConf
+		Cache     any    `json:"cache,omitempty"`
+		LoginPool int    `json:"authentication_pool_size,omitempty"`
+		Upload    upload `json:"upload_configuration"`
+	}{Host: c.Host, APIConf: *c, Upload: upload{
+		c.Upload, c.Upload.Indexer, map[string]any{"virustotal": map[string]any{"public_key": c.Upload.VirusTotal}},
+	}}
+	if r.HasAPIHostList() {
+		shown.Host = c.hosts()
+	}
+	if r.HasAPICache() {
+		shown.Cache = c.Cache
+	}
+	if r.HasLoginPool() {
+		shown.LoginPool = cmp.Or(c.LoginPool, 2)
+	}
+	if r.HasAutoTLS() && c.HTTPS.Protocol == defaultAPIConf().HTTPS.Protocol { // a value from the file is in lower case
+		shown.HTTPS.Protocol = "auto"
+	}
+	return shown
+}
