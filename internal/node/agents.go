@@ -12,6 +12,7 @@ import (
 	"testudo/internal/agents/inventory"
 	"testudo/internal/agents/reconcile"
 	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/wdbhttp"
 	"testudo/internal/cluster/agentgroups"
 	"testudo/internal/cluster/agentinfo"
 	"testudo/internal/files/filetree"
@@ -45,6 +46,7 @@ type agents struct {
 	queries    requester         // runs queries written in the wazuh-db socket protocol
 	tasks      wdb.EmbeddedTasks // the task database, if the agent database is embedded
 	listener   *unixsock.Listener
+	http       *wdbhttp.Server       // nil if the database is external
 	reconciler *reconcile.Reconciler // nil if the database is external
 }
 
@@ -110,6 +112,10 @@ func (n *Node) addAgents(ctx context.Context, o Options) error {
 	store := n.agents.store
 	n.group.Add("agent database", store.Run)
 	n.group.Add("agent database socket", func(ctx context.Context) error { return socket.Serve(ctx, listener) })
+	n.agents.http = wdbhttp.NewServer(store, wdbhttp.Options{
+		Path: filepath.Join(n.cfg.Home, wdbhttp.Socket), UID: o.UID, GID: o.GID, Release: n.releases.stored, Log: n.log, Health: n.board,
+	})
+	n.group.Add("agent database HTTP socket", n.agents.http.Run)
 	n.group.Add("agent database backups", store.RunBackups)
 	n.group.Add("agent database upgrades", store.RunUpgrades)
 	n.agents.reconciler = n.reconciler()

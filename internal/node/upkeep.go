@@ -40,6 +40,7 @@ func (n *Node) sockets() (all []upkeep.Socket) {
 	}
 	if n.agents.listener != nil {
 		add("services.agentdb", home.DatabaseDaemon, n.agents.listener)
+		add("services.agentdb", home.DatabaseDaemon, n.agents.http.Sockets()...)
 	}
 	if n.enrol.socket != nil {
 		add("services.enrolment", home.EnrolmentDaemon, n.enrol.socket.Named())
