@@ -12,7 +12,7 @@ umask: 0o022
 description: |-
   Cluster of security monitoring nodes
   Agents connect to any node; their events become alerts. Testudo speaks the
-  protocols of Wazuh 4.7.5 and reads its configuration and rules.
+  protocols of Wazuh 4.7 to 4.14 and reads its configuration and rules.
 
 # Nothing is below /var/ossec, so no file conflicts with wazuh-manager.
 contents:

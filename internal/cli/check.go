@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
 )
@@ -49,6 +50,26 @@ func (e *env) check(cfg *config.Config, problems []config.Problem, settings, asJ
 	return err
 }
 
+// effectiveSettings returns every setting. The releases with which the node starts follow
+// the setting version.
+func effectiveSettings(cfg *config.Config) []config.Setting {
+	settings := cfg.Explain()
+	at := slices.IndexFunc(settings, func(s config.Setting) bool { return s.Path == "version" })
+	choice, err := release.Choose(cfg.Home, cfg.Testudo.Version)
+	if at < 0 || err != nil {
+		return settings
+	}
+	presented := config.Setting{Path: "version.presented", Value: choice.Presented.String(), Source: choice.Source.Phrase()}
+	stored := config.Setting{Path: "version.stored", Value: choice.Stored().String(), Source: presented.Source}
+	if choice.Source == release.FromLastRun {
+		presented.Source, stored.Source = release.SavedPath, release.SavedPath
+	}
+	if choice.Stored() != choice.Presented {
+		stored.Source = release.FromInstallation.Phrase()
+	}
+	return slices.Insert(settings, at+1, presented, stored)
+}
+
 func (e *env) checkJSON(cfg *config.Config, problems []config.Problem, settings bool) error {
 	report := checkReport{OK: !config.HasErrors(problems), Home: cfg.Home, Problems: []checkProblem{}}
 	for _, p := range problems {
@@ -57,7 +78,7 @@ func (e *env) checkJSON(cfg *config.Config, problems []config.Problem, settings 
 		})
 	}
 	if settings {
-		for _, s := range cfg.Explain() {
+		for _, s := range effectiveSettings(cfg) {
 			report.Settings = append(report.Settings, checkSetting{s.Path, s.Value, s.Source})
 		}
 	}
@@ -66,7 +87,7 @@ func (e *env) checkJSON(cfg *config.Config, problems []config.Problem, settings 
 
 func (e *env) checkText(cfg *config.Config, problems []config.Problem, settings bool) error {
 	if settings {
-		explained := cfg.Explain()
+		explained := effectiveSettings(cfg)
 		rows := make([][]string, 0, len(explained))
 		for _, s := range explained {
 			rows = append(rows, []string{s.Path, s.Value, s.Source})

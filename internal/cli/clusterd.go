@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/release"
 	"testudo/internal/node"
 	"testudo/internal/platform/buildinfo"
 )
@@ -48,8 +49,8 @@ func (e *env) clusterd(name string) error {
 	case c.SSL:
 		return usageError{text: "there is no TLS on the cluster's port here (--ssl); all traffic is encrypted with the cluster's key, and a tunnel can carry it"}
 	case c.Version:
-		_, err := fmt.Fprintf(e.out, "%s (Testudo) %s\nCluster protocol %s\nBy the authors of Testudo\nApache License 2.0\n",
-			name, buildinfo.Version(), config.Default("").Testudo.Version)
+		_, err := fmt.Fprintf(e.out, "%s (Testudo) %s\nCluster protocol %s to %s\nBy the authors of Testudo\nApache License 2.0\n",
+			name, buildinfo.Version(), release.Oldest, release.Newest)
 		return err
 	}
 	return e.runClusterd(name, c)

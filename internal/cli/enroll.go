@@ -18,7 +18,7 @@ import (
 
 // enrollCmd asks a server for a key, as an agent does.
 type enrollCmd struct {
-	Server       string        `required:"" placeholder:"ADDR[:PORT]" help:"Address of any Testudo or Wazuh 4.7.5 node. Default port: 1515."`
+	Server       string        `required:"" placeholder:"ADDR[:PORT]" help:"Address of any Testudo or Wazuh node. Default port: 1515."`
 	Name         string        `help:"Name of the agent. Default: the name of this machine."`
 	Group        []string      `placeholder:"NAME" help:"Groups of the agent."`
 	Address      string        `placeholder:"ADDR" help:"Address that the agent may connect from: an address, a network, any, or src for the one that the server sees."`

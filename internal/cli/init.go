@@ -13,6 +13,7 @@ import (
 	"testudo/internal/api/userdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/release"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/textfile"
@@ -33,6 +34,7 @@ type initCmd struct {
 	Enrol   int    `name:"enrol-port" default:"1515" placeholder:"PORT" help:"Port for agent enrolment; 0 disables it. Default: 1515."`
 	Agents  *int   `name:"agent-port" placeholder:"PORT" help:"Port for agent connections; 0 disables it. Default: 1514, or a free one if the cluster is on loopback and --enrol-port isn't 1515."`
 	API     *int   `name:"api-port" placeholder:"PORT" help:"Port of the HTTP API and the page; 0 disables them. Default: 55000, or a free one as for --agent-port. With --force, adds the API to an existing home."`
+	Version string `default:"auto" placeholder:"VERSION" help:"Wazuh version that the node presents, such as 4.14.7. Default: auto, which follows the cluster."`
 	Force   bool   `help:"Add missing files to a non-empty directory; existing files are kept. A home with etc/ossec.conf needs no other flags."`
 	JSON    bool   `name:"json" help:"Write JSON."`
 
@@ -73,6 +75,9 @@ func (c *initCmd) Validate() error {
 	}
 	if c.API != nil && (*c.API < 0 || *c.API > 65535) {
 		return fmt.Errorf("--api-port: %d is not a valid port", *c.API)
+	}
+	if r, err := release.Parse(c.Version); c.Version != release.Auto && (err != nil || !r.IsSupported()) {
+		return fmt.Errorf("--version: give auto or a version such as %s; Testudo supports %s", release.Newest, release.SupportedRange)
 	}
 	_, err := c.list()
 	return err
@@ -159,7 +164,7 @@ func (c *initCmd) create(ctx context.Context, dir string, force bool) (home.Repo
 	}
 	spec := home.Spec{
 		Role: c.Role, Name: c.Name, Cluster: c.Cluster, Key: key, Master: c.Master, Port: c.Port, Bind: c.Bind, Metrics: c.Metrics,
-		EnrolPort: portOrNone(c.Enrol), AgentPort: agents, APIPort: api,
+		EnrolPort: portOrNone(c.Enrol), AgentPort: agents, APIPort: api, Version: c.Version,
 	}
 	if err := c.addTo(&spec, dir); err != nil {
 		return home.Report{}, err

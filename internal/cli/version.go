@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"runtime"
 
-	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/buildinfo"
 )
 
@@ -16,18 +16,21 @@ type versionCmd struct {
 // versionReport is the JSON output of "testudo version".
 type versionReport struct {
 	buildinfo.Info
-	Protocol string `json:"protocol"` // the version announced to other nodes; etc/testudo.yaml can override it
-	Platform string `json:"platform"`
+	Protocol string          `json:"protocol"` // the version that a node presents by default
+	Oldest   release.Release `json:"oldest_protocol"`
+	Newest   release.Release `json:"newest_protocol"` // the last one that was tested
+	Platform string          `json:"platform"`
 }
 
 // Run prints the version and build information.
 func (c *versionCmd) Run(e *env) error {
 	r := versionReport{
-		Info: buildinfo.Read(), Protocol: config.Default("").Testudo.Version, Platform: runtime.GOOS + "/" + runtime.GOARCH,
+		Info: buildinfo.Read(), Protocol: release.Baseline.String(), Oldest: release.Oldest, Newest: release.Newest,
+		Platform: runtime.GOOS + "/" + runtime.GOARCH,
 	}
 	if c.JSON {
 		return writeJSON(e.out, r)
 	}
-	_, err := fmt.Fprintf(e.out, "testudo %s, cluster protocol %s, %s, %s\n", r.Info, r.Protocol, r.Go, r.Platform)
+	_, err := fmt.Fprintf(e.out, "testudo %s, cluster protocol %s to %s, %s, %s\n", r.Info, r.Oldest, r.Newest, r.Go, r.Platform)
 	return err
 }

@@ -38,6 +38,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.sockets()
 		c.enrolment()
 		c.masters()
+		c.version()
 		c.ruleset()
 		c.notifications()
 		c.httpAPI(time.Now())

@@ -48,12 +48,15 @@ func (n *Node) buildMaster(ctx context.Context, r *role, spec roleSpec) error {
 	if err := n.takeOver(ctx, r, spec); err != nil {
 		return err
 	}
+	if err := n.masterVersion(ctx, spec.lease); err != nil {
+		return err
+	}
 	agents := n.masterAgents(r)
 	api, err := n.masterAPI(r)
 	if err != nil {
 		return err
 	}
-	return n.masterCluster(ctx, r, slices.Concat(agents, []member.Exchange{r.master.files, n.failover.Announcer()}, api, n.masterSightings()))
+	return n.masterCluster(ctx, r, spec.lease, slices.Concat(agents, []member.Exchange{r.master.files, n.failover.Announcer()}, api, n.masterSightings()))
 }
 
 // takeOver opens the master's stores. With a lease, each adopts the ledger, which is why
@@ -215,12 +218,17 @@ func (n *Node) masterAgents(r *role) []member.Exchange {
 	return []member.Exchange{m.reports, m.groups}
 }
 
+// settleRetries is how many times the workers may try to connect before a new master takes
+// them for complete.
+const settleRetries = 3
+
 // masterCluster builds the part that admits workers and runs the exchanges with each.
-func (n *Node) masterCluster(ctx context.Context, r *role, exchanges []member.Exchange) (err error) {
+func (n *Node) masterCluster(ctx context.Context, r *role, lease ledger.Lease, exchanges []member.Exchange) (err error) {
 	m, cfg := r.master, n.cfg
 	own, set := cfg.Intervals.Master, cfg.Testudo
 	m.member = member.NewMaster(member.MasterConfig{
-		NodeName: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Release: n.releases.presented,
+		NodeName: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name,
+		Chooser: n.releases.chooser, Commit: commitVersion(lease), Settle: settleRetries * cfg.Intervals.Worker.ConnectionRetry,
 		Session: n.sessionConfig(int64(n.metadataLimit())),
 		Limits: member.AdmissionLimits{
 			Connections: set.Limits.Connections, PerAddress: set.Limits.ConnectionsPerAddress,

@@ -16,6 +16,7 @@ func (n *Node) publishRole() {
 	status.Publish(r, "", func() identity {
 		return identity{n.cfg.Cluster.NodeName, string(latest().name), n.releases.presented.Get().String(), n.ready()}
 	})
+	status.Publish(r, "", n.versionStatus)
 	status.Publish(r, "", func() masterStatus { return latest().master.status() })
 	status.Publish(r, "", func() status.Measurer {
 		if m := latest().master; m != nil {

@@ -149,9 +149,7 @@ func (n *Node) workerCluster(r *role, exchanges []member.Exchange) {
 	w, cfg := r.worker, n.cfg
 	own, set := cfg.Intervals.Worker, cfg.Testudo
 	w.member = member.NewWorker(member.WorkerConfig{
-		Hello: session.Hello{
-			Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker), Version: n.releases.presented.Get().String(),
-		},
+		Hello: session.Hello{Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker)}, Chooser: n.releases.chooser,
 		Master: cfg.Cluster.MasterAddress(), Port: cfg.Cluster.Port, Finder: n.failover.Follower(),
 		Session:   n.sessionConfig(int64(set.Limits.BundleBytes)),
 		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry,

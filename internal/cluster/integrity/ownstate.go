@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/session"
 	"testudo/internal/files/manifest"
 )
 
@@ -13,14 +14,18 @@ import (
 type ownState struct {
 	states States
 
-	mu   sync.Mutex
-	node filestate.NodeState
+	mu      sync.Mutex
+	node    filestate.NodeState
+	session *session.Session // the latest; it has the worker's version, which may change
 }
 
 func (l *ownState) update(change func(*filestate.NodeState)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	change(&l.node)
+	if l.session != nil {
+		l.node.Version = l.session.Worker().Version
+	}
 	l.states.SetNode(l.node)
 }
 
@@ -29,7 +34,8 @@ func (l *ownState) update(change func(*filestate.NodeState)) {
 func (c *workerSession) connected() (left func()) {
 	l := &c.w.state
 	l.update(func(n *filestate.NodeState) {
-		n.Node, n.Role, n.Version, n.Address = c.w.cfg.Node, "worker", c.s.Worker().Version, c.s.LocalAddr()
+		l.session = c.s
+		n.Node, n.Role, n.Address = c.w.cfg.Node, "worker", c.s.LocalAddr()
 		n.Connected, n.ConnectedSince = true, c.s.Opened()
 	})
 	return func() {

@@ -26,7 +26,7 @@ func (c *masterSession) arrived() {
 		address = host
 	}
 	c.updateNode(func(n *filestate.NodeState) {
-		*n = filestate.NodeState{Node: w.Name, Role: "worker", Version: w.Version, Address: address, Connected: true, ConnectedSince: time.Now()}
+		*n = filestate.NodeState{Node: w.Name, Role: "worker", Address: address, Connected: true, ConnectedSince: time.Now()}
 	})
 }
 
@@ -41,6 +41,7 @@ func (c *masterSession) updateNode(change func(*filestate.NodeState)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	change(&c.node)
+	c.node.Version = c.s.Worker().Version // a Testudo worker may take another one
 	c.m.cfg.States.SetNode(c.node)
 }
 
@@ -54,7 +55,7 @@ func (c *masterSession) inStep(g *generation) {
 	c.failed, c.pending, c.behind = nil, nil, time.Time{}
 	c.faults.Clear()
 	n := &c.node
-	n.LastCheck, n.Files, n.ManifestSum = now, g.manifest.Len(), g.manifest.Sum()
+	n.Version, n.LastCheck, n.Files, n.ManifestSum = c.s.Worker().Version, now, g.manifest.Len(), g.manifest.Sum()
 	if shows := (snapshotID{g.number, c.m.cfg.States.Epoch()}); c.recorded != shows {
 		c.recorded = shows
 		n.InStepSince = now

@@ -58,7 +58,7 @@ func TestARefusalPassesTheRelay(t *testing.T) {
 	inWorld(t, func(w world) {
 		w.lead(w.start("a"), 1)
 		w.start("b").Follow(1, "a:1516")
-		w.worker("w1", "b").Refused("hello", "w1 wazuh worker 4.7.4", "3031")
+		w.worker("w1", "b").Refused("hello", "w1 wazuh worker 4.3.11", "3031")
 	})
 }
 

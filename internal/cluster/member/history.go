@@ -97,6 +97,13 @@ func (m *Master) Absent() []Departure {
 	return list
 }
 
+// departures returns a copy of the table of disconnected workers.
+func (m *history) departures() map[string]Departure {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return maps.Clone(m.departed)
+}
+
 // Refused returns the last refused hello with this name. An accepted hello clears it.
 func (m *Master) Refused(name string) (r Refusal, ok bool) {
 	m.history.mu.Lock()
@@ -144,7 +151,7 @@ func (m *history) left(w *member, err error, silence time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	d := Departure{
-		Name: w.name, Version: w.hello.Version, Address: w.address, Connected: w.connected, Ended: time.Now(), Fault: numbered(err),
+		Name: w.name, Version: w.presents(), Address: w.address, Connected: w.connected, Ended: time.Now(), Fault: numbered(err),
 	}
 	switch {
 	case errors.Is(err, errSilent):

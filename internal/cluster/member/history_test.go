@@ -57,12 +57,12 @@ func TestMaster_RemembersWhomItRefused(t *testing.T) {
 		first := time.Now()
 		for range 3 {
 			g := w.dial("10.0.0.3")
-			g.Ask("hello", "w1 wazuh worker 4.7.4")
+			g.Ask("hello", "w1 wazuh worker 4.3.11")
 			g.Close()
 			time.Sleep(time.Second)
 		}
 		r, known := w.Refused("w1")
-		if !known || r.Times != 3 || r.Address != "10.0.0.3" || r.Version != "4.7.4" || r.Cluster != "wazuh" || r.Fault.Code != fault.WrongVersion ||
+		if !known || r.Times != 3 || r.Address != "10.0.0.3" || r.Version != "4.3.11" || r.Cluster != "wazuh" || r.Fault.Code != fault.WrongVersion ||
 			!r.Since.Equal(first) || !r.Last.Equal(first.Add(2*time.Second)) {
 			t.Errorf("%+v, %v", r, known)
 		}
@@ -102,7 +102,7 @@ func TestMemory_Bound(t *testing.T) {
 		m := newHistory()
 		for i := range 2 * maxRemembered {
 			name := fmt.Sprint("w", i)
-			m.left(&member{name: name}, nil, 0)
+			m.left(&member{name: name, session: new(session.Session)}, nil, 0)
 			m.refuse(session.Hello{Name: name, Cluster: strings.Repeat("c", 1000)}, "a", fault.New(fault.WrongCluster, nil))
 			m.stranger(name, errors.New("x"))
 			m.stranger(name, &wire.RefusedError{Command: "hello", Reason: wire.ReasonToken})
@@ -148,7 +148,7 @@ func TestWorker_ProblemHasItsNumber(t *testing.T) {
 		code   fault.Code
 		text   string
 	}{
-		"refused":   {func(c *WorkerConfig) { c.Hello.Version = "4.7.4" }, fault.WrongVersion, "the master refuses this worker: Error 3031"},
+		"refused":   {func(c *WorkerConfig) { c.Hello.Version = "4.3.11" }, fault.WrongVersion, "the master refuses this worker: Error 3031"},
 		"other key": {func(c *WorkerConfig) { c.Session.Key, _ = wire.NewKey(strings.Repeat("x", 32)) }, 0, "without a reply"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -63,7 +63,7 @@ func TestHostile_Row04_CommandsBeforeHello(t *testing.T) {
 func TestHostile_Row05_RefusedHelloLeavesNoName(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		for _, hello := range []string{"w1 other worker 4.7.5", "w1 wazuh worker 4.7.4", "w1 wazuh worker"} {
+		for _, hello := range []string{"w1 other worker 4.7.5", "w1 wazuh worker 4.3.11", "w1 wazuh worker"} {
 			g := w.dial("10.0.0.3")
 			if name, _ := g.Ask("hello", hello); name != "err" {
 				t.Errorf("%s: %s", hello, name)

@@ -34,6 +34,13 @@ type MasterConfig struct {
 	MaxSilence   time.Duration // a worker that is silent for longer is disconnected; 0 means two minutes
 	ProbeTimeout time.Duration // when a worker reconnects, how long its old connection has to answer; 0 means 5 s
 
+	// Chooser, if set, takes the place of Release. Workers may then follow the master's
+	// version, and the master follows theirs unless its own is fixed.
+	Chooser *release.Chooser
+	Settle  time.Duration // how long after its start a master waits for workers before it rises; 0 means 30 s
+	// Commit, if set, must succeed before the master presents a new version.
+	Commit func(context.Context, release.Release) error
+
 	Log     *slog.Logger
 	Metrics *status.Registry
 }
@@ -47,6 +54,7 @@ type Master struct {
 	untested  sync.Once // of warnOfUntested
 	members   registry
 	history   history
+	rise      rise
 }
 
 // NewMaster returns a master that runs the given protocols (see [Exchange]) with each
@@ -59,7 +67,16 @@ func NewMaster(cfg MasterConfig, exchanges ...Exchange) *Master {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	shareTokens(&cfg.Session)
+	cfg.Settle = orDefault(cfg.Settle, 30*time.Second)
+	followers := make(map[string]bool)
+	if cfg.Chooser != nil {
+		cfg.Release, cfg.Session.Release = cfg.Chooser.Presented, cfg.Chooser.Presented
+		for _, name := range cfg.Chooser.Followers() {
+			followers[name] = true
+		}
+	}
 	return &Master{
+		rise:      rise{followers: followers},
 		cfg:       cfg,
 		exchanges: exchanges,
 		admission: admission{limits: cfg.Limits},
@@ -98,6 +115,9 @@ func (m *Master) Serve(ctx context.Context, ln net.Listener) error {
 	stop := context.AfterFunc(ctx, func() { _ = ln.Close() })
 	defer stop()
 	conns.Go(func() { m.checkKeepAlives(ctx) })
+	if m.cfg.Chooser != nil {
+		conns.Go(func() { m.followWorkers(ctx) })
+	}
 
 	pause := backoff.NewExponentialBackOff()
 	pause.InitialInterval, pause.MaxInterval = 5*time.Millisecond, time.Second
@@ -196,6 +216,7 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 	}
 	v.known()
 	m.history.welcome(w)
+	m.takeFirstVersion(ctx, h)
 	m.warnOfUntested(h)
 	m.serveMember(ctx, w, h)
 }
@@ -206,6 +227,9 @@ func (m *Master) serveMember(ctx context.Context, w *member, h session.Hello) {
 	mux := session.NewMux()
 	mux.HandleControl("echo-c", w.keepAlive)
 	work := offerAll(m.exchanges, s, mux)
+	if m.cfg.Chooser != nil {
+		work = append(work, m.offerVersion(s, mux))
+	}
 	s.Establish(h, mux, m.memberLog(h.Name))
 	if err := s.Welcome(h); err != nil {
 		s.Close(err) // s.Run below is still needed to clean up the session

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -51,6 +52,9 @@ type probe struct {
 func newMember(h session.Hello, s *session.Session) *member {
 	return &member{name: h.Name, hello: h, address: hostOf(s.RemoteAddr()), session: s, connected: time.Now(), gone: make(chan struct{})}
 }
+
+// presents returns the worker's version, which may have changed since its hello.
+func (w *member) presents() string { return cmp.Or(w.session.ChangedVersion(), w.hello.Version) }
 
 func (w *member) keepAlive(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	w.echoed.Store(time.Now().UnixNano())
@@ -149,7 +153,7 @@ func (r *registry) list() []Member {
 	list := make([]Member, 0, len(all))
 	for _, w := range all {
 		m := Member{
-			Name: w.name, Type: w.hello.Type, Version: w.hello.Version,
+			Name: w.name, Type: w.hello.Type, Version: w.presents(),
 			Address: w.address, Connected: w.connected,
 			Testudo: w.session.PeerIsTestudo(),
 		}

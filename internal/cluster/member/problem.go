@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"testudo/internal/cluster/session"
@@ -50,6 +51,9 @@ func (w *Worker) recordDialError(err error) {
 func (w *Worker) recordSessionEnd(err error, try *attempt) {
 	var remote *session.RemoteError
 	switch {
+	case try.isWrongVersion() && errors.As(try.refused, &remote):
+		fact, remedy := w.versionAdvice(try)
+		w.fail("the master refuses this worker: "+remote.Error()+"; "+fact, strings.ToUpper(remedy[:1])+remedy[1:]+".", remote.Fault)
 	case errors.As(try.refused, &remote):
 		w.fail("the master refuses this worker: "+remote.Error(), remote.Fault.Code.Advice(), remote.Fault)
 	case try.refused != nil:

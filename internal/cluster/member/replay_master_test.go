@@ -115,6 +115,11 @@ func playErrors(r *replay, base string) {
 		}
 		r.wantEnd()
 		return
+	case strings.Contains(base, "wrong-version"): // 4.7.4, which our master accepts
+		if got := r.play(first); got.Command != "ok" {
+			r.t.Errorf("%q was answered %s %q", first.Payload, got.Command, got.Payload)
+		}
+		return
 	case strings.Contains(base, "split-in-two"):
 		playChunks(r, base)
 		return

@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -28,6 +29,9 @@ type WorkerConfig struct {
 	KeepAlive time.Duration // time between keep-alives; 0 means a minute
 	MaxFailed int           // disconnect after this many failed keep-alives in a row; at least 1
 	Retry     time.Duration // longest pause before connecting again; 0 means 10 s
+
+	// Chooser, if set, decides the version in Hello, and learns the master's.
+	Chooser *release.Chooser
 
 	// Finder, if set, chooses the address of each attempt.
 	Finder Finder
@@ -52,6 +56,7 @@ type Worker struct {
 	route     atomic.Pointer[Route]
 
 	masterLeft time.Time // when the master last closed a session; used only by Run
+	search     search    // changed only by Run, between sessions
 }
 
 // NewWorker returns a worker that runs the given protocols (see Exchange) on each
@@ -101,7 +106,12 @@ func (w *Worker) Run(ctx context.Context) error {
 			w.resetPause(pause, term)
 			lastTerm = term
 		}
-		if !moved {
+		switch {
+		case moved:
+		case w.search.hurry:
+			w.search.hurry = false
+			w.wait(ctx, w.cfg.Retry/10)
+		default:
 			w.wait(ctx, min(pause.NextBackOff(), w.cfg.Retry))
 		}
 	}
@@ -127,6 +137,16 @@ type attempt struct {
 	welcome  bool          // the master has accepted our hello
 	refused  error         // the error of a refused or unanswered hello
 	held     bool          // the peer closed the connection after at least heldTime, without an answer
+
+	hello   session.Hello
+	master  release.Release // the version that a master named after error 3031; otherwise zero
+	hopeful bool            // after error 3031, the worker has another version to try
+}
+
+// isWrongVersion reports whether the master answered the hello with error 3031.
+func (a *attempt) isWrongVersion() bool {
+	remote, ok := errors.AsType[*session.RemoteError](a.refused)
+	return ok && remote.Fault.Code == fault.WrongVersion
 }
 
 // heldTime tells two reasons for an unanswered hello apart. A master that can't decrypt it
@@ -140,6 +160,7 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	address := w.MasterAddress()
 	conn, err := w.cfg.Dial(ctx, address)
 	if err != nil {
+		w.search = search{} // the master may come back with any version
 		if ctx.Err() == nil {
 			w.recordDialError(err)
 			w.unreachable(dialLine(err, w.cfg.Retry), slog.String("master", address))
@@ -152,8 +173,9 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 		return session.Reply{Command: "ok-c", Payload: payload}, nil
 	})
 	work := offerAll(w.exchanges, s, mux)
-	s.Establish(w.cfg.Hello, mux, log)
-	try := &attempt{accepted: make(chan struct{})}
+	w.offerVersion(mux)
+	try := &attempt{accepted: make(chan struct{}), hello: w.hello()}
+	s.Establish(try.hello, mux, log)
 	s.Go(func(ctx context.Context) {
 		if err := w.introduce(ctx, s, try); err != nil {
 			s.Close(err)
@@ -175,6 +197,11 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	err = s.Run(ctx)
 	try.held = !try.welcome && isClosed(err) && time.Since(began) >= heldTime
 	w.connected.Store(0)
+	if try.welcome {
+		w.search = search{}
+	} else if try.isWrongVersion() {
+		try.hopeful = w.chooseNext(try)
+	}
 	if ctx.Err() == nil {
 		w.recordSessionEnd(err, try)
 		w.explain(err, try)
@@ -182,11 +209,15 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	return try.welcome
 }
 
-// introduce sends the hello, and finds out whether the master is a Testudo node.
+// introduce sends the hello, finds out whether the master is a Testudo node, and takes its
+// version.
 func (w *Worker) introduce(ctx context.Context, s *session.Session, try *attempt) error {
-	if err := s.SayHello(ctx, w.cfg.Hello); err != nil {
+	if err := s.SayHello(ctx, try.hello); err != nil {
 		if !errors.Is(err, session.ErrClosed) {
 			try.refused = err
+		}
+		if try.isWrongVersion() {
+			try.master = w.askVersion(ctx, s)
 		}
 		return fmt.Errorf("hello: %w", err)
 	}
@@ -195,10 +226,12 @@ func (w *Worker) introduce(ctx context.Context, s *session.Session, try *attempt
 	w.problem.Clear()
 	w.trouble.Recovered(w.cfg.Log, "Connected to the master again.")
 	w.cfg.Log.LogAttrs(ctx, slog.LevelInfo, "Successfully connected to master.", w.Route().attrs()...)
-	if w.cfg.Plain {
-		return nil
+	if !w.cfg.Plain {
+		if err := s.Introduce(ctx); err != nil {
+			return err
+		}
 	}
-	return s.Introduce(ctx)
+	return w.adoptVersion(ctx, s)
 }
 
 // keepAlive sends periodic keep-alives and retries a failed one at once. It closes the
@@ -237,8 +270,9 @@ func (w *Worker) explain(err error, try *attempt) {
 	log := w.cfg.Log
 	var remote *session.RemoteError
 	switch {
+	case try.hopeful: // chooseNext has logged it
 	case errors.As(try.refused, &remote):
-		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(remote.Error())+".", hint(remote.Fault, w.cfg.Hello)...)
+		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(remote.Error())+".", w.hint(remote.Fault, try)...)
 	case try.refused != nil:
 		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(fault.From(try.refused).Error())+".",
 			slog.String("hint", "it accepts connections but does not answer hello"))
@@ -280,7 +314,8 @@ func (w *Worker) unreachable(line string, detail slog.Attr) {
 }
 
 // hint returns advice for a refused hello, as log attributes.
-func hint(f *fault.Error, h session.Hello) []slog.Attr {
+func (w *Worker) hint(f *fault.Error, try *attempt) []slog.Attr {
+	h := try.hello
 	switch f.Code {
 	case fault.DuplicateName:
 		return []slog.Attr{slog.String("hint", "another live worker is connected under the name "+h.Name+"; give each worker its own node_name")}
@@ -289,7 +324,7 @@ func hint(f *fault.Error, h session.Hello) []slog.Attr {
 	case fault.WrongCluster:
 		return []slog.Attr{slog.String("hint", "the master has a different cluster name; ours is "+h.Cluster)}
 	case fault.WrongVersion:
-		return []slog.Attr{slog.String("hint", "the master runs another version; we present "+h.Version+" (setting version in etc/testudo.yaml)")}
+		return []slog.Attr{w.versionHint(try)}
 	}
 	return nil
 }

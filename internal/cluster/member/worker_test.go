@@ -68,8 +68,8 @@ func TestWorker_SaysTheTrueReason(t *testing.T) {
 		change func(*WorkerConfig)
 		want   []string
 	}{
-		"another version": {func(c *WorkerConfig) { c.Hello.Version = "4.7.4" },
-			[]string{"Could not connect to master: Error 3031 - ", "we present 4.7.4"}},
+		"another version": {func(c *WorkerConfig) { c.Hello.Version = "4.3.11" },
+			[]string{"Could not connect to master: Error 3031 - ", "we present 4.3.11"}},
 		"another cluster": {func(c *WorkerConfig) { c.Hello.Cluster = "other" },
 			[]string{"Could not connect to master: Error 3030 - ", "ours is other"}},
 		"name in use": {func(c *WorkerConfig) { c.Hello.Name = "taken" },

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/logging"
 )
 
@@ -41,7 +42,8 @@ const introduce = "testudo"
 // (docs/protocol/extensions.md).
 type Capabilities struct {
 	Features []string `json:"features"`
-	Seed     string   `json:"seed,omitempty"` // this node's random seed for deriving the AES-GCM keys, in hex
+	Seed     string   `json:"seed,omitempty"`    // this node's random seed for deriving the AES-GCM keys, in hex
+	Version  string   `json:"version,omitempty"` // the version that a master presents
 }
 
 func (c *Capabilities) has(feature string) bool { return slices.Contains(c.Features, feature) }
@@ -59,6 +61,17 @@ const (
 func (s *Session) PeerHas(feature string) bool {
 	c := s.peer.Load()
 	return c != nil && c.has(feature)
+}
+
+// PeerRelease returns the release that a Testudo master had at the introduction. ok is false
+// if the peer has named none.
+func (s *Session) PeerRelease() (r release.Release, ok bool) {
+	c := s.peer.Load()
+	if c == nil {
+		return r, false
+	}
+	r, err := release.Parse(c.Version)
+	return r, err == nil
 }
 
 // PeerIsTestudo reports whether the peer has introduced itself as a Testudo node.

@@ -11,5 +11,6 @@ const (
 	FeatureEnrol   = "enrol"   // the master enrols agents and lets workers confirm each key's delivery
 	FeatureOrder   = "order"   // the master uses the id and age of an enrolment request to protect later requests' keys
 	FeatureTokens  = "tokens"  // the master signs and checks the tokens of the HTTP API
+	FeatureVersion = "version" // the worker takes its version from the master
 	FeatureAnswers = "answers" // the worker accepts a master daemon's answer in one frame, without upload
 )

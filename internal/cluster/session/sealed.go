@@ -39,6 +39,9 @@ func (s *Session) capabilities() Capabilities {
 	if s.mux != nil {
 		c.Features = append(c.Features, s.mux.features...)
 	}
+	if s.cfg.Release != nil {
+		c.Version = s.cfg.Release.Get().String()
+	}
 	if s.cfg.Key != nil {
 		c.Features = append(c.Features, FeatureSealed)
 		c.Seed = hex.EncodeToString(s.sealing.seed[:])

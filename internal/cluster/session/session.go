@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -41,6 +42,8 @@ type Config struct {
 	Home           confine.Dir   // installation directory, for uploads in queue/cluster; nil refuses uploads
 	Log            *slog.Logger
 	Metrics        *status.Registry
+
+	Release *release.Current // a master's, which it names in its capabilities; nil names none
 }
 
 // Session is one connection to a peer. Create it with New, call Establish, and then
@@ -76,6 +79,7 @@ type Session struct {
 	opened    time.Time
 	lastHeard steady.Time // when the last complete frame arrived
 	peer      atomic.Pointer[Capabilities]
+	version   atomic.Pointer[string] // the worker's, if it has changed since the hello
 }
 
 // New wraps a connection. Nothing is read before AcceptHello or Run.
@@ -138,8 +142,24 @@ func (s *Session) makeQueues() {
 // Name returns the worker's name.
 func (s *Session) Name() string { return s.hello.Name }
 
-// Worker returns the worker's hello.
-func (s *Session) Worker() Hello { return s.hello }
+// Worker returns the worker's hello, with the version that the worker presents.
+func (s *Session) Worker() Hello {
+	h := s.hello
+	h.Version = cmp.Or(s.ChangedVersion(), h.Version)
+	return h
+}
+
+// ChangedVersion returns the version from the last SetWorkerVersion, or "". Unlike Worker, it
+// may be called before Establish.
+func (s *Session) ChangedVersion() string {
+	if version := s.version.Load(); version != nil {
+		return *version
+	}
+	return ""
+}
+
+// SetWorkerVersion records that a Testudo worker has taken another version since its hello.
+func (s *Session) SetWorkerVersion(r release.Release) { s.version.Store(new(r.String())) }
 
 // Release returns the release in the worker's hello. A Wazuh peer has this release in
 // either role, because a Wazuh master accepts no other.

@@ -129,7 +129,7 @@ func undecryptablePeer(s member.Stranger, absent []member.Departure) Finding {
 }
 
 func refusedPeer(r member.Refusal) Finding {
-	code, advice := codeAndAdvice(r.Fault)
+	code, advice := refusalAdvice(r)
 	return Finding{
 		Node: r.Name, Address: r.Address, Since: optionalTime(r.Since), Code: code,
 		Text: fmt.Sprintf("Node %s (%s) is refused: %s. It presents cluster %s and version %s.",

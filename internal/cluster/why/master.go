@@ -179,7 +179,7 @@ func (m *Master) addRefusals(r *Report, registry Registry, name string) {
 }
 
 func refusalFinding(refusal member.Refusal) Finding {
-	code, advice := codeAndAdvice(refusal.Fault)
+	code, advice := refusalAdvice(refusal)
 	return Finding{
 		Severity: Critical, Since: optionalTime(refusal.Since), Code: code, Remedy: advice,
 		Text: fmt.Sprintf("A node of this name, at %s, was refused %s, last at %s: %s. It presents cluster %s and version %s.",

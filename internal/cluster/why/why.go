@@ -58,6 +58,7 @@ type Finding struct {
 	Remedy   string     `json:"remedy,omitempty"`    // what an operator can do
 
 	Election bool `json:"election,omitempty"` // the finding comes from Election.Findings
+	Version  bool `json:"version,omitempty"`  // the finding is about the node's version
 
 	// These fields are set only in a master's findings about other nodes, and Kind only
 	// for absent or rejected ones.
@@ -144,10 +145,15 @@ type Explainer interface {
 	Explain() Finding
 }
 
-// addComponents adds the findings about the election and those of each Explainer.
+// addComponents adds the findings about the election and the version, and those of each Explainer.
 func (r *Report) addComponents(registry *status.Registry) {
 	for _, f := range FindElection(registry).Findings() {
 		r.add(f)
+	}
+	for _, s := range status.Snapshots[interface{ findings() []Finding }](registry) {
+		for _, f := range s.findings() {
+			r.add(f)
+		}
 	}
 	for _, s := range status.Snapshots[Explainer](registry) {
 		r.add(s.Explain())

@@ -156,7 +156,7 @@ var reportTests = []struct {
 	}, Gone, "", []finding{{Warning, "A peer at 192.0.2.3 connects without a valid hello (9 times", fault.Decrypt, "", "<key>"}}},
 	{"gone and refused since", "w2", func(w *world) {
 		w.absent, w.refusals = []member.Departure{departure("w2")}, []member.Refusal{refused("w2", fault.WrongVersion)}
-	}, Gone, "", []finding{{Critical, "and version 4.7.4", fault.WrongVersion, "", "same version"}}},
+	}, Gone, "", []finding{{Critical, "and version 4.7.4", fault.WrongVersion, "", "accepts 4.4.0 and later"}}},
 	{"refused", "w3", func(w *world) { w.refusals = []member.Refusal{refused("w3", fault.WrongCluster)} }, Refused, "is refused", []finding{
 		{Critical, "presents cluster c", fault.WrongCluster, "", "<name>"},
 	}},

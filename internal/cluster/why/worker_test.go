@@ -86,7 +86,7 @@ func TestWorker_Report(t *testing.T) {
 		"well":            {worker(link{connected: began}, true, nil), Well, finding{Note, "connected to its master", 0, "", ""}},
 		"not yet in step": {worker(link{connected: began}, false, nil), Behind, finding{Warning, "not matched the master's", 0, "", ""}},
 		"refused":         {worker(link{problem: problem}, true, nil), Gone, finding{Critical, "at 192.0.2.1:1516, tried twice", fault.WrongVersion, "next connection attempt", "Do this."}},
-		"without a hint":  {worker(link{problem: without}, true, nil), Gone, finding{Critical, "refuses", fault.WrongVersion, "", "same version"}},
+		"without a hint":  {worker(link{problem: without}, true, nil), Gone, finding{Critical, "refuses", fault.WrongVersion, "", "to auto"}},
 		"just started":    {worker(link{}, false, nil), Gone, finding{Warning, "not reached its master yet", 0, "first connection attempt", ""}},
 	} {
 		if r := c.w.Report(); r.State != c.state || !c.want.in(r) {

@@ -33,7 +33,7 @@ func TestExplain_SaysWhereSettingsCameFrom(t *testing.T) {
 		"distributed_api.enabled":     "true from built-in",
 		"limits.upload_bytes":         "3GiB from etc/testudo.yaml:2",
 		"limits.hello_timeout":        "30s from built-in",
-		"version":                     `"4.7.5" from built-in`,
+		"version":                     `"auto" from built-in`,
 	}
 	got := wantExplained(t, c, want)
 	if n := len(intervalFields()) + len(settingFields()); got < n+10 {

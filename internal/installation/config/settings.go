@@ -6,12 +6,14 @@ import (
 	"regexp"
 	"strconv"
 	"time"
+
+	"testudo/internal/installation/release"
 )
 
 // Settings holds the contents of etc/testudo.yaml: the settings that Wazuh does not
 // have.
 type Settings struct {
-	Version     string        // the version presented to other nodes, which must match theirs
+	Version     string        // release.Auto, or the version that the node presents
 	Masters     []MasterEntry // the master-eligible nodes; empty if the master is fixed
 	Metrics     MetricsSettings
 	Log         LogSettings
@@ -188,7 +190,7 @@ type Limits struct {
 
 func defaultSettings() Settings {
 	return Settings{
-		Version: "4.7.5",
+		Version: release.Auto,
 		Metrics: MetricsSettings{Address: "127.0.0.1:9616"},
 		Log:     LogSettings{Format: "text"},
 		Services: ServicesSettings{

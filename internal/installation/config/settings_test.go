@@ -127,7 +127,7 @@ func TestSettings_Refused(t *testing.T) {
 		{"ratio", "integrity:\n  shrink_ratio: 50\n", "2: integrity.shrink_ratio: 50 is not between 0.01 and 1"},
 		{"ratio is no number", "integrity:\n  shrink_ratio: .nan\n", "2: integrity.shrink_ratio: must be a number, not .nan"},
 		{"nothing after the key", "metrics:\n  address:\n", "2: metrics.address: must be a string, not nothing"},
-		{"version", "version: 4.7\n", `1: version: "4.7" is not a version such as 4.7.5`},
+		{"version", "version: 4.7\n", `1: version: "4.7" is neither auto nor a version such as 4.7.5`},
 		{"format", "log: {format: xml}\n", `1: log.format: "xml" is neither "text" nor "json"`},
 		{"address without port", "metrics: {address: localhost}\n", `1: metrics.address: "localhost" is not an address such as 127.0.0.1:9616`},
 		{"port", "metrics: {address: \"localhost:99999\"}\n", `1: metrics.address: "99999" is not a port`},

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+
+	"testudo/internal/installation/release"
 )
 
 // Sizes in bytes, for the ranges of fields.
@@ -62,7 +64,7 @@ func intervalFields() []field {
 func settingFields() []field {
 	general := []field{
 		{path: "version", check: checkVersion, at: func(c *Config) any { return &c.Testudo.Version },
-			doc: "The version presented to other nodes. All nodes of a cluster must have the same\nversion, so set it to that of your Wazuh nodes, if there are any."},
+			doc: "The Wazuh version that the node presents, such as 4.14.7. With auto, a worker takes\nits master's, and a master the lowest of its workers."},
 		{path: "metrics.address", check: checkListen, at: func(c *Config) any { return &c.Testudo.Metrics.Address },
 			doc: "Where /metrics, /healthz and /readyz are served, as host:port. \"\" turns them off.\nThere is no password: keep it on the loopback address or behind a firewall."},
 		{path: "log.format", check: checkLogFormat, at: func(c *Config) any { return &c.Testudo.Log.Format },
@@ -205,11 +207,9 @@ func limitFields() []field {
 	}
 }
 
-var versionForm = regexp.MustCompile(`^[0-9]{1,5}\.[0-9]{1,5}\.[0-9]{1,5}$`)
-
 func checkVersion(text string) error {
-	if !versionForm.MatchString(text) {
-		return fmt.Errorf("%.64q is not a version such as 4.7.5", text)
+	if _, err := release.Parse(text); err != nil && text != release.Auto {
+		return fmt.Errorf("%.64q is neither auto nor a version such as 4.7.5", text)
 	}
 	return nil
 }

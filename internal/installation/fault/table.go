@@ -69,7 +69,7 @@ var codes = map[Code]definition{
 	DuplicateName:  {ClassCluster, "Worker node ID already exists", "Two nodes have the same <node_name>, or the earlier connection of this one has not ended yet: names must be unique in a cluster."},
 	SameAsMaster:   {ClassCluster, "Connected worker with same name as the master", "Give the worker a <node_name> of its own in etc/ossec.conf."},
 	WrongCluster:   {ClassCluster, "Worker does not belong to the same cluster", "The <name> in the <cluster> section must be the same on the worker and on the master."},
-	WrongVersion:   {ClassCluster, "Worker and master versions are not the same", "Install the same version on both, or set the version that this node presents in etc/testudo.yaml."},
+	WrongVersion:   {ClassCluster, "Worker and master versions are not the same", "A Wazuh master accepts only its own version, and a Testudo master any from 4.4.0 to 4.x. On a Testudo worker, set version in etc/testudo.yaml to auto."},
 	NoForwarding:   {ClassCluster, "Could not forward DAPI request. Connection not available.", ""},
 	FileVanished:   {ClassCluster, "Error sending file. File not found.", ""},
 	StringAbsent:   {ClassCluster, "String couldn't be found", ""},

@@ -14,6 +14,7 @@ import (
 	"text/template"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
 )
 
 // Spec holds the settings for a new installation. Empty fields get the defaults given
@@ -27,6 +28,7 @@ type Spec struct {
 	Port    int    // port for cluster traffic; default 1516
 	Bind    string // address on which a master listens; default "0.0.0.0"
 	Metrics string // host:port that serves metrics, or "off"; empty for the default address
+	Version string // the version that the node presents; default "auto"
 
 	EnrolPort int    // enrolment port; 0 means 1515, and -1 disables enrolment
 	EnrolBind string // address of the enrolment port; empty means all
@@ -192,7 +194,13 @@ func (s Spec) conf() ([]byte, error) {
 }
 
 func (s Spec) settings() ([]byte, error) {
-	set := map[string]string{}
+	set := map[string]string{"version": release.Auto}
+	if s.Version != "" && s.Version != release.Auto {
+		if _, err := release.Parse(s.Version); err != nil {
+			return nil, fmt.Errorf("%w: version: %w", ErrSpec, err)
+		}
+		set["version"] = s.Version
+	}
 	switch s.Metrics {
 	case "":
 	case "off":

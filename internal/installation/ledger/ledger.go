@@ -25,6 +25,7 @@ const (
 	Members  Table = "members"  // the groups of each agent; package agentdb
 	Files    Table = "files"    // the synchronised files except client.keys; package integrity
 	Security Table = "security" // users, roles, policies, revocations and signing keys; package userdb
+	Cluster  Table = "cluster"  // the version that the master presents; package node
 	imported Table = "imported" // the tables that Import has filled
 )
 

@@ -314,8 +314,8 @@ func (x *exam) node(ctx context.Context) {
 	n := len(x.Findings)
 	for _, r := range reports {
 		for _, f := range r.Findings {
-			if f.Kind != "" || f.Election {
-				continue // the "cluster" and "masters" checks report these
+			if f.Kind != "" || f.Election || f.Version {
+				continue // the "cluster", "masters" and "versions" checks report these
 			}
 			remedy := f.Remedy
 			if remedy == "" {

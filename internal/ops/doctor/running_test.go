@@ -39,15 +39,16 @@ func TestExamine_RunningNode(t *testing.T) {
 	b.listen("tcp", portOf(b))
 	b.serve(fakeNode(asConfigured, why.Report{ToldBy: "m", Summary: "m is the master and is running.", Findings: []why.Finding{
 		{Severity: why.Note, Text: "A note."},
+		{Severity: why.Note, Version: true, Text: "The version stays because of w1.", Remedy: "Upgrade it."},
 	}}))
 	r := Examine(t.Context(), b.dir)
 	wantFinding(t, r, "process", Fine, "The node is running", "")
 	wantFinding(t, r, "sockets", Fine, "queue/db/wdb", "")
 	wantFinding(t, r, "sockets", Fine, "c-internal.sock", "")
 	wantFinding(t, r, "ports", Fine, "answers", "")
-	wantFinding(t, r, "versions", Warning, "w1 has version 4.7.4", "same version")
+	wantFinding(t, r, "versions", Fine, "because of w1. Upgrade it.", "")
 	wantFinding(t, r, "node", Fine, "m is the master and is running.", "")
-	if !r.Running || r.Worst != Warning {
+	if !r.Running || r.Worst != Fine {
 		t.Errorf("%s", formatFindings(r))
 	}
 }

@@ -42,7 +42,7 @@ func (x *exam) start(ctx context.Context) {
 		isKnown := slices.ContainsFunc(own, func(f Finding) bool {
 			return f.Check == check && f.Severity.rank() >= severity.rank() && strings.Contains(f.Text, subject)
 		})
-		if isKnown || word == "services" { // other checks report on the "services" settings
+		if isKnown || word == "services" || word == "version" { // other checks report on these settings
 			continue
 		}
 		x.Findings = slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Check == check && f.Severity == Fine })

@@ -7,14 +7,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"testudo/internal/api/httpapi"
-	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/platform/buildinfo"
 )
 
 // pid returns the pid of the running node according to the wazuh-clusterd pid files, or
@@ -96,32 +93,4 @@ func parseLimits(text []byte) uint64 {
 		}
 	}
 	return 0
-}
-
-// installedVersion matches the version line in the script wazuh-control.
-var installedVersion = regexp.MustCompile(`(?m)^VERSION="?v?([0-9]+(?:\.[0-9]+){1,3})"?\s*$`)
-
-// versions compares the version that this node announces to its peers with the versions
-// of the Wazuh installation and of the other nodes.
-func (x *exam) versions(ctx context.Context) {
-	presented := x.cfg.Testudo.Version
-	n := len(x.Findings)
-	if text, err := os.ReadFile(filepath.Join(x.Home, "bin/wazuh-control")); err == nil {
-		if found := installedVersion.FindSubmatch(text); found != nil && string(found[1]) != presented {
-			x.warn("Set version in "+config.SettingsPath+" to the version of the cluster.", "The installation has version %s, but the node presents %s to other nodes.", found[1], presented)
-		}
-	}
-	if x.answers() {
-		nodes, err := x.client.Nodes(ctx, nil)
-		if err == nil {
-			for _, node := range nodes {
-				if node.Version != presented {
-					x.warn("Bring all nodes to the same version.", "The node %s has version %s, this one presents %s.", node.Name, node.Version, presented)
-				}
-			}
-		}
-	}
-	if len(x.Findings) == n {
-		x.fine("Testudo %s presents version %s.", buildinfo.Version(), presented)
-	}
 }

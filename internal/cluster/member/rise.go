@@ -1,0 +1,150 @@
+package member
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/cluster/session"
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/logging"
+)
+
+const (
+	// riseEvery is how often a master compares its version with those of its workers.
+	riseEvery = time.Second
+	// introductionTime is how long a new worker may take to say that it follows the master.
+	introductionTime = 5 * time.Second
+)
+
+// rise holds the state with which a master takes its version from the workers
+// (docs/releases.md#choose-the-version).
+type rise struct {
+	raising  sync.Mutex // held from a decision until it is in effect
+	failures logging.Recurring
+
+	mu        sync.Mutex
+	followers map[string]bool // the known workers that follow the master's version
+}
+
+func (r *rise) addFollower(name string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.followers[name] = true
+}
+
+// Peer is a worker whose version the master doesn't decide.
+type Peer struct {
+	Name    string          `json:"name"`
+	Version release.Release `json:"version"`
+	Absent  bool            `json:"absent,omitempty"`
+
+	unsure bool // it has just connected, and may yet turn out to follow the master
+}
+
+// peers returns the known workers that don't follow the master's version, the oldest
+// release first, and the sorted names of the others.
+func (m *Master) peers() (peers []Peer, followers []string) {
+	m.rise.mu.Lock()
+	defer m.rise.mu.Unlock()
+	following := make(map[string]bool)
+	add := func(p Peer, version string, follows bool) {
+		if follows {
+			following[p.Name] = true
+		} else if r, err := release.Parse(version); err == nil && r.IsSupported() {
+			p.Version = r
+			peers = append(peers, p)
+		}
+	}
+	// A worker that connects or leaves between the two lists must be in one of them.
+	departed, connected := m.history.departures(), m.members.all()
+	maps.Copy(departed, m.history.departures())
+	for _, w := range connected {
+		delete(departed, w.name)
+		s := w.session
+		unsure := !s.PeerIsTestudo() && time.Since(w.connected) < introductionTime
+		add(Peer{Name: w.name, unsure: unsure}, w.presents(), s.PeerHas(session.FeatureVersion))
+		if unsure && m.rise.followers[w.name] {
+			following[w.name] = true
+		}
+	}
+	for name, d := range departed {
+		add(Peer{Name: name, Absent: true}, d.Version, m.rise.followers[name])
+	}
+	m.rise.followers = following
+	slices.SortFunc(peers, func(a, b Peer) int { return cmp.Or(a.Version.Compare(b.Version), strings.Compare(a.Name, b.Name)) })
+	return peers, slices.Sorted(maps.Keys(following))
+}
+
+// HeldBackBy returns the workers that keep a master without a fixed version from rising to
+// the release of a newer worker, the oldest release first.
+func (m *Master) HeldBackBy() []Peer {
+	if !m.cfg.Chooser.IsAuto() {
+		return nil
+	}
+	own := m.cfg.Release.Get()
+	peers, _ := m.peers()
+	if !slices.ContainsFunc(peers, func(p Peer) bool { return !p.unsure && p.Version.Compare(own) > 0 }) {
+		return nil
+	}
+	return slices.DeleteFunc(peers, func(p Peer) bool { return p.unsure || p.Version.Compare(own) > 0 })
+}
+
+// followWorkers raises the master's version to the lowest of its workers, until ctx ends.
+// A master that has its version from elsewhere first waits for the workers of its
+// predecessor, which it may not know.
+func (m *Master) followWorkers(ctx context.Context) {
+	settled := time.Now()
+	if m.cfg.Chooser.Choice().Source != release.FromDefault {
+		settled = settled.Add(m.cfg.Settle)
+	}
+	tick := time.NewTicker(min(riseEvery, m.cfg.Settle))
+	defer tick.Stop()
+	for ctx.Err() == nil {
+		select {
+		case <-tick.C:
+		case <-ctx.Done(): // save the followers once more
+		}
+		m.rise.raising.Lock()
+		peers, followers := m.peers()
+		m.cfg.Chooser.SetFollowers(followers)
+		isConfirmed := slices.ContainsFunc(peers, func(p Peer) bool { return !p.unsure && !p.Absent })
+		if isConfirmed && ctx.Err() == nil && !time.Now().Before(settled) {
+			m.raise(ctx, peers[0].Version)
+		}
+		m.rise.raising.Unlock()
+	}
+}
+
+// takeFirstVersion gives a fresh master the release of its first worker: one that has only
+// the default version, and knows no other worker.
+func (m *Master) takeFirstVersion(ctx context.Context, h session.Hello) {
+	r, _ := release.Parse(h.Version) // check has accepted it
+	if !m.cfg.Chooser.IsAuto() || r.Compare(m.cfg.Release.Get()) <= 0 {
+		return
+	}
+	m.rise.raising.Lock()
+	defer m.rise.raising.Unlock()
+	if peers, followers := m.peers(); len(peers) == 1 && len(followers) == 0 && m.cfg.Chooser.Choice().Source == release.FromDefault {
+		m.raise(ctx, peers[0].Version)
+	}
+}
+
+// raise makes r the master's version, if it is newer.
+func (m *Master) raise(ctx context.Context, r release.Release) {
+	if !m.cfg.Chooser.IsAuto() || r.Compare(m.cfg.Release.Get()) <= 0 {
+		return
+	}
+	if m.cfg.Commit != nil {
+		if err := m.cfg.Commit(ctx, r); err != nil {
+			m.rise.failures.Fail(m.cfg.Log, slog.LevelWarn, "Can't replicate the cluster's new version; trying again", slog.Any("error", err))
+			return
+		}
+	}
+	m.cfg.Chooser.Learn(r, release.FromWorkers)
+}

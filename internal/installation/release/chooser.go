@@ -1,0 +1,167 @@
+package release
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/logging"
+)
+
+// ChooserConfig configures a Chooser.
+type ChooserConfig struct {
+	Home     string
+	Setting  string // Auto or a version
+	UID, GID int    // the owner of SavedPath, or atomicfile.Keep
+	Log      *slog.Logger
+}
+
+// Chooser keeps the releases of a running node: it changes, saves and logs them. It is safe
+// for concurrent use.
+type Chooser struct {
+	Presented *Current // to other nodes, agents and clients
+	Stored    *Current // see Choice.Stored; it never falls while the node runs
+
+	cfg      ChooserConfig
+	failures logging.Recurring
+
+	mu      sync.Mutex
+	choice  Choice
+	written []byte // the content of SavedPath; nil if unknown
+}
+
+// NewChooser chooses the release with which a node starts, and logs it.
+func NewChooser(cfg ChooserConfig) (*Chooser, error) {
+	choice, err := Choose(cfg.Home, cfg.Setting)
+	if err != nil {
+		return nil, err
+	}
+	c := &Chooser{Presented: NewCurrent(choice.Presented), Stored: NewCurrent(choice.Stored()), cfg: cfg, choice: choice}
+	c.announceLocked("")
+	c.choice.damage = nil
+	if last, err := load(cfg.Home); err == nil {
+		c.written, _ = json.Marshal(last) // it was just parsed
+	}
+	// A pinned version is saved too, so that the node goes on with it once it is unpinned.
+	if c.written != nil || choice.damage != nil || choice.IsFixed() && choice.Presented != Baseline {
+		c.saveLocked()
+	}
+	return c, nil
+}
+
+// Choice returns the current state.
+func (c *Chooser) Choice() Choice {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.choice
+}
+
+// IsAuto reports whether the node follows its cluster. It is false for a nil Chooser.
+func (c *Chooser) IsAuto() bool { return c != nil && c.cfg.Setting == Auto }
+
+// Learn takes r as the cluster's release. The node presents it from here on, unless its
+// version is fixed or r is unsupported.
+func (c *Chooser) Learn(r Release, from Source) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	old, wasRefused := c.choice.Presented, c.choice.Refused
+	c.choice.Master, c.choice.Refused = Release{}, false
+	if !c.IsAuto() || !r.IsSupported() {
+		if r != old {
+			c.choice.Master = r
+		}
+		if wasRefused {
+			c.saveLocked()
+		}
+		return
+	}
+	c.choice.Presented, c.choice.Source = r, from
+	c.saveLocked()
+	if r == old {
+		return
+	}
+	c.announceLocked(" instead of " + old.String())
+	if stored := c.choice.Stored(); stored.Compare(c.Stored.Get()) > 0 {
+		c.Stored.Set(stored)
+	}
+	c.Presented.Set(r)
+}
+
+// RefusedBy records the release of a master that this node can't join, for diagnosis.
+func (c *Chooser) RefusedBy(master Release) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.choice.Master, c.choice.Refused = master, true
+	c.saveLocked()
+}
+
+// ForgetMaster drops what the node knows of its last master, because it is the master itself.
+func (c *Chooser) ForgetMaster() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	wasRefused := c.choice.Refused
+	if c.choice.Master, c.choice.Refused = (Release{}), false; wasRefused {
+		c.saveLocked()
+	}
+}
+
+// Followers returns the names from the last SetFollowers, also of an earlier run.
+func (c *Chooser) Followers() []string { return slices.Clone(c.Choice().followers) }
+
+// SetFollowers saves the names of a master's workers that take their version from it.
+func (c *Chooser) SetFollowers(sorted []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !slices.Equal(sorted, c.choice.followers) {
+		c.choice.followers = sorted
+		c.saveLocked()
+	}
+}
+
+func (c *Chooser) announceLocked(instead string) {
+	advice := "It follows its cluster; to pin a version, set version in etc/testudo.yaml."
+	if !c.IsAuto() {
+		advice = "To follow the cluster, set version in etc/testudo.yaml to auto."
+	}
+	c.cfg.Log.Info(fmt.Sprintf("This node presents version %s%s, from %s. %s", c.choice.Presented, instead, c.choice.Source.Phrase(), advice))
+	for _, m := range c.choice.Misfits() {
+		c.cfg.Log.Warn("Check the version: "+m.Text+".", "hint", m.Remedy)
+	}
+}
+
+// saveLocked logs a failure, after which the next start has to learn the release again.
+func (c *Chooser) saveLocked() {
+	s := saved{Format: savedFormat, Installed: c.choice.Installed, Followers: c.choice.followers}
+	if from := c.choice.Source; from != FromDefault && from != FromInstallation {
+		s.Version = c.choice.Presented
+	}
+	if c.choice.Refused {
+		s.RefusedBy = c.choice.Master
+	}
+	data, err := json.Marshal(s)
+	if err == nil && !bytes.Equal(data, c.written) {
+		err = c.write(append(data, '\n'))
+	}
+	if err != nil {
+		c.written = nil
+		c.failures.Fail(c.cfg.Log, slog.LevelWarn, "Can't save the node's version; after a restart it may present an earlier one for a while",
+			slog.String("file", SavedPath), slog.Any("error", err))
+		return
+	}
+	c.written = data
+	c.failures.Recovered(c.cfg.Log, "The node's version is saved again.")
+}
+
+func (c *Chooser) write(data []byte) error {
+	home, err := confine.Open(c.cfg.Home)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = home.Close() }()
+	return atomicfile.Write(home, SavedPath, data, atomicfile.Options{Mode: 0o640, UID: c.cfg.UID, GID: c.cfg.GID, Sync: true})
+}

@@ -1,0 +1,51 @@
+package release
+
+import "fmt"
+
+// Misfit is a reason to look at a node's version. None keeps the node from starting.
+type Misfit struct {
+	Text, Remedy string // each starts in lower case and has no full stop
+	Harmless     bool   // the node works as intended
+}
+
+const setAuto = "set version in etc/testudo.yaml to auto"
+
+// RefusalRemedy returns what to do about a worker that a master of this release refuses.
+func RefusalRemedy(master Release) string {
+	if !master.IsSupported() {
+		return "use a master that Testudo supports: " + SupportedRange
+	}
+	return fmt.Sprintf("%s or %s, and restart the node", setAuto, master)
+}
+
+// Misfits returns what doesn't fit about the choice.
+func (c Choice) Misfits() (list []Misfit) {
+	add := func(harmless bool, remedy, format string, args ...any) {
+		list = append(list, Misfit{fmt.Sprintf(format, args...), remedy, harmless})
+	}
+	switch {
+	case !c.Presented.IsSupported():
+		add(false, setAuto, "the node presents version %s, but Testudo supports only %s", c.Presented, SupportedRange)
+	case c.Presented.IsUntested():
+		add(true, "upgrade Testudo if something fails",
+			"the node presents version %s, which this Testudo wasn't tested with and treats like %s", c.Presented, Newest)
+	}
+	if c.Refused {
+		add(false, RefusalRemedy(c.Master), "the master has version %s and refused this node's version %s at the last attempt", c.Master, c.Presented)
+	}
+	switch {
+	case c.Stored() != c.Presented:
+		remedy := "upgrade or remove the installation"
+		if c.IsFixed() {
+			remedy += ", or " + setAuto
+		}
+		add(true, remedy, "the node presents version %s, but keeps its databases and sockets as the installed Wazuh %s expects them", c.Presented, c.Installed)
+	case c.IsFixed() && c.Installed.Compare(c.Presented) > 0:
+		add(false, fmt.Sprintf("%s or %s", setAuto, c.Installed),
+			"the node presents version %s, but the installed Wazuh is %s, whose daemons may need newer databases and sockets", c.Presented, c.Installed)
+	}
+	if c.damage != nil {
+		add(true, "delete the file; the node learns its cluster's version again", "%s is ignored: %v", SavedPath, c.damage)
+	}
+	return list
+}

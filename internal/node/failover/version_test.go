@@ -1,0 +1,36 @@
+package failover_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
+)
+
+// A new master has the cluster's version from the ledger, even if it never saw it as a standby.
+func TestFailover_KeepsTheVersion(t *testing.T) {
+	c := start(t, 3)
+	pinned := c.others(c.master(c.Nodes...))[0]
+	pinned.Stop()
+	pinned.Replace(config.SettingsPath, "version: auto", "version: 4.11.2")
+	pinned.Start()
+	for _, n := range c.Nodes {
+		c.Wait(n.Name+" presents the version", func() bool { return strings.Contains(n.Log(), "presents version 4.11.2") })
+	}
+	rest := c.others(pinned)
+	for _, n := range c.Nodes {
+		n.Stop()
+	}
+	for _, n := range rest {
+		if err := os.Remove(n.Path(release.SavedPath)); err != nil {
+			t.Fatal(err)
+		}
+		n.Start()
+	}
+	master := c.master(rest...)
+	c.Wait("the master takes the version from the ledger", func() bool {
+		return strings.Contains(master.Log(), "presents version 4.11.2 instead of 4.7.5, from the previous master")
+	})
+}

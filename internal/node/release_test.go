@@ -1,0 +1,61 @@
+package node
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"testudo/internal/cluster/filestate"
+	"testudo/internal/installation/config"
+	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/peertest"
+)
+
+// A pinned worker raises the master, and the master a worker that follows it.
+func TestRelease_SpreadsWithoutARestart(t *testing.T) {
+	s := site{t, freeport.New(t), peertest.NewLines()}
+	master, _ := s.start(s.home("m", config.Master))
+	c := s.home("follower", config.Worker)
+	s.must(os.MkdirAll(filepath.Join(c.Home, "bin"), 0o750))
+	s.must(os.WriteFile(filepath.Join(c.Home, "bin/wazuh-control"), []byte(`VERSION="v4.7.5"`), 0o750))
+	follower, _ := s.start(c)
+	pin := func(name, version string) {
+		c := s.home(name, config.Worker)
+		c.Testudo.Version = version
+		s.start(c)
+	}
+	pin("old", "4.9.2")
+	pin("new", "4.14.7")
+
+	for _, n := range []*Node{master, follower} {
+		eventually(t, "the row of agent 0 has the version", func() bool { return strings.Contains(rowOf(t, n, 0), `"Wazuh v4.9.2"`) })
+		eventually(t, "the file states have the version", func() bool {
+			stored, _ := n.storedNodes(t.Context()) // an error fails the condition
+			return len(stored) > 0 && !slices.ContainsFunc(stored, func(s filestate.NodeState) bool { return s.Version != "4.9.2" && s.Node != "new" })
+		})
+	}
+	for n, want := range map[*Node]string{
+		master:   `"version":"4.9.2","ready":true,"version_source":"workers","stored_version":"4.9.2","version_held_back_by":[{"name":"old","version":"4.9.2"}]`,
+		follower: `"version":"4.9.2","ready":true,"version_source":"master","stored_version":"4.7.5"`,
+	} {
+		if text, err := json.Marshal(n.metrics); err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("/status lacks %s: %s, %v", want, text, err)
+		}
+	}
+	for _, tt := range []struct {
+		at                     *Node
+		command, payload, want string
+	}{
+		{master, "get_nodes", `{"filter_node": "m"}`, `"4.9.2"`},
+		{master, "get_nodes", `{"filter_node": "follower"}`, `"4.9.2"`},
+		{master, "t_why", "m", "stays 4.9.2 because of old (4.9.2)"},
+		{follower, "t_why", "follower", "as the installed Wazuh 4.7.5 expects"},
+	} {
+		if got, err := localClient(t, tt.at.cfg)(tt.command, tt.payload); err != nil || !strings.Contains(got, tt.want) {
+			t.Errorf("%s %s: %s, %v", tt.command, tt.payload, got, err)
+		}
+	}
+}

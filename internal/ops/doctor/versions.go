@@ -1,0 +1,47 @@
+package doctor
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"testudo/internal/cluster/why"
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/buildinfo"
+)
+
+// versions reports the version that the node presents, and what doesn't fit about it. Nodes
+// of several releases in one cluster are no fault.
+func (x *exam) versions(ctx context.Context) {
+	choice, err := release.Choose(x.Home, x.cfg.Testudo.Version)
+	if err != nil {
+		return // the "configuration" check reports this error
+	}
+	n := len(x.Findings)
+	for _, m := range choice.Misfits() {
+		f := why.MisfitFinding(m)
+		x.warn(f.Remedy, "%s", f.Text)
+	}
+	if len(x.Findings) == n {
+		source := choice.Source.Phrase()
+		if choice.Source == release.FromLastRun {
+			source = release.SavedPath
+		}
+		x.fine("Testudo %s presents version %s, from %s.", buildinfo.Version(), choice.Presented, source)
+	}
+	if !x.answers() {
+		return
+	}
+	reports, _ := x.client.Why(ctx, x.Node) // the "node" check reports an error
+	for _, r := range reports {
+		for _, f := range r.Findings {
+			switch {
+			case !f.Version, slices.ContainsFunc(x.Findings[n:], func(known Finding) bool { return known.Text == f.Text }):
+			case f.Severity == why.Note:
+				x.fine("%s", strings.TrimSpace(f.Text+" "+f.Remedy))
+			default:
+				x.warn(f.Remedy, "%s", f.Text)
+			}
+		}
+	}
+}
