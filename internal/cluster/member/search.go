@@ -42,7 +42,7 @@ const askTime = 5 * time.Second
 // askVersion returns the version of a master that has refused the hello, or the zero value.
 // A Wazuh master keeps the connection open and lists the nodes (docs/protocol/wire.md#hello).
 func (w *Worker) askVersion(ctx context.Context, s *session.Session) release.Release {
-	if w.search.refusals > 0 && !w.search.ask {
+	if w.cfg.Chooser == nil || w.search.refusals > 0 && !w.search.ask {
 		return release.Release{}
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTime)
