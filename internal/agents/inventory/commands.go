@@ -128,6 +128,9 @@ func (s *Store) Query(ctx context.Context, id agent.ID, text string) (reply stri
 	if err != nil {
 		return "", err
 	}
+	if strings.HasPrefix(reply, "err") && f.version.LacksTable(text) {
+		s.noteLackingTable(f)
+	}
 	f.taken, f.ran = append(f.taken, c), f.ran+1
 	s.mu.Lock()
 	s.addLocked(f, c)

@@ -75,6 +75,8 @@ type Store struct {
 	running sync.WaitGroup // the background writers and their scheduler
 	wake    chan struct{}  // wakes the scheduler
 
+	diskSpace func(dir string) (free, total int64) // tests replace it
+
 	refusals, failures, losses logging.Recurring
 	reindexFailures, fullFiles logging.Recurring
 	upgradeFailures            logging.Recurring
@@ -141,8 +143,11 @@ func Open(o Options) (*Store, error) {
 		return nil, fmt.Errorf("open inventory: %w", err)
 	}
 	s := &Store{
-		o: o.withDefaults(), wake: make(chan struct{}, 1),
+		o: o.withDefaults(), wake: make(chan struct{}, 1), diskSpace: diskSpace,
 		files: files, open: map[*file]struct{}{}, pending: map[*file]struct{}{},
+	}
+	if err := removeUnfinishedBackups(s.o.Backups); err != nil {
+		s.o.Log.Warn("Can't remove unfinished backups of agents' databases; they only take space.", "error", err)
 	}
 	s.closing, s.stop = context.WithCancel(context.Background())
 	s.running.Go(s.schedule)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -117,15 +116,15 @@ func (s *Store) reindex(ctx context.Context, db *sqlitedb.DB, version agenttable
 
 // upgrade backs up a database of any older version and brings it to a writable one in one
 // transaction.
-func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, from, to agenttable.Version) error {
-	backup := filepath.Join(s.o.Backups, fmt.Sprintf("%s-backup-v%d-pre_upgrade", filepath.Base(db.Path()), from))
+func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, from, to agenttable.Version) (err error) {
+	var backup string
 	if from != noTables {
-		if err := errors.Join(sqlitedb.MakeDir(s.o.Backups), db.Backup(ctx, backup)); err != nil {
+		if backup, err = s.backUp(ctx, db, from); err != nil {
 			return fmt.Errorf("before the upgrade from version %d: %w", from, err)
 		}
 	}
 	dropped := 0
-	err := convert(ctx, db, func(c *sqlitedb.Conn) (err error) {
+	err = convert(ctx, db, func(c *sqlitedb.Conn) (err error) {
 		if from < agenttable.Oldest {
 			if dropped, err = reshape(c); err != nil {
 				return err

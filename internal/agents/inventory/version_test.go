@@ -86,12 +86,46 @@ func TestUpgrade_FailureLeavesTheFileInUse(t *testing.T) {
 	query(t, s, 1, "SELECT triaged FROM sys_osinfo, vuln_cves") // the first steps were rolled back
 	query(t, s, 1, "DROP INDEX obstacle")
 	wantState(t, s, 1, "13 KB1,KB2")
-
-	f, err := s.lock(t.Context(), 1, forClient)
-	must(t, err)
-	f.upgradeAt = time.Now() // the pause is over
-	s.unlock(f)
+	endUpgradePause(t, s, 1)
 	wantState(t, s, 1, "16 KB1,KB2")
+}
+
+func endUpgradePause(t *testing.T, s *Store, id agent.ID) {
+	t.Helper()
+	f, err := s.lock(t.Context(), id, forClient)
+	must(t, err)
+	f.upgradeAt = time.Now()
+	s.unlock(f)
+}
+
+func TestUpgrade_BackupsLeaveTheReserveFree(t *testing.T) {
+	var log strings.Builder
+	stored := release.NewCurrent(release.Baseline)
+	s := openStore(t, Options{Release: stored, Backups: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, nil))})
+	free := int64(maxReserve)
+	s.diskSpace = func(string) (int64, int64) { return free, 1 << 40 }
+	must(t, addHotfix(t, s, 1, "KB1"))
+	stored.Set(release.Newest)
+	must(t, addHotfix(t, s, 1, "KB2"))
+	wantState(t, s, 1, "13 KB1,KB2")
+	if backups, _ := os.ReadDir(s.o.Backups); len(backups) > 0 || !strings.Contains(log.String(), "has 1024 MiB free and needs 1025 MiB") {
+		t.Errorf("backups %v, log %q", backups, log.String())
+	}
+	free += 1 << 20
+	endUpgradePause(t, s, 1)
+	wantState(t, s, 1, "16 KB1,KB2")
+}
+
+func TestOpen_RemovesUnfinishedBackups(t *testing.T) {
+	const finished = "001.db-backup-v13-pre_upgrade"
+	dir := t.TempDir()
+	for _, name := range []string{finished, "." + finished + ".42.tmp", "." + finished + ".42.tmp-journal"} {
+		must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+	}
+	openStore(t, Options{Backups: dir})
+	if left, _ := os.ReadDir(dir); len(left) != 1 || left[0].Name() != finished {
+		t.Errorf("left %v", left)
+	}
 }
 
 func TestPost_LackingTableIsLoggedOnce(t *testing.T) {
@@ -104,5 +138,15 @@ func TestPost_LackingTableIsLoggedOnce(t *testing.T) {
 	}
 	if got := log.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "4.14") || s.Status().Refused > 0 {
 		t.Errorf("%d refusals, log %q", s.Status().Refused, got)
+	}
+}
+
+// An agent's first scan sends no changes, only the checks of its synchronisation.
+func TestQuery_LackingTableIsLogged(t *testing.T) {
+	var log strings.Builder
+	s := openStore(t, Options{Log: slog.New(slog.NewTextHandler(&log, nil))})
+	reply, err := s.Query(t.Context(), 1, `syscollector_users integrity_check_global {"id":1,"begin":"a","end":"z","checksum":"c"}`)
+	if err != nil || !strings.HasPrefix(reply, "err") || !strings.Contains(log.String(), "4.14") {
+		t.Errorf("%q, %v, log %q", reply, err, log.String())
 	}
 }
