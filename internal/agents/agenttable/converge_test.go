@@ -145,6 +145,30 @@ func (a *fakeAgent) damage() {
 	}
 }
 
+// After the upgrade to version 15 the agent sends each row once, and rows that it no longer
+// has are gone.
+func TestUpgrade_AgentResendsInventory(t *testing.T) {
+	for _, set := range syncedSets {
+		if !strings.HasPrefix(set.verb, syncPrefix) || Oldest.LacksTable(set.verb) {
+			continue
+		}
+		inTransaction(t, newFile(t), func(db testDB) {
+			a := &fakeAgent{syncedSet: set, db: db, sums: map[string]string{}}
+			for i := range min(set.maxRows, 5) {
+				a.sums[fmt.Sprint(i)] = sha1Hex(fmt.Sprint(i))
+			}
+			a.synchronise()
+			db.upgrade(withIndexedInventory)
+			delete(a.sums, "2")
+			a.saved = 0
+			a.synchronise()
+			if rows := db.rows("SELECT checksum FROM " + a.rows); a.saved != len(a.sums) || len(rows) != len(a.sums) {
+				t.Errorf("%s: the agent has %d rows and sent %d; stored: %v", set.verb, len(a.sums), a.saved, rows)
+			}
+		})
+	}
+}
+
 // Whatever happened to the table, a synchronisation without lost messages makes it
 // equal to the agent's, and the next one sends no rows.
 func TestRun_SynchronisationConverges(t *testing.T) {

@@ -224,7 +224,7 @@ var newestScript = []string{
 }
 
 func TestLaterTables(t *testing.T) {
-	for _, r := range []release.Release{release.Baseline, {Major: 4, Minor: 9}, {Major: 4, Minor: 11}, release.Newest} {
+	for _, r := range []release.Release{release.Baseline, {Major: 4, Minor: 9}, {Major: 4, Minor: 11}, {Major: 4, Minor: 13}, release.Newest} {
 		minor := fmt.Sprintf("%d.%d", r.Major, r.Minor)
 		t.Run(minor, func(t *testing.T) {
 			wazuh, our := realTables(t, minor), ourTables(t, r)
@@ -252,7 +252,7 @@ func TestLaterTables(t *testing.T) {
 // Both programs upgrade the files that either has made for 4.7.5, and Wazuh works with the
 // results.
 func TestLaterTables_Upgrades(t *testing.T) {
-	for _, r := range []release.Release{{Major: 4, Minor: 11}, release.Newest} {
+	for _, r := range []release.Release{{Major: 4, Minor: 11}, {Major: 4, Minor: 13}, release.Newest} {
 		minor := fmt.Sprintf("%d.%d", r.Major, r.Minor)
 		t.Run(minor, func(t *testing.T) {
 			oldWazuh, oldOur := realTables(t, "4.7"), ourTables(t, release.Baseline)
