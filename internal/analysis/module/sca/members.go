@@ -49,7 +49,7 @@ func (m *members) optionalText(object cjson.Value, name string) cjson.Value {
 	return value
 }
 
-// id returns a required number. Agents since Wazuh 4.9 accept policies with the check 0.
+// id returns a required number. Agents since Wazuh 4.14.1 accept policies with the check 0.
 func (m *members) id(object cjson.Value, name string) int {
 	id := m.value(object, name)
 	if id.Int() == 0 && !id.IsNumber() {
