@@ -15,7 +15,8 @@ func (c *Config) findRelease() {
 	c.Installed, _ = release.Installed(c.Home)
 	r := c.Installed
 	if r == (release.Release{}) {
-		r, _ = release.Parse(c.Testudo.Version) // an error is reported with the settings
+		choice, _ := release.Choose(c.Home, c.Testudo.Version) // an error is reported with the settings
+		r = choice.Presented
 	}
 	if r.Compare(release.Baseline) > 0 {
 		c.Analysis.Release = release.NewCurrent(r)
