@@ -91,6 +91,8 @@ func (e *env) runClusterd(name string, c clusterdCmd) error {
 			name, config.SettingsPath)
 	case cfg.Cluster.Disabled:
 		return nil
+	case c.Test && name != clusterdName: // wazuh-control tests each daemon, and the warnings are the same
+		return nil
 	case c.Test:
 		return r.reportProblems()
 	case isService && running: // the service has no pid file, because ossec.conf gives it nothing to do

@@ -67,6 +67,7 @@ func TestHandOver(t *testing.T) {
 	}
 	counter := write(filepath.Join(dir, "queue/rids/sender_counter"))
 	copied := write(filepath.Join(dir, "queue/db/testudo-released/etc/client.keys"))
+	previous := write(filepath.Join(dir, "backup/shared/web/agent.conf"))
 	program := write(filepath.Join(dir, "bin/program"))
 	if err := os.Symlink("../../../bin", filepath.Join(dir, "queue/db/testudo-released/bin")); err != nil {
 		t.Fatal(err)
@@ -76,6 +77,7 @@ func TestHandOver(t *testing.T) {
 	}
 	for name, want := range map[string]uint32{
 		mine: 4711, wal: 4711, lock: 4711, counter: 4711, copied: 4711, filepath.Dir(copied): 4711,
+		previous: 4711, filepath.Join(dir, "backup/shared"): 4711, filepath.Join(dir, "backup"): 0,
 		other: 0, elsewhere: 0, program: 0, filepath.Dir(program): 0,
 	} {
 		info, err := os.Stat(name)

@@ -101,7 +101,7 @@ func ownFiles() []string {
 func ownTrees() []string {
 	return []string{
 		"queue/db/testudo-released", "queue/db/testudo-notifications", "queue/db/testudo-removals", "queue/cluster/.spool",
-		home.MastersDir, "backup/undone",
+		home.MastersDir, "backup/undone", "backup/shared",
 	}
 }
 

@@ -82,7 +82,7 @@ func (c *startCheck) files() {
 	needed := writtenPaths(c.cfg)
 	paths := slices.Clone(needed)
 	for _, d := range home.Directories() {
-		if d.Own && d.Path != "backup" { // Wazuh leaves it to root; the node writes only below it
+		if d.IsWritten() {
 			paths = append(paths, d.Path+"/")
 		}
 	}

@@ -36,18 +36,18 @@ func (d *daemonReader) laterSections(global *ossecxml.Element, sections map[stri
 		d.socketOutputs(global, sections["socket"], files)
 	}
 	if d.config.Runs(APIService) && childText(global, "update_check") == "yes" {
-		d.warnf(global.Child("update_check").Line, "global.update_check", "has no effect: the node's API never asks for new releases; set it to no")
+		d.warnf(global.Child("update_check").Line, "global.update_check", "<update_check> has no effect: the node's API never asks for new releases; set it to no")
 	}
 	if url := global.Child("cti-url"); url != nil && d.config.Runs(APIService) && d.config.Runs(UpgradeService) {
-		d.warnf(url.Line, "global.cti-url", "has no effect without wazuh-apid and wazuh-modulesd; remove it")
+		d.warnf(url.Line, "global.cti-url", "<cti-url> has no effect without wazuh-apid and wazuh-modulesd; remove it")
 	}
 	if !d.config.ownsListener() {
 		return
 	}
 	for _, name := range []string{"vulnerability-detection", "indexer"} {
 		if all := sections[name]; len(all) > 0 && childText(all[len(all)-1], "enabled") == "yes" {
-			d.warnf(all[len(all)-1].Line, name, "has no effect on the agents of this node, because only wazuh-remoted passes their inventory to wazuh-modulesd; "+
-				"set <enabled> to no, or %s to external", listenerService)
+			d.warnf(all[len(all)-1].Line, name, "<%s> has no effect on the agents of this node, because only wazuh-remoted passes their inventory to wazuh-modulesd; "+
+				"set <enabled> to no, or %s to external", name, listenerService)
 		}
 	}
 }
@@ -91,7 +91,7 @@ func (c *Config) laterOptions(local *optionFile) {
 	values := parseOptions(local.text)
 	for _, name := range ineffectiveOptions {
 		if value, ok := values[name]; ok && c.ownsListener() {
-			local.ifEnabled(c).warnf(value.line, name, "has no effect, because this node does the work of wazuh-remoted; remove the line")
+			local.ifEnabled(c).warnf(value.line, name, "%s has no effect, because this node does the work of wazuh-remoted; remove the line", name)
 		}
 	}
 }

@@ -85,6 +85,10 @@ type Directory struct {
 	Own  bool // true: owned by Account. false: owned by root, with Account's group
 }
 
+// IsWritten reports whether a node must be able to write to the directory. Wazuh's installer
+// leaves backup to root, so a node needs only the directories in it.
+func (d Directory) IsWritten() bool { return d.Own && d.Path != "backup" }
+
 // Directories returns the standard directories inside an installation directory,
 // parents first.
 func Directories() []Directory {

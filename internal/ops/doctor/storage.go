@@ -69,13 +69,13 @@ func (x *exam) directory(d home.Directory) {
 	}
 	uid, gid, exists := home.Identity()
 	owner, group, known := ownerOf(info)
-	if os.Geteuid() == 0 && exists && known && d.Own {
+	if os.Geteuid() == 0 && exists && known && d.IsWritten() {
 		if !writableBy(info.Mode(), owner == uid, group == gid) {
 			x.fail(chownRemedy(d.Path), "The directory %s does not belong to the account %s, so the node can't write there.", d.Path, home.Account)
 		}
 		return
 	}
-	if d.Own && mayWrite(path) != nil {
+	if d.IsWritten() && mayWrite(path) != nil {
 		x.fail(chownRemedy(d.Path), "The directory %s cannot be written by this user.", d.Path)
 	}
 }
