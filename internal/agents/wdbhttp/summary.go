@@ -34,7 +34,7 @@ func (s *Server) summary(ctx context.Context, r *request) ([]byte, error) {
 	for _, member := range [...]struct{ name, query string }{
 		{"agents_by_status", "SELECT id, connection_status FROM agent ORDER BY 2"},
 		{"agents_by_groups", "SELECT m.id_agent, g.name" + memberships + "ORDER BY g.id"},
-		{"agents_by_os", "SELECT id, os_platform FROM agent ORDER BY 2"},
+		{"agents_by_os", "SELECT id, os_platform FROM agent ORDER BY 2 DESC"},
 	} {
 		counts, err := s.count(ctx, member.query, named)
 		if err != nil {
@@ -48,7 +48,8 @@ func (s *Server) summary(ctx context.Context, r *request) ([]byte, error) {
 }
 
 // count counts the named agents for each value that a query returns beside their id. If
-// named is nil, it counts all agents and keeps the most frequent values.
+// named is nil, it counts all agents and keeps the most frequent values; among equals,
+// the first ones.
 func (s *Server) count(ctx context.Context, query string, named map[int64]bool) (map[string]int, error) {
 	counts := map[string]int{}
 	var values []string
