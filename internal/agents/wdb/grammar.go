@@ -48,7 +48,7 @@ func words(args string) []string {
 // ...".
 type verb struct {
 	name  string
-	group string // the verb's category in the getstats reply
+	group string // the verb's category in the getstats reply; a dot separates a subcategory
 	flags verbFlags
 	do    func(ctx context.Context, args string) reply
 	// doAgent is set instead of do for a verb that needs the agent id of the request.
@@ -72,6 +72,7 @@ type actor struct {
 	byName  map[string]int
 	stats   *actorStats
 	timeout time.Duration // timeout of a request
+	opens   bool          // getstats lists a time for "open"
 	// dispatch, if set, handles requests in place of [actor.answer]. rest is the
 	// request without its first word.
 	dispatch func(ctx context.Context, rest string) reply

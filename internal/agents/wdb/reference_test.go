@@ -69,7 +69,7 @@ func reference(t *testing.T) string {
 		t.Fatal(err)
 	}
 	home := filepath.Join(parent, "h")
-	make := exec.Command(filepath.Join(at, "mkhome"), home, "master", "m1", "0123456789abcdef0123456789abcdef", "25999", "127.0.0.1")
+	make := exec.Command(filepath.Join(at, "mkhome"), home, "master", "m1", "0123456789abcdef0123456789abcdef", "25999", "127.0.0.1", "wazuh")
 	if out, err := make.CombinedOutput(); err != nil {
 		t.Fatalf("mkhome: %v\n%s", err, out)
 	}

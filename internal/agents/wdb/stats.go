@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -54,7 +55,7 @@ func (s *Server) appendStats(dst []byte, prefix string, figure func(*verbStats) 
 		}
 		parts = appendFigure(parts, name, n)
 		parts = append(parts, `,"`+name+`_breakdown":`...)
-		parts = a.appendBreakdown(parts, s.o.Release.Get(), figure)
+		parts = a.appendBreakdown(parts, s.o.Release.Get(), prefix == "execution", figure)
 	}
 	dst = appendFigure(append(dst, '{'), prefix, sum)
 	dst = append(dst, `,"`+prefix+`_breakdown":{`...)
@@ -62,32 +63,33 @@ func (s *Server) appendStats(dst []byte, prefix string, figure func(*verbStats) 
 }
 
 // appendBreakdown writes {"db":{...},"tables":{"GROUP":{...}}}, with the verbs that the
-// release lists.
-func (a *actor) appendBreakdown(dst []byte, r release.Release, figure func(*verbStats) int64) []byte {
-	verbs := slices.DeleteFunc(slices.Clone(a.verbs), func(v verb) bool { return !r.ListsInStatistics(v.name) })
-	dst = append(dst, '{')
-	tables := false
-	for i := 0; i < len(verbs); {
-		group := verbs[i].group
-		if group != "db" && !tables {
-			tables = true
-			dst = append(dst, `,"tables":{`...)
-		} else if i > 0 {
+// release lists. The verbs of a group must follow each other, those of "db" first.
+func (a *actor) appendBreakdown(dst []byte, r release.Release, timed bool, figure func(*verbStats) int64) []byte {
+	dst = append(dst, `{"db":{`...)
+	open := []string{"db"} // the objects that the next member would be in
+	if timed && a.opens {
+		dst = appendFigure(dst, "open", 0) // Wazuh's time for opening files; ours is part of each verb's
+	}
+	for i, v := range a.verbs {
+		if !r.ListsInStatistics(v.name) {
+			continue
+		}
+		path := []string{"db"}
+		if v.group != "db" {
+			path = strings.Split("tables."+v.group, ".")
+		}
+		for len(open) > len(path) || !slices.Equal(open, path[:len(open)]) {
+			dst, open = append(dst, '}'), open[:len(open)-1]
+		}
+		if dst[len(dst)-1] != '{' {
 			dst = append(dst, ',')
 		}
-		dst = append(dst, `"`+group+`":{`...)
-		for first := true; i < len(verbs) && verbs[i].group == group; i, first = i+1, false {
-			if !first {
-				dst = append(dst, ',')
-			}
-			dst = appendFigure(dst, verbs[i].name, figure(&a.stats.verbs[a.byName[verbs[i].name]]))
+		for _, name := range path[len(open):] {
+			dst = append(dst, `"`+name+`":{`...)
 		}
-		dst = append(dst, '}')
+		dst, open = appendFigure(dst, v.name, figure(&a.stats.verbs[i])), path
 	}
-	if tables {
-		dst = append(dst, '}')
-	}
-	return append(dst, '}')
+	return append(dst, strings.Repeat("}", len(open)+1)...)
 }
 
 func appendFigure(dst []byte, name string, n int64) []byte {

@@ -4,13 +4,15 @@ package wdb
 // (docs/protocol/agentdb-socket.md).
 func (s *Server) table() map[string]*actor {
 	agents := s.newActor(s.agentVerbs())
-	agents.dispatch = s.handleAgent
+	agents.dispatch, agents.opens = s.handleAgent, true
+	global := s.newActor(s.globalVerbs())
+	global.opens = true
 	files := s.newActor([]verb{{name: "remove", group: "db", do: s.removeFiles}})
 	files.dispatch = s.handleWazuhDB
 	mitre := s.newActor([]verb{{name: "sql", group: "db", do: s.mitreSQL}})
 	mitre.dispatch = s.handleMitre
 	return map[string]*actor{
-		"global":  s.newActor(s.globalVerbs()),
+		"global":  global,
 		"agent":   agents,
 		"wazuhdb": files,
 		"mitre":   mitre,
@@ -85,8 +87,8 @@ func (s *Server) agentVerbs() []verb {
 		{"syscheck", "fim_file fim_registry fim_registry_key fim_registry_value syscheck"},
 		{"syscollector", "syscollector_hotfixes syscollector_hwinfo syscollector_network_address syscollector_network_iface " +
 			"syscollector_network_protocol syscollector_osinfo syscollector_packages syscollector_ports syscollector_processes " +
-			"syscollector_users syscollector_groups syscollector_browser_extensions syscollector_services " +
-			"hardware hotfix netaddr netinfo netproto osinfo package port process"},
+			"syscollector_users syscollector_groups syscollector_browser_extensions syscollector_services"},
+		{"syscollector.deprecated", "hardware hotfix netaddr netinfo netproto osinfo package port process"},
 		{"vulnerability", "vuln_cves"},
 	} {
 		for _, name := range words(list[1]) {
