@@ -14,6 +14,7 @@ import (
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/agents/inventory"
 	"testudo/internal/agents/wdb"
+	"testudo/internal/installation/release"
 )
 
 // dbMode selects a non-default way to provide the nodes' agent databases.
@@ -116,7 +117,9 @@ func (n *node) serveOurDatabase() *database {
 	t := n.cluster.t
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	store, err := agentdb.Open(ctx, agentdb.Options{Path: filepath.Join(n.home, "queue/db/global.db"), Master: n.role == master})
+	version, _ := release.Installed(n.home)
+	stored := release.NewCurrent(version)
+	store, err := agentdb.Open(ctx, agentdb.Options{Path: filepath.Join(n.home, "queue/db/global.db"), Master: n.role == master, Release: stored})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +127,7 @@ func (n *node) serveOurDatabase() *database {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := wdb.NewServer(store, inv, wdb.Options{Path: filepath.Join(n.home, socket), UID: -1, GID: -1})
+	server := wdb.NewServer(store, inv, wdb.Options{Path: filepath.Join(n.home, socket), UID: -1, GID: -1, Release: stored})
 	listener, err := server.Listen()
 	if err != nil {
 		t.Fatal(err)
