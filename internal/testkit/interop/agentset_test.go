@@ -182,7 +182,7 @@ func (k *agentSet) setGroups(n *node, sync string, groups map[int][]string) {
 	for ids := range slices.Chunk(slices.Sorted(maps.Keys(groups)), 400) {
 		data := make([]map[string]any, 0, len(ids))
 		for _, id := range ids {
-			data = append(data, map[string]any{"id": id, "groups": groups[id]})
+			data = append(data, map[string]any{"id": id, "name": agentName(id), "groups": groups[id]})
 		}
 		n.exec("global set-agent-groups " + text(map[string]any{"mode": "override", "sync_status": sync, "data": data}))
 	}
