@@ -3,6 +3,7 @@ package agentgroups
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -19,6 +20,7 @@ import (
 	"testudo/internal/cluster/session"
 	"testudo/internal/cluster/wire"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 	"testudo/internal/testkit/faultnet"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/pairtest"
@@ -35,6 +37,12 @@ type keepAlive struct {
 type masterKeepAlives struct {
 	mu    sync.Mutex
 	lives map[agent.ID]keepAlive
+}
+
+func (*masterKeepAlives) Missing(context.Context, []agent.ID) ([]agent.ID, error) { return nil, nil }
+
+func (*masterKeepAlives) SetUpdates(context.Context, []agentreport.Update) error {
+	return errors.ErrUnsupported // the model's workers send lists
 }
 
 func (h *masterKeepAlives) SetSyncInfo(_ context.Context, list []byte) error {
@@ -60,6 +68,10 @@ type workerKeepAlives struct {
 	mu      sync.Mutex
 	lives   map[agent.ID]keepAlive
 	pending pairtest.Pending[agent.ID]
+}
+
+func (*workerKeepAlives) ReportAgain(context.Context, []agent.ID) error {
+	return errors.ErrUnsupported // the model's master has every agent
 }
 
 func (h *workerKeepAlives) set(l keepAlive) {
