@@ -99,7 +99,7 @@ func runCommand(t *testing.T, s *Store, command string) string {
 			Delta     int64    `json:"agent_registration_delta"`
 		}
 		must(t, json.Unmarshal([]byte(args), &q))
-		return rows(s.SyncGroups(ctx, GroupsQuery{q.Condition, q.LastID, q.Set, q.Hash, q.Delta}))
+		return rows(s.SyncGroups(ctx, GroupsQuery{Condition: q.Condition, LastID: q.LastID, SetSynced: q.Set, GlobalHash: q.Hash, RegistrationDelta: q.Delta}))
 	case "set-agent-groups":
 		return done(s.SetGroups(ctx, parseGroupChange(t, args)), "An error occurred during the set of the groups")
 	}
