@@ -151,6 +151,9 @@ func (k *agentSet) differAt(w *node, m, got *tables) string {
 		case want["node_name"] != w.name:
 			return fmt.Sprintf("agent %d is at %v", id, want["node_name"])
 		}
+		if p := k.c.plan; p.master == theirs && p.releases != nil { // later masters store a missing value as an empty text
+			maps.DeleteFunc(want, func(column string, value any) bool { return value == "" && have[column] == nil })
+		}
 		if !maps.Equal(want, have) { // gocmp.Equal is too slow for thousands of agents
 			return fmt.Sprintf("agent %d: %s", id, gocmp.Diff(want, have))
 		}
