@@ -81,6 +81,8 @@ func (s *Service) answer(ctx context.Context, request []byte) (code int, data an
 	switch command {
 	case "getstats":
 		return controlOK, s.stats()
+	case "reload-ruleset":
+		return s.reloadRuleset(ctx)
 	case "getagentsstats":
 		if !hasParameters {
 			return controlNoParameters, nil

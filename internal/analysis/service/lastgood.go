@@ -92,7 +92,7 @@ func (l *loader) refuse(faults []*ruleset.Problem) {
 	if detail != l.broken {
 		l.log.Error(detail)
 	}
-	l.broken = detail
+	l.broken, l.findings = detail, reasons
 	l.c.Health.Raise(brokenRuleset, severity, detail, remedy)
 	state.Fault = faults[0]
 	l.state.Store(&state)
@@ -102,12 +102,16 @@ func (l *loader) refuse(faults []*ruleset.Problem) {
 // haven't been logged before.
 func (l *loader) accept(c *candidate) {
 	warned := make(map[string]bool, len(c.problems))
+	l.findings = nil
 	for _, p := range c.problems {
 		text := p.Error()
-		if !l.warned[text] && !warned[text] {
+		if warned[text] {
+			continue
+		}
+		if !l.warned[text] {
 			l.log.Warn(text)
 		}
-		warned[text] = true
+		warned[text], l.findings = true, append(l.findings, text)
 	}
 	if l.state.Load().Rules > 0 {
 		l.log.Info(fmt.Sprintf("Ruleset loaded again. Total rules enabled: '%d'", c.rules.Rules.Nodes))

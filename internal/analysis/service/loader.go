@@ -30,6 +30,8 @@ type loader struct {
 	log     *slog.Logger
 	quiet   time.Duration // how long files must stay unchanged; settleTime, except in tests
 	changed chan struct{} // signalled by Config.Watch
+	asked   chan *reload  // hands the next reload to those who ask for one
+	reload  *reload
 
 	settings  ruleset.Settings
 	confStamp ruleset.FileStamp // state of ossec.conf when the settings above were read from it
@@ -41,6 +43,7 @@ type loader struct {
 
 	broken       string          // the logged reason why the files can't be loaded; "" if they can
 	warned       map[string]bool // warnings about the ruleset in use; nil until the files have loaded once
+	findings     []string        // warnings about the files as they were last loaded, or their errors if they are broken
 	unsaved      *ruleset.Source // source of the ruleset in use; nil once it has been saved to disk
 	saveFailures logging.Recurring
 	state        atomic.Pointer[RulesetState]
@@ -65,7 +68,7 @@ type candidate struct {
 func newLoader(c *Config, log *slog.Logger) *loader {
 	l := &loader{
 		c: c, log: log.With(logging.Task("Ruleset")), quiet: settleTime, settings: RulesetSettings(c.Settings),
-		changed: make(chan struct{}, 1),
+		changed: make(chan struct{}, 1), asked: make(chan *reload), reload: newReload(),
 	}
 	l.state.Store(&RulesetState{})
 	l.seen = l.stamp()
@@ -99,8 +102,12 @@ func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
 		wait := pollInterval
 		if changing {
 			wait = max(l.quiet-time.Since(l.seenAt), l.quiet/4)
+		} else {
+			l.finishReload()
 		}
 		select {
+		case l.asked <- l.reload:
+			l.tried = nil // load the files even if they look unchanged
 		case <-l.changed:
 		case <-time.After(wait):
 		case <-ctx.Done():

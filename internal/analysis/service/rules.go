@@ -18,6 +18,7 @@ func (s *Service) followRules(ctx context.Context) error {
 			return nil
 		}
 		s.use(rules)
+		s.loader.finishReload()
 	}
 }
 

@@ -105,7 +105,7 @@ type Service struct {
 	engine  *engine.Engine
 	output  *output.Output
 	queue   *unixsock.Datagrams // receives events
-	control *unixsock.Listener  // answers the "getstats" and "getconfig" commands
+	control *unixsock.Listener  // answers commands such as "getstats" and "getconfig"
 	tests   *unixsock.Listener  // logtest socket; nil if it is disabled
 
 	listening atomic.Bool // set once the three socket fields above are initialised

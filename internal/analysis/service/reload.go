@@ -1,0 +1,52 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"slices"
+)
+
+// maxFindings limits the messages in the reply to "reload-ruleset". Wazuh's client fails if
+// the reply doesn't arrive in one read.
+const maxFindings = 50
+
+// reload is one attempt to load the ruleset. All who ask before it ends share it.
+type reload struct {
+	done     chan struct{} // closed when the other fields are set
+	failed   bool
+	findings []string // the errors if it has failed, and otherwise the warnings
+}
+
+func newReload() *reload { return &reload{done: make(chan struct{})} }
+
+// finishReload reports the outcome of the last load to those who wait for it.
+func (l *loader) finishReload() {
+	l.reload.failed, l.reload.findings = l.broken != "", l.findings
+	close(l.reload.done)
+	l.reload = newReload()
+}
+
+// reloadRuleset answers the "reload-ruleset" command. It returns once the workers use the
+// current files, or the files have turned out to be broken.
+func (s *Service) reloadRuleset(ctx context.Context) (code int, messages []string) {
+	stopped := []string{"The analysis is stopping"}
+	var r *reload
+	select {
+	case r = <-s.loader.asked:
+	case <-ctx.Done():
+		return controlDue, stopped
+	}
+	select {
+	case <-r.done:
+	case <-ctx.Done():
+		return controlDue, stopped
+	}
+	messages = append([]string{}, r.findings...)
+	if more := len(messages) - maxFindings; more > 0 {
+		messages = slices.Replace(messages, maxFindings, len(messages), fmt.Sprintf("%d more are in the log", more))
+	}
+	if r.failed {
+		return controlDue, messages
+	}
+	return controlOK, messages
+}
