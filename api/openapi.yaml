@@ -9,8 +9,8 @@ info:
   title: Testudo API
   version: 4.7.5
   description: |
-    The HTTP API of a Testudo cluster. It is compatible with the API of Wazuh 4.7.5. Every node
-    serves all operations, and passes each request on to the nodes that have the data.
+    The HTTP API of a Testudo cluster. It is compatible with the API of Wazuh 4.7.5 to 4.14.
+    Every node serves all operations, and passes each request on to the nodes that have the data.
 
     ## Logging in
 
@@ -630,6 +630,10 @@ paths:
           in: query
           description: Also upgrade agents that have this version or a newer one.
           schema: {type: boolean, default: false}
+        - name: package_type
+          in: query
+          description: The kind of package for Linux agents whose distribution doesn't tell it, or for all with `force`.
+          schema: {type: string, enum: [rpm, deb]}
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/os_platform"
         - $ref: "#/components/parameters/os_version"
@@ -662,6 +666,7 @@ paths:
             version: upgrade_version
             use_http:
             force:
+            package_type:
             filters:
               members: {manager, version, group, node_name, name, ip, registerIP, os.version, os.name, os.platform}
             q:
@@ -1137,6 +1142,42 @@ paths:
             select:
             distinct:
 
+  /groups/{group_id}/files/{file_name}:
+    get:
+      operationId: getGroupFile
+      tags: [Groups]
+      summary: Get a group's file
+      description: >-
+        Parses the file; the shape of `data` depends on the parser. With `raw=true`, returns the
+        file as it is stored: as `application/xml` for `agent.conf` and `*.xml`, and otherwise as
+        `text/plain`.
+      parameters:
+        - $ref: "#/components/parameters/group_id"
+        - $ref: "#/components/parameters/file_name"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/parser"
+        - $ref: "#/components/parameters/raw"
+      responses:
+        "200": {$ref: "#/components/responses/GroupFileAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["group:read"]
+      x-errors: [1006, 1101, 1104, 1710, 4000]
+      x-calls:
+        - function: wazuh.agent.get_file_conf
+          type: local_master
+          arguments:
+            group_list: {from: group_id, wrapped: true}
+            filename: file_name
+            type_conf: type
+            raw:
+
   /groups/{group_id}/files/{file_name}/json:
     get:
       operationId: getGroupFileJSON
@@ -1342,7 +1383,8 @@ paths:
       tags: [Agents]
       summary: List outdated agents
       description: >-
-        Lists the ID, name and version of the agents whose version differs from the manager's.
+        Lists the agents whose version differs from the manager's. If the master's version is below
+        4.9.0, the default fields are ID, name and version.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -1350,6 +1392,7 @@ paths:
         - $ref: "#/components/parameters/limit"
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
+        - $ref: "#/components/parameters/select"
         - $ref: "#/components/parameters/q"
       responses:
         "200": {$ref: "#/components/responses/AgentsAnswer"}
@@ -1370,6 +1413,7 @@ paths:
             limit:
             sort: {from: sort, form: sort}
             search: {from: search, form: search}
+            select:
             q:
 
   /agents/reconnect:
@@ -1519,6 +1563,60 @@ paths:
       x-calls:
         - function: wazuh.agent.get_agents_summary_status
           type: local_master
+
+  /agents/summary:
+    get:
+      operationId: countAgents
+      tags: [Agents]
+      summary: Count agents by state, system and group
+      description: >-
+        Counts the agents by connection state (`status`), and in the five most frequent platforms
+        (`os`) and groups (`groups`). Agent 000 isn't counted. A Wazuh master before 4.13.0 fails
+        with error 3094.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/agents_list"
+      responses:
+        "200": {$ref: "#/components/responses/ObjectAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read"]
+      x-errors: [2003, 2005, 2007, 3094, 4000]
+      x-calls:
+        - function: wazuh.agent.get_agents_summary
+          type: local_master
+          async: true
+          arguments: {agent_list: agents_list}
+
+  /agents/uninstall:
+    get:
+      operationId: checkUninstall
+      tags: [Agents]
+      summary: Check the permission to uninstall agents
+      description: >-
+        Succeeds if the user may uninstall agents, and changes nothing. An agent with
+        `<anti_tampering>` calls it before its package is removed.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+      responses:
+        "200": {$ref: "#/components/responses/MessageAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:uninstall"]
+      x-errors: [3023, 4000]
+      x-calls:
+        - function: wazuh.agent.check_uninstall_permission
+          type: local_any
 
   /ciscat/{agent_id}/results:
     get:
@@ -2213,6 +2311,40 @@ paths:
       x-calls:
         - function: wazuh.manager.restart
           type: distributed_master
+          broadcast: all-nodes
+          node-list: true
+          arguments: {node_list: nodes_list}
+
+  /cluster/analysisd/reload:
+    put:
+      operationId: reloadNodes
+      tags: [Cluster]
+      summary: Reload the ruleset of nodes
+      description: >-
+        Has the nodes load their rules, decoders and lists again. A Testudo node answers after the
+        reload, with its warnings, or fails with error 1914 and keeps its previous ruleset. A Wazuh
+        worker answers at once, and reloads after its next check of the files. A Wazuh node before
+        4.13.0 fails with error 3094.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/nodes_list"
+      responses:
+        "200": {$ref: "#/components/responses/ReloadsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["cluster:read", "cluster:restart"]
+      x-errors: [3013, 3094, 4000]
+      x-item-errors: [1730, 1914, 3094, 4000]
+      x-calls:
+        - function: wazuh.analysis.reload_ruleset
+          type: distributed_master
+          async: true
           broadcast: all-nodes
           node-list: true
           arguments: {node_list: nodes_list}
@@ -2915,6 +3047,59 @@ paths:
       x-errors: [1014, 1901, 1902, 4000]
       x-calls:
         - function: wazuh.manager.restart
+          type: local_any
+
+  /manager/analysisd/reload:
+    put:
+      operationId: reloadManager
+      tags: [Manager]
+      summary: Reload the ruleset of this node
+      description: >-
+        Has the node that answers load its rules, decoders and lists again, and returns the
+        warnings. After error 1914, the node keeps its previous ruleset.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+      responses:
+        "200": {$ref: "#/components/responses/ReloadsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["manager:read", "manager:restart"]
+      x-errors: [4000]
+      x-item-errors: [1914]
+      x-calls:
+        - function: wazuh.analysis.reload_ruleset
+          type: local_any
+          async: true
+
+  /manager/version/check:
+    get:
+      operationId: checkVersion
+      tags: [Manager]
+      summary: Get the version and known updates
+      description: >-
+        Returns the version that the node presents. Testudo asks no vendor for updates, so
+        `update_check` is false and no update is listed.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - name: force_query
+          in: query
+          description: Has no effect, as in Wazuh when its check for updates is off.
+          schema: {type: boolean, default: false}
+      responses:
+        "200": {$ref: "#/components/responses/ObjectAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-calls:
+        - function: wazuh.manager.get_update_information
           type: local_any
 
   /manager/configuration/validation:
@@ -4968,6 +5153,178 @@ paths:
             q:
             distinct:
 
+  /syscollector/{agent_id}/users:
+    get:
+      operationId: listAccounts
+      tags: [Syscollector]
+      summary: List an agent's user accounts
+      description: >-
+        Returns the accounts on the agent's host. Agents report them since 4.14.0.
+      parameters:
+        - $ref: "#/components/parameters/agent_id"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/offset"
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/sort"
+        - $ref: "#/components/parameters/search"
+        - $ref: "#/components/parameters/select"
+        - $ref: "#/components/parameters/q"
+        - $ref: "#/components/parameters/distinct"
+      responses:
+        "200": {$ref: "#/components/responses/ObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["syscollector:read"]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 3094, 4000]
+      x-item-errors: [1701, 4000]
+      x-calls:
+        - function: wazuh.syscollector.get_item_agent
+          type: distributed_master
+          arguments:
+            agent_list: {from: agent_id, wrapped: true}
+            offset:
+            limit:
+            select:
+            sort: {from: sort, form: sort}
+            search: {from: search, form: search}
+            element_type: {value: users}
+            q:
+            distinct:
+
+  /syscollector/{agent_id}/groups:
+    get:
+      operationId: listAccountGroups
+      tags: [Syscollector]
+      summary: List an agent's groups of accounts
+      description: >-
+        Returns the groups of accounts on the agent's host. Agents report them since 4.14.0.
+      parameters:
+        - $ref: "#/components/parameters/agent_id"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/offset"
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/sort"
+        - $ref: "#/components/parameters/search"
+        - $ref: "#/components/parameters/select"
+        - $ref: "#/components/parameters/q"
+        - $ref: "#/components/parameters/distinct"
+      responses:
+        "200": {$ref: "#/components/responses/ObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["syscollector:read"]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 3094, 4000]
+      x-item-errors: [1701, 4000]
+      x-calls:
+        - function: wazuh.syscollector.get_item_agent
+          type: distributed_master
+          arguments:
+            agent_list: {from: agent_id, wrapped: true}
+            offset:
+            limit:
+            select:
+            sort: {from: sort, form: sort}
+            search: {from: search, form: search}
+            element_type: {value: groups}
+            q:
+            distinct:
+
+  /syscollector/{agent_id}/services:
+    get:
+      operationId: listServices
+      tags: [Syscollector]
+      summary: List an agent's services
+      description: >-
+        Returns the system services on the agent's host. Agents report them since 4.14.0.
+      parameters:
+        - $ref: "#/components/parameters/agent_id"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/offset"
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/sort"
+        - $ref: "#/components/parameters/search"
+        - $ref: "#/components/parameters/select"
+        - $ref: "#/components/parameters/q"
+        - $ref: "#/components/parameters/distinct"
+      responses:
+        "200": {$ref: "#/components/responses/ObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["syscollector:read"]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 3094, 4000]
+      x-item-errors: [1701, 4000]
+      x-calls:
+        - function: wazuh.syscollector.get_item_agent
+          type: distributed_master
+          arguments:
+            agent_list: {from: agent_id, wrapped: true}
+            offset:
+            limit:
+            select:
+            sort: {from: sort, form: sort}
+            search: {from: search, form: search}
+            element_type: {value: services}
+            q:
+            distinct:
+
+  /syscollector/{agent_id}/browser_extensions:
+    get:
+      operationId: listBrowserExtensions
+      tags: [Syscollector]
+      summary: List an agent's browser extensions
+      description: >-
+        Returns the browser extensions on the agent's host. Agents report them since 4.14.0.
+      parameters:
+        - $ref: "#/components/parameters/agent_id"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/offset"
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/sort"
+        - $ref: "#/components/parameters/search"
+        - $ref: "#/components/parameters/select"
+        - $ref: "#/components/parameters/q"
+        - $ref: "#/components/parameters/distinct"
+      responses:
+        "200": {$ref: "#/components/responses/ObjectsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["syscollector:read"]
+      x-errors: [1013, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 3094, 4000]
+      x-item-errors: [1701, 4000]
+      x-calls:
+        - function: wazuh.syscollector.get_item_agent
+          type: distributed_master
+          arguments:
+            agent_list: {from: agent_id, wrapped: true}
+            offset:
+            limit:
+            select:
+            sort: {from: sort, form: sort}
+            search: {from: search, form: search}
+            element_type: {value: browser_extensions}
+            q:
+            distinct:
+
   /syscollector/{agent_id}/netaddr:
     get:
       operationId: listAddresses
@@ -6827,7 +7184,7 @@ components:
       in: path
       description: The part of the component's configuration.
       required: true
-      schema: {type: string, enum: [client, buffer, labels, internal, agentless, global, active_response, alerts, command, rules, decoders, auth, logging, reports, active-response, cluster, csyslog, integration, localfile, socket, remote, syscheck, rootcheck, wdb, wmodules, rule_test]}
+      schema: {type: string, enum: [client, buffer, labels, internal, anti_tampering, agentless, global, active_response, alerts, command, rules, decoders, auth, logging, reports, active-response, cluster, csyslog, integration, localfile, socket, remote, syscheck, rootcheck, wdb, wmodules, rule_test]}
     daemons_list:
       name: daemons_list
       in: query
@@ -7277,7 +7634,7 @@ components:
       name: section
       in: query
       description: Only this section of the file.
-      schema: {type: string, enum: [active-response, agentless, alerts, auth, client, client_buffer, cluster, command, database_output, email_alerts, global, integration, labels, localfile, logging, remote, reports, rootcheck, ruleset, sca, socket, syscheck, syslog_output, aws-s3, azure-logs, cis-cat, docker-listener, open-scap, osquery, syscollector, vulnerability-detector]}
+      schema: {type: string, enum: [active-response, agentless, alerts, auth, client, client_buffer, cluster, command, database_output, email_alerts, global, integration, labels, localfile, logging, remote, reports, rootcheck, ruleset, sca, socket, syscheck, syslog_output, aws-s3, azure-logs, cis-cat, docker-listener, open-scap, osquery, syscollector, vulnerability-detector, vulnerability-detection, indexer]}
     select:
       name: select
       in: query
@@ -8176,6 +8533,21 @@ components:
                       - required: [affected_items]
                         properties:
                           affected_items: {type: array, items: {$ref: "#/components/schemas/Hotfix"}}
+    ReloadsAnswer:
+      description: One item for each node that has reloaded.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data:
+                    allOf:
+                      - $ref: "#/components/schemas/Totals"
+                      - required: [affected_items]
+                        properties:
+                          affected_items: {type: array, items: {$ref: "#/components/schemas/Reload"}}
 
     UsersAnswer:
       description: The users.
@@ -8300,6 +8672,18 @@ components:
               - required: [data]
                 properties:
                   data: {}
+    GroupFileAnswer:
+      description: The parsed file, or its text.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {}
+        application/xml:
+          schema: {type: string}
 
     GroupConfigAnswer:
       description: The configuration.
@@ -8838,12 +9222,13 @@ components:
       properties:
         path: {type: string}
         version: {type: string}
-        compilation_date: {type: string}
+        compilation_date: {type: string, description: Only before version 4.8.0.}
         type: {type: string}
         max_agents: {type: string}
         openssl_support: {type: string}
         tz_offset: {type: string}
         tz_name: {type: string}
+        uuid: {type: string, nullable: true, description: From version 4.13.0 on; null for a worker.}
 
     DaemonStats:
       description: The counters of one daemon.
@@ -9289,6 +9674,12 @@ components:
         scan_id: {type: integer}
         scan_time: {type: string}
         hotfix: {type: string}
+    Reload:
+      description: A node that has reloaded its ruleset.
+      type: object
+      properties:
+        name: {type: string}
+        msg: {type: string, description: "The warnings, or a confirmation."}
 
     User:
       description: A user of the API.
@@ -9384,7 +9775,8 @@ components:
       properties:
         title: {type: string}
         api_version: {type: string}
-        revision: {type: integer}
+        revision:
+          description: A number such as 40720, or from version 4.12.0 on a string such as `rc1`.
         license_name: {type: string}
         license_url: {type: string}
         hostname: {type: string}
@@ -9432,7 +9824,7 @@ components:
         ip:
           description: The address or network that the agent may connect from. The default is `any`.
           type: string
-          format: alphanumeric
+          format: alphanumeric_symbols
         force:
           description: As in `POST /agents/insert`, but off by default.
       additionalProperties: false
@@ -9470,7 +9862,7 @@ components:
         ip:
           description: The address or network that the agent may connect from. The default is `any`.
           type: string
-          format: alphanumeric
+          format: alphanumeric_symbols
         force:
           description: When the agent may replace an existing one.
           type: object
@@ -9733,6 +10125,9 @@ x-action-catalogue:
   agent:upgrade:
     description: Upgrade agents and read the results
     resources: ["agent:id", "agent:group"]
+  agent:uninstall:
+    description: Uninstall agents that are protected against tampering
+    resources: ["*:*"]
   agent:reconnect:
     description: Make agents reconnect
     resources: ["agent:id", "agent:group"]

@@ -399,9 +399,11 @@ type Info struct {
 	Hostname    string `json:"hostname,omitempty,omitzero"`
 	LicenseName string `json:"license_name,omitempty,omitzero"`
 	LicenseURL  string `json:"license_url,omitempty,omitzero"`
-	Revision    int    `json:"revision,omitempty,omitzero"`
-	Timestamp   string `json:"timestamp,omitempty,omitzero"`
-	Title       string `json:"title,omitempty,omitzero"`
+
+	// Revision A number such as 40720, or from version 4.12.0 on a string such as `rc1`.
+	Revision  any    `json:"revision,omitempty,omitzero"`
+	Timestamp string `json:"timestamp,omitempty,omitzero"`
+	Title     string `json:"title,omitempty,omitzero"`
 }
 
 // IngestEventsBody defines model for IngestEventsBody.
@@ -578,6 +580,7 @@ type NodeHealth struct {
 
 // NodeInfo The installation of a node.
 type NodeInfo struct {
+	// CompilationDate Only before version 4.8.0.
 	CompilationDate string `json:"compilation_date,omitempty,omitzero"`
 	MaxAgents       string `json:"max_agents,omitempty,omitzero"`
 	OpensslSupport  string `json:"openssl_support,omitempty,omitzero"`
@@ -585,7 +588,10 @@ type NodeInfo struct {
 	Type            string `json:"type,omitempty,omitzero"`
 	TzName          string `json:"tz_name,omitempty,omitzero"`
 	TzOffset        string `json:"tz_offset,omitempty,omitzero"`
-	Version         string `json:"version,omitempty,omitzero"`
+
+	// UUID From version 4.13.0 on; null for a worker.
+	UUID    string `json:"uuid,omitzero"`
+	Version string `json:"version,omitempty,omitzero"`
 }
 
 // NodeSync Whether a node has a change. Answers have these only with `wait_for_sync`.
@@ -725,6 +731,13 @@ type Process struct {
 	Tty       int    `json:"tty,omitempty,omitzero"`
 	Utime     int    `json:"utime,omitempty,omitzero"`
 	VMSize    int    `json:"vm_size,omitempty,omitzero"`
+}
+
+// Reload A node that has reloaded its ruleset.
+type Reload struct {
+	// Msg The warnings, or a confirmation.
+	Msg  string `json:"msg,omitempty,omitzero"`
+	Name string `json:"name,omitempty,omitzero"`
 }
 
 // Resource A type of object that a policy can name.
@@ -1346,6 +1359,17 @@ type GroupConfigAnswer struct {
 	Message string `json:"message,omitempty,omitzero"`
 }
 
+// GroupFileAnswer defines model for GroupFileAnswer.
+type GroupFileAnswer struct {
+	Data any `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
 // GroupFilesAnswer defines model for GroupFilesAnswer.
 type GroupFilesAnswer struct {
 	Data struct {
@@ -1840,6 +1864,24 @@ type ProcessesAnswer struct {
 	Message string `json:"message,omitempty,omitzero"`
 }
 
+// ReloadsAnswer defines model for ReloadsAnswer.
+type ReloadsAnswer struct {
+	Data struct {
+		AffectedItems []Reload     `json:"affected_items"`
+		FailedItems   []FailedItem `json:"failed_items"`
+
+		// TotalAffectedItems The number of items before `offset` and `limit` apply.
+		TotalAffectedItems int `json:"total_affected_items"`
+		TotalFailedItems   int `json:"total_failed_items"`
+	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
 // ResourcesAnswer defines model for ResourcesAnswer.
 type ResourcesAnswer struct {
 	Data map[string]Resource `json:"data"`
@@ -2302,6 +2344,8 @@ type ListOutdatedAgentsParams struct {
 	Sort string `query:"sort"`
 	// Only items that contain this text in any field, ignoring case. A leading `-` selects the items that don't.
 	Search string `query:"search"`
+	// The fields to return. Write nested fields with a dot, such as `os.name`.
+	Select []string `query:"select"`
 	// Only items that match this query, such as `status=active;os.platform=ubuntu`. The introduction describes the syntax.
 	Q string `query:"q"`
 }
@@ -2340,6 +2384,14 @@ type ListDistinctAgentFieldsParams struct {
 	Q string `query:"q"`
 }
 
+// CountAgentsParams holds the query of [Client.CountAgents].
+type CountAgentsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The IDs of the agents. The default is all agents that the user may use.
+	AgentsList []string `query:"agents_list"`
+}
+
 // ListAgentPlatformsParams holds the query of [Client.ListAgentPlatforms].
 type ListAgentPlatformsParams struct {
 	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
@@ -2348,6 +2400,12 @@ type ListAgentPlatformsParams struct {
 
 // GetAgentSummaryParams holds the query of [Client.GetAgentSummary].
 type GetAgentSummaryParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+}
+
+// CheckUninstallParams holds the query of [Client.CheckUninstall].
+type CheckUninstallParams struct {
 	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
 	WaitForComplete bool `query:"wait_for_complete"`
 }
@@ -2366,6 +2424,8 @@ type UpgradeAgentsParams struct {
 	UseHTTP bool `query:"use_http"`
 	// Also upgrade agents that have this version or a newer one.
 	Force bool `query:"force"`
+	// The kind of package for Linux agents whose distribution doesn't tell it, or for all with `force`.
+	PackageType string `query:"package_type"`
 	// Only items that match this query, such as `status=active;os.platform=ubuntu`. The introduction describes the syntax.
 	Q string `query:"q"`
 	// Only agents on this platform, such as `ubuntu` or `windows`.
@@ -2546,6 +2606,14 @@ type ListCiscatResultsParams struct {
 	Score *int `query:"score"`
 	// Only items that match this query, such as `status=active;os.platform=ubuntu`. The introduction describes the syntax.
 	Q string `query:"q"`
+}
+
+// ReloadNodesParams holds the query of [Client.ReloadNodes].
+type ReloadNodesParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The names of the nodes. The default is all connected nodes.
+	NodesList []string `query:"nodes_list"`
 }
 
 // ListAPIConfigsParams holds the query of [Client.ListAPIConfigs].
@@ -3276,6 +3344,14 @@ type ListGroupFilesParams struct {
 	Distinct bool `query:"distinct"`
 }
 
+// GetGroupFileParams holds the query of [Client.GetGroupFile].
+type GetGroupFileParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The parser for the file. By default, the file's name selects it.
+	Type []string `query:"type"`
+}
+
 // GetGroupFileJSONParams holds the query of [Client.GetGroupFileJSON].
 type GetGroupFileJSONParams struct {
 	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
@@ -3366,6 +3442,12 @@ type RunLogtestParams struct {
 
 // EndLogtestSessionParams holds the query of [Client.EndLogtestSession].
 type EndLogtestSessionParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+}
+
+// ReloadManagerParams holds the query of [Client.ReloadManager].
+type ReloadManagerParams struct {
 	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
 	WaitForComplete bool `query:"wait_for_complete"`
 }
@@ -3492,6 +3574,12 @@ type GetManagerWeeklyStatsParams struct {
 type GetManagerStatusParams struct {
 	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
 	WaitForComplete bool `query:"wait_for_complete"`
+}
+
+// CheckVersionParams holds the query of [Client.CheckVersion].
+type CheckVersionParams struct {
+	// Has no effect, as in Wazuh when its check for updates is off.
+	ForceQuery bool `query:"force_query"`
 }
 
 // ListMitreGroupsParams holds the query of [Client.ListMitreGroups].
@@ -4208,6 +4296,46 @@ type GetSyscheckLastScanParams struct {
 	WaitForComplete bool `query:"wait_for_complete"`
 }
 
+// ListBrowserExtensionsParams holds the query of [Client.ListBrowserExtensions].
+type ListBrowserExtensionsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The number of items to skip.
+	Offset int `query:"offset"`
+	// The maximum number of items to return.
+	Limit int `query:"limit"`
+	// The fields to sort by, separated by commas. A leading `-` sorts in descending order. Write nested fields with a dot, such as `os.name`.
+	Sort string `query:"sort"`
+	// Only items that contain this text in any field, ignoring case. A leading `-` selects the items that don't.
+	Search string `query:"search"`
+	// The fields to return. Write nested fields with a dot, such as `os.name`.
+	Select []string `query:"select"`
+	// Only items that match this query, such as `status=active;os.platform=ubuntu`. The introduction describes the syntax.
+	Q string `query:"q"`
+	// Return items that are equal in the selected fields only once.
+	Distinct bool `query:"distinct"`
+}
+
+// ListAccountGroupsParams holds the query of [Client.ListAccountGroups].
+type ListAccountGroupsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The number of items to skip.
+	Offset int `query:"offset"`
+	// The maximum number of items to return.
+	Limit int `query:"limit"`
+	// The fields to sort by, separated by commas. A leading `-` sorts in descending order. Write nested fields with a dot, such as `os.name`.
+	Sort string `query:"sort"`
+	// Only items that contain this text in any field, ignoring case. A leading `-` selects the items that don't.
+	Search string `query:"search"`
+	// The fields to return. Write nested fields with a dot, such as `os.name`.
+	Select []string `query:"select"`
+	// Only items that match this query, such as `status=active;os.platform=ubuntu`. The introduction describes the syntax.
+	Q string `query:"q"`
+	// Return items that are equal in the selected fields only once.
+	Distinct bool `query:"distinct"`
+}
+
 // GetHardwareParams holds the query of [Client.GetHardware].
 type GetHardwareParams struct {
 	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
@@ -4464,6 +4592,46 @@ type ListProcessesParams struct {
 	Distinct bool `query:"distinct"`
 }
 
+// ListServicesParams holds the query of [Client.ListServices].
+type ListServicesParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The number of items to skip.
+	Offset int `query:"offset"`
+	// The maximum number of items to return.
+	Limit int `query:"limit"`
+	// The fields to sort by, separated by commas. A leading `-` sorts in descending order. Write nested fields with a dot, such as `os.name`.
+	Sort string `query:"sort"`
+	// Only items that contain this text in any field, ignoring case. A leading `-` selects the items that don't.
+	Search string `query:"search"`
+	// The fields to return. Write nested fields with a dot, such as `os.name`.
+	Select []string `query:"select"`
+	// Only items that match this query, such as `status=active;os.platform=ubuntu`. The introduction describes the syntax.
+	Q string `query:"q"`
+	// Return items that are equal in the selected fields only once.
+	Distinct bool `query:"distinct"`
+}
+
+// ListAccountsParams holds the query of [Client.ListAccounts].
+type ListAccountsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The number of items to skip.
+	Offset int `query:"offset"`
+	// The maximum number of items to return.
+	Limit int `query:"limit"`
+	// The fields to sort by, separated by commas. A leading `-` sorts in descending order. Write nested fields with a dot, such as `os.name`.
+	Sort string `query:"sort"`
+	// Only items that contain this text in any field, ignoring case. A leading `-` selects the items that don't.
+	Search string `query:"search"`
+	// The fields to return. Write nested fields with a dot, such as `os.name`.
+	Select []string `query:"select"`
+	// Only items that match this query, such as `status=active;os.platform=ubuntu`. The introduction describes the syntax.
+	Q string `query:"q"`
+	// Return items that are equal in the selected fields only once.
+	Distinct bool `query:"distinct"`
+}
+
 // ListTasksParams holds the query of [Client.ListTasks].
 type ListTasksParams struct {
 	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
@@ -4580,7 +4748,7 @@ func (c *Client) RestartNodeAgents(ctx context.Context, nodeID string, params *R
 
 // ListOutdatedAgents calls GET /agents/outdated: list outdated agents.
 //
-// Lists the ID, name and version of the agents whose version differs from the manager's.
+// Lists the agents whose version differs from the manager's. If the master's version is below 4.9.0, the default fields are ID, name and version.
 func (c *Client) ListOutdatedAgents(ctx context.Context, params *ListOutdatedAgentsParams) (*AgentsAnswer, error) {
 	return call[AgentsAnswer](ctx, c, request{method: "GET", path: "/agents/outdated", params: params})
 }
@@ -4606,6 +4774,13 @@ func (c *Client) ListDistinctAgentFields(ctx context.Context, params *ListDistin
 	return call[ObjectsAnswer](ctx, c, request{method: "GET", path: "/agents/stats/distinct", params: params})
 }
 
+// CountAgents calls GET /agents/summary: count agents by state, system and group.
+//
+// Counts the agents by connection state (`status`), and in the five most frequent platforms (`os`) and groups (`groups`). Agent 000 isn't counted. A Wazuh master before 4.13.0 fails with error 3094.
+func (c *Client) CountAgents(ctx context.Context, params *CountAgentsParams) (*ObjectAnswer, error) {
+	return call[ObjectAnswer](ctx, c, request{method: "GET", path: "/agents/summary", params: params})
+}
+
 // ListAgentPlatforms calls GET /agents/summary/os: list the agents' platforms.
 //
 // Returns each operating system platform that an agent has reported, such as `ubuntu`.
@@ -4618,6 +4793,13 @@ func (c *Client) ListAgentPlatforms(ctx context.Context, params *ListAgentPlatfo
 // Counts the agents by connection state, and by whether they have their groups' current files. Agent 000 isn't counted.
 func (c *Client) GetAgentSummary(ctx context.Context, params *GetAgentSummaryParams) (*AgentSummaryAnswer, error) {
 	return call[AgentSummaryAnswer](ctx, c, request{method: "GET", path: "/agents/summary/status", params: params})
+}
+
+// CheckUninstall calls GET /agents/uninstall: check the permission to uninstall agents.
+//
+// Succeeds if the user may uninstall agents, and changes nothing. An agent with `<anti_tampering>` calls it before its package is removed.
+func (c *Client) CheckUninstall(ctx context.Context, params *CheckUninstallParams) (*MessageAnswer, error) {
+	return call[MessageAnswer](ctx, c, request{method: "GET", path: "/agents/uninstall", params: params})
 }
 
 // UpgradeAgents calls PUT /agents/upgrade: upgrade agents.
@@ -4711,6 +4893,13 @@ func (c *Client) GetAgentComponentStats(ctx context.Context, agentID string, com
 // Returns the totals of the CIS-CAT scans that the agent has reported.
 func (c *Client) ListCiscatResults(ctx context.Context, agentID string, params *ListCiscatResultsParams) (*CiscatResultsAnswer, error) {
 	return call[CiscatResultsAnswer](ctx, c, request{method: "GET", path: "/ciscat/{agent_id}/results", pathValues: []string{agentID}, params: params})
+}
+
+// ReloadNodes calls PUT /cluster/analysisd/reload: reload the ruleset of nodes.
+//
+// Has the nodes load their rules, decoders and lists again. A Testudo node answers after the reload, with its warnings, or fails with error 1914 and keeps its previous ruleset. A Wazuh worker answers at once, and reloads after its next check of the files. A Wazuh node before 4.13.0 fails with error 3094.
+func (c *Client) ReloadNodes(ctx context.Context, params *ReloadNodesParams) (*ReloadsAnswer, error) {
+	return call[ReloadsAnswer](ctx, c, request{method: "PUT", path: "/cluster/analysisd/reload", params: params})
 }
 
 // ListAPIConfigs calls GET /cluster/api/config: get the API settings of nodes.
@@ -5053,6 +5242,13 @@ func (c *Client) ListGroupFiles(ctx context.Context, groupID string, params *Lis
 	return call[GroupFilesAnswer](ctx, c, request{method: "GET", path: "/groups/{group_id}/files", pathValues: []string{groupID}, params: params})
 }
 
+// GetGroupFile calls GET /groups/{group_id}/files/{file_name}: get a group's file.
+//
+// Parses the file; the shape of `data` depends on the parser. With `raw=true`, returns the file as it is stored: as `application/xml` for `agent.conf` and `*.xml`, and otherwise as `text/plain`.
+func (c *Client) GetGroupFile(ctx context.Context, groupID string, fileName string, params *GetGroupFileParams) (*GroupFileAnswer, error) {
+	return call[GroupFileAnswer](ctx, c, request{method: "GET", path: "/groups/{group_id}/files/{file_name}", pathValues: []string{groupID, fileName}, params: params})
+}
+
 // GetGroupFileJSON calls GET /groups/{group_id}/files/{file_name}/json: get a group's file as JSON.
 //
 // Parses the file. The shape of `data` depends on the parser.
@@ -5114,6 +5310,13 @@ func (c *Client) RunLogtest(ctx context.Context, params *RunLogtestParams, body 
 // Frees the session's state before it expires.
 func (c *Client) EndLogtestSession(ctx context.Context, token string, params *EndLogtestSessionParams) (*LogtestAnswer, error) {
 	return call[LogtestAnswer](ctx, c, request{method: "DELETE", path: "/logtest/sessions/{token}", pathValues: []string{token}, params: params})
+}
+
+// ReloadManager calls PUT /manager/analysisd/reload: reload the ruleset of this node.
+//
+// Has the node that answers load its rules, decoders and lists again, and returns the warnings. After error 1914, the node keeps its previous ruleset.
+func (c *Client) ReloadManager(ctx context.Context, params *ReloadManagerParams) (*ReloadsAnswer, error) {
+	return call[ReloadsAnswer](ctx, c, request{method: "PUT", path: "/manager/analysisd/reload", params: params})
 }
 
 // GetAPIConfig calls GET /manager/api/config: get the API settings of this node.
@@ -5230,6 +5433,13 @@ func (c *Client) GetManagerWeeklyStats(ctx context.Context, params *GetManagerWe
 // Returns one item that maps the name of each Wazuh daemon to its state. A daemon that Testudo replaces is `running` while its replacement runs.
 func (c *Client) GetManagerStatus(ctx context.Context, params *GetManagerStatusParams) (*DaemonStatesAnswer, error) {
 	return call[DaemonStatesAnswer](ctx, c, request{method: "GET", path: "/manager/status", params: params})
+}
+
+// CheckVersion calls GET /manager/version/check: get the version and known updates.
+//
+// Returns the version that the node presents. Testudo asks no vendor for updates, so `update_check` is false and no update is listed.
+func (c *Client) CheckVersion(ctx context.Context, params *CheckVersionParams) (*ObjectAnswer, error) {
+	return call[ObjectAnswer](ctx, c, request{method: "GET", path: "/manager/version/check", params: params})
 }
 
 // ListMitreGroups calls GET /mitre/groups: list threat groups.
@@ -5631,6 +5841,20 @@ func (c *Client) GetSyscheckLastScan(ctx context.Context, agentID string, params
 	return call[ScanTimesAnswer](ctx, c, request{method: "GET", path: "/syscheck/{agent_id}/last_scan", pathValues: []string{agentID}, params: params})
 }
 
+// ListBrowserExtensions calls GET /syscollector/{agent_id}/browser_extensions: list an agent's browser extensions.
+//
+// Returns the browser extensions on the agent's host. Agents report them since 4.14.0.
+func (c *Client) ListBrowserExtensions(ctx context.Context, agentID string, params *ListBrowserExtensionsParams) (*ObjectsAnswer, error) {
+	return call[ObjectsAnswer](ctx, c, request{method: "GET", path: "/syscollector/{agent_id}/browser_extensions", pathValues: []string{agentID}, params: params})
+}
+
+// ListAccountGroups calls GET /syscollector/{agent_id}/groups: list an agent's groups of accounts.
+//
+// Returns the groups of accounts on the agent's host. Agents report them since 4.14.0.
+func (c *Client) ListAccountGroups(ctx context.Context, agentID string, params *ListAccountGroupsParams) (*ObjectsAnswer, error) {
+	return call[ObjectsAnswer](ctx, c, request{method: "GET", path: "/syscollector/{agent_id}/groups", pathValues: []string{agentID}, params: params})
+}
+
 // GetHardware calls GET /syscollector/{agent_id}/hardware: get an agent's hardware.
 //
 // Returns one item with the processor, memory and board.
@@ -5692,6 +5916,20 @@ func (c *Client) ListPorts(ctx context.Context, agentID string, params *ListPort
 // Returns the processes that ran during the latest inventory scan.
 func (c *Client) ListProcesses(ctx context.Context, agentID string, params *ListProcessesParams) (*ProcessesAnswer, error) {
 	return call[ProcessesAnswer](ctx, c, request{method: "GET", path: "/syscollector/{agent_id}/processes", pathValues: []string{agentID}, params: params})
+}
+
+// ListServices calls GET /syscollector/{agent_id}/services: list an agent's services.
+//
+// Returns the system services on the agent's host. Agents report them since 4.14.0.
+func (c *Client) ListServices(ctx context.Context, agentID string, params *ListServicesParams) (*ObjectsAnswer, error) {
+	return call[ObjectsAnswer](ctx, c, request{method: "GET", path: "/syscollector/{agent_id}/services", pathValues: []string{agentID}, params: params})
+}
+
+// ListAccounts calls GET /syscollector/{agent_id}/users: list an agent's user accounts.
+//
+// Returns the accounts on the agent's host. Agents report them since 4.14.0.
+func (c *Client) ListAccounts(ctx context.Context, agentID string, params *ListAccountsParams) (*ObjectsAnswer, error) {
+	return call[ObjectsAnswer](ctx, c, request{method: "GET", path: "/syscollector/{agent_id}/users", pathValues: []string{agentID}, params: params})
 }
 
 // ListTasks calls GET /tasks/status: list tasks.

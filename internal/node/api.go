@@ -63,7 +63,7 @@ func (n *Node) localCommands(r *role) localsock.Commands {
 		Why:    calls.query(func(c *localsock.Commands) query { return c.Why }),
 		Forget: calls.query(func(c *localsock.Commands) query { return c.Forget }),
 		Hash:   calls.hash, DAPI: calls.handle,
-		Known: r.commands.Known, Relayed: r.commands.Relayed, Connected: r.commands.Connected,
+		Known: r.commands.Known, Relayed: r.commands.Relayed, Connected: r.commands.Connected, Reload: r.commands.Reload,
 	}
 	if r.master != nil {
 		c.Forward = calls.forward

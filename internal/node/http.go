@@ -58,7 +58,7 @@ func (n *Node) addHTTP(ctx context.Context, o Options) {
 		Calls: calls, Tokens: n.tokens, Audit: n.http.audit, Log: n.log,
 		Node: cfg.Cluster.NodeName, Home: dir, Cluster: cfg.Cluster.Present && !cfg.Cluster.Disabled,
 		Nodes: n.roles.nodeNames, TestudoMaster: n.roles.masterIsTestudo, IsMaster: n.isMaster.Load,
-		Experimental: cfg.API.Experimental, Timeout: cfg.API.RequestTimeout(),
+		Experimental: cfg.API.Experimental, Timeout: cfg.API.RequestTimeout(), Release: n.releases.presented,
 	})
 	server, err := httpapi.New(ctx, httpapi.Config{
 		Dir: cfg.Home, Home: n.home, Node: cfg.Cluster.NodeName, UID: o.UID, GID: o.GID,

@@ -15,7 +15,7 @@ import (
 // managerFunctions builds the API functions about this node itself.
 func (n *Node) managerFunctions() *managerapi.API {
 	cfg := managerapi.Config{
-		Dir: n.cfg.Home, Home: n.home, Release: n.releases.presented,
+		Dir: n.cfg.Home, Home: n.home, Release: n.releases.presented, Stored: n.releases.stored,
 		Alone: !n.cfg.Cluster.Present || n.cfg.Cluster.Disabled, Embedded: Daemons(n.cfg), Starting: n.starting,
 		StandIns: n.standIns, Key: n.cfg.Cluster.Key, HideKey: !n.cfg.Testudo.Local.ShowKey, Check: n.checkConf, Section: n.ownSection,
 		UID: atomicfile.Keep, GID: atomicfile.Keep,
@@ -48,5 +48,5 @@ func (n *Node) addExecSocket(o Options) {
 // function.
 func (n *Node) readiness() dapi.Readiness {
 	daemons := managerapi.Daemons{Dir: n.cfg.Home, Embedded: Daemons(n.cfg), StandIns: n.standIns}
-	return dapi.Readiness{Daemons: daemons, Installed: daemons.Installed, Embedded: daemons.Embedded}
+	return dapi.Readiness{Daemons: daemons, Installed: daemons.Installed, Embedded: daemons.Embedded, Release: n.releases.presented}
 }

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/cluster/sendsync"
 	"testudo/internal/cluster/session"
 	"testudo/internal/files/bundle"
+	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/filecheck"
@@ -30,6 +31,7 @@ type workerRole struct {
 	enrolments *sendsync.Watch  // sends enrolment requests to the master
 	groups     *control.WorkerGroups
 	member     *member.Worker
+	reload     chan struct{} // asks for a reload of the ruleset
 }
 
 // sendSyncMargin is added to the master's own timeout to get the time that a worker
@@ -40,6 +42,8 @@ const sendSyncMargin = time.Minute
 func (n *Node) buildWorker(ctx context.Context, r *role) error {
 	daemons := sendsync.NewWorker(sendsync.WorkerConfig{Timeout: n.cfg.Testudo.SendSync.AnswerTime + sendSyncMargin, Log: n.log})
 	r.worker = &workerRole{daemons: daemons, enrolments: daemons.NewWatch(), groups: &control.WorkerGroups{Ask: daemons.Ask}}
+	r.worker.reload = make(chan struct{}, 1)
+	r.group.Add("reloads of the ruleset", func(ctx context.Context) error { return n.reloadWhenAsked(ctx, r.worker) })
 	n.stepDown(ctx)
 	n.workerFiles(r)
 	api, err := n.workerAPI(r)
@@ -76,7 +80,8 @@ func (n *Node) workerFiles(r *role) {
 			Members: set.Limits.ManifestFiles + 1, MemberBytes: int64(set.Limits.BundleBytes), TotalBytes: int64(set.Limits.BundleBytes),
 		},
 		Limits: n.manifestLimits(), Checker: filecheck.New(cfg, false), Standby: n.standbyOf,
-		Home: n.home, States: n.states, Health: r.board, Metrics: n.metrics, Log: n.log,
+		Applied: func(d manifest.Difference) { n.reloadIfRuleset(w, d) },
+		Home:    n.home, States: n.states, Health: r.board, Metrics: n.metrics, Log: n.log,
 	}
 	if cfg.EnrolmentEmbedded() {
 		c.Ahead = integrity.Ahead{Path: home.KeysPath, Is: func() bool { return w.keys.Ahead() }}

@@ -33,7 +33,7 @@ func (n *Node) workerAPI(r *role) ([]member.Exchange, error) {
 	r.requests, r.nodeNames = w.requests, nodes.Names
 	r.commands = localsock.Commands{
 		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget,
-		DAPI: w.requests.Handle, Relayed: true,
+		DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return n.askReload(w) },
 		Connected: func() error {
 			if w.isConnected() {
 				return nil

@@ -99,14 +99,15 @@ func commandText(a commandArgs, node string) (string, error) {
 }
 
 // oldCommandText encodes the command for agents older than jsonSince: its name and
-// arguments, separated by spaces. Unless a.Custom is set, commandsFile must list the
-// command.
+// arguments, separated by spaces. commandsFile must list the command, unless it is custom.
+// Releases without the argument "custom" mark such a command with "!".
 func (x *Changes) oldCommandText(a commandArgs) (string, error) {
 	listed, err := x.commands()
 	if err != nil {
 		return "", err
 	}
-	if !a.Custom && !slices.Contains(listed, a.Command) {
+	custom := a.Custom || strings.HasPrefix(a.Command, "!") && !x.cfg.Reader.cfg.Release.Get().HasCustomCommands()
+	if !custom && !slices.Contains(listed, a.Command) {
 		return "", fault.New(fault.CommandUnknown, nil)
 	}
 	arguments := "- -"

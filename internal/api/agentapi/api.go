@@ -99,6 +99,8 @@ func (a *API) Functions() []dapi.Function {
 	}
 	overview := f("Agent.get_agents_overview", nil)
 	overview.Module = moduleCore
+	summary := f("get_agents_summary", agents)
+	summary.Async = true
 	return []dapi.Function{
 		dapi.Typed(f("get_group_files", groups), a.groupFiles),
 		dapi.Typed(f("get_agent_conf", groups), a.agentConf),
@@ -109,6 +111,8 @@ func (a *API) Functions() []dapi.Function {
 		dapi.Typed(f("get_distinct_agents", agents), a.distinct),
 		dapi.Typed(f("get_agents_summary_status", agents), a.summaryStatus),
 		dapi.Typed(f("get_agents_summary_os", agents), a.summaryOS),
+		dapi.Typed(summary, a.summary),
+		dapi.Typed(f("check_uninstall_permission", []dapi.Permission{{Action: agentUninstall, Resource: noResource}}), checkUninstall),
 		dapi.Typed(f("get_full_overview", both), a.fullOverview),
 		dapi.Typed(f("get_agents_keys", agents), a.keys),
 		dapi.Typed(f("get_agents_sync_group", agents), a.syncGroup),

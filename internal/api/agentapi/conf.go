@@ -151,6 +151,9 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 	if args.Raw || strings.EqualFold(args.Format, "xml") {
 		return dataResult(string(text))
 	}
+	if args.Name == "merged.mg" && len(args.Type) == 0 && a.cfg.Release.Get().HasRawGroupFiles() {
+		return dataResult(splitMerged(string(text)))
+	}
 	switch kind {
 	case typeConf:
 		shown, err := a.agentConfPage(text, &query.Request{})
@@ -166,6 +169,28 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 		return dataResult(auditFile(string(text)))
 	}
 	return dataResult(allLines(string(text)))
+}
+
+// mergedPart is one of the files in a group's merged.mg.
+type mergedPart struct {
+	Name    string `json:"file_name"`
+	Size    int    `json:"file_size"`
+	Content string `json:"file_content"`
+}
+
+// splitMerged splits merged.mg, in which a line "!SIZE NAME" precedes each file.
+func splitMerged(text string) []mergedPart {
+	files := []mergedPart{}
+	for text != "" {
+		var line string
+		line, text, _ = strings.Cut(text, "\n")
+		digits, name, _ := strings.Cut(strings.TrimPrefix(line, "!"), " ")
+		if size, err := strconv.Atoi(digits); err == nil && size >= 0 && line[0] == '!' {
+			end := min(size, len(text))
+			files, text = append(files, mergedPart{name, size, text[:end]}), text[end:]
+		}
+	}
+	return files
 }
 
 // fileType returns the requested file type or, if none was requested, derives it from

@@ -110,7 +110,7 @@ func (a *API) scanOverview(ctx context.Context, p *permit) (*overviewCounts, err
 			return nil, err
 		}
 		*groups[i] = groupCount{index: map[string]int{}}
-		writers, at = append(writers, newRowWriter(fields).withUnknown()), append(at, len(columns))
+		writers, at = append(writers, newRowWriter(fields).withNullAs(a.cfg.Release.Get().MissingValue())), append(at, len(columns))
 		for _, f := range fields {
 			columns = append(columns, f.Column)
 		}

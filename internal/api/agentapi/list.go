@@ -286,8 +286,12 @@ func (a *API) inGroup(ctx context.Context, c *dapi.Call, args inGroupArgs) (resu
 // outdated implements get_outdated_agents: it lists the agents whose version differs
 // from the manager's and is not higher.
 func (a *API) outdated(ctx context.Context, c *dapi.Call, args agentsArgs) (result.Result, error) {
+	var selected []string
+	if !a.cfg.Release.Get().ListsOutdatedInFull() {
+		selected = []string{"version", "id", "name"}
+	}
 	return a.list(ctx, c, args, listing{
-		selected: []string{"version", "id", "name"},
+		selected: selected,
 		condition: func(w *query.Where) error {
 			w.And("id <> 0 AND version IS NOT (SELECT version FROM agent WHERE id = 0) AND version IS NOT NULL")
 			numbers := agentVersion.Columns()

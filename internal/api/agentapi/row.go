@@ -15,10 +15,10 @@ const maxTimestamp = 253402300799
 
 // rowWriter encodes agent rows as JSON objects.
 type rowWriter struct {
-	members       []rowMember
-	nullAsUnknown bool // encode NULL as "unknown" instead of omitting it
-	times         timeEncoder
-	scratch       []byte
+	members []rowMember
+	nullAs  string // the text that stands for NULL; "" omits the member
+	times   timeEncoder
+	scratch []byte
 }
 
 // rowMember describes the JSON member for one column.
@@ -39,9 +39,9 @@ func newRowWriter(fields []*query.Field) *rowWriter {
 	return w
 }
 
-// withUnknown makes w encode NULL as "unknown", and returns w.
-func (w *rowWriter) withUnknown() *rowWriter {
-	w.nullAsUnknown = true
+// withNullAs makes w encode NULL as the given text, and returns w.
+func (w *rowWriter) withNullAs(text string) *rowWriter {
+	w.nullAs = text
 	return w
 }
 
@@ -91,8 +91,8 @@ func (w *rowWriter) value(dst []byte, m *rowMember, r Row, column int) []byte {
 		return appendText(dst[:start-1], w.scratch)
 	}
 	if r.Null(column) {
-		if w.nullAsUnknown && m.Kind == query.Names {
-			return append(dst, `["unknown"]`...)
+		if w.nullAs != "" && m.Kind == query.Names {
+			return append(w.appendNull(append(dst, '[')), ']')
 		}
 		return w.appendNull(dst)
 	}
@@ -120,10 +120,10 @@ func appendID(dst []byte, id int64) []byte {
 	return strconv.AppendInt(dst, id, 10)
 }
 
-// appendNull appends the representation of NULL: "unknown" or nothing.
+// appendNull appends the representation of NULL: w.nullAs or nothing.
 func (w *rowWriter) appendNull(dst []byte) []byte {
-	if w.nullAsUnknown {
-		return append(dst, `"unknown"`...)
+	if w.nullAs != "" {
+		return jsontext.AppendASCII(dst, w.nullAs)
 	}
 	return dst
 }

@@ -65,7 +65,7 @@ func TestRowWriter(t *testing.T) {
 			t.Errorf("%v (-want +got)\n%s", tt.row, d)
 		}
 	}
-	got := newRowWriter(fields("os.name", "name")).withUnknown().append(nil, fakeRow{nil, nil})
+	got := newRowWriter(fields("os.name", "name")).withNullAs("unknown").append(nil, fakeRow{nil, nil})
 	if want := `{"os":{"name":"unknown"},"name":"unknown"}`; string(got) != want {
 		t.Errorf("%s, want %s", got, want)
 	}

@@ -156,7 +156,7 @@ func (a *API) grouped(ctx context.Context, p *permit, req *query.Request, names 
 	if err != nil || p.isEmpty() {
 		return nil, 0, err
 	}
-	if items, err = a.rowReader().encode(ctx, s, newRowWriter(append(fields, &countField)).withUnknown().append); err != nil {
+	if items, err = a.rowReader().encode(ctx, s, newRowWriter(append(fields, &countField)).withNullAs(a.cfg.Release.Get().MissingValue()).append); err != nil {
 		return nil, 0, err
 	}
 	total, err = a.rowReader().count(ctx, w.Count(nil))

@@ -47,7 +47,8 @@ type upgradeArgs struct {
 	Version   *string       `json:"version"`
 	HTTP      bool          `json:"use_http"`
 	Force     bool          `json:"force"`
-	File      *string       `json:"file_path"` // path of a custom WPK package
+	Package   string        `json:"package_type"` // "rpm" or "deb"
+	File      *string       `json:"file_path"`    // path of a custom WPK package
 	Installer *string       `json:"installer"`
 	Filters   query.Filters `json:"filters"`
 	Q         string        `json:"q"`
@@ -59,6 +60,7 @@ type upgradeParameters struct {
 	Force     *bool      `json:"force_upgrade,omitempty"`
 	HTTP      *bool      `json:"use_http,omitempty"`
 	Repo      *string    `json:"wpk_repo,omitempty"`
+	Package   string     `json:"package_type,omitempty"`
 	File      *string    `json:"file_path,omitempty"`
 	Installer *string    `json:"installer,omitempty"`
 }
@@ -75,7 +77,7 @@ func (x *Changes) upgrade(ctx context.Context, c *dapi.Call, a upgradeArgs) (res
 		SomeMsg:    "Some upgrade tasks were not created",
 		NoneMsg:    "No upgrade task was created",
 	}
-	command, p := "upgrade", upgradeParameters{Repo: a.Repo, Force: &a.Force, HTTP: &a.HTTP}
+	command, p := "upgrade", upgradeParameters{Repo: a.Repo, Package: a.Package, Force: &a.Force, HTTP: &a.HTTP}
 	if a.Version != nil && *a.Version != "" {
 		p.Version = "v" + strings.TrimPrefix(*a.Version, "v")
 	}

@@ -8,7 +8,7 @@ import (
 // A parameter that no call receives would be accepted and then ignored.
 func TestTable_BindsEveryParameter(t *testing.T) {
 	// The server reads these itself.
-	general := []string{"pretty", "wait_for_complete", "wait_for_sync", "raw"}
+	general := []string{"pretty", "wait_for_complete", "wait_for_sync", "raw", "force_query"}
 	for _, op := range All() {
 		var bound []string
 		for _, call := range op.Calls {

@@ -78,13 +78,17 @@ func TestTable_MatchesWazuh(t *testing.T) {
 	if err := json.Unmarshal(recording.Read(t, "spec/api-operations.json"), &spec); err != nil {
 		t.Fatal(err)
 	}
-	if len(All()) != len(spec) {
-		t.Errorf("got %d operations, want %d", len(All()), len(spec))
+	const addedLater = 10 // operations of the releases after 4.7.5
+	if len(All()) != len(spec)+addedLater {
+		t.Errorf("got %d operations, want %d", len(All()), len(spec)+addedLater)
 	}
 	options := cmp.Options{
 		cmpopts.EquateEmpty(),
 		cmpopts.IgnoreFields(Operation{}, "ID"),
 		cmpopts.IgnoreSliceElements(func(p Param) bool { return p.Name == "wait_for_sync" }),
+		cmpopts.IgnoreSliceElements(func(value string) bool {
+			return value == "anti_tampering" || value == "vulnerability-detection" || value == "indexer"
+		}),
 		cmpopts.SortSlices(func(a, b Member) bool { return a.Name < b.Name }),
 		cmpopts.SortSlices(func(a, b Argument) bool { return a.Name < b.Name }),
 	}
@@ -95,10 +99,28 @@ func TestTable_MatchesWazuh(t *testing.T) {
 			// parameters. TestTable_BindsEveryParameter covers these filters.
 			options = cmp.Options{options, cmpopts.IgnoreFields(Argument{}, "Members")}
 		}
-		if diff := cmp.Diff(s.operation(), Find(s.Method, s.Path), options); diff != "" {
+		if diff := cmp.Diff(withLaterChanges(s.operation()), Find(s.Method, s.Path), options); diff != "" {
 			t.Errorf("%s %s (-Wazuh +Testudo):\n%s", s.Method, s.Path, diff)
 		}
 	}
+}
+
+// withLaterChanges adds what the releases after 4.7.5 have changed in an operation.
+func withLaterChanges(op *Operation) *Operation {
+	add := func(name string, schema Schema) {
+		at := slices.IndexFunc(op.Params, func(p Param) bool { return p.Name == "q" })
+		op.Params = slices.Insert(op.Params, at, Param{Name: name, In: "query", Schema: schema})
+		op.Calls[0].Arguments = append(op.Calls[0].Arguments, Argument{Name: name, From: name})
+	}
+	switch op.String() {
+	case "PUT /agents/upgrade":
+		add("package_type", Schema{Type: String, Enum: []string{"rpm", "deb"}})
+	case "GET /agents/outdated":
+		add("select", Schema{Type: "array", Items: &Schema{Type: String, Format: "names"}})
+	case "POST /agents", "POST /agents/insert":
+		op.Body.Members[slices.IndexFunc(op.Body.Members, func(m Member) bool { return m.Name == "ip" })].Format = "alphanumeric_symbols"
+	}
+	return op
 }
 
 func (s specOperation) operation() *Operation {
@@ -201,6 +223,7 @@ func TestCatalogue_MatchesWazuh(t *testing.T) {
 	if err := json.Unmarshal(recording.Read(t, "spec/api-rbac-defaults.json"), &spec); err != nil {
 		t.Fatal(err)
 	}
+	spec.Actions["agent:uninstall"] = []string{"*:*"} // since 4.10.0
 	got := make(map[string][]string)
 	for _, a := range Actions() {
 		got[a.Name] = a.Resources

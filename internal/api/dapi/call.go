@@ -63,7 +63,8 @@ func (w *Worker) Handle(ctx context.Context, client string, request []byte, send
 }
 
 // relay forwards a request to another node and passes that node's answer to the send
-// callback. It decodes neither the request nor the answer.
+// callback. It doesn't decode the answer, and changes the request only if the node's release
+// needs that.
 func (e *engine) relay(ctx context.Context, client, node string, request []byte, send func(...[]byte) error) error {
 	l := e.link(node)
 	if l == nil {
@@ -72,7 +73,13 @@ func (e *engine) relay(ctx context.Context, client, node string, request []byte,
 	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, fault.New(fault.APITimeout, nil))
 	defer cancel()
 	record := &Record{ID: client, From: e.cfg.Node, Began: time.Now(), Hops: []Hop{{Node: node}}}
-	answer, err := l.ask(ctx, local, request, &record.Hops[0].ID)
+	var answer reply
+	r, err := DecodeRequest(request, e.cfg.RequestBytes)
+	if err == nil {
+		answer, err = l.call(ctx, local, r, request, &record.Hops[0].ID)
+	} else { // the node may understand more than we do, or else says what is wrong
+		answer, err = l.ask(ctx, local, request, &record.Hops[0].ID)
+	}
 	e.recordRelayed(record, answer, err)
 	if err != nil {
 		return err
@@ -188,7 +195,7 @@ func (e *engine) askNode(ctx context.Context, part *job, hop *Hop, keepRaw bool)
 	if l == nil {
 		return reply{}, errGone
 	}
-	answer, err := l.ask(ctx, part.asker, part.JSON(), &hop.ID)
+	answer, err := l.call(ctx, part.asker, part.Request, nil, &hop.ID)
 	if err != nil || keepRaw {
 		return answer, err
 	}

@@ -10,6 +10,7 @@
 //     and ready.go (the daemons that a function needs);
 //   - own.go for requests of the HTTP API;
 //   - link.go to ask another node, and serve.go to answer one;
+//   - dialect.go for nodes of other releases, and secrets.go to mask passwords;
 //   - queue.go to limit requests and answers;
 //   - status.go for the log, the metrics and /status.
 //

@@ -86,6 +86,21 @@ func (l *link) peer() string {
 	return masterName
 }
 
+// call is like ask, but sends r in the peer's dialect and masks the secrets in the answer.
+// encoded is r as a local program has sent it, or nil.
+func (l *link) call(ctx context.Context, asker string, r *Request, encoded []byte, id *string) (reply, error) {
+	sent, refusal := l.inPeerDialect(r)
+	if refusal != nil {
+		return l.refusedByPeer(r, refusal), nil
+	}
+	if encoded == nil || sent != r {
+		encoded = sent.JSON()
+	}
+	answer, err := l.ask(ctx, asker, encoded, id)
+	answer.raw = l.maskPeers(r, answer.raw)
+	return answer, err
+}
+
 // ask sends a request to the peer and waits for the answer. It stores the request's ID
 // in *id. The error is errGone, the peer's error, a timeout, fault.Busy or the
 // context's cause.

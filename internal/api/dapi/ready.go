@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
 )
 
 // daemons lists the names that a request's "basic_services" field may contain.
@@ -39,6 +40,7 @@ type Readiness struct {
 	Installed func(daemon string) bool // only installed daemons must run; if nil, all count as installed
 	Embedded  []string                 // daemons that this process replaces; always ready
 	Local     bool                     // the installation has type "local", and so no wazuh-remoted
+	Release   *release.Current         // decides the class of error 1017; may be nil
 }
 
 // readiness caches the states of the daemons for a short time (readyFor), because
@@ -83,9 +85,13 @@ func (r *readiness) check(q *Request, here result.Origin) error {
 	if !here.Readable {
 		node = result.UnknownNode
 	}
-	return fault.New(fault.DaemonsNotReady, map[string]any{
+	err := fault.New(fault.DaemonsNotReady, map[string]any{
 		"node_name": node, "not_ready_daemons": strings.Join(missing, ", "),
 	})
+	if r.Release.Get().IsNotReadyInternal() {
+		err.Class = fault.ClassInternal
+	}
+	return err
 }
 
 // state returns the state of a daemon that isn't ready, or "" if it is ready.

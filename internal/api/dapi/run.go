@@ -25,7 +25,7 @@ func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 	if f == nil && e.cfg.Fallback == nil {
 		return e.failed(j.Request, fault.New(fault.Unspecified, "the function "+j.Function.Key()+" is not there on this node"))
 	}
-	if f != nil && (f.Async != j.Async || f.Client != j.ClientArg) {
+	if f != nil && !f.fits(j.Request) {
 		return e.failed(j.Request, &ArgumentError{f.Key(), "is_async or local_client_arg doesn't match"})
 	}
 	if err := e.ready.check(j.Request, e.origin(j.Request)); err != nil {
@@ -128,6 +128,7 @@ func (e *engine) call(ctx context.Context, j *job, f *Function, c *Call) (o resu
 	if r == nil {
 		return e.failed(j.Request, fault.New(fault.Unspecified, "the function returned no result"))
 	}
+	e.maskOwn(j.Request, r)
 	return result.Outcome{Result: r}
 }
 

@@ -24,11 +24,12 @@ var update = flag.Bool("update", false, "write the table of docs/protocol/functi
 
 const page = "../../../docs/protocol/functions.md"
 
-// wazuhFunctions lists, by module, the functions that the API of Wazuh 4.7.5 calls.
+// wazuhFunctions lists, by module, the functions that the API of Wazuh 4.7.5 to 4.14 calls.
 var wazuhFunctions = map[string]string{
 	"api.authentication":         "check_token check_user_master get_security_conf",
 	"wazuh.rbac.preprocessor":    "get_permissions",
 	"wazuh.active_response":      "run_command",
+	"wazuh.analysis":             "reload_ruleset",
 	"wazuh.core.agent":           "Agent.get_agents_overview",
 	"wazuh.cdb_list":             "delete_list_file get_list_file get_lists get_path_lists upload_list_file",
 	"wazuh.ciscat":               "get_ciscat_results",
@@ -50,8 +51,9 @@ var wazuhFunctions = map[string]string{
 		"assign_agents_to_group create_group delete_agents delete_groups get_agent_conf get_agent_groups get_agents get_agents_in_group " +
 		"get_agents_keys get_agents_summary_os get_agents_summary_status get_agents_sync_group get_distinct_agents get_file_conf " +
 		"get_full_overview get_group_files get_outdated_agents get_upgrade_result remove_agent_from_group remove_agent_from_groups " +
-		"remove_agents_from_group upload_group_file",
-	"wazuh.manager": "get_api_config get_basic_info get_config get_status ossec_log ossec_log_summary read_ossec_conf restart update_ossec_conf validation",
+		"remove_agents_from_group upload_group_file get_agents_summary check_uninstall_permission",
+	"wazuh.manager": "get_api_config get_basic_info get_config get_status ossec_log ossec_log_summary read_ossec_conf restart update_ossec_conf validation " +
+		"get_update_information",
 	"wazuh.stats": "deprecated_get_daemons_stats get_daemons_stats hourly totals weekly get_agents_component_stats_json " +
 		"get_daemons_stats_agents",
 	"wazuh.security": "get_rbac_actions get_rbac_resources add_policy add_role add_rule create_user edit_run_as get_policies get_roles get_rules " +

@@ -40,6 +40,9 @@ type Commands struct {
 	Known func(node string) bool
 	// Sync sends a request to a daemon on the master. It is nil on a master.
 	Sync func(ctx context.Context, client string, request []byte) ([]byte, error)
+	// Reload asks the analysis to reload its ruleset, without waiting for it. It is nil on a
+	// master.
+	Reload func() error
 	// Relayed means that the Nodes and Health handlers get their answers from the
 	// master, as they do on a worker. The client then first receives an
 	// acknowledgement, and later the answer in a control_res message.
@@ -62,6 +65,7 @@ const (
 	cmdForward = "dapi_fwd"
 	cmdSync    = "sendsync"
 	cmdAsync   = "sendasync"
+	cmdReload  = "sendrreload"
 	cmdFile    = "send_file"
 	cmdEcho    = "echo-c"
 

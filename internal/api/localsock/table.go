@@ -73,6 +73,9 @@ func (h *Commands) table() map[string]route {
 		t[cmdSync] = route{answer: func(c *conn, f wire.Frame) { h.sendSync(c, f, "") }, keeps: true}
 		t[cmdAsync] = route{answer: func(c *conn, f wire.Frame) { h.sendSync(c, f, textSync) }, keeps: true}
 	}
+	if h.Reload != nil {
+		t[cmdReload] = immediate(func() ([]byte, error) { return []byte(`{"success": true}`), h.Reload() })
+	}
 	return t
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"testudo/internal/api/dapi"
@@ -31,6 +32,7 @@ type Config struct {
 	Dir      string           // the installation directory
 	Home     confine.Dir      // Dir, opened for confined access
 	Release  *release.Current // the version that the node presents
+	Stored   *release.Current // the release of Wazuh's daemons in the installation
 	Alone    bool             // the cluster is disabled; replies say "manager" instead of a node name
 	Embedded []string         // daemons that this process replaces
 
@@ -68,6 +70,8 @@ type API struct {
 
 	ownsComSocket bool // this process serves wazuh-execd's socket; see ListenAsExecutor
 
+	creatingID sync.Mutex // held while the installation's ID is read or created
+
 	// writing is a lock, held while ossec.conf is replaced and validated.
 	writing chan struct{}
 }
@@ -83,7 +87,7 @@ func New(cfg Config) *API {
 
 // Functions returns the functions to register with the distributed API.
 func (a *API) Functions() []dapi.Function {
-	return slices.Concat(a.managerFunctions(), a.statsFunctions(), a.analysisFunctions())
+	return slices.Concat(a.managerFunctions(), a.statsFunctions(), a.analysisFunctions(), a.laterFunctions())
 }
 
 func (a *API) managerFunctions() []dapi.Function {
@@ -101,6 +105,14 @@ func (a *API) managerFunctions() []dapi.Function {
 		dapi.Typed(f("get_api_config", "read_api_config"), a.apiConf),
 		dapi.Typed(f("validation", "read"), a.validation),
 		dapi.Typed(f("restart", "restart"), a.restart),
+	}
+}
+
+// laterFunctions returns the functions that Wazuh added after 4.7.5.
+func (a *API) laterFunctions() []dapi.Function {
+	return []dapi.Function{
+		dapi.Typed(dapi.Function{Module: "wazuh.analysis", Name: "reload_ruleset", Type: dapi.DistributedMaster, Async: true, Needs: needs("restart")}, a.reload),
+		dapi.Typed(dapi.Function{Module: moduleManager, Name: "get_update_information", Type: dapi.LocalMaster}, a.updateInformation),
 	}
 }
 

@@ -201,6 +201,9 @@ func TestPermissions(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, f := range h.api.Functions() {
+		if f.Name == "get_update_information" { // like GET /, it only tells the version
+			continue
+		}
 		kwargs := map[string]string{
 			"totals": `{"date": {"__wazuh_datetime__": "2026-11-22"}}`, "get_agent_config": `{"agent_list": ["001"]}`,
 			"get_daemons_stats_agents": `{"agent_list": ["001"]}`, "get_agents_component_stats_json": `{"agent_list": ["001"], "component": "agent"}`,

@@ -25,14 +25,15 @@ type installInfo struct {
 
 // basicInfo is the reply to get_basic_info. The field order matches Wazuh's.
 type basicInfo struct {
-	Path     string      `json:"path"`
-	Version  string      `json:"version"`
-	Date     result.Time `json:"compilation_date"`
-	Type     string      `json:"type"`
-	Agents   string      `json:"max_agents"`
-	OpenSSL  string      `json:"openssl_support"`
-	TZOffset string      `json:"tz_offset"`
-	TZName   string      `json:"tz_name"`
+	Path     string          `json:"path"`
+	Version  string          `json:"version"`
+	Date     *result.Time    `json:"compilation_date,omitempty"`
+	Type     string          `json:"type"`
+	Agents   string          `json:"max_agents"`
+	OpenSSL  string          `json:"openssl_support"`
+	TZOffset string          `json:"tz_offset"`
+	TZName   string          `json:"tz_name"`
+	ID       json.RawMessage `json:"uuid,omitempty"` // null on a worker
 }
 
 func (a *API) info(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
@@ -45,14 +46,21 @@ func (a *API) info(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result, 
 		}
 		now := a.cfg.Now()
 		name, _ := now.Zone()
-		return r.Add(basicInfo{
+		presented := a.cfg.Release.Get()
+		item := basicInfo{
 			Path:    a.cfg.Dir,
-			Version: "v" + a.cfg.Release.Get().String(),
-			Date:    result.Time(installDate(install.Date, now)),
+			Version: "v" + presented.String(),
 			Type:    cmp.Or(install.Type, "server"),
 			Agents:  "unlimited", OpenSSL: a.openSSL(ctx),
 			TZOffset: now.Format("-0700"), TZName: name,
-		})
+		}
+		if presented.HasCompilationDate() {
+			item.Date = new(result.Time(installDate(install.Date, now)))
+		}
+		if presented.HasInstallationID() {
+			item.ID, _ = json.Marshal(a.installationID(c)) // encoding a string can't fail
+		}
+		return r.Add(item)
 	})
 }
 

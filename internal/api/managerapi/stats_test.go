@@ -164,7 +164,7 @@ func TestInfo(t *testing.T) {
 	if err := json.Unmarshal([]byte(h.items(h.call("wazuh.manager.get_basic_info", `{}`))), &list); err != nil {
 		t.Fatal(err)
 	}
-	if at := time.Time(list[0].Date); list[0].Version != "v4.7.5" || !at.Equal(time.Date(2026, 1, 2, 8, 4, 5, 0, time.UTC)) {
+	if at := time.Time(*list[0].Date); list[0].Version != "v4.7.5" || !at.Equal(time.Date(2026, 1, 2, 8, 4, 5, 0, time.UTC)) {
 		t.Errorf("invalid wazuh.json: %+v", list[0])
 	}
 }

@@ -137,7 +137,7 @@ func withDefaults(s *contract.Schema, v json.RawMessage) (json.RawMessage, error
 
 // configurations lists the parts of its configuration that each component can report.
 var configurations = map[string][]string{
-	"agent":        {"buffer", "client", "internal", "labels"},
+	"agent":        {"anti_tampering", "buffer", "client", "internal", "labels"},
 	"agentless":    {"agentless"},
 	"analysis":     {"active_response", "alerts", "command", "decoders", "global", "internal", "rule_test", "rules"},
 	"auth":         {"auth"},

@@ -88,7 +88,7 @@ func TestEveryOperation_UsesItsParameters(t *testing.T) {
 		full := sent(sampleOf(op, testHome, true))
 		for i := range op.Params {
 			p := &op.Params[i]
-			if p.In == contract.InPath || p.Name == "pretty" || p.Name == "wait_for_sync" {
+			if p.In == contract.InPath || p.Name == "pretty" || p.Name == "wait_for_sync" || p.Name == "force_query" {
 				continue
 			}
 			s := sampleOf(op, testHome, true)

@@ -17,7 +17,8 @@ import (
 // open lists the operations that answer a user without permissions with data.
 var open = []string{
 	"GET /", "GET /security/users/me", "GET /security/users/me/policies", "GET /security/actions", "GET /security/resources",
-	"GET /agents/summary/status", "GET /overview/agents", // they count the agents that the user may read
+	"GET /manager/version/check",
+	"GET /agents/summary", "GET /agents/summary/status", "GET /overview/agents", // they count the agents that the user may read
 	"DELETE /security/user/authenticate",
 }
 
@@ -79,7 +80,8 @@ func TestOnRealNodes(t *testing.T) {
 			}
 			target, body := operation.SampleRequest(op, worker.Home, "select", "sort", "fields", "q", "summary")
 			a, _ := send(admin, op, target, body)
-			if unexpected.Match(a.Body) || a.Status != http.StatusOK && bytes.Contains(a.Body, []byte(cluster.Master().Home)) {
+			notStored := bytes.Contains(a.Body, []byte("doesn't store this information")) // the nodes have the schema of 4.7.5
+			if unexpected.Match(a.Body) && !notStored || a.Status != http.StatusOK && bytes.Contains(a.Body, []byte(cluster.Master().Home)) {
 				t.Errorf("%s %s: %d %.300s", op.Method, target, a.Status, a.Body)
 			}
 		}

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/logging"
 )
 
@@ -35,6 +36,8 @@ type Config struct {
 	Node    string // name of this node
 	Home    string // absolute path of the node's home directory
 	Cluster bool   // the cluster is enabled
+
+	Release *release.Current // the version that the node presents; may be nil
 
 	// Nodes returns the names of the master and the connected workers. It is only called
 	// if Cluster is set.
@@ -128,7 +131,7 @@ func (r *Runner) run(ctx context.Context, q *request) (*Answer, error) {
 	switch {
 	case q.op.Experimental && !r.cfg.Experimental:
 		return nil, fault.New(fault.Experimental, nil)
-	case q.who.Stale && q.op.Method != http.MethodGet: // the master may have revoked the token
+	case q.who.Stale && (q.op.Method != http.MethodGet || q.op.Path == "/agents/uninstall"): // the master may have revoked the token
 		return nil, fault.New(fault.NotConnected, nil)
 	}
 	if special := specials[q.op.String()]; special != nil {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"testudo/internal/api/result"
@@ -15,17 +16,18 @@ import (
 
 // specials run the operations that aren't a single call of a function.
 var specials = map[string]func(*Runner, context.Context, *request) (*Answer, error){
-	"GET /":                                   (*Runner).info,
-	"GET /agents/stats/distinct":              (*Runner).distinctAgents,
-	"PUT /agents/group/{group_id}/restart":    (*Runner).restartGroup,
-	"GET /cluster/ruleset/synchronization":    (*Runner).compareRulesets,
-	"GET /security/user/authenticate":         (*Runner).logIn,
-	"POST /security/user/authenticate":        (*Runner).logIn,
-	"POST /security/user/authenticate/run_as": (*Runner).logIn,
-	"GET /security/users/me/policies":         (*Runner).ownPolicies,
-	"PUT /security/user/revoke":               (*Runner).revokeTokens,
-	"PUT /security/config":                    (*Runner).changeSecurity,
-	"DELETE /security/config":                 (*Runner).changeSecurity,
+	"GET /":                                    (*Runner).info,
+	"GET /agents/stats/distinct":               (*Runner).distinctAgents,
+	"PUT /agents/group/{group_id}/restart":     (*Runner).restartGroup,
+	"GET /groups/{group_id}/files/{file_name}": (*Runner).groupFile,
+	"GET /cluster/ruleset/synchronization":     (*Runner).compareRulesets,
+	"GET /security/user/authenticate":          (*Runner).logIn,
+	"POST /security/user/authenticate":         (*Runner).logIn,
+	"POST /security/user/authenticate/run_as":  (*Runner).logIn,
+	"GET /security/users/me/policies":          (*Runner).ownPolicies,
+	"PUT /security/user/revoke":                (*Runner).revokeTokens,
+	"PUT /security/config":                     (*Runner).changeSecurity,
+	"DELETE /security/config":                  (*Runner).changeSecurity,
 }
 
 // info describes the API. Clients compare its title, version and revision with Wazuh's.
@@ -34,10 +36,12 @@ func (r *Runner) info(_ context.Context, q *request) (*Answer, error) {
 	if err != nil {
 		return nil, err
 	}
+	presented := r.cfg.Release.Get()
+	revision, _ := json.Marshal(presented.Revision()) // a number or a string
 	data := result.Object{
 		{Name: "title", Value: quote("Wazuh API REST")},
-		{Name: "api_version", Value: quote("4.7.5")},
-		{Name: "revision", Value: json.RawMessage("40720")},
+		{Name: "api_version", Value: quote(presented.String())},
+		{Name: "revision", Value: revision},
 		{Name: "license_name", Value: quote("Apache 2.0")},
 		{Name: "license_url", Value: quote("https://www.apache.org/licenses/LICENSE-2.0")},
 		{Name: "hostname", Value: quote(host)},
@@ -59,6 +63,20 @@ func (r *Runner) distinctAgents(ctx context.Context, q *request) (*Answer, error
 		}
 	}
 	return r.answer(q, found)
+}
+
+// groupFile returns a group's file, parsed or as text. The text's type depends on the name.
+func (r *Runner) groupFile(ctx context.Context, q *request) (*Answer, error) {
+	op := *q.op
+	switch name := q.params.text("file_name"); {
+	case !q.params.flag("raw"):
+		op.RawType = ""
+	case name != "agent.conf" && !strings.HasSuffix(name, ".xml"):
+		op.RawType = "text/plain"
+	}
+	typed := *q
+	typed.op = &op
+	return r.answer(&typed, r.call(ctx, q, &op.Calls[0], nil))
 }
 
 // restartGroup lists the members of a group, and then restarts them.

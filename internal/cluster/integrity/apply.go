@@ -146,6 +146,9 @@ func (c *workerSession) move(ctx context.Context, log *slog.Logger, stage *filet
 		return false, fmt.Errorf("apply package: %w", err)
 	}
 	log.Debug("Updating local files: End.")
+	if c.w.cfg.Applied != nil {
+		c.w.cfg.Applied(diff)
+	}
 	c.w.ahead.applied(diff, applied.Problems)
 	c.w.recordReceived(diff, applied.Problems)
 	c.recordFiles(diff, applied.Problems)

@@ -38,6 +38,9 @@ type WorkerConfig struct {
 	// Standby reports whether this node is master-eligible at the moment, and the name of
 	// its master. A standby saves local edits before it undoes them. It may be nil.
 	Standby func() (master string, ok bool)
+	// Applied is called after files from the master were moved into place, even if some of
+	// them failed. It must not block, and may be nil.
+	Applied func(manifest.Difference)
 
 	Home         confine.Dir                                    // where deleted and replaced files are archived; nil disables archives
 	BackupAgents func(context.Context) (path string, err error) // backs up the agent database; may be nil

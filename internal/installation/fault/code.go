@@ -76,6 +76,7 @@ const (
 	NotSynchronised  Code = 3091 // a change hasn't reached a node; Wazuh doesn't have this code
 	MasterChanged    Code = 3092 // ledger.ErrDeposed: the outcome is unknown; Wazuh doesn't have this code
 	NotReplicated    Code = 3093 // a change is only on the master's disk; Wazuh doesn't have this code
+	NotInRelease     Code = 3094 // the node's release of Wazuh can't run the request; Wazuh doesn't have this code
 	PermissionDenied Code = 4000
 )
 
