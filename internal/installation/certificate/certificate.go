@@ -114,6 +114,12 @@ func ReadChain(dir, name string) ([]*x509.Certificate, error) {
 // ReadPair reads a certificate chain and its private key, and checks that they match.
 // Relative names are resolved against dir.
 func ReadPair(dir, cert, key string) (tls.Certificate, error) {
+	return ReadEncryptedPair(dir, cert, key, "")
+}
+
+// ReadEncryptedPair is like ReadPair, but decrypts the key unless password is empty. It
+// knows only OpenSSL's traditional format.
+func ReadEncryptedPair(dir, cert, key, password string) (tls.Certificate, error) {
 	chain, err := ReadChain(dir, cert)
 	if err != nil {
 		return tls.Certificate{}, err
@@ -121,6 +127,11 @@ func ReadPair(dir, cert, key string) (tls.Certificate, error) {
 	data, err := readFile(os.OpenFile, Path(dir, key))
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("read private key: %w", err)
+	}
+	if password != "" {
+		if data, err = decryptKey(data, Path(dir, key), password); err != nil {
+			return tls.Certificate{}, fmt.Errorf("read private key %s: %w", key, err)
+		}
 	}
 	signer, keyPEM, err := parseKey(data)
 	if err != nil {

@@ -1,0 +1,28 @@
+package certificate
+
+import (
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+)
+
+// decryptKey returns the PEM file of a private key without its encryption, or unchanged if
+// it has none. name is the file's path, for the advice.
+func decryptKey(data []byte, name, password string) ([]byte, error) {
+	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == "ENCRYPTED PRIVATE KEY" {
+			return nil, fmt.Errorf("an encrypted PKCS #8 key isn't supported; convert it with 'openssl pkey -in %s -traditional -aes256 -out NEW_FILE'", name)
+		}
+		if block.Headers["DEK-Info"] == "" {
+			continue
+		}
+		der, err := x509.DecryptPEMBlock(block, []byte(password)) //nolint:staticcheck // the padding oracle needs an attacker who submits files
+		plain := &pem.Block{Type: block.Type, Bytes: der}
+		if _, ok := parseKeyBlock(plain); err != nil || !ok {
+			return nil, errors.New("the password doesn't decrypt it")
+		}
+		return pem.EncodeToMemory(plain), nil
+	}
+	return data, nil
+}
