@@ -39,6 +39,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.enrolment()
 		c.masters()
 		c.version()
+		c.haproxy()
 		c.ruleset()
 		c.notifications()
 		c.httpAPI(time.Now())

@@ -72,7 +72,7 @@ func (n *Node) clusterSection() *config.Cluster {
 	section := n.cfg.Cluster
 	section.Role = n.roleName()
 	if !n.cfg.Testudo.Local.ShowKey {
-		section.Key = config.Secret(section.Key.String())
+		section.Key, section.HAProxy = config.Secret(section.Key.String()), section.HAProxy.Masked()
 	}
 	return &section
 }

@@ -22,6 +22,7 @@ import (
 	"testudo/internal/files/bundle"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/filecheck"
+	"testudo/internal/node/haproxy"
 )
 
 // masterRole holds the parts that only a master has. See workerRole for their other ends.
@@ -38,6 +39,7 @@ type masterRole struct {
 	groups    *agentgroups.Master
 	nodes     *nodeinfo.Master
 	tasks     *upgrade.TaskManager // nil unless upgrades are this node's job
+	haproxy   *haproxy.Helper      // nil unless <haproxy_helper> is enabled
 	member    *member.Master
 	listener  net.Listener // accepts the workers
 }
@@ -253,6 +255,7 @@ func (n *Node) masterCluster(ctx context.Context, r *role, lease ledger.Lease, e
 		return nil
 	})
 	r.group.Add("cluster", func(ctx context.Context) error { return m.member.Serve(ctx, m.listener) })
+	n.masterHAProxy(r)
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"testudo/internal/api/dapi"
 	"testudo/internal/cluster/nodeinfo"
 	"testudo/internal/cluster/why"
+	"testudo/internal/node/haproxy"
 	"testudo/internal/platform/status"
 )
 
@@ -41,8 +42,9 @@ type identity struct {
 }
 
 type masterStatus struct {
-	Files   int            `json:"files,omitempty"`
-	Workers []WorkerStatus `json:"workers,omitempty"`
+	Files   int             `json:"files,omitempty"`
+	Workers []WorkerStatus  `json:"workers,omitempty"`
+	HAProxy *haproxy.Status `json:"haproxy,omitempty"`
 }
 
 // WorkerStatus is one connected worker in a master's /status.
@@ -96,6 +98,9 @@ func (m *masterRole) status() (s masterStatus) {
 		return s
 	}
 	s.Files = m.files.Files()
+	if m.haproxy != nil {
+		s.HAProxy = m.haproxy.Status()
+	}
 	for _, w := range m.workers() {
 		s.Workers = append(s.Workers, workerStatus(w))
 	}

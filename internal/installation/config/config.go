@@ -93,6 +93,7 @@ type Cluster struct {
 	Nodes    []string
 	Hidden   string            // "yes" or "no"; the cluster code ignores it
 	Extra    map[string]string // all other options in the section, keyed by lower-case name
+	HAProxy  *HAProxy          // nil without <haproxy_helper>
 }
 
 // MasterAddress returns the address that a worker connects to: the first of Nodes.

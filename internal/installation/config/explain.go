@@ -31,6 +31,7 @@ func (c *Config) Explain() []Setting {
 		out = append(out, Setting{path, value, c.source(path)})
 	}
 	c.explainCluster(add)
+	c.Cluster.HAProxy.explain(add)
 	c.explainMasters(add)
 	tables := [][]field{intervalFields(), settingFields()}
 	if c.EnrolmentEmbedded() {

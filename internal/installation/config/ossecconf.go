@@ -72,6 +72,7 @@ func (r *report) readCluster(c *Config, from io.Reader) map[string]int {
 	if section != nil {
 		cr.lines = map[string]int{"": section.Line}
 		cr.section(section)
+		r.ifEnabled(c).readHAProxy(c, section, roots)
 	}
 	(&daemonReader{report: r.ifEnabled(c), config: c}).all(roots)
 	return cr.lines
@@ -103,7 +104,9 @@ func (cr *clusterReader) section(section *ossecxml.Element) {
 			nodes = append(nodes, cr.nodes(option)...)
 			continue
 		}
-		cr.option(option)
+		if option.Name != haproxySection {
+			cr.option(option)
+		}
 	}
 	if len(nodes) > 0 {
 		cl.Nodes = nodes

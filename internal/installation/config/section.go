@@ -8,42 +8,55 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
+// jsonMember is one member of a JSON object.
+type jsonMember struct {
+	name  string
+	value any
+}
+
 // JSON returns the <cluster> section in the form that local programs expect
 // (docs/protocol/local-socket.md#requests-from-clients). "port" is a number, "disabled"
 // is a boolean, and the other values are strings. The result includes unknown options,
-// and the cluster key in plain text.
+// and the cluster key and passwords in plain text.
 func (c *Cluster) JSON() ([]byte, error) {
-	type member struct {
-		name  string
-		value any
-	}
-	members := []member{
+	members := []jsonMember{
 		{"name", c.Name}, {"node_name", c.NodeName}, {"node_type", string(c.Role)}, {"key", c.Key.Reveal()},
 		{"port", c.Port}, {"bind_addr", c.BindAddr}, {"nodes", c.Nodes}, {"hidden", c.Hidden}, {"disabled", c.Disabled},
 	}
-	extra := make([]member, 0, len(c.Extra))
+	extra := make([]jsonMember, 0, len(c.Extra))
 	for _, name := range slices.Sorted(maps.Keys(c.Extra)) {
-		extra = append(extra, member{name, c.Extra[name]})
+		extra = append(extra, jsonMember{name, c.Extra[name]})
+	}
+	if c.HAProxy != nil {
+		extra = append(extra, jsonMember{haproxySection, c.HAProxy.members()})
 	}
 	var b bytes.Buffer
+	err := writeObject(&b, slices.Concat(members, extra))
+	return b.Bytes(), err
+}
+
+func writeObject(b *bytes.Buffer, members []jsonMember) error {
 	before := "{"
-	for _, m := range slices.Concat(members, extra) {
+	for _, m := range members {
 		b.WriteString(before)
 		before = ", "
-		if err := writeJSON(&b, m.name); err != nil {
-			return nil, err
+		if err := writeJSON(b, m.name); err != nil {
+			return err
 		}
 		b.WriteString(": ")
-		if err := writeJSON(&b, m.value); err != nil {
-			return nil, err
+		if err := writeJSON(b, m.value); err != nil {
+			return err
 		}
 	}
 	b.WriteByte('}')
-	return b.Bytes(), nil
+	return nil
 }
 
 // writeJSON writes a value as Python's json.dumps does, with a blank after each comma.
 func writeJSON(b *bytes.Buffer, value any) error {
+	if members, ok := value.([]jsonMember); ok {
+		return writeObject(b, members)
+	}
 	list, ok := value.([]string)
 	if !ok {
 		text, err := jsontext.Marshal(value)

@@ -1,0 +1,302 @@
+package haproxy
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/status"
+	"testudo/internal/testkit/memnet"
+	"testudo/internal/testkit/peertest"
+)
+
+const password = "open-sesame"
+
+// world is a cluster, its agents, and an HAProxy with its Data Plane API. Lock it to change
+// it while a helper runs.
+type world struct {
+	sync.Mutex
+	t       *testing.T
+	network *memnet.Network
+	log     *peertest.Lines
+	board   *status.Board
+	set     *config.HAProxy
+
+	major   int
+	answer  http.HandlerFunc // replaces the API if it isn't nil
+	refuse  string           // requests that begin with this fail
+	version int
+	conf    map[string]object // by path in the form of version 3, such as "backends/b/servers/m"
+	draft   map[string]object // the open transaction
+	reloads int
+
+	states  map[string]string // of servers that aren't UP or DOWN by themselves: "drain" or "maint"
+	down    map[string]time.Time
+	sticky  bool // agents return to their server, as with "balance source"
+	nodes   []Node
+	agents  map[string]*connection
+	asked   []int // size of each chunk
+	refused int   // agents that found no server
+}
+
+type connection struct {
+	server string
+	old    bool // it belongs to a process from before a reload
+}
+
+func newWorld(t *testing.T, major int, nodes ...string) *world {
+	w := &world{
+		t: t, network: memnet.New(), log: peertest.NewLines(), board: status.NewBoard(), set: config.DefaultHAProxy(), major: major, version: 1,
+		conf: map[string]object{"global": {"maxconn": 4000}}, states: map[string]string{}, down: map[string]time.Time{}, agents: map[string]*connection{},
+	}
+	w.set.Address, w.set.User, w.set.Password, w.set.Backend, w.set.AgentPort = "10.0.0.9", "admin", password, "b", 1600
+	for _, name := range nodes {
+		w.nodes = append(w.nodes, Node{name, name + ".example"})
+	}
+	listener, err := w.network.Host("10.0.0.9").Listen("tcp", ":5555")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: w, ReadHeaderTimeout: time.Minute}
+	go func() { _ = server.Serve(listener) }()
+	t.Cleanup(func() { _ = server.Close() })
+	return w
+}
+
+// configure gives HAProxy what a master of Wazuh leaves behind, with a server for each node.
+func (w *world) configure() *world {
+	w.conf["global"]["hard_stop_after"] = 600_000
+	w.conf["backends/b"], w.conf["frontends/b_front"] = object{"name": "b"}, object{"name": "b_front"}
+	w.conf["frontends/b_front/binds/b_front_bind"] = object{"name": "b_front_bind", "port": 1600}
+	for _, n := range w.nodes {
+		w.conf["backends/b/servers/"+n.Name] = object{"name": n.Name, "address": n.Address}
+	}
+	return w
+}
+
+func (w *world) connect(server string, agents int) {
+	for range agents {
+		w.agents[fmt.Sprintf("%04d", len(w.agents)+1)] = &connection{server: server}
+	}
+}
+
+// start runs a helper until stop is called or the test ends.
+func (w *world) start() (h *Helper, stop func()) {
+	h = New(Config{
+		Settings: w.set, Cluster: w, Grace: 12 * time.Second, Dial: w.network.Host("10.0.0.1").DialContext,
+		Log: slog.New(slog.NewTextHandler(w.log, nil)), Health: w.board,
+	})
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { _ = h.Run(ctx) })
+	stop = func() { cancel(); running.Wait() }
+	w.t.Cleanup(stop)
+	return h, stop
+}
+
+// after lets virtual time pass, and then calls f with the world locked.
+func (w *world) after(d time.Duration, f func()) {
+	<-time.After(d)
+	synctest.Wait()
+	w.Lock()
+	defer w.Unlock()
+	f()
+}
+
+// want compares the reloads, and the connections of each server in the current process.
+func (w *world) want(d time.Duration, want string) {
+	w.t.Helper()
+	var got string
+	w.after(d, func() { got = fmt.Sprintf("%d reloads %v", w.reloads, w.load()) })
+	if got != want || w.refused > 0 {
+		w.t.Fatalf("got %s, want %s; %d agents found no server\n%s", got, want, w.refused, w.log)
+	}
+}
+
+func (w *world) load() map[string]int {
+	load := map[string]int{}
+	for _, s := range below(w.conf, "backends/b/servers") {
+		load[s["name"].(string)] = 0
+	}
+	for _, c := range w.agents {
+		if !c.old {
+			load[c.server]++
+		}
+	}
+	return load
+}
+
+func (w *world) Nodes() []Node {
+	w.Lock()
+	defer w.Unlock()
+	return slices.Clone(w.nodes)
+}
+
+func (w *world) Agents(context.Context) (map[string][]string, error) {
+	w.Lock()
+	defer w.Unlock()
+	byNode := map[string][]string{}
+	for _, id := range slices.Sorted(maps.Keys(w.agents)) {
+		byNode[w.agents[id].server] = append(byNode[w.agents[id].server], id)
+	}
+	return byNode, nil
+}
+
+// Reconnect connects each agent to the usable server with the fewest connections.
+func (w *world) Reconnect(_ context.Context, ids []string) (int, error) {
+	w.Lock()
+	defer w.Unlock()
+	w.asked = append(w.asked, len(ids))
+	if w.sticky {
+		return len(ids), nil
+	}
+	for _, id := range ids {
+		w.agents[id].old = true
+	}
+	load := w.load()
+	usable := slices.DeleteFunc(slices.Sorted(maps.Keys(load)), func(name string) bool { return w.state(name) != "UP" })
+	if len(usable) == 0 {
+		w.refused += len(ids)
+		return len(ids), nil
+	}
+	for _, id := range ids {
+		name := slices.MinFunc(usable, func(a, b string) int { return load[a] - load[b] })
+		w.agents[id] = &connection{server: name}
+		load[name]++
+	}
+	return len(ids), nil
+}
+
+func (w *world) state(server string) string {
+	switch {
+	case !w.down[server].IsZero():
+		return "DOWN"
+	case w.states[server] != "":
+		return strings.ToUpper(w.states[server])
+	}
+	return "UP"
+}
+
+func below(conf map[string]object, path string) []object {
+	list := []object{}
+	for _, key := range slices.Sorted(maps.Keys(conf)) {
+		if name, ok := strings.CutPrefix(key, path+"/"); ok && !strings.Contains(name, "/") {
+			list = append(list, conf[key])
+		}
+	}
+	return list
+}
+
+var flatPath = regexp.MustCompile(`^(configuration|runtime)/(servers|binds)`)
+
+func (w *world) ServeHTTP(out http.ResponseWriter, r *http.Request) {
+	w.Lock()
+	if answer := w.answer; answer != nil {
+		w.Unlock()
+		answer(out, r)
+		return
+	}
+	defer w.Unlock()
+	path, known := strings.CutPrefix(r.URL.Path, fmt.Sprintf("/v%d/services/haproxy/", w.major))
+	if q := r.URL.Query(); w.major == 2 && q.Has("backend") {
+		path = flatPath.ReplaceAllString(path, "$1/backends/"+q.Get("backend")+"/$2")
+	} else if w.major == 2 && q.Has("frontend") {
+		path = flatPath.ReplaceAllString(path, "$1/frontends/"+q.Get("frontend")+"/$2")
+	}
+	var answer any
+	code := http.StatusNotFound
+	switch user, given, _ := r.BasicAuth(); {
+	case !known:
+	case user != "admin" || given != password:
+		code = http.StatusUnauthorized
+	case w.refuse != "" && strings.HasPrefix(r.Method+" "+path, w.refuse):
+		code, answer = http.StatusBadRequest, object{"message": "validation error"}
+	default:
+		if answer = w.serve(r, path); answer != nil {
+			code = http.StatusOK
+		}
+	}
+	out.WriteHeader(code)
+	_ = json.NewEncoder(out).Encode(answer)
+}
+
+// serve returns nil for a request that the API would refuse.
+func (w *world) serve(r *http.Request, path string) any {
+	body := object{}
+	_ = json.NewDecoder(r.Body).Decode(&body)
+	key, isConf := strings.CutPrefix(path, "configuration/")
+	switch request := r.Method + " " + path; {
+	case request == "GET configuration/version":
+		return w.version
+	case request == "POST transactions" && w.draft == nil && r.URL.Query().Get("version") == fmt.Sprint(w.version):
+		w.draft = maps.Clone(w.conf)
+		return object{"id": "t1"}
+	case request == "DELETE transactions/t1":
+		w.draft = nil
+	case request == "PUT transactions/t1" && r.URL.Query().Get("force_reload") == "true":
+		w.conf, w.draft, w.version, w.reloads = w.draft, nil, w.version+1, w.reloads+1
+		for _, c := range w.agents {
+			c.old = true
+		}
+	case request == "GET stats/native", request == "GET runtime/backends/b/servers":
+		return w.runtime(path == "stats/native")
+	case strings.HasPrefix(request, "PUT runtime/backends/b/servers/"):
+		name := path[strings.LastIndex(path, "/")+1:]
+		if w.states[name] = body["admin_state"].(string); w.states[name] == "ready" {
+			delete(w.states, name)
+		}
+	case isConf && r.Method == http.MethodGet:
+		var data any = below(w.conf, key)
+		if key == "global" {
+			data = w.conf[key]
+		}
+		if w.major == 2 {
+			return object{"_version": w.version, "data": data}
+		}
+		return data
+	case !isConf || w.draft == nil || r.URL.Query().Get("transaction_id") != "t1":
+		return nil
+	case r.Method == http.MethodPost && w.draft[fmt.Sprint(key, "/", body["name"])] == nil:
+		w.draft[fmt.Sprint(key, "/", body["name"])] = body
+	case r.Method == http.MethodPut && w.draft[key] != nil:
+		w.draft[key] = body
+	case r.Method == http.MethodDelete && w.draft[key] != nil:
+		delete(w.draft, key)
+	default:
+		return nil
+	}
+	return body
+}
+
+func (w *world) runtime(statistics bool) any {
+	var list []object
+	for name, connections := range w.load() {
+		if !statistics {
+			list = append(list, object{"name": name, "admin_state": w.states[name]})
+			continue
+		}
+		stats := object{"status": w.state(name), "scur": connections, "weight": 1}
+		if since := w.down[name]; !since.IsZero() {
+			stats["lastchg"] = time.Since(since) / time.Second
+		}
+		list = append(list, object{"name": strings.ToLower(name), "stats": stats})
+	}
+	switch {
+	case !statistics:
+		return list
+	case w.major == 2:
+		return []object{{"stats": list}}
+	}
+	return object{"stats": list}
+}

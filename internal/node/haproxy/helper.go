@@ -1,0 +1,249 @@
+// Package haproxy keeps a backend of HAProxy equal to the cluster, through HAProxy's Data
+// Plane API, and spreads the agents evenly over its servers (docs/haproxy.md).
+//
+// helper.go runs the rounds, plan.go decides, and move.go reconnects agents. client.go and
+// proxy.go talk to the API.
+package haproxy
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+// Node is a node that takes agents.
+type Node struct{ Name, Address string }
+
+// Cluster is the helper's view of the cluster.
+type Cluster interface {
+	// Nodes returns the master and the connected workers.
+	Nodes() []Node
+	// Agents returns the ids of the active agents that can be asked to reconnect, by node.
+	Agents(ctx context.Context) (map[string][]string, error)
+	// Reconnect asks agents to reconnect, and returns how many got the request.
+	Reconnect(ctx context.Context, ids []string) (int, error)
+}
+
+// Config holds what a Helper needs.
+type Config struct {
+	Settings *config.HAProxy
+	Home     string // where relative paths of certificates start
+	Cluster  Cluster
+	Grace    time.Duration // how long workers take to connect to a new master
+
+	Dial    func(ctx context.Context, network, address string) (net.Conn, error) // may be nil
+	Log     *slog.Logger
+	Health  *status.Board
+	Metrics *status.Registry
+}
+
+// Status is the outcome of the last round.
+type Status struct {
+	API     string    `json:"api"`
+	Backend string    `json:"backend"`
+	Checked time.Time `json:"checked,omitzero"` // when Servers was read
+	Servers []Server  `json:"servers,omitempty"`
+	Problem string    `json:"problem,omitempty"`
+}
+
+// Helper manages HAProxy for one master.
+type Helper struct {
+	Config
+	status   atomic.Pointer[Status]
+	failures logging.Recurring
+
+	imbalance   imbalance
+	lastChange  string // the edits of the last reload
+	lastChanged time.Time
+}
+
+const (
+	condition    = "haproxy-problem"
+	checkAddress = "check that the Data Plane API runs, and that <haproxy_address>, <haproxy_port>, <haproxy_protocol> and the certificates fit it"
+	checkProxy   = "check that HAProxy runs, and read the log of its Data Plane API"
+
+	defaultPort = 1514
+	minHardStop = 2 * time.Minute
+	// repeatAfter is the least time between two reloads for the same edits. Each reload
+	// disturbs all agents.
+	repeatAfter = 10 * time.Minute
+)
+
+// problem is an error with advice for the operator.
+type problem struct {
+	code   fault.Code // Wazuh's number; may be 0
+	err    error
+	remedy string
+}
+
+func (p problem) Unwrap() error { return p.err }
+
+func (p problem) Error() string {
+	if p.code == 0 {
+		return p.err.Error()
+	}
+	return fault.New(p.code, p.err.Error()).Error()
+}
+
+// New returns a helper, which does nothing before Run.
+func New(c Config) *Helper {
+	h := &Helper{Config: c}
+	h.status.Store(&Status{API: apiURL(c.Settings), Backend: c.Settings.Backend})
+	return h
+}
+
+// Status returns the outcome of the last round.
+func (h *Helper) Status() *Status { return h.status.Load() }
+
+// Run manages HAProxy until ctx ends. It never fails. The first round changes no
+// configuration: workers are still connecting, and each would cost a reload.
+func (h *Helper) Run(ctx context.Context) error {
+	h.Log.Info("Starting HAProxy Helper", "api", apiURL(h.Settings), "backend", h.Settings.Backend)
+	for wait, first := h.Grace, true; ; wait, first = seconds(h.Settings.Frequency), false {
+		next := *h.Status()
+		err := h.round(ctx, first, &next)
+		if ctx.Err() == nil {
+			h.report(&next, err)
+		}
+		if sleep(ctx, wait) != nil {
+			return nil //nolint:nilerr // the role has ended
+		}
+	}
+}
+
+func (h *Helper) report(next *Status, err error) {
+	defer h.status.Store(next)
+	if next.Problem = ""; err == nil {
+		h.Metrics.Inc(rounds, "ok")
+		h.Health.Clear(condition)
+		h.failures.Recovered(h.Log, "HAProxy is in order again.")
+		return
+	}
+	p, _ := errors.AsType[problem](err)
+	next.Problem = err.Error()
+	remedy := cmp.Or(p.remedy, "the next round tries again; if this stays, run 'testudo status'")
+	h.Metrics.Inc(rounds, "failed")
+	h.Health.Raise(condition, status.Warning, "HAProxy may not follow the cluster: "+next.Problem, remedy)
+	h.failures.Fail(h.Log, slog.LevelWarn, "HAProxy may not follow the cluster; "+remedy+".", slog.String("error", next.Problem))
+}
+
+// round compares HAProxy with the cluster once, and stores what it saw in seen.
+func (h *Helper) round(ctx context.Context, first bool, seen *Status) error {
+	c, err := connect(ctx, &h.Config)
+	if err != nil {
+		return err
+	}
+	defer c.http.CloseIdleConnections()
+	port := cmp.Or(h.Settings.AgentPort, defaultPort)
+	p, err := c.readProxy(ctx, port)
+	if err != nil {
+		return err
+	}
+	seen.Checked, seen.Servers = time.Now(), p.servers
+	for _, s := range p.servers {
+		if s.drained { // by a master that stopped during a migration
+			h.Log.Warn("A server was found DRAIN; making it ready. Use the state MAINT to take a server out.", "server", logging.Cut(s.Name))
+			if err := c.setState(ctx, s.Name, "ready"); err != nil {
+				return err
+			}
+		}
+	}
+	if first {
+		return nil
+	}
+	nodes, misnamed := h.nodes()
+	ch := planServers(nodes, p.servers, h.Settings)
+	if edits := c.edits(p, ch, port); len(edits) > 0 || p.hardStop == 0 {
+		err = h.reload(ctx, c, p, ch, edits, len(nodes))
+	} else if !hasStray(nodes, p.servers) {
+		err = h.rebalance(ctx, c, p.servers)
+	}
+	return cmp.Or(err, flaw(p, ch, misnamed, port))
+}
+
+// nodes returns the nodes that should have a server, and the names that HAProxy would refuse.
+func (h *Helper) nodes() (nodes []Node, misnamed []string) {
+	for _, n := range h.Cluster.Nodes() {
+		switch {
+		case slices.Contains(h.Settings.Excluded, n.Name):
+		case config.IsHAProxyName(n.Name) && config.IsHAProxyName(n.Address):
+			nodes = append(nodes, n)
+		default:
+			misnamed = append(misnamed, n.Name)
+		}
+	}
+	return nodes, misnamed
+}
+
+// flaw returns the worst thing in p that only the operator can mend, or nil.
+func flaw(p proxy, ch change, misnamed []string, port int) error {
+	for _, s := range p.servers {
+		if s.State == "" && !slices.Contains(ch.remove, s.Name) {
+			return problem{0, fmt.Errorf("server %q is configured, but the running HAProxy doesn't have it", logging.Cut(s.Name)), "reload HAProxy, and check reload_cmd of its Data Plane API"}
+		}
+	}
+	switch {
+	case misnamed != nil:
+		return problem{0, fmt.Errorf("HAProxy can't use the name or address of node %q", misnamed[0]), "use only letters, digits and -_.: in it, or list the node in <excluded_nodes>"}
+	case p.rivals != nil:
+		return problem{0, fmt.Errorf("frontend %q binds port %d too", logging.Cut(p.rivals[0]), port), "remove that frontend from HAProxy's configuration"}
+	}
+	return nil
+}
+
+// reload commits the edits together with hard-stop-after, and migrates the agents.
+func (h *Helper) reload(ctx context.Context, c *client, p proxy, ch change, edits []edit, nodes int) error {
+	summary := fmt.Sprint(edits)
+	if summary == h.lastChange && time.Since(h.lastChanged) < repeatAfter {
+		return problem{0, errors.New("the last change of its configuration has been undone"), "let no other program or cluster write this backend"}
+	}
+	agents, err := h.Cluster.Agents(ctx)
+	if err != nil {
+		return err
+	}
+	count := 0
+	for _, ids := range agents {
+		count += len(ids)
+	}
+	if needed := hardStopAfter(count, nodes, h.Settings); needed > p.hardStop {
+		// The value counts only at the next reload, when the cluster may have grown.
+		p.global["hard_stop_after"] = json.RawMessage(fmt.Sprint(max(2*needed, minHardStop).Milliseconds()))
+		edits = append(edits, edit{http.MethodPut, "configuration/global", p.global})
+	}
+	began := time.Now()
+	if err := c.commit(ctx, edits); err != nil {
+		return err
+	}
+	h.lastChange, h.lastChanged = summary, time.Now()
+	h.Metrics.Inc(reloads)
+	h.Log.Info("Changed HAProxy's configuration.", "added", fmt.Sprint(ch.add), "removed", logging.Cut(strings.Join(ch.remove, " ")))
+	if !slices.ContainsFunc(p.servers, func(s Server) bool { return s.Connections > 0 }) {
+		return nil
+	}
+	if p.hardStop > 0 { // no server may be drained when the old process cuts its connections
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, began.Add(p.hardStop-time.Second))
+		defer cancel()
+	}
+	err = h.migrate(ctx, c, p.servers, agents)
+	h.imbalance = imbalance{next: time.Now().Add(seconds(h.Settings.StabilityTime))}
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		h.Log.Info("HAProxy's hard-stop-after has passed; the remaining agents reconnect by themselves.")
+		return nil
+	}
+	return err
+}

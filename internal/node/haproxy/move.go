@@ -1,0 +1,141 @@
+package haproxy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+const (
+	// settleTime is how long HAProxy may take to check its servers, or an agent to reconnect.
+	settleTime = 5 * time.Second
+	// reportTime is how long the master may take to learn on which node an agent is.
+	reportTime = 25 * time.Second
+	// maxBackoff limits the wait after moves that didn't help.
+	maxBackoff = time.Hour
+)
+
+// imbalance is what the helper remembers until the servers are in balance.
+type imbalance struct {
+	next    time.Time     // no agent is moved earlier
+	backoff time.Duration // the last wait
+	surplus int           // connections that had to move the last time
+}
+
+// rebalance asks the surplus agents of each server to reconnect. Moves that don't help, as
+// with "balance source", become ever rarer.
+func (h *Helper) rebalance(ctx context.Context, c *client, servers []Server) error {
+	moves, state := planMoves(servers, h.Settings.Tolerance), &h.imbalance
+	switch {
+	case moves == nil:
+		*state = imbalance{}
+		return nil
+	case state.next.IsZero():
+		state.next = time.Now().Add(reportTime)
+		return nil
+	case time.Now().Before(state.next):
+		return nil
+	}
+	agents, err := h.Cluster.Agents(ctx)
+	if err != nil {
+		return err
+	}
+	var ids []string
+	surplus := 0
+	for _, name := range slices.Sorted(maps.Keys(moves)) {
+		ids, surplus = append(ids, agents[name][:min(moves[name], len(agents[name]))]...), surplus+moves[name]
+	}
+	h.Log.Info("Agent imbalance detected; asking agents to reconnect.", "surplus", surplus, "able_to_reconnect", len(ids))
+	err = h.reconnect(ctx, c, batch{agents: ids})
+	wait := seconds(h.Settings.StabilityTime)
+	if state.surplus > 0 && surplus >= state.surplus {
+		wait = max(wait, min(2*state.backoff, maxBackoff))
+	}
+	*state = imbalance{time.Now().Add(wait), wait, surplus}
+	return err
+}
+
+// migrate moves the agents from HAProxy's old process to the new one, before
+// hard-stop-after cuts them all off at once.
+func (h *Helper) migrate(ctx context.Context, c *client, before []Server, agents map[string][]string) error {
+	if err := sleep(ctx, settleTime); err != nil {
+		return err
+	}
+	after, err := c.readServers(ctx)
+	if err != nil || !slices.ContainsFunc(after, Server.takesAgents) {
+		return err
+	}
+	var first error
+	for _, b := range planMigration(before, after, agents, h.Settings.Tolerance) {
+		h.Log.Info("Moving agents to HAProxy's new process.", "agents", len(b.agents), "server", cmp.Or(b.server, "any"))
+		first = cmp.Or(first, h.reconnectTo(ctx, c, b, after))
+		if ctx.Err() != nil {
+			break
+		}
+	}
+	return first
+}
+
+// reconnectTo is like reconnect, but drains all servers except the batch's meanwhile. If
+// it can't make one ready again, the next round does, on this master or on another.
+func (h *Helper) reconnectTo(ctx context.Context, c *client, b batch, servers []Server) (err error) {
+	if b.server == "" {
+		return h.reconnect(ctx, c, b)
+	}
+	var drained []string
+	defer func() {
+		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+		defer cancel()
+		for _, name := range drained {
+			err = cmp.Or(err, c.setState(cleanup, name, "ready"))
+		}
+	}()
+	for _, s := range servers {
+		if s.Name != b.server && s.takesAgents() {
+			drained = append(drained, s.Name) // also if the answer gets lost
+			if err := c.setState(ctx, s.Name, "drain"); err != nil {
+				return err
+			}
+		}
+	}
+	if err := h.reconnect(ctx, c, b); err != nil {
+		return err
+	}
+	return sleep(ctx, settleTime-seconds(h.Settings.ChunkPause))
+}
+
+// reconnect asks agents to reconnect, chunk by chunk. It stops as soon as they would have
+// nowhere to go, but not for a chunk that fails: the next may be on another node.
+func (h *Helper) reconnect(ctx context.Context, c *client, b batch) (failure error) {
+	for chunk := range slices.Chunk(b.agents, h.Settings.ChunkSize) {
+		servers, err := c.readServers(ctx)
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(servers, func(s Server) bool { return s.takesAgents() && (b.server == "" || s.Name == b.server) }) {
+			return errors.New("a server went down while agents were moving to it")
+		}
+		asked, err := h.Cluster.Reconnect(ctx, chunk)
+		h.Metrics.Add(reconnects, int64(asked))
+		if err != nil {
+			failure = fmt.Errorf("ask agents to reconnect: %w", err)
+		}
+		if err := sleep(ctx, seconds(h.Settings.ChunkPause)); err != nil {
+			return err
+		}
+	}
+	return failure
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}

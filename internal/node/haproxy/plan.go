@@ -1,0 +1,124 @@
+package haproxy
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/installation/config"
+)
+
+// This file makes the helper's decisions. Its functions are pure.
+
+// change lists the servers to remove and then to add. A node with a new address is in both.
+type change struct {
+	remove []string
+	add    []Node
+}
+
+// planServers returns the change that makes the servers equal to the nodes, none of which
+// is excluded. A server without a node stays until HAProxy itself has found it down for
+// long enough, because a new master doesn't know the workers that are still to connect.
+func planServers(nodes []Node, servers []Server, set *config.HAProxy) (ch change) {
+	ch.add = slices.Clone(nodes)
+	for _, s := range servers {
+		i := slices.IndexFunc(ch.add, func(n Node) bool { return n.Name == s.Name })
+		isDown := strings.HasPrefix(s.State, "DOWN") || strings.HasPrefix(s.State, "MAINT")
+		switch {
+		case i >= 0 && sameHost(ch.add[i].Address, s.Address):
+			ch.add = slices.Delete(ch.add, i, i+1)
+		case i >= 0, slices.Contains(set.Excluded, s.Name), isDown && s.lasted >= time.Duration(set.RemoveAfter)*time.Minute:
+			ch.remove = append(ch.remove, s.Name)
+		}
+	}
+	return ch
+}
+
+func sameHost(a, b string) bool {
+	a, b = strings.Trim(a, "[]"), strings.Trim(b, "[]")
+	x, errX := netip.ParseAddr(a)
+	y, errY := netip.ParseAddr(b)
+	return strings.EqualFold(a, b) || errX == nil && errY == nil && x.Unmap() == y.Unmap()
+}
+
+// hasStray reports whether agents could reach a server whose node isn't in the cluster.
+func hasStray(nodes []Node, servers []Server) bool {
+	return slices.ContainsFunc(servers, func(s Server) bool {
+		return s.takesAgents() && !slices.ContainsFunc(nodes, func(n Node) bool { return n.Name == s.Name })
+	})
+}
+
+// planMoves returns how many connections must leave each server, so that all servers that
+// take agents get their share by weight. It returns nil if each is within the tolerance of
+// its share, or if no move would bring two servers closer to theirs.
+func planMoves(servers []Server, tolerance float64) map[string]int {
+	servers = slices.DeleteFunc(slices.Clone(servers), func(s Server) bool { return !s.takesAgents() })
+	var total, weights int
+	for _, s := range servers {
+		total, weights = total+s.Connections, weights+s.weight
+	}
+	moves, tolerable := map[string]int{}, true
+	var above, below float64 // the largest distances from a share
+	for _, s := range servers {
+		share := float64(total*s.weight) / float64(weights)
+		off := float64(s.Connections) - share
+		above, below = max(above, off), max(below, -off)
+		tolerable = tolerable && max(off, -off) <= share*tolerance
+		if surplus := s.Connections - int(share); surplus > 0 {
+			moves[s.Name] = surplus
+		}
+	}
+	const rounding = 1e-6
+	if tolerable || above+below <= 1+rounding {
+		return nil
+	}
+	return moves
+}
+
+// batch is a list of agents to reconnect.
+type batch struct {
+	server string // where they must arrive; empty to let HAProxy choose
+	agents []string
+}
+
+// planMigration returns the batches that move the agents to HAProxy's new process after a
+// reload. An agent returns to its node, which has its data, unless that node has too many
+// or takes none. Those agents come last, so that HAProxy fills the emptiest servers.
+// Agents of a node to which HAProxy had no connections are left alone.
+func planMigration(before, after []Server, agents map[string][]string, tolerance float64) (batches []batch) {
+	after = slices.Clone(after)
+	for i, s := range after {
+		if slices.ContainsFunc(before, func(old Server) bool { return old.Name == s.Name && old.Connections > 0 }) {
+			after[i].Connections = len(agents[s.Name])
+		}
+	}
+	moves := planMoves(after, tolerance)
+	var free []string
+	for _, old := range before {
+		if old.Connections == 0 {
+			continue
+		}
+		own, staying := agents[old.Name], 0
+		if slices.ContainsFunc(after, func(s Server) bool { return s.Name == old.Name && s.takesAgents() }) {
+			staying = len(own) - moves[old.Name]
+		}
+		if staying > 0 {
+			batches = append(batches, batch{old.Name, own[:staying]})
+		}
+		free = append(free, own[staying:]...)
+	}
+	if len(free) > 0 {
+		batches = append(batches, batch{agents: free})
+	}
+	return batches
+}
+
+// hardStopAfter returns for how long an old process of HAProxy must keep its connections,
+// so that a migration ends first.
+func hardStopAfter(agents, nodes int, s *config.HAProxy) time.Duration {
+	pause := seconds(s.ChunkPause)
+	return pause/time.Duration(s.ChunkSize)*time.Duration(agents) + 2*time.Duration(max(nodes, 1))*max(pause, settleTime)
+}
+
+func seconds(n int) time.Duration { return time.Duration(n) * time.Second }

@@ -1,0 +1,167 @@
+package haproxy
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/installation/fault"
+)
+
+const (
+	maxFrontends = 64   // frontends of others whose ports a round reads
+	maxServers   = 4096 // in the backend
+)
+
+// Server is one server of the backend.
+type Server struct {
+	Name        string `json:"name"`
+	Address     string `json:"address"`
+	State       string `json:"state"` // HAProxy's, such as "UP", "DOWN" or "MAINT"; empty if it hasn't loaded the server
+	Connections int    `json:"connections"`
+
+	weight  int
+	lasted  time.Duration // for how long it has had its State
+	drained bool
+}
+
+// takesAgents reports whether HAProxy sends new connections to s, and has no doubt about it.
+func (s Server) takesAgents() bool {
+	return (s.State == "UP" || s.State == "no check") && s.weight > 0
+}
+
+// proxy is the state of HAProxy, as far as it concerns the helper.
+type proxy struct {
+	hasBackend, hasFrontend, hasBind bool
+
+	rivals   []string // other frontends on the agents' port
+	servers  []Server
+	global   map[string]json.RawMessage
+	hardStop time.Duration // 0 if it isn't set
+}
+
+func (c *client) frontend() string { return c.settings.Backend + "_front" }
+
+// readProxy reads the state of HAProxy. port is that for agents.
+func (c *client) readProxy(ctx context.Context, port int) (p proxy, err error) {
+	var backends, frontends []struct{ Name string }
+	for path, into := range map[string]any{"backends": &backends, "frontends": &frontends, "global": &p.global} {
+		if err := c.read(ctx, "configuration/"+path, into); err != nil {
+			return p, err
+		}
+	}
+	if len(p.global) == 0 { // writing it back would erase the section
+		return p, problem{fault.ProxyResponse, errors.New("the section global is empty"), checkProxy}
+	}
+	_ = json.Unmarshal(p.global["hard_stop_after"], &p.hardStop) // may be absent
+	p.hardStop *= time.Millisecond
+	for i, f := range frontends {
+		isOwn := f.Name == c.frontend()
+		if !isOwn && i >= maxFrontends {
+			continue
+		}
+		var binds []struct{ Port int }
+		if err := c.read(ctx, c.child("configuration", "frontend", f.Name, "binds"), &binds); err != nil {
+			return p, err
+		}
+		if isOwn {
+			p.hasFrontend, p.hasBind = true, len(binds) > 0
+		} else if slices.Contains(binds, struct{ Port int }{port}) {
+			p.rivals = append(p.rivals, f.Name)
+		}
+	}
+	if p.hasBackend = slices.Contains(backends, struct{ Name string }{c.settings.Backend}); p.hasBackend {
+		p.servers, err = c.readServers(ctx)
+	}
+	return p, err
+}
+
+// process holds the statistics of one process of HAProxy.
+type process struct {
+	Error string
+	Stats []struct {
+		Name  string
+		Stats struct {
+			Status       string
+			Scur, Weight int
+			Lastchg      int64
+		}
+	}
+}
+
+// readServers reads the backend's servers from the configuration and from the running HAProxy.
+func (c *client) readServers(ctx context.Context) ([]Server, error) {
+	var configured, running []struct {
+		Name, Address string
+		State         string `json:"admin_state"`
+	}
+	if err := c.read(ctx, c.servers("configuration", ""), &configured); err != nil {
+		return nil, err
+	}
+	processes := make([]process, 1)
+	var into any = &processes
+	if c.major == 3 {
+		into = &processes[0]
+	}
+	if err := c.call(ctx, http.MethodGet, "stats/native?type=server&parent="+url.QueryEscape(c.settings.Backend), nil, into); err != nil {
+		return nil, err
+	}
+	if len(processes) == 0 || processes[0].Error != "" {
+		return nil, problem{fault.ProxyProcess, errors.New("it has no statistics"), checkProxy}
+	}
+	if err := c.call(ctx, http.MethodGet, c.servers("runtime", ""), nil, &running); err != nil {
+		return nil, err
+	}
+	if max(len(configured), len(running), len(processes[0].Stats)) > maxServers {
+		return nil, problem{fault.ProxyResponse, errors.New("the backend has too many servers"), "give the helper a backend of its own in <haproxy_backend>"}
+	}
+	servers := make([]Server, len(configured))
+	for i, own := range configured {
+		s := &servers[i]
+		s.Name, s.Address = own.Name, own.Address
+		for _, line := range processes[0].Stats {
+			// Older releases of the API report names in lower case.
+			if line.Name == s.Name || s.State == "" && line.Name == strings.ToLower(s.Name) {
+				s.State, s.Connections, s.weight = line.Stats.Status, line.Stats.Scur, line.Stats.Weight
+				s.lasted = time.Duration(line.Stats.Lastchg) * time.Second
+			}
+		}
+		for _, r := range running {
+			s.drained = s.drained || r.Name == s.Name && r.State == "drain"
+		}
+	}
+	return servers, nil
+}
+
+// edits returns the requests that make a change and create whatever p lacks. The names are
+// Wazuh's (docs/haproxy.md#what-the-master-changes).
+func (c *client) edits(p proxy, ch change, port int) (list []edit) {
+	s, front := c.settings, c.frontend()
+	post := func(path string, body object) { list = append(list, edit{http.MethodPost, path, body}) }
+	if !p.hasBackend {
+		post("configuration/backends", object{"name": s.Backend, "mode": "tcp", "balance": object{"algorithm": "leastconn"}})
+	}
+	if !p.hasFrontend {
+		post("configuration/frontends", object{"name": front, "mode": "tcp", "default_backend": s.Backend})
+	}
+	if !p.hasBind {
+		post(c.child("configuration", "frontend", front, "binds"), object{"name": front + "_bind", "port": port})
+	}
+	for _, name := range ch.remove {
+		list = append(list, edit{http.MethodDelete, c.servers("configuration", name), nil})
+	}
+	for _, node := range ch.add {
+		server := object{"name": node.Name, "address": node.Address, "port": port, "check": "enabled"}
+		if _, err := netip.ParseAddr(node.Address); err != nil && s.Resolver != "" {
+			server["resolvers"], server["init-addr"] = s.Resolver, "last,libc,none"
+		}
+		post(c.servers("configuration", ""), server)
+	}
+	return list
+}

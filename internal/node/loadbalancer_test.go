@@ -1,0 +1,48 @@
+package node
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/testkit/peertest"
+)
+
+func TestHAProxy_MasterReachesAgentsOfWorkers(t *testing.T) {
+	ln, port := listenOnFreePort(t)
+	ln.Close()
+	s := site{t, port, peertest.NewLines()}
+	incomplete := config.DefaultHAProxy() // without an address, so that nothing is dialled
+	incomplete.AgentPort = 1514
+	masterConfig, workerConfig := s.home("m", config.Master), s.home("w", config.Worker)
+	masterConfig.Cluster.HAProxy, workerConfig.Cluster.HAProxy = incomplete, incomplete
+	m, _ := s.start(masterConfig)
+	w, _ := s.start(workerConfig)
+	s.responder("web", m, m)
+	s.responder("db", w, m)
+
+	cluster := balanced{m, m.roles.latest()}
+	agents, err := cluster.Agents(t.Context())
+	s.must(err)
+	if got := fmt.Sprint(cluster.Nodes(), agents); got != "[{m 127.0.0.1} {w 127.0.0.1}] map[m:[001] w:[002]]" {
+		t.Errorf("nodes and agents: %s", got)
+	}
+	if asked, err := cluster.Reconnect(t.Context(), []string{"001", "002", "999"}); asked != 2 || err != nil {
+		t.Errorf("asked %d agents, want 2: %v", asked, err)
+	}
+	if _, err := cluster.Reconnect(t.Context(), []string{"999"}); err == nil {
+		t.Error("no error, although no agent was asked")
+	}
+	const missing = "has no <haproxy_address>, <haproxy_user>, <haproxy_password>"
+	for n, want := range map[*Node]bool{m: true, w: false} {
+		status, err := n.metrics.MarshalJSON()
+		s.must(err)
+		check := newStartCheck(n.cfg)
+		check.haproxy()
+		if strings.Contains(string(status), `"haproxy":`) != want || strings.Contains(fmt.Sprint(n.board.All()), missing) != want ||
+			strings.Contains(fmt.Sprint(check.problems), missing) != want {
+			t.Errorf("%s: status %s, problems %v", n.cfg.Cluster.NodeName, status, check.problems)
+		}
+	}
+}
