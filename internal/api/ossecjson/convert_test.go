@@ -208,3 +208,13 @@ func TestMain_LaterReleases(t *testing.T) {
 		}
 	}
 }
+
+func TestMain_ExcludedNodes(t *testing.T) {
+	for _, nodes := range []string{"a,b", "<node>a</node><node>b</node>"} {
+		text := "<ossec_config><cluster><haproxy_helper><excluded_nodes>" + nodes + "</excluded_nodes></haproxy_helper></cluster></ossec_config>"
+		sections, err := Main(release.Newest, parse(t, text))
+		if got := strings.ReplaceAll(string(sections.JSON()), " ", ""); err != nil || !strings.Contains(got, `"excluded_nodes":["a","b"]`) {
+			t.Errorf("%s: got %s, %v", nodes, got, err)
+		}
+	}
+}

@@ -194,11 +194,11 @@ func commaLists(b *budget, into *object, option *ossecxml.Element) {
 	into.set(option.Name, o)
 }
 
-// helper converts <haproxy_helper>, whose <excluded_nodes> is a list of texts.
+// helper converts <haproxy_helper>, whose <excluded_nodes> has commas or child elements.
 func helper(b *budget, into *object, option *ossecxml.Element) {
 	commaLists(b, into, option)
-	if o, ok := into.get(option.Name).(*object); ok && option.Child("excluded_nodes") != nil {
-		nodes := option.Child("excluded_nodes")
+	nodes := option.Child("excluded_nodes")
+	if o, ok := into.get(option.Name).(*object); ok && nodes != nil && len(nodes.Children) > 0 {
 		o.set(nodes.Name, []any{})
 		childTexts(b, o, nodes)
 	}
