@@ -135,6 +135,9 @@ func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)
 	c := &cluster{t: t, plan: p, reference: p.reference(t, 0), program: executable, dir: dir, port: freePort(t), settings: fastIntervals(), dbMode: p.dbMode, enrols: p.enrols, listens: p.listens, servesAPI: p.servesAPI}
 	t.Cleanup(c.close)
 	c.explain(incompleteRuleset()...)
+	if p.releases != nil {
+		c.explain(explanation{"their master", wrongVersion, "a Testudo worker learns the version from its first refusal"})
+	}
 	for _, f := range change {
 		f(c.settings)
 	}

@@ -12,22 +12,25 @@ type refusal struct {
 	master, worker string
 }
 
-func refusals() []refusal {
+func refusals(master impl) []refusal {
 	conf := func(old, by string) (spoil, repair func(*cluster, *node)) {
 		return func(_ *cluster, w *node) { w.replace("etc/ossec.conf", old, by) },
 			func(_ *cluster, w *node) { w.replace("etc/ossec.conf", by, old) }
 	}
 	otherKey, sameKey := conf(key, "VUTSRQPONMLKJIHGfedcba9876543210")
 	otherName, sameName := conf("<name>wazuh</name>", "<name>other</name>")
-	return []refusal{
+	all := []refusal{
 		{
 			name: "wrong key", spoil: otherKey, repair: sameKey,
 			master: `ERROR: \[Worker\] \[Main\] Error during handshake with incoming connection: Error 3025 - Could not decrypt message\.`,
 			worker: `\[Worker w1\] \[Main\] The master closed the connection`,
 		},
 		refused("wrong cluster name", "Error 3030 - Worker does not belong to the same cluster", otherName, sameName),
-		refused("wrong version", "Error 3031 - Worker and master versions are not the same", otherVersion, sameVersion),
 	}
+	if master == theirs { // a Testudo master accepts every release
+		all = append(all, refused("wrong version", wrongVersion, pin("4.7.4"), pin("auto")))
+	}
+	return all
 }
 
 // refused returns the test case for a misconfiguration that the master explains to the
@@ -40,29 +43,12 @@ func refused(name, reason string, spoil, repair func(*cluster, *node)) refusal {
 	}
 }
 
-// otherVersion makes the Testudo nodes announce version 4.7.4. A Wazuh node's version
-// can't be changed.
-func otherVersion(c *cluster, _ *node) {
-	for _, n := range c.nodes() {
-		if n.impl == ours {
-			n.write("etc/testudo.yaml", "version: 4.7.4\nmetrics:\n  address: \"\"\n")
-			if n == c.master {
-				n.stop()
-				c.startMaster()
-			}
-		}
-	}
-}
+const wrongVersion = "Error 3031 - Worker and master versions are not the same"
 
-func sameVersion(c *cluster, _ *node) {
-	for _, n := range c.nodes() {
-		if n.impl == ours {
-			n.write("etc/testudo.yaml", "metrics:\n  address: \"\"\n")
-			if n == c.master {
-				n.stop()
-				c.startMaster()
-			}
-		}
+// pin returns a function that sets the version of a Testudo worker.
+func pin(version string) func(*cluster, *node) {
+	return func(_ *cluster, w *node) {
+		w.write("etc/testudo.yaml", "version: "+version+"\nmetrics:\n  address: \"\"\n")
 	}
 }
 
@@ -77,7 +63,7 @@ func testRefused(t *testing.T, p plan) {
 	w := c.workers[0]
 	c.explain(shutdownErrors()...)
 	c.startMaster()
-	for _, r := range refusals() {
+	for _, r := range refusals(p.master) {
 		r.spoil(c, w)
 		atMaster, atWorker, accepted := c.master.count(r.master), w.count(r.worker), w.count(connected)
 		w.start()
