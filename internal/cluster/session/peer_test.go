@@ -19,7 +19,7 @@ type fixture struct {
 	t     *testing.T
 	lines *peertest.Lines
 	home  string
-	as    Hello // the worker of the session
+	as    Hello      // the worker of the session
 	ended chan error // receives the result of Run
 }
 
