@@ -147,21 +147,26 @@ func (k *agentSet) data(id, round int) map[string]any {
 // stayAlive writes a keep-alive for each agent.
 func (k *agentSet) stayAlive(ids []int) {
 	k.c.t.Helper()
-	k.update("update-keepalive", ids, map[string]any{"connection_status": "active", "sync_status": "syncreq"})
+	k.update("update-keepalive", "syncreq_keepalive", ids, map[string]any{"connection_status": "active"})
 }
 
 // disconnect marks the agents as disconnected, as after a clean agent shutdown.
 func (k *agentSet) disconnect(ids []int) {
 	k.c.t.Helper()
-	k.update("update-connection-status", ids, map[string]any{"connection_status": "disconnected", "sync_status": "syncreq", "status_code": 3})
+	k.update("update-connection-status", "syncreq_status", ids, map[string]any{"connection_status": "disconnected", "status_code": 3})
 }
 
-func (k *agentSet) update(verb string, ids []int, members map[string]any) {
+// update changes the agents' rows. The daemons of 4.13 and later mark such a change with
+// briefMark, and earlier ones with "syncreq".
+func (k *agentSet) update(verb, briefMark string, ids []int, members map[string]any) {
 	k.c.t.Helper()
 	requests := map[*node][]string{}
 	for _, id := range ids {
 		members := maps.Clone(members)
-		members["id"] = id
+		members["id"], members["sync_status"] = id, "syncreq"
+		if k.at[id].release().HasStatesObject() {
+			members["sync_status"] = briefMark
+		}
 		requests[k.at[id]] = append(requests[k.at[id]], "global "+verb+" "+text(members))
 	}
 	for n, all := range requests {

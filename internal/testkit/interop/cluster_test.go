@@ -221,7 +221,10 @@ func (c *cluster) makeExternal(n *node) error {
 	}
 	settings := "metrics:\n  address: \"\"\nservices:\n  execd: external\n" // the home has a fake pid file of wazuh-execd
 	if n.isExternal() && n.role == master {
-		settings += "  agentdb: external\n  listener: external\n" // the home may have a <remote> with the default port
+		settings += "  agentdb: external\n"
+	}
+	if !c.listens { // the home may have a <remote> with the default port
+		settings += "  listener: external\n"
 	}
 	if c.enrols {
 		settings += "  enrolment: external\n"

@@ -151,8 +151,8 @@ func (k *agentSet) differAt(w *node, m, got *tables) string {
 		case want["node_name"] != w.name:
 			return fmt.Sprintf("agent %d is at %v", id, want["node_name"])
 		}
-		if p := k.c.plan; p.master == theirs && p.releases != nil { // later masters store a missing value as an empty text
-			maps.DeleteFunc(want, func(column string, value any) bool { return value == "" && have[column] == nil })
+		if n == w {
+			w.overlookRelease(want, have)
 		}
 		if !maps.Equal(want, have) { // gocmp.Equal is too slow for thousands of agents
 			return fmt.Sprintf("agent %d: %s", id, gocmp.Diff(want, have))
@@ -162,6 +162,22 @@ func (k *agentSet) differAt(w *node, m, got *tables) string {
 		}
 	}
 	return ""
+}
+
+// overlookRelease removes the differences that the worker's release causes between the
+// master's row of an agent and the worker's own.
+func (n *node) overlookRelease(atMaster, own row) {
+	if !n.release().Since(4, 6, 0) {
+		delete(atMaster, "status_code") // the column is younger
+	}
+	if !n.release().HasStatesObject() {
+		return
+	}
+	// Wazuh turns NULL into "" on the way, and a brief report has no time.
+	maps.DeleteFunc(atMaster, func(column string, value any) bool { return value == "" && own[column] == nil })
+	if lag := number(own["last_keepalive"]) - number(atMaster["last_keepalive"]); max(lag, -lag) < 30 {
+		own["last_keepalive"] = atMaster["last_keepalive"]
+	}
 }
 
 // identity returns the columns of an agent row that are the same on all nodes.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"testudo/internal/installation/release"
 )
 
 // of returns the plan with other releases: see plan.releases.
@@ -33,9 +35,17 @@ func (n *node) version() string {
 	return filepath.Base(filepath.Dir(n.programs))
 }
 
+func (n *node) release() release.Release {
+	r, err := release.Parse(n.version())
+	if err != nil {
+		n.cluster.t.Fatal(err)
+	}
+	return r
+}
+
 // inEachRelease returns each plan once for each release under test.
 func inEachRelease(plans ...plan) (all []plan) {
-	for _, r := range []string{"4.7", "4.9", "4.11", "4.14"} {
+	for _, r := range []string{"4.7", "4.9", "4.11", "4.13", "4.14"} {
 		for _, p := range plans {
 			all = append(all, p.of(r))
 		}
