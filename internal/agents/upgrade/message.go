@@ -40,12 +40,13 @@ type request struct {
 type parameters struct {
 	Agents []agent.ID `json:"agents,omitempty"`
 
-	Version    string `json:"version,omitempty"`
-	Repository string `json:"wpk_repo,omitempty"`
-	HTTP       bool   `json:"use_http,omitempty"`
-	Force      bool   `json:"force_upgrade,omitempty"`
-	File       string `json:"file_path,omitempty"`
-	Installer  string `json:"installer,omitempty"`
+	Version     string `json:"version,omitempty"`
+	Repository  string `json:"wpk_repo,omitempty"`
+	HTTP        bool   `json:"use_http,omitempty"`
+	Force       bool   `json:"force_upgrade,omitempty"`
+	PackageType string `json:"package_type,omitempty"` // "deb" or "rpm"
+	File        string `json:"file_path,omitempty"`
+	Installer   string `json:"installer,omitempty"`
 
 	Status    string  `json:"status,omitempty"`
 	ErrorText *string `json:"error_msg,omitempty"`
@@ -76,6 +77,9 @@ type entry struct {
 
 const success = "Success"
 
+// exitDependency is the exit code of an installer that lacks a package on the agent.
+const exitDependency = 1
+
 // failure is one of Wazuh's numbered errors of upgrades and tasks.
 type failure struct {
 	code int
@@ -102,7 +106,8 @@ func encode(v any) []byte {
 	return text
 }
 
-// The failures of an Upgrader, with Wazuh's numbers and texts.
+// The failures of an Upgrader, with Wazuh's texts and the numbers of 4.7.5. Those from 14 on
+// appear only as texts.
 var (
 	errNotJSON       = &failure{1, "Could not parse message JSON"}
 	errMissing       = &failure{2, "Required parameters in json message where not found"}
@@ -127,6 +132,7 @@ var (
 	errSendChecksum  = &failure{22, "Send verify sha1 error"}
 	errSendInstall   = &failure{23, "Send upgrade command error"}
 	errInstaller     = &failure{24, "Upgrade procedure exited with error code"}
+	errDependency    = &failure{24, "Upgrade procedure exited with error code, missing dependency in agent"}
 	errCouldNotStart = &failure{25, "Upgrade procedure could not start"}
 )
 

@@ -37,7 +37,9 @@ func (u *Upgrader) openPackage(ctx context.Context, j *job) (file *os.File, name
 		local, err = u.findCustom(j.File)
 	} else {
 		var dir string
-		dir, name = j.agent.packageName(j.Version)
+		if dir, name, err = j.agent.packageName(j.Version, u.packageType(j)); err != nil {
+			return nil, "", err
+		}
 		local, err = u.fetch(ctx, u.repository(j)+"/"+dir, name, j.Version)
 	}
 	if err != nil {
@@ -52,6 +54,19 @@ func (u *Upgrader) openPackage(ctx context.Context, j *job) (file *os.File, name
 		return nil, "", fmt.Errorf("%w: %w", errNoPackage, err)
 	}
 	return file, name, nil
+}
+
+// packageType returns the type of the job's package on Linux, or "" if it is unknown. The
+// request overrides the type of the agent's distribution only by force.
+func (u *Upgrader) packageType(j *job) string {
+	native := packageTypes[j.agent.Platform]
+	if native == "" || j.Force {
+		return cmp.Or(j.PackageType, native)
+	}
+	if j.PackageType != "" && j.PackageType != native {
+		u.c.Log.Warn("Ignoring package_type for an agent whose distribution has another one; add force=true to override.", "agent", j.agent.ID, "type", native)
+	}
+	return native
 }
 
 // findCustom returns the path of a custom package relative to the home. After links are

@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"slices"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/dotted"
 )
 
@@ -17,7 +19,25 @@ var (
 	firstRemoteMacOS = dotted.Number{4, 3}
 	firstForAllLinux = dotted.Number{3, 4} // earlier packages were for one release of one distribution
 	firstWithJSON    = dotted.Number{4, 1} // earlier agents take plain commands, and report no result
+	firstWithTypes   = dotted.Number{4, 9} // earlier packages were the same for all distributions
 )
+
+// The types of packages for Linux.
+const (
+	deb = "deb"
+	rpm = "rpm"
+)
+
+// packageTypes maps the values of os_platform to their types. It is never modified.
+var packageTypes = map[string]string{
+	"debian": deb, "ubuntu": deb,
+	"almalinux": rpm, "amzn": rpm, "centos": rpm, "fedora": rpm, "ol": rpm, "opensuse": rpm, "opensuse-leap": rpm,
+	"opensuse-tumbleweed": rpm, "rhel": rpm, "rocky": rpm, "sles": rpm, "suse": rpm,
+}
+
+// archNames maps a package type and a value of os_arch to the name in the repository, where
+// the two differ. It is never modified.
+var archNames = map[string]string{"deb x86_64": "amd64", "deb aarch64": "arm64", "pkg x86_64": "intel64", "pkg aarch64": "arm64"}
 
 // target is an agent's row in the agent database.
 type target struct {
@@ -49,8 +69,9 @@ func olderThan(version string, since dotted.Number) bool {
 // plainWord matches the texts that may become part of a URL or a file name.
 var plainWord = regexp.MustCompile(`^(\w[\w.-]{0,63})?$`)
 
-// check returns the reason why no package can be installed on the agent, or nil.
-func (t *target) check() *failure {
+// check returns the reason why a node of release own installs no package on the agent, or
+// nil.
+func (t *target) check(own release.Release) *failure {
 	rolling := t.Platform == "arch" || t.Platform == "opensuse-tumbleweed"
 	described := t.Major != "" && t.Arch != "" && (t.Platform != "ubuntu" || t.Minor != "")
 	switch {
@@ -62,6 +83,7 @@ func (t *target) check() *failure {
 		return errUnknownAgent
 	case slices.Contains([]string{"sunos", "aix", "hp-ux", "bsd"}, t.Platform),
 		slices.Contains([]string{"sles 11", "rhel 5", "centos 5"}, t.Platform+" "+t.Major),
+		own.RefusesMorePlatforms() && (t.Platform == "solaris" || slices.Contains([]string{"suse 11", "ol 5"}, t.Platform+" "+t.Major)),
 		slices.ContainsFunc([]string{t.Platform, t.Major, t.Minor, t.Arch}, func(s string) bool { return !plainWord.MatchString(s) }):
 		return errPlatform
 	case olderThan(t.Version, firstRemote), t.Platform == "darwin" && olderThan(t.Version, firstRemoteMacOS):
@@ -84,21 +106,32 @@ func (t *target) checkVersion(wanted, own string) *failure {
 }
 
 // packageName returns the directory in a repository and the name of the agent's package.
-func (t *target) packageName(version string) (dir, name string) {
+// linuxType is deb or rpm, or "" if it is unknown.
+func (t *target) packageName(version, linuxType string) (dir, name string, err error) {
 	var system string
-	switch {
+	typed := func(family, kind string) {
+		arch := cmp.Or(archNames[kind+" "+t.Arch], t.Arch)
+		dir, system = family+"/"+kind+"/"+arch, family+"_"+arch+"."+kind
+	}
+	switch hasTypes := !olderThan(version, firstWithTypes); {
 	case t.Platform == "windows":
 		dir, system = "windows", "windows"
+	case hasTypes && t.Platform == "darwin":
+		typed("macos", "pkg")
+	case hasTypes && linuxType == "":
+		return "", "", fmt.Errorf("%w: the package type of %q is unknown; repeat the request with package_type=deb or package_type=rpm", errPlatform, t.Platform)
+	case hasTypes:
+		typed("linux", linuxType)
 	case t.Platform == "darwin":
 		dir, system = "macos/"+t.Arch+"/pkg", "macos_"+t.Arch
 	case !olderThan(version, firstForAllLinux):
 		dir, system = "linux/"+t.Arch, "linux_"+t.Arch
 	default:
-		release := t.Major
+		number := t.Major
 		if t.Platform == "ubuntu" {
-			release += "." + t.Minor
+			number += "." + t.Minor
 		}
-		dir, system = t.Platform+"/"+release+"/"+t.Arch, t.Platform+"_"+release+"_"+t.Arch
+		dir, system = t.Platform+"/"+number+"/"+t.Arch, t.Platform+"_"+number+"_"+t.Arch
 	}
-	return dir, fmt.Sprintf("wazuh_agent_%s_%s.wpk", version, system)
+	return dir, fmt.Sprintf("wazuh_agent_%s_%s.wpk", version, system), nil
 }

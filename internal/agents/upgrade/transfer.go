@@ -16,6 +16,10 @@ import (
 // openAttempts is how often an agent is asked to open the package's file.
 const openAttempts = 10
 
+// maxChunk is the largest chunk that fits into a message to an agent in Base64. The setting
+// chunk_size may be larger.
+const maxChunk = 45 << 10
+
 // transfer sends one package to one agent (docs/agent-upgrades.md#what-happens).
 type transfer struct {
 	ask   func(ctx context.Context, id agent.ID, request []byte) ([]byte, error)
@@ -54,7 +58,7 @@ func (t *transfer) run(ctx context.Context, content io.Reader, chunk int, instal
 }
 
 func (t *transfer) write(ctx context.Context, content io.Reader, size int) error {
-	buffer := make([]byte, size)
+	buffer := make([]byte, min(size, maxChunk))
 	for {
 		n, err := io.ReadFull(content, buffer)
 		if errors.Is(err, io.EOF) {

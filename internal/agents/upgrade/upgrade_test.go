@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/agents/taskdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 	"testudo/internal/testkit/sqlfile"
 )
 
@@ -120,6 +121,7 @@ func TestUpgrade_Refusals(t *testing.T) {
 		{`"agents":[7],"version":"v4.2.0"`, func(*target) {}, errNotNewer},
 		{`"agents":[7],"version":"v4.10.0"`, func(*target) {}, errAboveManager},
 		{`"agents":[7],"version":"4.3/../x"`, func(*target) {}, errParameter},
+		{`"agents":[7],"package_type":"msi"`, func(*target) {}, errParameter},
 		{`"agents":["7"]`, func(*target) {}, errParameter},
 		{`"agents":[]`, func(*target) {}, errMissing},
 		{`"agents"`, func(*target) {}, errNotJSON},
@@ -190,13 +192,64 @@ func TestPackageName(t *testing.T) {
 		{"windows", "v4.7.5", "windows/wazuh_agent_v4.7.5_windows.wpk"},
 		{"darwin", "v4.7.5", "macos/x86_64/pkg/wazuh_agent_v4.7.5_macos_x86_64.wpk"},
 		{"debian", "v4.7.5", "linux/x86_64/wazuh_agent_v4.7.5_linux_x86_64.wpk"},
+		{"windows", "v4.14.7", "windows/wazuh_agent_v4.14.7_windows.wpk"},
+		{"darwin", "v4.9.0", "macos/pkg/intel64/wazuh_agent_v4.9.0_macos_intel64.pkg.wpk"},
+		{"debian", "v4.8.2", "linux/x86_64/wazuh_agent_v4.8.2_linux_x86_64.wpk"},
 		{"debian", "v3.3.0", "debian/22/x86_64/wazuh_agent_v3.3.0_debian_22_x86_64.wpk"},
 		{"ubuntu", "v3.3.0", "ubuntu/22.04/x86_64/wazuh_agent_v3.3.0_ubuntu_22.04_x86_64.wpk"},
 	} {
 		a := ubuntu(7, "3.0.0")
 		a.Platform = test.platform
-		if dir, name := a.packageName(test.version); dir+"/"+name != test.want {
+		if dir, name, _ := a.packageName(test.version, deb); dir+"/"+name != test.want {
 			t.Errorf("got %s/%s, want %s", dir, name, test.want)
 		}
+	}
+}
+
+// A node installs its own release, with the package type of the agent's distribution.
+func TestUpgrade_PackageTypes(t *testing.T) {
+	for _, test := range []struct{ platform, arch, parameters, dir, system string }{
+		{"ubuntu", "x86_64", ``, "deb/amd64", "amd64.deb"},
+		{"debian", "aarch64", `,"package_type":"rpm"`, "deb/arm64", "arm64.deb"},
+		{"debian", "aarch64", `,"package_type":"rpm","force_upgrade":true`, "rpm/aarch64", "aarch64.rpm"},
+		{"rocky", "x86_64", `,"force_upgrade":true`, "rpm/x86_64", "x86_64.rpm"},
+		{"linuxmint", "x86_64", `,"package_type":"deb"`, "deb/amd64", "amd64.deb"},
+		{"linuxmint", "x86_64", ``, "", ""},
+	} {
+		a := ubuntu(7, "4.7.5")
+		a.Platform, a.Arch = test.platform, test.arch
+		w := newWorld(t, a)
+		w.u.c.Release = release.NewCurrent(release.Release{Major: 4, Minor: 14, Patch: 7})
+		w.files["/linux/"+test.dir+"/versions"] = strings.Replace(w.files["/linux/x86_64/versions"], "v4.7.5", "v4.14.7", 1)
+		w.files["/linux/"+test.dir+"/wazuh_agent_v4.14.7_linux_"+test.system+".wpk"] = content
+		w.ask(commandUpgrade, `"agents":[7]`+test.parameters)
+		want := "Updating"
+		if test.dir == "" {
+			want = "Error: " + errPlatform.text
+		}
+		if w.drain(); w.result() != want {
+			t.Errorf("%+v: got %q", test, w.result())
+		}
+	}
+}
+
+func TestUpgrade_MissingDependency(t *testing.T) {
+	w := newWorld(t, ubuntu(7, "4.2.0"))
+	w.ask(commandUpgrade, `"agents":[7]`)
+	w.drain()
+	w.ask(commandUpdate, `"agents":[7],"error":1,"status":"Failed"`)
+	if got := w.result(); got != "Error: "+errDependency.text {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestTransfer_LargestChunksFitIntoMessages(t *testing.T) {
+	sizes := []int{0}
+	send := transfer{file: "a.wpk", ask: func(_ context.Context, _ agent.ID, request []byte) ([]byte, error) {
+		sizes = append(sizes, len(request))
+		return []byte(`{"error":0}`), nil
+	}}
+	if err := send.write(t.Context(), strings.NewReader(strings.Repeat("x", 60000)), 60000); err != nil || len(sizes) != 3 || slices.Max(sizes) > 64000 {
+		t.Errorf("requests of %v bytes, %v", sizes[1:], err)
 	}
 }

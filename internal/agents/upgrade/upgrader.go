@@ -114,6 +114,9 @@ func (u *Upgrader) complete(r *request) *failure {
 		return nil
 	}
 	p.File, p.Installer = "", ""
+	if !slices.Contains([]string{"", deb, rpm}, p.PackageType) {
+		return errParameter
+	}
 	if p.Version = "v" + strings.TrimPrefix(cmp.Or(p.Version, u.c.Release.Get().String()), "v"); !plainWord.MatchString(p.Version) {
 		return errParameter
 	}
@@ -165,7 +168,7 @@ func (u *Upgrader) plan(ctx context.Context, r *request) (jobs map[agent.ID]*job
 	for _, id := range r.Parameters.Agents {
 		t, refused := u.lookUp(ctx, id)
 		if refused == nil {
-			refused = t.check()
+			refused = t.check(u.c.Release.Get())
 		}
 		if refused == nil && r.Command == commandUpgrade && !p.Force {
 			refused = t.checkVersion(p.Version, u.c.Release.Get().String())
@@ -190,6 +193,9 @@ func (u *Upgrader) report(ctx context.Context, p parameters) ([]entry, error) {
 	update := parameters{Agents: p.Agents, Status: taskdb.Done}
 	if p.ExitCode != 0 || p.Status != taskdb.Done {
 		update.Status, update.ErrorText = taskdb.Failed, &errInstaller.text
+	}
+	if p.ExitCode == exitDependency {
+		update.ErrorText = &errDependency.text
 	}
 	entries, err := u.askTasks(ctx, commandUpdate, update)
 	if err != nil {

@@ -1,0 +1,42 @@
+package release
+
+import "time"
+
+// The traits in this file concern the ports at which agents connect and enrol
+// (docs/releases.md#agents-of-later-releases).
+
+// DisconnectionTime returns the default of agents_disconnection_time.
+func (r Release) DisconnectionTime() time.Duration {
+	if r.Since(4, 13, 0) {
+		return 15 * time.Minute
+	}
+	return 10 * time.Minute
+}
+
+// ReadsServicePacks reports whether the 7 of a system's version "15-SP7" is its os_minor.
+func (r Release) ReadsServicePacks() bool { return r.Since(4, 14, 3) }
+
+// HasControlQueue reports whether wazuh-remoted's statistics count the control messages that
+// wait for the database.
+func (r Release) HasControlQueue() bool { return r.Since(4, 13, 0) }
+
+// ReportsTrueOptions reports whether wazuh-remoted reports the configured recv_timeout and
+// merge_shared. Earlier releases report 0 for the first, and invert the second.
+func (r Release) ReportsTrueOptions() bool { return r.Since(4, 14, 1) }
+
+// JoinsRefusals reports whether the enrolment port sends a refusal as one message, not two.
+func (r Release) JoinsRefusals() bool { return r.Since(4, 13, 0) }
+
+// RefusesHiddenNames reports whether the enrolment port refuses an agent's name that begins
+// with a dot.
+func (r Release) RefusesHiddenNames() bool { return r.Since(4, 14, 6) }
+
+// RestrictsEnrolledGroups reports whether agents may enrol only in groups whose names
+// consist of letters, digits, '.', '_' and '-'.
+func (r Release) RestrictsEnrolledGroups() bool {
+	return r.Since(4, 14, 5) || r.Since(4, 10, 4) && !r.Since(4, 11, 0)
+}
+
+// RefusesMorePlatforms reports whether the platforms "solaris", "suse" 11 and "ol" 5 can't
+// be upgraded.
+func (r Release) RefusesMorePlatforms() bool { return r.Since(4, 9, 0) }
