@@ -98,7 +98,7 @@ func enrolPortSettings(cfg *config.Config) enrolport.Config {
 // password.
 func (n *Node) portConfig(o Options) (enrolport.Config, error) {
 	c := enrolPortSettings(n.cfg)
-	c.Line.Release = n.releases.presented
+	c.Line.Release, c.Line.TooNew = n.releases.presented, n.newerAgents().Note
 	c.Registrar, c.Log, c.Metrics = &n.roles, n.log, n.metrics
 	if !c.Line.WantPassword {
 		return c, nil

@@ -11,12 +11,14 @@ import (
 
 	"testudo/internal/agents/control"
 	"testudo/internal/agents/listener"
+	"testudo/internal/agents/newer"
 	"testudo/internal/agents/push"
 	"testudo/internal/agents/remote"
 	"testudo/internal/agents/request"
 	"testudo/internal/agents/syslogport"
 	"testudo/internal/agents/traffic"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -33,6 +35,7 @@ type listenerParts struct {
 	keys     *remote.KeyRequests // nil unless enrolment is external
 	counts   traffic.Counts
 	syslog   []*syslogport.Port
+	newer    *newer.Refusals // nil until a port needs it
 }
 
 // addListener opens the agents' port and the sockets through which local programs reach
@@ -64,13 +67,14 @@ func (n *Node) addListener(o Options) (err error) {
 	l.handler = control.New(control.Config{
 		Store: n.agentStore(), Files: files, Groups: newAgentGroups{roles: &n.roles, own: groups, mayAsk: true}, Events: n.events(), Counts: &l.counts, Answer: requests.Answer,
 		Node: n.cfg.Cluster.NodeName, Host: cmp.Or(o.Host, host), Release: n.releases.presented, IsWorker: n.isWorker,
-		AllowHigher: n.cfg.Remote.Secure.HigherVersions, Log: n.log,
+		AllowHigher: n.cfg.Remote.Secure.HigherVersions, TooNew: n.newerAgents().Note, Log: n.log,
 	})
 	requests.Attach(l.listener)
 	files.Attach(l.listener)
 	l.handler.Attach(l.listener)
 	serve := remote.Config{
 		Home: n.cfg.Home, UID: o.UID, GID: o.GID, Line: l.listener, Agents: requests, Counts: &l.counts, Orphaned: l.handler.Orphaned,
+		Queue: l.handler.Queue, Release: n.releases.presented,
 		Groups:   newAgentGroups{roles: &n.roles, own: groups},
 		Settings: n.cfg.Remote, Silence: n.cfg.Agents, Shared: n.cfg.Shared, Log: n.log,
 	}
@@ -85,6 +89,17 @@ func (n *Node) addListener(o Options) (err error) {
 	}
 	n.group.Add("agents' port", func(ctx context.Context) error { return l.listener.Run(ctx, l.handler, n.events()) })
 	return nil
+}
+
+// newerAgents returns the record of agents that the agents' port or the enrolment port
+// refuses for their version. The first call adds its task.
+func (n *Node) newerAgents() *newer.Refusals {
+	l := &n.listen
+	if l.newer == nil {
+		l.newer = &newer.Refusals{Release: n.releases.presented, Health: n.board, Log: n.log.With(logging.Task("Agents"))}
+		n.group.Add("agents of later releases", l.newer.Run)
+	}
+	return l.newer
 }
 
 // addSyslog opens the ports at which devices without an agent send syslog.

@@ -206,7 +206,7 @@ func (n *Node) masterAgents(r *role) []member.Exchange {
 			n.log.Warn("Can't read the host name; an agent may be able to enrol under it", "error", err)
 		}
 		m.registrar = registrar.NewMaster(registrar.MasterConfig{
-			Keys: m.keys, Agents: n.registrarAgents(), Home: n.home, HostName: host, Settings: n.authSettings(),
+			Keys: m.keys, Agents: n.registrarAgents(), Home: n.home, HostName: host, Settings: n.authSettings(), Release: n.releases.presented,
 			InCluster: !n.cfg.Cluster.Disabled, Confirmations: n.enrol.confirmations, Log: n.log, Metrics: n.metrics, Health: r.board,
 		})
 		r.registrar = m.registrar

@@ -99,6 +99,9 @@ type Config struct {
 	// AllowHigher accepts agents whose version is newer than the manager's
 	// (<agents><allow_higher_versions>).
 	AllowHigher bool
+	// TooNew, if set, is called for each agent that is refused for its version. It must
+	// not block.
+	TooNew func(name, version string)
 
 	Log *slog.Logger
 }
@@ -119,6 +122,8 @@ type Handler struct {
 	deferred batch[*trackedAgent] // agents whose writes can wait; added to queue every batchInterval
 	stopped  chan string          // "Agent stopped" events waiting to be passed to the analysis engine
 	waiting  atomic.Int64
+
+	inserted, replaced, processed atomic.Uint64 // see traffic.ControlQueue
 
 	orphaned   atomic.Uint64
 	lostEvents atomic.Uint64
@@ -161,6 +166,12 @@ func (h *Handler) Attach(line Line) { h.line = line }
 // Orphaned returns how many messages were dropped because the agent's connection had
 // ended before they could be written to the database.
 func (h *Handler) Orphaned() uint64 { return h.orphaned.Load() }
+
+// Queue counts the control messages on their way to the database.
+func (h *Handler) Queue() traffic.ControlQueue {
+	// Read processed first, so that it never exceeds inserted.
+	return traffic.ControlQueue{Processed: h.processed.Load(), Inserted: h.inserted.Load(), Replaced: h.replaced.Load()}
+}
 
 var ackMessage = []byte("#!-agent ack ")
 

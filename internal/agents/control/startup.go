@@ -37,6 +37,9 @@ func (h *Handler) startup(id agent.ID, from listener.Peer, text []byte) {
 		h.reply(id, from, noVersionMessage)
 		h.enqueue(id, from, change{kind: traffic.Startup, code: codeNoVersion})
 	case !h.c.AllowHigher && enrolment.Newer(version, h.c.Release.Get().String()):
+		if h.c.TooNew != nil {
+			h.c.TooNew(from.Name, version)
+		}
 		h.reply(id, from, higherVersionMessage)
 		h.enqueue(id, from, change{kind: traffic.Startup, code: codeHigherVersion, version: new("Wazuh " + version)})
 	default:

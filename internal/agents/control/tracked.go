@@ -38,6 +38,7 @@ type trackedAgent struct {
 	mu          sync.Mutex
 	peer        listener.Peer // sender and connection of the agent's latest message
 	waiting     []change      // unwritten changes, in order; at most one of each kind
+	taken       uint64        // number of changes that a writer has at the moment
 	busy        bool          // the agent's changes are queued (Handler.queue or Handler.deferred) or being written
 	lastHash    uint64        // hash of the latest message if it was a keep-alive, otherwise 0
 	lastMessage time.Time     // time of its latest message
@@ -75,7 +76,12 @@ func (h *Handler) enqueue(id agent.ID, from listener.Peer, c change) {
 	m := h.track(id)
 	m.mu.Lock()
 	m.peer, m.lastMessage = from, time.Now()
-	m.waiting = h.add(m.waiting, c)
+	before := len(m.waiting)
+	if m.waiting = h.add(m.waiting, c); len(m.waiting) > before {
+		h.inserted.Add(1)
+	} else {
+		h.replaced.Add(1)
+	}
 	wake, repeated := !m.busy, c.hash != 0 && c.hash == m.lastHash
 	m.busy, m.lastHash = true, c.hash
 	m.mu.Unlock()
@@ -113,14 +119,16 @@ func (h *Handler) track(id agent.ID) *trackedAgent {
 	return m
 }
 
-// take removes and returns an agent's queued changes. If there are none, it marks the
-// agent as no longer busy.
+// take removes and returns an agent's queued changes, and counts those of the previous
+// call as processed. If there are none, it marks the agent as no longer busy.
 func (h *Handler) take(m *trackedAgent) ([]change, listener.Peer) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	h.processed.Add(m.taken)
 	changes := m.waiting
 	m.waiting = nil
 	m.busy = len(changes) > 0
+	m.taken = uint64(len(changes))
 	for i := range changes {
 		h.waiting.Add(-int64(len(changes[i].text)))
 	}
@@ -136,6 +144,8 @@ func (h *Handler) putBack(m *trackedAgent, changes []change) {
 	for _, c := range append(changes, since...) {
 		m.waiting = h.add(m.waiting, c)
 	}
+	h.processed.Add(m.taken + uint64(len(since)) - uint64(len(m.waiting)))
+	m.taken = 0
 	for i := range since {
 		h.waiting.Add(-int64(len(since[i].text))) // these were already counted before h.add counted them again
 	}

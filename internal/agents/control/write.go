@@ -209,6 +209,9 @@ func orEmpty(text *string) string {
 // data builds the database row for a parsed keep-alive.
 func (h *Handler) data(id agent.ID, r *keepalive.Report, inSync bool) agentdb.Data {
 	s := &r.System
+	if s.Minor == nil && h.c.Release.Get().ReadsServicePacks() {
+		s.Minor = s.ServicePack()
+	}
 	d := agentdb.Data{
 		ID: id, OSName: s.Name, OSVersion: s.Version, OSMajor: s.Major, OSMinor: s.Minor, OSCodename: s.Codename,
 		OSPlatform: s.Platform, OSBuild: s.Build, OSUname: s.Uname, OSArch: s.Arch,

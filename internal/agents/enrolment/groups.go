@@ -1,6 +1,7 @@
 package enrolment
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -86,3 +87,11 @@ func SplitGroups(text string) []string {
 	}
 	return names
 }
+
+// IsPlainGroup reports whether a group's name has only letters, digits, '.', '_' and '-',
+// and isn't "." or "..". Later releases require that of the groups of a new agent.
+func IsPlainGroup(name string) bool {
+	return plainGroup.MatchString(name) && name != "." && name != ".."
+}
+
+var plainGroup = regexp.MustCompile(`^[\w.-]+$`)

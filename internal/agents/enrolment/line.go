@@ -17,6 +17,8 @@ type LineOptions struct {
 	UseSourceIP  bool             // default to the peer's address instead of "any"
 	Release      *release.Current // the manager's
 	AllowHigher  bool             // agents may be newer than the manager
+	// TooNew, if set, is called for each agent that is refused for its version.
+	TooNew func(name, version string)
 }
 
 // ParseLine parses an agent's request and validates it in the order given in
@@ -29,10 +31,10 @@ func ParseLine(line []byte, peer netip.Addr, o LineOptions) (Request, error) {
 	}
 	var r Request
 	var err error
-	if r.Name, err = l.name(); err != nil {
+	if r.Name, err = l.name(o.Release.Get()); err != nil {
 		return Request{}, err
 	}
-	if r.Version, err = l.version(o); err != nil {
+	if r.Version, err = l.version(r.Name, o); err != nil {
 		return Request{}, err
 	}
 	if r.Groups, err = l.groups(); err != nil {
@@ -63,7 +65,7 @@ func (l *lineReader) password(want agent.Secret) bool {
 	return (l.skip("OSSEC PASS: \ufeff") || l.skip("OSSEC PASS: ")) && l.skip(want.Reveal()) && (l.skip(" ") || l.skip("\r "))
 }
 
-func (l *lineReader) name() (string, error) {
+func (l *lineReader) name(own release.Release) (string, error) {
 	if !l.skip("OSSEC A:'") {
 		return "", refusal(TextInvalidRequest)
 	}
@@ -72,6 +74,9 @@ func (l *lineReader) name() (string, error) {
 		return "", refusal(TextInvalidRequest)
 	}
 	l.rest = rest
+	if own.RefusesHiddenNames() && strings.HasPrefix(name, ".") {
+		return "", InvalidName(name)
+	}
 	return name, CheckName(name)
 }
 
@@ -100,10 +105,13 @@ func (l *lineReader) part(prefix, word string, size int, ends string) (value str
 	return value, true, nil
 }
 
-func (l *lineReader) version(o LineOptions) (string, error) {
+func (l *lineReader) version(name string, o LineOptions) (string, error) {
 	version, present, err := l.part(" V:", "version", maxVersion, "'")
 	if err == nil && present && !o.AllowHigher && Newer(version, o.Release.Get().String()) {
 		err = refusal("Agent version must be lower or equal to manager version")
+		if o.TooNew != nil {
+			o.TooNew(name, version)
+		}
 	}
 	return version, err
 }

@@ -5,15 +5,17 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 )
 
 const (
 	// ErrorPrefix starts every reply that refuses an agent.
 	ErrorPrefix = "ERROR: "
 
-	// TextUnable is sent in a separate write after each refusal
+	// TextUnable follows each refusal
 	// (docs/protocol/enrolment-messages.md#the-reply).
-	TextUnable = "ERROR: Unable to add agent"
+	TextUnable = ErrorPrefix + unable
+	unable     = "Unable to add agent"
 
 	// TextInvalidPassword is the refusal for a wrong or missing password.
 	TextInvalidPassword = "Invalid password"
@@ -90,11 +92,27 @@ func (r *Refusal) Error() string {
 	return fmt.Sprintf("enrolment refused: %q", r.Text)
 }
 
-// Line returns the first of the two messages that are sent to a refused agent. The
-// second is TextUnable.
+// Line returns the reason as an agent gets it. See Messages.
 func (r *Refusal) Line() []byte {
 	text := ErrorPrefix + r.Text
 	return []byte(text[:min(len(text), maxReply)])
+}
+
+// Messages returns the messages that a node of release own sends to a refused agent.
+func (r *Refusal) Messages(own release.Release) [][]byte {
+	if own.JoinsRefusals() {
+		return [][]byte{append(r.Line(), ". "+unable...)}
+	}
+	return [][]byte{r.Line(), []byte(TextUnable)}
+}
+
+// SplitRefusal returns the texts in one of the Messages, given without ErrorPrefix, so that
+// a client gets the same texts from every release.
+func SplitRefusal(message string) []string {
+	if reason, joined := strings.CutSuffix(message, ". "+unable); joined {
+		return []string{reason, unable}
+	}
+	return []string{message}
 }
 
 // Refused returns the refusal for one of the Code constants.
@@ -121,6 +139,9 @@ func TooManyGroups() *Refusal {
 
 // UnknownGroup returns the refusal for a group that has no directory in etc/shared.
 func UnknownGroup(name string) *Refusal { return refusal("Invalid group: ", name) }
+
+// InvalidGroup returns the refusal for a group whose name later releases don't allow.
+func InvalidGroup(name string) *Refusal { return refusal("Invalid group name: ", name) }
 
 // InternalError returns the refusal for a key that couldn't be stored.
 func InternalError(name string) *Refusal {

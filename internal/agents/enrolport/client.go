@@ -231,7 +231,7 @@ func readReply(r io.Reader) ([]byte, error) {
 				return accepted, nil
 			}
 		case bytes.HasPrefix(text, []byte(enrolment.ErrorPrefix)) && len(refused.Texts) < maxTexts:
-			refused.Texts = append(refused.Texts, string(text[len(enrolment.ErrorPrefix):]))
+			refused.Texts = append(refused.Texts, enrolment.SplitRefusal(string(text[len(enrolment.ErrorPrefix):]))...)
 		}
 		switch {
 		case err == nil:

@@ -209,7 +209,7 @@ func (s *Server) register(ctx context.Context, c *conn, r enrolment.Request) (Re
 	return s.cfg.Registrar.Register(ctx, r, c.peer.Addr().String())
 }
 
-// refuse sends a refusal in two writes: the reason, then a fixed text
+// refuse sends a refusal: the reason, then a fixed text
 // (docs/protocol/enrolment-messages.md#the-reply).
 func (s *Server) refuse(c *conn, secured *tls.Conn, name string, err error) (result string) {
 	refusal, isRefusal := errors.AsType[*enrolment.Refusal](err)
@@ -220,7 +220,7 @@ func (s *Server) refuse(c *conn, secured *tls.Conn, name string, err error) (res
 		s.report.refused(c.peer, name, refusal)
 	}
 	s.stats.refused.Add(1)
-	if err := s.write(c, secured, refusal.Line(), []byte(enrolment.TextUnable)); err == nil {
+	if err := s.write(c, secured, refusal.Messages(s.cfg.Line.Release.Get())...); err == nil {
 		_ = s.linger(c) // it doesn't matter whether a refusal arrives
 	}
 	if !isRefusal {

@@ -46,8 +46,12 @@ func TestParse_Systems(t *testing.T) {
 				Minor: new("0"), Build: new("22631.4037"), Uname: new("Microsoft Windows 11 Pro"), Arch: new("x86_64"),
 			},
 		},
+		"Windows without a machine": {
+			"Microsoft Windows [Ver: unknown] |WIN | ",
+			System{Name: new("Microsoft Windows"), Platform: new("windows"), Version: new("unknown"), Uname: new("Microsoft Windows")},
+		},
 		"nothing known":         {"No system info available", System{Uname: new("No system info available")}},
-		"separator in the name": {"Linux |a - b |x86_64", System{Uname: new("Linux |a - b |x86_64")}},
+		"separator in the name": {"Linux |a - b |x86_64", System{Uname: new("Linux |a - b |x86_64"), Arch: new("x86_64")}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := Parse([]byte(test.system + " - Wazuh v4.7.5 / 0123\n"))

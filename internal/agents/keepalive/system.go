@@ -1,6 +1,9 @@
 package keepalive
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // System describes the agent's operating system. Fields that the agent doesn't
 // send are nil.
@@ -27,11 +30,10 @@ func parseSystem(text string) System {
 		return parseWindows(name, rest)
 	}
 	uname, release, ok := strings.Cut(text, " [")
-	s := System{Uname: &uname}
+	s := System{Uname: &uname, Arch: architecture(uname)}
 	if !ok {
 		return s
 	}
-	s.Arch = architecture(uname)
 	name, version, ok := strings.Cut(strings.TrimSuffix(release, "]"), ": ")
 	if name, platform, ok := strings.Cut(name, "|"); ok {
 		s.Name, s.Platform = &name, &platform
@@ -55,9 +57,23 @@ func parseWindows(name, rest string) System {
 	s := System{Name: &name, Uname: &name, Platform: new("windows"), Version: &version}
 	s.Major, s.Minor, s.Build = splitVersion(version)
 	if bar := strings.LastIndexByte(after, '|'); bar >= 0 {
-		s.Arch = new(after[bar+1:])
+		if arch, _, _ := strings.Cut(strings.TrimLeft(after[bar+1:], " "), " "); arch != "" {
+			s.Arch = &arch
+		}
 	}
 	return s
+}
+
+var servicePack = regexp.MustCompile(`^[0-9]+-[Ss][Pp]([0-9]+)`)
+
+// ServicePack returns the "7" of SUSE's version "15-SP7", or nil for any other version.
+func (s *System) ServicePack() *string {
+	if s.Version != nil {
+		if parts := servicePack.FindStringSubmatch(*s.Version); parts != nil {
+			return &parts[1]
+		}
+	}
+	return nil
 }
 
 // splitVersion splits the numeric prefix of a version: "10.0.19045.3803" gives "10",

@@ -319,6 +319,9 @@ func (m *Master) checkGroups(groups []string) *denial {
 		return tooManyGroups()
 	}
 	for _, name := range groups {
+		if m.cfg.Release.Get().RestrictsEnrolledGroups() && !enrolment.IsPlainGroup(name) {
+			return invalidGroup(name)
+		}
 		if name == "" || name[0] == '.' || strings.ContainsAny(name, "/\x00") {
 			return unknownGroup(name)
 		}

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 )
 
 // ask stands in for package sendsync: it passes a worker's request to the master.
@@ -426,4 +427,17 @@ func TestWorker_Retries(t *testing.T) {
 			t.Error(reg, err)
 		}
 	})
+}
+
+func TestRefusals_GroupNamesOfLaterReleases(t *testing.T) {
+	own := new(release.Current)
+	w := newFixture(t, func(c *MasterConfig) { c.Release = own })
+	if err := os.Mkdir(filepath.Join(w.dir, "etc/shared/a@b"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	w.enrol(t, line("before", "G:'a@b'"))
+	own.Set(release.Newest)
+	if got := w.refused(t, line("after", "G:'default,a@b'")); got != "Invalid group name: a@b" {
+		t.Errorf("got %q", got)
+	}
 }

@@ -37,6 +37,13 @@ func unknownGroup(name string) *denial {
 	}
 }
 
+func invalidGroup(name string) *denial {
+	return &denial{
+		port: enrolment.InvalidGroup(name), code: enrolment.CodeGroups, outcome: "groups",
+		why: "the node's release allows only letters, digits, '.', '_' and '-' in the name",
+	}
+}
+
 // idTaken denies an id that is in use. Only requests on the local socket can contain an
 // id, so the text in denial.port is only logged, never sent to an agent.
 func idTaken(candidate) *denial {

@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/keystore"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -46,6 +47,7 @@ type MasterConfig struct {
 	Home          confine.Dir        // the installation directory, which contains etc/shared
 	HostName      string             // no agent may use this name
 	Settings      enrolment.Settings // rules for replacing existing agents; also returned by "getconfig auth"
+	Release       *release.Current   // that the node presents
 	InCluster     bool               // clustering is enabled in the configuration
 	MaxQueued     int                // maximum number of changes queued for the database; default 10,000
 	Confirmations *Confirmations     // shared with the node's other roles; may be nil

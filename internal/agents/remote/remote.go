@@ -16,6 +16,7 @@ import (
 	"testudo/internal/agents/traffic"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/unixsock"
@@ -64,6 +65,8 @@ type Config struct {
 	Groups   Groups // may be nil
 	Counts   *traffic.Counts
 	Orphaned func() uint64 // counts control messages dropped because their connection had ended
+	Queue    func() traffic.ControlQueue
+	Release  *release.Current // decides the members of statistics and settings
 
 	// Settings are returned by the "getconfig" command. They also say how often the
 	// state file is written.

@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -20,6 +21,7 @@ import (
 	"testudo/internal/agents/traffic"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/recording"
 	"testudo/internal/testkit/shortdir"
@@ -371,5 +373,20 @@ func TestKeyRequests(t *testing.T) {
 	cancel()
 	if err := <-ended; err != nil {
 		t.Error(err)
+	}
+}
+
+func TestLaterRelease(t *testing.T) {
+	s := &Server{c: newFixture(t).c}
+	s.c.Release, s.c.Orphaned = release.NewCurrent(release.Newest), func() uint64 { return 0 }
+	s.c.Queue = func() traffic.ControlQueue { return traffic.ControlQueue{Inserted: 5, Replaced: 1, Processed: 3} }
+	got := fmt.Sprintf("%s%s%s", s.statistics(), s.state(time.Second), s.internalOptions())
+	for _, want := range []string{
+		`"tcp_sessions":0,"control_messages_queue_usage":2,"control_messages_queue_breakdown":{"inserted":5,"replaced":1,"processed":3}}}`,
+		"\nctrl_msg_queue_usage='2'\n", "\nctrl_msg_queue_processed='3'\n", `"merge_shared":1,`, `"recv_timeout":1,`,
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%s is missing from\n%s", want, got)
+		}
 	}
 }

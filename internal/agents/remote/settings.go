@@ -76,17 +76,21 @@ func yesNo(value bool) string {
 }
 
 // internalOptions returns the remoted.* options as JSON numbers. It copies two quirks
-// of Wazuh: recv_timeout is always 0, and merge_shared is inverted (1 means off).
+// of Wazuh before 4.14.1: recv_timeout is always 0, and merge_shared is inverted (1 means off).
 func (s *Server) internalOptions() []byte {
 	o := &s.c.Settings.Options
+	merge, receiveTimeout := !s.c.Shared.Merge, 0
+	if s.c.Release.Get().ReportsTrueOptions() {
+		merge, receiveTimeout = s.c.Shared.Merge, o.ReceiveTimeout
+	}
 	options := []struct {
 		name  string
 		value any
 	}{
 		{"recv_counter_flush", o.CounterFlush}, {"comp_average_printout", o.AveragePrintout}, {"verify_msg_id", o.VerifyCounters},
 		{"pass_empty_keyfile", o.EmptyKeyFile}, {"keyupdate_interval", o.KeyUpdate}, {"shared_reload", s.c.Shared.Reload},
-		{"merge_shared", !s.c.Shared.Merge}, {"disk_storage", o.DiskStorage}, {"guess_agent_group", o.GuessGroup},
-		{"rlimit_nofile", o.Files}, {"recv_timeout", 0}, {"state_interval", o.StateInterval},
+		{"merge_shared", merge}, {"disk_storage", o.DiskStorage}, {"guess_agent_group", o.GuessGroup},
+		{"rlimit_nofile", o.Files}, {"recv_timeout", receiveTimeout}, {"state_interval", o.StateInterval},
 		{"tcp_keepidle", o.KeepAliveIdle}, {"tcp_keepintvl", o.KeepAliveEvery}, {"tcp_keepcnt", o.KeepAliveProbes},
 		{"worker_pool", o.Workers}, {"sender_pool", o.Senders}, {"request_pool", o.Requests}, {"request_timeout", o.RequestTime},
 		{"response_timeout", o.ResponseTime}, {"request_rto_sec", o.RepeatAfter}, {"request_rto_msec", o.RepeatAfterMS},

@@ -72,5 +72,10 @@ func (s *Server) state(interval time.Duration) []byte {
 	} {
 		out = fmt.Appendf(out, "\n# %s\n%s='%d'\n", line.about, line.name, line.value)
 	}
+	if s.c.Release.Get().HasControlQueue() {
+		q := s.c.Queue()
+		out = fmt.Appendf(out, "\n# Control messages queue usage\nctrl_msg_queue_usage='%d'\n\n# Control messages queue breakdown\n"+
+			"ctrl_msg_queue_inserted='%d'\nctrl_msg_queue_replaced='%d'\nctrl_msg_queue_processed='%d'\n\n", q.Usage(), q.Inserted, q.Replaced, q.Processed)
+	}
 	return out
 }

@@ -14,16 +14,22 @@ import (
 // statistics returns the listener's counters as JSON.
 func (s *Server) statistics() []byte {
 	l, c := s.c.Line.Statistics(), s.c.Counts
+	queue := ""
+	if s.c.Release.Get().HasControlQueue() {
+		q := s.c.Queue()
+		queue = fmt.Sprintf(`,"control_messages_queue_usage":%d,"control_messages_queue_breakdown":{"inserted":%d,"replaced":%d,"processed":%d}`,
+			q.Usage(), q.Inserted, q.Replaced, q.Processed)
+	}
 	return fmt.Appendf(nil, `{"uptime":%d,"timestamp":%d,"name":"wazuh-remoted","metrics":{"bytes":{"received":%d,"sent":%d},"keys_reload_count":%d,`+
 		`"messages":{"received_breakdown":{"control":%d,"control_breakdown":{"keepalive":%d,"request":%d,"shutdown":%d,"startup":%d},`+
 		`"dequeued_after":%d,"discarded":%d,"event":%d,"ping":%d,"unknown":%d},`+
 		`"sent_breakdown":{"ack":%d,"ar":%d,"discarded":%d,"request":%d,"sca":%d,"shared":%d}},`+
-		`"queues":{"received":{"size":%d,"usage":%d}},"tcp_sessions":%d}}`,
+		`"queues":{"received":{"size":%d,"usage":%d}},"tcp_sessions":%d%s}}`,
 		s.began.Unix(), time.Now().Unix(), l.ReceivedBytes, l.SentBytes, l.KeyReloads,
 		l.Control, c.Total(traffic.Keepalive), c.Total(traffic.Answer), c.Total(traffic.Shutdown), c.Total(traffic.Startup),
 		l.Orphaned+s.c.Orphaned(), l.Discarded, l.Events, l.Pings, l.Unknown,
 		c.Total(traffic.Ack), c.Total(traffic.ActiveResponse), l.Unsent, c.Total(traffic.Request), c.Total(traffic.PolicyDump), c.Total(traffic.File),
-		l.QueueSize, l.QueueUsed, l.Connections)
+		l.QueueSize, l.QueueUsed, l.Connections, queue)
 }
 
 const (

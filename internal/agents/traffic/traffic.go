@@ -107,3 +107,13 @@ func (c *Counts) Forget(id agent.ID) {
 	defer c.mu.Unlock()
 	delete(c.agents, id)
 }
+
+// ControlQueue counts the control messages that a node has queued for the agent database.
+type ControlQueue struct {
+	Inserted  uint64
+	Replaced  uint64 // took the place of a waiting message of the same agent
+	Processed uint64 // have left the queue
+}
+
+// Usage returns the number of waiting messages.
+func (q ControlQueue) Usage() uint64 { return q.Inserted - q.Processed }

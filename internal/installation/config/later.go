@@ -22,6 +22,7 @@ func (c *Config) findRelease() {
 		c.Analysis.Release = release.NewCurrent(r)
 	}
 	c.Upgrades.ChunkSize = c.Installed.UpgradeChunkSize()
+	c.Agents.DisconnectionTime = c.Installed.DisconnectionTime()
 }
 
 // HomeRelease returns the release whose ruleset, integrations and users the home has: that

@@ -90,3 +90,12 @@ func TestAPIConf_Shown(t *testing.T) {
 		}
 	}
 }
+
+func TestLoad_DisconnectionTimeOfLaterInstallation(t *testing.T) {
+	for sections, want := range map[string]string{"": "15m0s", "<global><agents_disconnection_time>10m</agents_disconnection_time></global>": "10m0s"} {
+		c, problems := Load(LoadOptions{Home: writeHome(t, map[string]string{"bin/wazuh-control": laterControl, ConfPath: laterConf(sections)})})
+		if got := c.Agents.DisconnectionTime.String(); got != want {
+			t.Errorf("%q: got %s, want %s; %v", sections, got, want, problems)
+		}
+	}
+}
