@@ -1,6 +1,7 @@
 package interop
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/enrolport"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 	"testudo/internal/testkit/keyhistory"
 )
 
@@ -80,7 +82,7 @@ func (n *node) enrolTheirs(w enrolRequest) enrolResult {
 		for line := range strings.Lines(string(output)) {
 			if text, ok := strings.CutSuffix(strings.TrimSpace(line), " (from manager)"); ok {
 				_, text, _ = strings.Cut(text, "ERROR: ")
-				texts = append(texts, text)
+				texts = append(texts, enrolment.SplitRefusal(text)...)
 			}
 		}
 		if len(texts) == 0 {
@@ -116,6 +118,7 @@ func newEnrolTest(c *cluster) *enrolTest {
 	c.master.write(shared+"web/agent.conf", "<agent_config>\n</agent_config>\n")
 	c.explain(
 		explanation{"our", `WARNING: \[[^\]]+\] \[Enrolment\] (Refused a request for a new agent\.|Refused to register )`, "the test sends invalid requests"},
+		explanation{"our", `WARNING: .*Refused an agent of a later release`, "the test sends invalid requests"},
 		explanation{"our", `WARNING: .*client\.keys.*changed while it was read`, "agents enrol all the time"},
 		explanation{"our", `WARNING: .* \[Agent-groups recv full\] .*the checksums differ`, "agents come and go meanwhile"},
 		explanation{"our worker", `WARNING: .* Groups of \d+ agents differed from the master's: `, "a real master sends the groups of new agents a little later"},
@@ -123,6 +126,7 @@ func newEnrolTest(c *cluster) *enrolTest {
 		explanation{"", `\[Agent-groups (send|recv)( full)?\] .*(not "ok": Error 2003|Error 2003|didn't store all groups|keeps failing to store groups)`, missingRows},
 		explanation{theirs.node(), `wazuh-db: (WARNING|ERROR): (Unable to find the id of the group|There was an error assigning the groups|The groups were empty right after)`, missingRows},
 	)
+	c.presentRelease()
 	s := &enrolTest{cluster: c, h: &keyhistory.History{Master: c.master.name, Grace: 2 * time.Second}}
 	c.start()
 	c.waitInStep()
@@ -254,10 +258,24 @@ func (s *enrolTest) checkRefusedLines(n *node) {
 			want = texts[1]
 		}
 		got, err := keyhistory.Exchange(s.t.Context(), n.enrolAddress(), line+"\n")
-		if want := "ERROR: " + want + "ERROR: Unable to add agent"; got != want || err != nil {
+		if want := n.refusal(&enrolment.Refusal{Text: want}); got != want || err != nil {
 			s.t.Errorf("%s (%s enrolment) says to %q:\n%q, %v, want\n%q", n, n.enrolledBy(), line, got, err, want)
 		}
 	}
+}
+
+// release returns the release of the node or of its cluster.
+func (n *node) release() release.Release {
+	r, err := release.Parse(n.version())
+	if err != nil {
+		n.cluster.t.Fatal(err)
+	}
+	return r
+}
+
+// refusal returns all that the node's enrolment port is expected to send for a refusal.
+func (n *node) refusal(r *enrolment.Refusal) string {
+	return string(bytes.Join(r.Messages(n.release()), nil))
 }
 
 // administrate removes one agent and replaces another through the master's socket.

@@ -18,26 +18,33 @@ func enrolling(p plan) plan {
 // implementations. In a Wazuh installation, wazuh-authd runs beside the node and
 // reaches the master through the cluster.
 func TestEnrolment(t *testing.T) {
-	each(t, func(t *testing.T, p plan) {
-		s := newEnrolTest(newCluster(t, p))
-		number := 0
-		var some []keyhistory.Entry
-		for _, n := range s.nodes() {
-			s.checkRefusedLines(n)
-			for _, e := range enrolClients() {
-				number++
-				s.exercise(e, n, number)
-				some = append(some, s.accepted(e, n, enrolRequest{name: fmt.Sprintf("some-%d", number)}))
-			}
+	each(t, testEnrolment, enrolling(mixedUnder(ours)), enrolling(mixedUnder(theirs)), enrolling(inInstallations(ours)), enrolling(inInstallations(theirs)))
+}
+
+func TestReleases_Enrolment(t *testing.T) {
+	each(t, testEnrolment, enrolling(mixedUnder(ours)).of("4.14"), enrolling(mixedUnder(theirs)).of("4.14"),
+		enrolling(inInstallations(ours)).of("4.14"), enrolling(inInstallations(theirs)).of("4.14"))
+}
+
+func testEnrolment(t *testing.T, p plan) {
+	s := newEnrolTest(newCluster(t, p))
+	number := 0
+	var some []keyhistory.Entry
+	for _, n := range s.nodes() {
+		s.checkRefusedLines(n)
+		for _, e := range enrolClients() {
+			number++
+			s.exercise(e, n, number)
+			some = append(some, s.accepted(e, n, enrolRequest{name: fmt.Sprintf("some-%d", number)}))
 		}
-		for i, n := range []int{0, 2, 4} { // for each node, remove one of its agents and replace another
-			s.administrate(some[n], some[n+1])
-			s.accepted(enrolClients()[i%2], s.nodes()[i], enrolRequest{name: some[n].Name})
-		}
-		s.verdict()
-		s.checkGroups(s.master)
-		s.verify()
-	}, enrolling(mixedUnder(ours)), enrolling(mixedUnder(theirs)), enrolling(inInstallations(ours)), enrolling(inInstallations(theirs)))
+	}
+	for i, n := range []int{0, 2, 4} { // for each node, remove one of its agents and replace another
+		s.administrate(some[n], some[n+1])
+		s.accepted(enrolClients()[i%2], s.nodes()[i], enrolRequest{name: some[n].Name})
+	}
+	s.verdict()
+	s.checkGroups(s.master)
+	s.verify()
 }
 
 // Many agents enrol concurrently at all nodes. Wazuh's server handles them one at a

@@ -19,16 +19,24 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrolment"
+	"testudo/internal/installation/release"
 )
 
 // TestEnrolmentParser sends random valid and almost valid requests to wazuh-authd, and
 // checks that package enrolment accepts and refuses the same ones with the same texts.
 func TestEnrolmentParser(t *testing.T) {
-	if _, err := os.Stat(filepath.Join(needReference(t), "authd")); err != nil {
+	each(t, testEnrolmentParser, plan{master: theirs})
+}
+
+func TestReleases_EnrolmentParser(t *testing.T) {
+	each(t, testEnrolmentParser, plan{master: theirs}.of("4.14"))
+}
+
+func testEnrolmentParser(t *testing.T, p plan) {
+	c := newCluster(t, p)
+	if !c.offers("authd") {
 		t.Skip("the reference has no enrolment service")
 	}
-	t.Parallel()
-	c := newCluster(t, plan{master: theirs})
 	c.start()
 	groups := []string{"default", "web", "a", "b", "a@b", "x.y"}
 	for _, name := range groups {
@@ -50,13 +58,14 @@ func TestEnrolmentParser(t *testing.T) {
 // service is a running wazuh-authd.
 type service struct {
 	*testing.T
+	node              *node
 	socket, port      string
 	accepted, refused int
 }
 
 func startService(t *testing.T, c *cluster) *service {
 	t.Helper()
-	s := &service{T: t, socket: filepath.Join(c.master.home, "queue/sockets/auth"), port: fmt.Sprint(freePort(t))}
+	s := &service{T: t, node: c.master, socket: filepath.Join(c.master.home, "queue/sockets/auth"), port: fmt.Sprint(freePort(t))}
 	cmd := exec.Command(filepath.Join(c.reference, "authd"), c.master.home, s.port)
 	cmd.SysProcAttr = attributes()
 	if err := cmd.Start(); err != nil {
@@ -92,21 +101,26 @@ func (s *service) askPort(line string, groups []string) {
 		s.Fatal(err)
 	}
 	defer conn.Close()
+	own := s.node.release()
+	if own.JoinsRefusals() { // this wazuh-authd reads up to the first newline, and waits for it
+		line, _, _ = strings.Cut(line, "\n")
+		line += "\n"
+	}
 	answer := s.exchange(conn, []byte(line))
-	request, err := enrolment.ParseLine([]byte(line), netip.MustParseAddr("127.0.0.1"), enrolment.LineOptions{})
+	request, err := enrolment.ParseLine([]byte(line), netip.MustParseAddr("127.0.0.1"), enrolment.LineOptions{Release: release.NewCurrent(own)})
 	var refusal *enrolment.Refusal
 	if !errors.As(err, &refusal) {
-		refusal = groupRefusal(request.Groups, groups)
+		refusal = groupRefusal(request.Groups, groups, own)
 	}
 	if refusal != nil {
 		s.refused++
-		if want := string(refusal.Line()) + enrolment.TextUnable; answer != want {
+		if want := s.node.refusal(refusal); answer != want {
 			s.Errorf("%.300q:\nwazuh-authd: %.300q\nTestudo:  %.300q", line, answer, want)
 		}
 		return
 	}
 	s.accepted++
-	if ours := enrolment.DuplicateAddress("127.0.0.1").Line(); answer == string(ours)+enrolment.TextUnable && request.Address == "127.0.0.1" {
+	if answer == s.node.refusal(enrolment.DuplicateAddress("127.0.0.1")) && request.Address == "127.0.0.1" {
 		return // expected: an earlier request has already registered 127.0.0.1
 	}
 	key, err := enrolment.ParseAccepted([]byte(answer))
@@ -116,11 +130,13 @@ func (s *service) askPort(line string, groups []string) {
 }
 
 // groupRefusal returns the refusal for too many or unknown groups, or nil.
-func groupRefusal(asked, there []string) *enrolment.Refusal {
+func groupRefusal(asked, there []string, own release.Release) *enrolment.Refusal {
 	for i, name := range asked {
 		switch {
 		case i == 128:
 			return enrolment.TooManyGroups()
+		case own.RestrictsEnrolledGroups() && !enrolment.IsPlainGroup(name):
+			return enrolment.InvalidGroup(name)
 		case !slices.Contains(there, name):
 			return enrolment.UnknownGroup(name)
 		}

@@ -104,7 +104,7 @@ func (c *cluster) startManager() {
 		m.exec("global insert-agent " + text(map[string]any{
 			"id": 1, "name": "real", "register_ip": "any", "internal_key": agentKey(1), "date_add": 0,
 		}))
-		c.startListeners("default")
+		c.startListeners("listener", "default")
 		return
 	}
 	c.start()

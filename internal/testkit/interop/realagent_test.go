@@ -1,6 +1,7 @@
 package interop
 
 import (
+	"crypto/md5"
 	"errors"
 	"fmt"
 	"os"
@@ -76,20 +77,31 @@ func (a *realAgent) starts() int {
 	return strings.Count(a.read("logs/ossec.log"), "wazuh-logcollector: INFO: Started (pid")
 }
 
+// Log lines of an agent of 4.14, which restarts all daemons but wazuh-agentd when it gets
+// new files. It drops commands between the two lines.
+const (
+	agentReloads  = "Agent is reloading"
+	agentReloaded = "Buffer agent.conf updated"
+)
+
 // settle waits until the agent has started the given number of times, has the files of
-// its group and is connected to the given node.
+// its group and is connected to the given node, and until the master knows that.
 func (a *realAgent) settle(starts int, group string, at *node) {
 	a.c.t.Helper()
 	wait(a.c.t, agentTimeout, func() string {
 		want := a.c.master.read(shared + group + "/merged.mg")
 		row := a.c.master.exec("global get-agent-info 1")
-		switch {
+		switch log := a.read("logs/ossec.log"); {
+		case strings.Count(log, agentReloaded) < strings.Count(log, agentReloads):
+			return "the agent is reloading"
 		case a.starts() < starts:
 			return fmt.Sprintf("the agent has started %d times, not %d", a.starts(), starts)
 		case a.read("etc/shared/merged.mg") != want:
 			return "the agent doesn't have the files of " + group
 		case !strings.Contains(row, `"node_name":"`+at.name+`"`) || !strings.Contains(row, `"connection_status":"active"`):
 			return "the master doesn't know that the agent is at " + at.name + ": " + row
+		case !strings.Contains(row, fmt.Sprintf(`"merged_sum":"%x"`, md5.Sum([]byte(want)))) || !strings.Contains(row, `"group_config_status":"synced"`):
+			return "the master doesn't know that the agent has its files: " + row
 		}
 		return ""
 	})
@@ -116,10 +128,10 @@ func (a *realAgent) failLogin(user string, at *node) {
 	})
 }
 
-// startListeners starts Wazuh's listener and analysis daemons beside each Wazuh node.
+// startListeners runs the reference's program "listener" or "remoted" beside each Wazuh node.
 // It also inserts the groups into those nodes' databases, which Wazuh's database module
 // would normally do.
-func (c *cluster) startListeners(groups ...string) {
+func (c *cluster) startListeners(program string, groups ...string) {
 	c.t.Helper()
 	for _, n := range c.nodes() {
 		if n.impl == ours {
@@ -129,7 +141,7 @@ func (c *cluster) startListeners(groups ...string) {
 			n.exec("global insert-agent-group " + group)
 		}
 		n.agentPort = freePort(c.t)
-		n.stopListener = n.startDaemon("listener", strconv.Itoa(n.agentPort))
+		n.stopListener = n.startDaemon(program, strconv.Itoa(n.agentPort))
 		n.waitForPort(n.agentPort)
 	}
 }
@@ -158,59 +170,79 @@ func (c *cluster) insertFirstAgent() {
 // agentTimeout is long enough for an agent to restart or fail over to the next node.
 const agentTimeout = 2 * time.Minute
 
+// agentWarnings returns the log lines to expect in a cluster with a real agent.
+func agentWarnings() []explanation {
+	return []explanation{
+		{"our", `WARNING: \[[^\]]+\] \[Enrolment\] (Refused a request for a new agent\.|Refused to register )`, "an agent without a node asks for a new key"},
+		{"our", `WARNING: .* Alerts lack the names of MITRE techniques`, "the test home has no MITRE database"},
+		{theirs.node(), `Can't open SQLite database 'var/db/mitre\.db'`, "the test home has no MITRE database"},
+	}
+}
+
 // A Wazuh agent enrols, gets its files, sends events, follows a change of its group,
 // restarts on command and moves to another node when its own is killed.
 func TestRealAgent(t *testing.T) {
-	each(t, func(t *testing.T, p plan) {
-		c := newCluster(t, p)
-		if !c.offers("agent") {
-			t.Skip("the reference has no agent")
-		}
-		if (p.master == theirs || slices.Contains(p.workers, theirs)) && (!c.offers("authd") || !c.offers("listener")) {
-			t.Skip("the reference has no authd or no listener")
-		}
-		c.explain(
-			explanation{"our", `WARNING: \[[^\]]+\] \[Enrolment\] (Refused a request for a new agent\.|Refused to register )`, "an agent without a node asks for a new key"},
-			explanation{"our", `WARNING: .* Alerts lack the names of MITRE techniques`, "the test home has no MITRE database"},
-			explanation{theirs.node(), `Can't open SQLite database 'var/db/mitre\.db'`, "the test home has no MITRE database"},
-		)
-		c.master.write(shared+"web/agent.conf", "<agent_config>\n<labels><label key=\"site\">web</label></labels>\n</agent_config>\n")
-		c.start()
-		c.waitInStep()
-		c.startEnrolment()
-		c.startListeners("default", "web")
-		w1, w2 := c.workers[0], c.workers[1]
+	each(t, testRealAgent, realAgentPlans()...)
+}
 
-		a := c.startAgent("real", w1, w2)
-		c.insertFirstAgent()
-		a.settle(2, "default", w1) // the agent restarts when it receives new files
-		a.failLogin("first", w1)
+func TestReleases_RealAgent(t *testing.T) {
+	plans := realAgentPlans()
+	for i := range plans {
+		plans[i] = plans[i].of("4.14")
+	}
+	each(t, testRealAgent, plans...)
+}
 
-		c.master.exec(`global set-agent-groups {"mode":"override","sync_status":"syncreq","source":"remote","data":[{"id":1,"groups":["web"]}]}`)
-		a.settle(3, "web", w1)
-		a.failLogin("second", w1)
+func testRealAgent(t *testing.T, p plan) {
+	c := newCluster(t, p)
+	if !c.offers("agent") {
+		t.Skip("the reference has no agent")
+	}
+	if (p.master == theirs || slices.Contains(p.workers, theirs)) && (!c.offers("authd") || !c.offers("listener")) {
+		t.Skip("the reference has no authd or no listener")
+	}
+	c.explain(agentWarnings()...)
+	c.presentRelease()
+	c.master.write(shared+"web/agent.conf", "<agent_config>\n<labels><label key=\"site\">web</label></labels>\n</agent_config>\n")
+	c.start()
+	c.waitInStep()
+	c.startEnrolment()
+	c.startListeners("listener", "default", "web")
+	w1, w2 := c.workers[0], c.workers[1]
 
-		restart := request{module: "wazuh.agent", function: "restart_agents", kind: distributed, args: map[string]any{"agent_list": []string{"001"}}, nodes: c.names()}
-		// Ask a worker, because a Wazuh master can't forward a request from its local
-		// socket to other nodes.
-		if answer := w1.askByOurs("dapi", restart.json()); !strings.Contains(answer, `"total_affected_items":1`) && !strings.Contains(answer, `"total_affected_items": 1`) {
-			t.Errorf("restart: %s", answer)
-		}
-		a.settle(4, "web", w1)
-		a.failLogin("third", w1)
+	a := c.startAgent("real", w1, w2)
+	c.insertFirstAgent()
+	a.settle(2, "default", w1) // the agent restarts when it receives new files
+	a.failLogin("first", w1)
 
-		c.explain(interrupted()...)
-		w1.end(syscall.SIGKILL)
-		if w1.impl == theirs {
-			w1.stopListener()
-		}
-		a.settle(4, "web", w2)
-		a.failLogin("fourth", w2)
-		w1.start()
-		c.verify()
-	},
-		plan{master: ours, workers: []impl{ours, ours}, enrols: true, listens: true},
-		plan{master: ours, workers: []impl{theirs, ours}, enrols: true, listens: true},
-		plan{master: theirs, workers: []impl{ours, theirs}, enrols: true, listens: true},
-	)
+	c.master.exec(`global set-agent-groups {"mode":"override","sync_status":"syncreq","source":"remote","data":[{"id":1,"groups":["web"]}]}`)
+	a.settle(3, "web", w1)
+	a.failLogin("second", w1)
+
+	restart := request{module: "wazuh.agent", function: "restart_agents", kind: distributed, args: map[string]any{"agent_list": []string{"001"}}, nodes: c.names()}
+	// Ask a worker, because a Wazuh master can't forward a request from its local
+	// socket to other nodes.
+	if answer := w1.askByOurs("dapi", restart.json()); !strings.Contains(answer, `"total_affected_items":1`) && !strings.Contains(answer, `"total_affected_items": 1`) {
+		t.Errorf("restart: %s", answer)
+	}
+	a.settle(4, "web", w1)
+	a.failLogin("third", w1)
+
+	c.explain(interrupted()...)
+	w1.end(syscall.SIGKILL)
+	if w1.impl == theirs {
+		w1.stopListener()
+	}
+	a.settle(4, "web", w2)
+	a.failLogin("fourth", w2)
+	w1.start()
+	c.verify()
+}
+
+func realAgentPlans() []plan {
+	return []plan{
+		{master: ours, workers: []impl{ours, ours}, enrols: true, listens: true},
+		{master: ours, workers: []impl{theirs, ours}, enrols: true, listens: true},
+		{master: theirs, workers: []impl{ours, theirs}, enrols: true, listens: true},
+	}
 }
