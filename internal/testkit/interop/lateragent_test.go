@@ -3,6 +3,7 @@ package interop
 import (
 	"context"
 	"fmt"
+	"os/exec"
 	"regexp"
 	"strconv"
 	"strings"
@@ -97,7 +98,21 @@ func TestLaterAgent_Refused(t *testing.T) {
 		m := c.master
 		c.serveAgents()
 		a := c.startAgent("real", m)
-		m.waitFor(0, `WARNING: .*Refused an agent of a later release .*allow_higher_versions.*'version: `+m.version()+`'`)
+		refusal := `WARNING: .*Refused an agent of a later release .*allow_higher_versions.*'version: ` + m.version() + `'`
+		m.waitFor(0, refusal)
+
+		// With a key, the agent is refused when it connects.
+		m.end(syscall.SIGTERM)
+		m.replace(config.ConfPath, "</auth>", "<agents><allow_higher_versions>yes</allow_higher_versions></agents></auth>")
+		before := m.count(refusal)
+		c.startMaster()
+		m.waitFor(before, refusal)
+		why := exec.Command(c.program, "ctl", "why", "--home", m.home)
+		why.Args[0] = program
+		if output, _ := why.CombinedOutput(); a.read(keysFile) == "" || !strings.Contains(string(output), "allow_higher_versions") {
+			t.Errorf("the agent has no key, or 'ctl why' lacks the remedy:\n%s", output)
+		}
+
 		m.end(syscall.SIGTERM)
 		c.presentRelease()
 		c.startMaster()
