@@ -16,7 +16,6 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/enrolport"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
 	"testudo/internal/testkit/keyhistory"
 )
 
@@ -262,15 +261,6 @@ func (s *enrolTest) checkRefusedLines(n *node) {
 			s.t.Errorf("%s (%s enrolment) says to %q:\n%q, %v, want\n%q", n, n.enrolledBy(), line, got, err, want)
 		}
 	}
-}
-
-// release returns the release of the node or of its cluster.
-func (n *node) release() release.Release {
-	r, err := release.Parse(n.version())
-	if err != nil {
-		n.cluster.t.Fatal(err)
-	}
-	return r
 }
 
 // refusal returns all that the node's enrolment port is expected to send for a refusal.
