@@ -3,6 +3,7 @@ package interop
 import (
 	"fmt"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -149,6 +150,24 @@ func (n *node) waitPresents(version string) {
 	})
 }
 
+// upgrade stops a real worker, and returns a stopped one of the plan's last release with
+// the same name and agent database.
+func (n *node) upgrade() *node {
+	t := n.cluster.t
+	t.Helper()
+	n.stop()
+	wait(t, waitTimeout, func() string {
+		running, _ := filepath.Glob(filepath.Join(n.home, "var/run/wazuh-db-*.pid"))
+		return strings.Join(running, " ")
+	})
+	next := n.cluster.addWorkerIn(n.name+"-next", theirs, n.name)
+	const database = "queue/db/global.db"
+	if err := os.Rename(filepath.Join(n.home, database), filepath.Join(next.home, database)); err != nil {
+		t.Fatal(err)
+	}
+	return next
+}
+
 // Real workers go from 4.7.5 to 4.14 one by one, and the cluster never stops. The Testudo
 // nodes rise with the last of them.
 func TestReleases_RollingUpgrade(t *testing.T) {
@@ -162,16 +181,13 @@ func TestReleases_RollingUpgrade(t *testing.T) {
 		k.assign(someGroups(k.ids(nil), 0))
 		for i, old := range slices.Clone(c.workers[:2]) {
 			c.master.waitPresents(old.version())
-			old.stop()
-			w := c.addWorkerIn(old.name+"-new", theirs, old.name)
+			w := old.upgrade()
 			c.workers[i] = w
 			for _, id := range k.ids(old) {
 				k.at[id] = w
 			}
 			w.start()
 			w.waitFor(0, connected)
-			c.waitEqual()
-			k.insert(w)
 			k.report(i+1, k.ids(nil))
 			k.waitAlike()
 		}
