@@ -73,6 +73,13 @@ func TestOnRealNodes(t *testing.T) {
 		}
 	})
 
+	t.Run("every node reloads its ruleset", func(t *testing.T) {
+		a, o := send(admin, contract.Find(http.MethodPut, "/cluster/analysisd/reload"), "/cluster/analysisd/reload", "")
+		if o.Error != 0 || o.Data.Total == nil || *o.Data.Total != len(cluster.Nodes) {
+			t.Errorf("%d %.500s", a.Status, a.Body)
+		}
+	})
+
 	t.Run("the functions know every filter, and errors hide the home", func(t *testing.T) {
 		for _, op := range contract.All() {
 			if op.Method != http.MethodGet || op.Credentials == contract.Basic {
