@@ -58,7 +58,7 @@ func (a *API) info(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result, 
 			item.Date = new(result.Time(installDate(install.Date, now)))
 		}
 		if presented.HasInstallationID() {
-			item.ID, _ = json.Marshal(a.installationID(c)) // encoding a string can't fail
+			item.ID, _ = json.Marshal(a.installationID(c, true)) // encoding a string can't fail
 		}
 		return r.Add(item)
 	})

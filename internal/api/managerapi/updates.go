@@ -22,16 +22,16 @@ const (
 	maxIDBytes = 256
 )
 
-// installationID returns the UUID of the master's installation, and creates it if there is
-// none. It returns nil on a worker, or if the file can't be read or written.
-func (a *API) installationID(c *dapi.Call) *string {
+// installationID returns the UUID of the master's installation. If there is none and create
+// is set, it creates one. It returns nil on a worker, or if the file can't be read or written.
+func (a *API) installationID(c *dapi.Call, create bool) *string {
 	if !c.Master {
 		return nil
 	}
 	a.creatingID.Lock()
 	defer a.creatingID.Unlock()
 	id, err := readFile(a.path(idFile), maxIDBytes)
-	if errors.Is(err, fs.ErrNotExist) {
+	if create && errors.Is(err, fs.ErrNotExist) {
 		var b [16]byte
 		_, _ = rand.Read(b[:])                      // never fails
 		b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80 // version 4 of RFC 9562
@@ -62,7 +62,7 @@ func (a *API) updateInformation(_ context.Context, c *dapi.Call, args updatesArg
 		return result.NewPlain(map[string]any{"data": data})
 	}
 	if args.ID == nil {
-		args.ID = a.installationID(c)
+		args.ID = a.installationID(c, false) // the function needs no permission, so it writes nothing
 	}
 	return result.NewPlain(map[string]any{"data": struct {
 		ID      *string  `json:"uuid"`

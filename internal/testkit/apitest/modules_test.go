@@ -87,6 +87,9 @@ func TestModuleData(t *testing.T) {
 		if op.Method != http.MethodGet || !slices.Contains([]string{"ciscat", "rootcheck", "sca", "syscheck", "syscollector"}, module) {
 			continue
 		}
+		if slices.Contains([]string{"listAccounts", "listAccountGroups", "listServices", "listBrowserExtensions"}, op.ID) {
+			continue // an agent of 4.7.5 doesn't report them
+		}
 		request := plain.NewRequest(op.Method, pathValues.Replace(op.Path), "")
 		var answer Answer
 		c.Wait(op.String()+" has data", func() bool {

@@ -15,6 +15,9 @@ var excused = map[string]fault.Code{
 	"clearSyscheck": fault.AgentVersion, "clearAllSyscheck": fault.AgentVersion, // only for agents before 3.12
 	"getNodeRemotedStats": fault.StatsAbsent, "getManagerRemotedStats": fault.StatsAbsent, // in a node's first seconds
 	"getNodeAnalysisdStats": fault.StatsAbsent, "getManagerAnalysisdStats": fault.StatsAbsent,
+	// The nodes have the default policies and the tables of 4.7.5.
+	"checkUninstall": fault.PermissionDenied, "listAccounts": fault.DatabaseRead, "listAccountGroups": fault.DatabaseRead,
+	"listServices": fault.DatabaseRead, "listBrowserExtensions": fault.DatabaseRead,
 }
 
 func (s *session) checkValid(r request) {

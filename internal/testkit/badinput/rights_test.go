@@ -127,7 +127,7 @@ func denyEverything() []json.RawMessage {
 }
 
 // open lists the operations that every user may call.
-var open = []string{"getInfo", "logIn", "logInWithGet", "logOut", "getCurrentUser", "getCurrentPermissions", "listActions", "listResources"}
+var open = []string{"getInfo", "checkVersion", "logIn", "logInWithGet", "logOut", "getCurrentUser", "getCurrentPermissions", "listActions", "listResources"}
 
 // private holds parts of the names in the fixture that only users with rights may learn.
 var private = []string{"wazuh-agent", "master-node", "worker1", "worker2", "group1", "group2", "group3", "spare", "guest", "Policy\"", "Ubuntu"}
@@ -142,7 +142,7 @@ func (s *session) checkDenied(r request) {
 	s.t.Helper()
 	a := s.send(r)
 	empty := a.Status == http.StatusOK && a.Data.Affected == 0 && strings.Contains(string(a.Body), `"affected_items": []`)
-	if r.op.ID == "getAgentSummary" || r.op.ID == "getAgentOverview" { // they count the permitted agents
+	if r.op.ID == "getAgentSummary" || r.op.ID == "countAgents" || r.op.ID == "getAgentOverview" { // they count the permitted agents
 		empty = a.Status == http.StatusOK && !strings.ContainsAny(string(a.Body), "123456789")
 	}
 	if a.Status != http.StatusForbidden && !empty && (!r.op.Unsupported || a.Error != int(fault.NoScanner)) {

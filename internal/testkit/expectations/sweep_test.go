@@ -73,6 +73,9 @@ func TestEveryParameter(t *testing.T) {
 		if op.Method != http.MethodGet || op.Credentials == contract.Basic || op.Unsupported || op.Tag == "MITRE" {
 			continue
 		}
+		if op.ID == "checkUninstall" { // no default role of 4.7.5 may call it
+			continue
+		}
 		body := play(sampleLine(op, nil))
 		for i := range op.Params {
 			if param := &op.Params[i]; param.In == contract.InQuery && !param.Required && param.Name != "pretty" && param.Name != "wait_for_complete" {

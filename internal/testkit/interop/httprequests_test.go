@@ -15,6 +15,11 @@ func httpRequests() []string {
 
 func lines(text string) []string { return strings.Split(strings.TrimSpace(text), "\n") }
 
+// laterReads lists the GET operations that 4.7.5 lacks.
+var laterReads = []string{
+	"checkVersion", "checkUninstall", "countAgents", "getGroupFile", "listAccounts", "listAccountGroups", "listServices", "listBrowserExtensions",
+}
+
 // plainReads returns a request for each GET operation. Operations on an agent or a node
 // get two: one for each kind of worker.
 func plainReads() (requests []string) {
@@ -24,7 +29,7 @@ func plainReads() (requests []string) {
 		"{component}", "com", "{configuration}", "internal", "{requirement}", "gdpr", "{policy_id}", "cis", "{field}", "cve",
 	)
 	for _, op := range contract.All() {
-		if op.Method != http.MethodGet || op.Credentials == contract.Basic {
+		if op.Method != http.MethodGet || op.Credentials == contract.Basic || slices.Contains(laterReads, op.ID) {
 			continue
 		}
 		request := "GET " + values.Replace(op.Path)
