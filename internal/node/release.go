@@ -21,7 +21,7 @@ type releases struct {
 
 func (n *Node) chooseReleases() error {
 	c, err := release.NewChooser(release.ChooserConfig{
-		Home: n.cfg.Home, Setting: n.cfg.Testudo.Version, UID: n.options.UID, GID: n.options.GID, Log: n.log,
+		Home: n.cfg.Home, Setting: n.cfg.Testudo.Version, Worker: n.cfg.WorkerName(), UID: n.options.UID, GID: n.options.GID, Log: n.log,
 	})
 	if err == nil {
 		n.releases = releases{c.Presented, c.Stored, c}
@@ -75,6 +75,7 @@ func (n *Node) versionStatus() why.VersionSnapshot {
 // version warns of a version that doesn't fit.
 func (c *startCheck) version() {
 	choice, _ := release.Choose(c.cfg.Home, c.cfg.Testudo.Version) // package config has checked the setting
+	choice.Worker = c.cfg.WorkerName()
 	for _, m := range choice.Misfits() {
 		c.add(config.SeverityWarning, "version", config.SettingsPath, m.Text+"; "+m.Remedy)
 	}

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/cluster/session"
 	"testudo/internal/cluster/wire"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
 )
 
 const (
@@ -102,6 +103,15 @@ func (m *history) departures() map[string]Departure {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return maps.Clone(m.departed)
+}
+
+// knewOlder reports whether the worker had an older release when it left.
+func (m *history) knewOlder(h session.Hello) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	before, err := release.Parse(m.departed[h.Name].Version)
+	r, _ := release.Parse(h.Version) // check has accepted it
+	return err == nil && before.Compare(r) < 0
 }
 
 // Refused returns the last refused hello with this name. An accepted hello clears it.

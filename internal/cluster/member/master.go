@@ -261,6 +261,7 @@ func (m *Master) memberLog(name string) *slog.Logger {
 func (m *Master) register(ctx context.Context, h session.Hello, s *session.Session) (*member, error) {
 	w := newMember(h, s)
 	for {
+		w.isUpgraded = m.history.knewOlder(h)
 		old := m.members.add(w)
 		if old == nil {
 			return w, nil

@@ -30,6 +30,8 @@ type Member struct {
 }
 
 type member struct {
+	isUpgraded bool // the master knew it with an older release
+
 	name      string
 	hello     session.Hello
 	address   string

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/status"
 )
 
@@ -46,14 +47,18 @@ func (w *Worker) recordDialError(err error) {
 	w.fail(text, hint, nil)
 }
 
+func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] + "." }
+
 // recordSessionEnd records why the connection to the master ended, so that
 // [Worker.Problem] can report it.
 func (w *Worker) recordSessionEnd(err error, try *attempt) {
 	var remote *session.RemoteError
 	switch {
-	case try.isWrongVersion() && errors.As(try.refused, &remote):
+	case try.isRefused(fault.WrongVersion) && errors.As(try.refused, &remote):
 		fact, remedy := w.versionAdvice(try)
-		w.fail("the master refuses this worker: "+remote.Error()+"; "+fact, strings.ToUpper(remedy[:1])+remedy[1:]+".", remote.Fault)
+		w.fail("the master refuses this worker: "+remote.Error()+"; "+fact, sentence(remedy), remote.Fault)
+	case try.isRefused(fault.InvalidNodeName) && errors.As(try.refused, &remote):
+		w.fail("the master refuses this worker: "+remote.Error()+"; "+release.DottedName, sentence(release.RenameRemedy(try.hello.Name)), remote.Fault)
 	case errors.As(try.refused, &remote):
 		w.fail("the master refuses this worker: "+remote.Error(), remote.Fault.Code.Advice(), remote.Fault)
 	case try.refused != nil:
@@ -62,7 +67,8 @@ func (w *Worker) recordSessionEnd(err error, try *attempt) {
 		w.fail("it waits and closes the connection without a reply, probably because no master is elected", noMasterRemedy, nil)
 	case !try.welcome && isClosed(err):
 		w.fail("the master closes the connection without a reply, probably because the cluster keys differ",
-			"Set the master's <key> in the <cluster> section of etc/ossec.conf and restart this node. If the keys are equal, see the master's log: its limit of connections may be reached.", nil)
+			"Set the master's <key> in the <cluster> section of etc/ossec.conf and restart this node. "+
+				"If the keys are equal, see the master's log: its limit of connections may be reached; "+addressLimit+".", nil)
 	case errors.Is(err, io.EOF):
 		w.fail("the master closed the connection", "It has probably stopped or is restarting.", nil)
 	case errors.Is(err, errSilent):

@@ -3,7 +3,6 @@ package member
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -110,8 +109,8 @@ func TestMaster_RisesWithItsLastWorker(t *testing.T) {
 		w.joinAs("a", "4.14.7")
 		pass(time.Minute)
 		wantPresented(t, c, "4.9.2")
-		if got := fmt.Sprint(w.HeldBackBy()); got != "[{gone 4.9.2 true false}]" {
-			t.Errorf("held back by %s", got)
+		if got := w.HeldBackBy(); len(got) != 1 || got[0].Name != "gone" || !got[0].Absent {
+			t.Errorf("held back by %v", got)
 		}
 
 		if err := w.Forget("gone", func() error { return nil }); err != nil {
@@ -150,6 +149,58 @@ func TestMaster_IgnoresItsFollowers(t *testing.T) {
 		if got := older.Choice(); got.Master.String() != "4.11.2" || got.Refused {
 			t.Errorf("the pinned worker knows %+v", got)
 		}
+	})
+}
+
+// usedWorld starts a master in the home of an earlier Testudo, with few timers.
+func usedWorld(t *testing.T) (*world, *release.Chooser) {
+	dir := t.TempDir()
+	if err := os.MkdirAll(filepath.Join(dir, "queue/db/cluster.db"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	c := newChooser(t, dir, release.Auto)
+	return newWorld(t, func(cfg *MasterConfig) { cfg.Chooser, cfg.CheckEvery = c, 2*probation }), c
+}
+
+func TestMaster_DoesNotRiseForAVisitor(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		w, c := usedWorld(t)
+		visitor := w.joinAs("visitor", "4.14.7")
+		pass(time.Hour)
+		if next := w.PendingRise(); next.Worker != "visitor" || time.Until(next.At) != probation-time.Hour {
+			t.Errorf("the next rise is %+v", next)
+		}
+		visitor.Close()
+		pass(time.Minute)
+		w.joinAs("visitor", "4.14.7")
+		pass(probation - time.Minute)
+		wantPresented(t, c, "4.7.5")
+		if n := w.lines.Count("if the worker visitor stays connected, the cluster rises to version 4.14.7"); n != 1 {
+			t.Errorf("%d warnings:\n%s", n, w.lines)
+		}
+		pass(2 * time.Minute)
+		wantPresented(t, c, "4.14.7")
+	})
+}
+
+func TestMaster_RisesAtOnceWithAnUpgradedWorker(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		w, c := usedWorld(t)
+		w.joinAs("a", "4.7.5").Close()
+		synctest.Wait()
+		w.joinAs("a", "4.14.9")
+		pass(introductionTime + 2*riseEvery)
+		wantPresented(t, c, "4.14.9")
+	})
+}
+
+func TestMaster_DoesNotRiseToAnUnknownSeries(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		w, c := autoWorld(t, t.TempDir())
+		w.joinAs("a", "4.99.0")
+		pass(time.Minute)
+		wantPresented(t, c, "4.7.5")
+		w.lines.Want(t, "the worker a asks for version 4.99.0")
 	})
 }
 
@@ -236,7 +287,9 @@ func (m *strictMaster) serve(g *peertest.Peer) {
 		case f.Command == "hello":
 			version := strings.Fields(string(f.Payload))[3]
 			m.open, m.hellos = g, append(m.hellos, version)
-			if reply = session.OK("Client added"); version != m.version {
+			if reply = session.OK("Client added"); strings.Contains(strings.Fields(string(f.Payload))[0], ".") {
+				reply = session.ErrorReply(fault.New(fault.InvalidNodeName, nil))
+			} else if version != m.version {
 				reply = session.ErrorReply(fault.New(fault.WrongVersion, nil))
 			}
 		case f.Command == "get_nodes" && m.tells:
@@ -303,6 +356,19 @@ func TestWorker_TriesTheKnownReleases(t *testing.T) {
 		}
 		worker.lines.Want(t, "accepts none of the releases")
 		wantPresented(t, c, "4.8.1")
+	})
+}
+
+func TestWorker_ExplainsARefusedName(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		w, _ := newStrictMaster(t, "4.14.7", true)
+		worker, c := w.startChoosing("w1.example", release.Auto)
+		pass(time.Minute)
+		const remedy = "without a dot, such as w1-example"
+		worker.lines.Want(t, "Error 3060", remedy)
+		if p := worker.Problem(); !strings.Contains(p.Remedy, remedy) || c.Choice().RefusedName != "w1.example" {
+			t.Errorf("%+v, %+v", p, c.Choice())
+		}
 	})
 }
 

@@ -143,10 +143,10 @@ type attempt struct {
 	hopeful bool            // after error 3031, the worker has another version to try
 }
 
-// isWrongVersion reports whether the master answered the hello with error 3031.
-func (a *attempt) isWrongVersion() bool {
+// isRefused reports whether the master answered the hello with this error.
+func (a *attempt) isRefused(code fault.Code) bool {
 	remote, ok := errors.AsType[*session.RemoteError](a.refused)
-	return ok && remote.Fault.Code == fault.WrongVersion
+	return ok && remote.Fault.Code == code
 }
 
 // heldTime tells two reasons for an unanswered hello apart. A master that can't decrypt it
@@ -197,10 +197,13 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	err = s.Run(ctx)
 	try.held = !try.welcome && isClosed(err) && time.Since(began) >= heldTime
 	w.connected.Store(0)
-	if try.welcome {
+	switch {
+	case try.welcome:
 		w.search = search{}
-	} else if try.isWrongVersion() {
+	case try.isRefused(fault.WrongVersion):
 		try.hopeful = w.chooseNext(try)
+	case try.isRefused(fault.InvalidNodeName) && w.cfg.Chooser != nil:
+		w.cfg.Chooser.NameRefused(try.hello.Name)
 	}
 	if ctx.Err() == nil {
 		w.recordSessionEnd(err, try)
@@ -216,7 +219,7 @@ func (w *Worker) introduce(ctx context.Context, s *session.Session, try *attempt
 		if !errors.Is(err, session.ErrClosed) {
 			try.refused = err
 		}
-		if try.isWrongVersion() {
+		if try.isRefused(fault.WrongVersion) {
 			try.master = w.askVersion(ctx, s)
 		}
 		return fmt.Errorf("hello: %w", err)
@@ -265,6 +268,9 @@ func (w *Worker) keepAlive(ctx context.Context, s *session.Session) {
 	}
 }
 
+// addressLimit is a reason for an unanswered hello (docs/protocol/wire.md#limits-of-later-releases).
+const addressLimit = "a Wazuh 4.14.7 master accepts only 10 connections from one address"
+
 // explain logs why a session ended, with a hint for the operator.
 func (w *Worker) explain(err error, try *attempt) {
 	log := w.cfg.Log
@@ -284,7 +290,7 @@ func (w *Worker) explain(err error, try *attempt) {
 			slog.String("hint", "it did not answer hello: the master is changing, the cluster keys of the two nodes differ, or its limit of connections is reached"))
 	case !try.welcome && isClosed(err):
 		w.trouble.Fail(log, slog.LevelError, "The master closed the connection",
-			slog.String("hint", "it did not answer hello: the cluster keys of the two nodes probably differ, or its limit of connections is reached"))
+			slog.String("hint", "it did not answer hello: the cluster keys of the two nodes probably differ, or its limit of connections is reached; "+addressLimit))
 	case isClosed(err):
 		w.masterLeft = time.Now()
 		fallthrough
@@ -323,6 +329,8 @@ func (w *Worker) hint(f *fault.Error, try *attempt) []slog.Attr {
 		return []slog.Attr{slog.String("hint", "this worker's node_name is the master's own")}
 	case fault.WrongCluster:
 		return []slog.Attr{slog.String("hint", "the master has a different cluster name; ours is "+h.Cluster)}
+	case fault.InvalidNodeName:
+		return []slog.Attr{slog.String("hint", release.DottedName+"; "+release.RenameRemedy(h.Name))}
 	case fault.WrongVersion:
 		return []slog.Attr{w.versionHint(try)}
 	}

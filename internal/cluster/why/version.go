@@ -14,6 +14,7 @@ type VersionSnapshot struct {
 	Source     release.Source  `json:"version_source"`
 	Stored     release.Release `json:"stored_version"`
 	HeldBackBy []member.Peer   `json:"version_held_back_by,omitempty"`
+	Rise       member.Rise     `json:"version_rise,omitzero"`
 
 	choice release.Choice
 }
@@ -23,7 +24,7 @@ func Version(c *release.Chooser, master *member.Master) VersionSnapshot {
 	choice := c.Choice()
 	s := VersionSnapshot{Source: choice.Source, Stored: c.Stored.Get(), choice: choice}
 	if master != nil {
-		s.HeldBackBy = master.HeldBackBy()
+		s.HeldBackBy, s.Rise = master.HeldBackBy(), master.PendingRise()
 	}
 	return s
 }
@@ -46,9 +47,16 @@ func (s VersionSnapshot) findings() (list []Finding) {
 		}
 		list = append(list, f)
 	}
-	c.Refused = false // the finding about the connection says it
+	// The finding about the connection describes a refusal.
+	if c.Refused = false; c.RefusedName == c.Worker {
+		c.Worker = ""
+	}
 	for _, m := range c.Misfits() {
 		list = append(list, MisfitFinding(m))
+	}
+	if s.Rise.Worker != "" {
+		text, remedy := s.Rise.Describe()
+		list = append(list, MisfitFinding(release.Misfit{Text: text, Remedy: remedy}))
 	}
 	if len(s.HeldBackBy) > 0 {
 		list = append(list, heldBack(c.Presented, s.HeldBackBy))

@@ -23,6 +23,14 @@ func CheckWorkerName(name string) error {
 	return nil
 }
 
+// WorkerName returns the node's name if it may join a Wazuh master, and otherwise "".
+func (c *Config) WorkerName() string {
+	if c.Cluster.Role != Worker || len(c.Testudo.Masters) > 0 {
+		return ""
+	}
+	return c.Cluster.NodeName
+}
+
 // nodeNameWarning returns a warning about a node's name, or "". A node with such a name
 // still starts, but the command "testudo init" refuses the name.
 func nodeNameWarning(name string, role Role) string {

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"testudo/internal/platform/openfile"
 )
@@ -54,6 +55,14 @@ type Choice struct {
 	Master    Release // of the last master, if it differs from Presented; otherwise zero
 	Refused   bool    // that master refuses Presented
 
+	// Worker is the node's name if it may join a Wazuh master. Choose leaves it empty.
+	Worker string
+	// RefusedName is the name that the last master refused for its dot, if any.
+	RefusedName string
+	// Created is when a node first started in the home. It is zero if the home had been used
+	// before, by Wazuh or by an earlier Testudo.
+	Created time.Time
+
 	followers []string // see Chooser.Followers
 	damage    error    // why SavedPath was ignored
 }
@@ -68,10 +77,16 @@ func Choose(home, setting string) (Choice, error) {
 		}
 	}
 	last, err := load(home)
-	if !errors.Is(err, fs.ErrNotExist) {
+	switch {
+	case !errors.Is(err, fs.ErrNotExist):
 		c.damage = err
+	case !hasRun(home) && c.Installed == (Release{}):
+		last.Created = time.Now().UTC().Truncate(time.Second)
+	case hasRun(home) && c.Presented.Compare(Baseline) < 0:
+		// An earlier Testudo presented Baseline here, so the agents may have that release.
+		last.Version = Baseline
 	}
-	c.followers = last.Followers
+	c.followers, c.RefusedName, c.Created = last.Followers, last.RefusedName, last.Created
 	if setting != Auto {
 		c.Source = FromSetting
 		if c.Presented, err = Parse(setting); err != nil {
@@ -89,14 +104,23 @@ func Choose(home, setting string) (Choice, error) {
 	return c, nil
 }
 
+// hasRun reports whether any Testudo node has run in a home.
+func hasRun(home string) bool {
+	_, err := os.Lstat(filepath.Join(home, "queue/db/cluster.db"))
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
 // IsFixed reports whether the setting names the release.
 func (c Choice) IsFixed() bool { return c.Source == FromSetting }
 
-// Stored returns the release that decides the formats of the home. It is never newer than
-// the installation, whose daemons must be able to read them.
+// Stored returns the release that decides the formats of the home. An installation's daemons
+// need its own, whatever the cluster has; only a fixed version asks for older ones.
 func (c Choice) Stored() Release {
-	if c.Installed == (Release{}) {
+	switch {
+	case c.Installed == (Release{}):
 		return c.Presented
+	case !c.IsFixed() && c.Installed.IsSupported():
+		return c.Installed
 	}
 	return Min(c.Presented, c.Installed)
 }
@@ -116,6 +140,9 @@ type saved struct {
 	Installed Release  `json:"installed,omitzero"`  // the installation's release at that time
 	RefusedBy Release  `json:"refused_by,omitzero"` // the release of a master that the node can't join
 	Followers []string `json:"followers,omitempty"`
+
+	RefusedName string    `json:"refused_name,omitempty"`
+	Created     time.Time `json:"created,omitzero"`
 }
 
 // load returns the zero value with an error.

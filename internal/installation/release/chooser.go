@@ -17,6 +17,7 @@ import (
 type ChooserConfig struct {
 	Home     string
 	Setting  string // Auto or a version
+	Worker   string // see Choice.Worker
 	UID, GID int    // the owner of SavedPath, or atomicfile.Keep
 	Log      *slog.Logger
 }
@@ -41,16 +42,14 @@ func NewChooser(cfg ChooserConfig) (*Chooser, error) {
 	if err != nil {
 		return nil, err
 	}
+	choice.Worker = cfg.Worker
 	c := &Chooser{Presented: NewCurrent(choice.Presented), Stored: NewCurrent(choice.Stored()), cfg: cfg, choice: choice}
 	c.announceLocked("")
 	c.choice.damage = nil
 	if last, err := load(cfg.Home); err == nil {
 		c.written, _ = json.Marshal(last) // it was just parsed
 	}
-	// A pinned version is saved too, so that the node goes on with it once it is unpinned.
-	if c.written != nil || choice.damage != nil || choice.IsFixed() && choice.Presented != Baseline {
-		c.saveLocked()
-	}
+	c.saveLocked()
 	return c, nil
 }
 
@@ -69,15 +68,13 @@ func (c *Chooser) IsAuto() bool { return c != nil && c.cfg.Setting == Auto }
 func (c *Chooser) Learn(r Release, from Source) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	old, wasRefused := c.choice.Presented, c.choice.Refused
-	c.choice.Master, c.choice.Refused = Release{}, false
+	old := c.choice.Presented
+	c.choice.Master, c.choice.Refused, c.choice.RefusedName = Release{}, false, ""
 	if !c.IsAuto() || !r.IsSupported() {
 		if r != old {
 			c.choice.Master = r
 		}
-		if wasRefused {
-			c.saveLocked()
-		}
+		c.saveLocked()
 		return
 	}
 	c.choice.Presented, c.choice.Source = r, from
@@ -100,14 +97,20 @@ func (c *Chooser) RefusedBy(master Release) {
 	c.saveLocked()
 }
 
+// NameRefused records that a master refuses the dot in this node's name, for diagnosis.
+func (c *Chooser) NameRefused(name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.choice.RefusedName = name
+	c.saveLocked()
+}
+
 // ForgetMaster drops what the node knows of its last master, because it is the master itself.
 func (c *Chooser) ForgetMaster() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	wasRefused := c.choice.Refused
-	if c.choice.Master, c.choice.Refused = (Release{}), false; wasRefused {
-		c.saveLocked()
-	}
+	c.choice.Master, c.choice.Refused, c.choice.RefusedName = Release{}, false, ""
+	c.saveLocked()
 }
 
 // Followers returns the names from the last SetFollowers, also of an earlier run.
@@ -134,9 +137,14 @@ func (c *Chooser) announceLocked(instead string) {
 	}
 }
 
-// saveLocked logs a failure, after which the next start has to learn the release again.
+// saveLocked writes SavedPath if its content changes. It logs a failure, after which the next
+// start has to learn the release again. A fixed version is saved too, so that the node goes
+// on with it once the setting is Auto.
 func (c *Chooser) saveLocked() {
-	s := saved{Format: savedFormat, Installed: c.choice.Installed, Followers: c.choice.followers}
+	s := saved{
+		Format: savedFormat, Installed: c.choice.Installed, Followers: c.choice.followers,
+		RefusedName: c.choice.RefusedName, Created: c.choice.Created,
+	}
 	if from := c.choice.Source; from != FromDefault && from != FromInstallation {
 		s.Version = c.choice.Presented
 	}

@@ -87,7 +87,49 @@ func TestChooser_FollowsTheInstallation(t *testing.T) {
 	h.logged("as the installed Wazuh 4.9.2 expects", 1)
 	h.install("4.14.7")
 	h.start(Auto, "4.14.7 4.14.7 installation").Learn(Release{4, 11, 2}, FromMaster)
-	h.start(Auto, "4.11.2 4.11.2 saved")
+	h.start(Auto, "4.11.2 4.14.7 saved") // its daemons still need their socket
+	h.logged("level=WARN", 0)
+}
+
+func TestChooser_InTheHomeOfAnEarlierTestudo(t *testing.T) {
+	earlier, fresh := newHome(t), newHome(t)
+	earlier.write("queue/db/cluster.db", "")
+	for h, want := range map[*testHome]string{earlier: "4.7.5 4.5.4 saved", fresh: "4.5.4 4.5.4 installation"} {
+		h.install("4.5.4")
+		h.start(Auto, want)
+		h.write("queue/db/cluster.db", "")
+		if c := h.start(Auto, want).Choice(); !c.Created.IsZero() {
+			t.Errorf("a used home counts as new: %+v", c)
+		}
+	}
+	earlier.logged("which the installed Wazuh 4.5.4 may not read", 1)
+}
+
+func TestChooser_RemembersTheFirstStart(t *testing.T) {
+	h := newHome(t)
+	first := h.start(Auto, "4.7.5 4.7.5 default").Choice().Created
+	h.write("queue/db/cluster.db", "")
+	if again := h.start(Auto, "4.7.5 4.7.5 default").Choice().Created; first.IsZero() || !again.Equal(first) {
+		t.Errorf("created %v, and then %v", first, again)
+	}
+}
+
+func TestChoice_DottedName(t *testing.T) {
+	for want, list := range map[int][]Choice{
+		1: {
+			{Worker: "w.x", Presented: Newest},
+			{Worker: "w.x", Presented: Baseline, Installed: Newest},
+			{Worker: "w.x", Presented: Baseline, Master: Newest, Refused: true},
+			{Worker: "w.x", Presented: Baseline, RefusedName: "w.x"},
+		},
+		0: {{Worker: "w.x", Presented: Release{4, 14, 5}}, {Worker: "w-x", Presented: Newest, RefusedName: "w.x"}},
+	} {
+		for _, c := range list {
+			if got := slices.DeleteFunc(c.Misfits(), func(m Misfit) bool { return !strings.Contains(m.Remedy, "such as w-x") }); len(got) != want {
+				t.Errorf("%+v: %v", c, got)
+			}
+		}
+	}
 }
 
 func TestChooser_DamagedFile(t *testing.T) {

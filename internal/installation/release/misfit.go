@@ -1,6 +1,9 @@
 package release
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Misfit is a reason to look at a node's version. None keeps the node from starting.
 type Misfit struct {
@@ -16,6 +19,14 @@ func RefusalRemedy(master Release) string {
 		return "use a master that Testudo supports: " + SupportedRange
 	}
 	return fmt.Sprintf("%s or %s, and restart the node", setAuto, master)
+}
+
+// DottedName says why a master refuses a worker's name with error 3060.
+const DottedName = "Wazuh masters of 4.14.6 and later refuse a worker with a dot in its name"
+
+// RenameRemedy returns what to do about a worker's name with a dot.
+func RenameRemedy(name string) string {
+	return fmt.Sprintf("set <node_name> in etc/ossec.conf to a name without a dot, such as %s, and restart the node", strings.ReplaceAll(name, ".", "-"))
 }
 
 // Misfits returns what doesn't fit about the choice.
@@ -34,12 +45,23 @@ func (c Choice) Misfits() (list []Misfit) {
 		add(false, RefusalRemedy(c.Master), "the master has version %s and refused this node's version %s at the last attempt", c.Master, c.Presented)
 	}
 	switch {
-	case c.Stored() != c.Presented:
+	case !strings.Contains(c.Worker, "."):
+	case c.RefusedName == c.Worker:
+		add(false, RenameRemedy(c.Worker), "the master refused the name %s at the last attempt: %s", c.Worker, DottedName)
+	case c.Presented.RefusesDottedNames(), c.Installed.RefusesDottedNames(), c.Master.RefusesDottedNames():
+		add(true, "unless the master runs Testudo, "+RenameRemedy(c.Worker), "this worker is called %s, and %s", c.Worker, DottedName)
+	}
+	switch {
+	case c.Stored().Compare(c.Presented) < 0:
 		remedy := "upgrade or remove the installation"
 		if c.IsFixed() {
 			remedy += ", or " + setAuto
 		}
-		add(true, remedy, "the node presents version %s, but keeps its databases and sockets as the installed Wazuh %s expects them", c.Presented, c.Installed)
+		if c.Installed.Compare(Baseline) < 0 {
+			add(true, remedy, "the node presents version %s and writes the databases of %s, which the installed Wazuh %s may not read", c.Presented, Baseline, c.Installed)
+		} else {
+			add(true, remedy, "the node presents version %s, but keeps its databases and sockets as the installed Wazuh %s expects them", c.Presented, c.Installed)
+		}
 	case c.IsFixed() && c.Installed.Compare(c.Presented) > 0:
 		add(false, fmt.Sprintf("%s or %s", setAuto, c.Installed),
 			"the node presents version %s, but the installed Wazuh is %s, whose daemons may need newer databases and sockets", c.Presented, c.Installed)

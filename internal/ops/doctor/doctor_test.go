@@ -228,6 +228,7 @@ var broken = []struct {
 	{"not a database", nil, func(b *testHome) { b.write("queue/db/global.db", strings.Repeat("no database ", 1000)) }, "databases", Error, "global.db", "testudo db restore"},
 	{"database damaged", nil, func(b *testHome) { b.damage("queue/db/cluster.db") }, "databases", Warning, "cluster.db", "rebuilds it"},
 	{"another version is installed", func(s *home.Spec) { s.Version = "4.7.5" }, func(b *testHome) { b.write("bin/wazuh-control", "#!/bin/sh\nVERSION=\"v4.7.4\"\nREVISION=1\n") }, "versions", Warning, "installed Wazuh 4.7.4", "etc/testudo.yaml"},
+	{"a dot in a worker's name", func(s *home.Spec) { s.Role, s.Name, s.Master, s.Version = "worker", "w.x", "127.0.0.1", "4.14.7" }, func(*testHome) {}, "versions", Warning, "a dot in its name", "such as w-x"},
 	{"an unsupported version", func(s *home.Spec) { s.Version = "5.0.0" }, func(*testHome) {}, "versions", Warning, "supports only 4.4.0 and later", "to auto"},
 	{"files of the future", nil, func(b *testHome) {
 		later := time.Now().Add(48 * time.Hour)

@@ -17,6 +17,7 @@ func (x *exam) versions(ctx context.Context) {
 	if err != nil {
 		return // the "configuration" check reports this error
 	}
+	choice.Worker = x.cfg.WorkerName()
 	n := len(x.Findings)
 	for _, m := range choice.Misfits() {
 		f := why.MisfitFinding(m)
