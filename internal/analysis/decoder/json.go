@@ -133,11 +133,11 @@ func (r *jsonReader) field(m *member, value string) {
 	}
 }
 
-// isUserAlias reports whether the top-level key "user" stands for dstuser. It does in later
-// releases, unless the event has that field already.
+// isUserAlias reports whether the top-level key "user" stands for dstuser. It does with
+// Options.UserAlias, unless the event has that field already.
 func (r *jsonReader) isUserAlias() bool {
 	user, _ := r.event.Static.Get(event.DstUser)
-	return user == "" && r.decoders.release.Get().HasJSONUserAlias()
+	return user == "" && r.decoders.userAlias
 }
 
 // JSONFields stores JSON members as fields, for the built-in decoders. It works like the

@@ -5,7 +5,6 @@ import (
 
 	"testudo/internal/analysis/match"
 	"testudo/internal/analysis/rulexml"
-	"testudo/internal/installation/release"
 )
 
 // defaultMaxFields is the default of analysisd.decoder_order_size.
@@ -18,8 +17,8 @@ const LocalFile = "etc/decoders/local_decoder.xml"
 type Options struct {
 	MaxFields int // decoder_order_size; 0 means 256
 
-	// Release is the release of Wazuh whose decoding the Set follows. Nil means 4.7.5.
-	Release *release.Current
+	// UserAlias makes the JSON decoder store a top-level "user" as dstuser.
+	UserAlias bool
 
 	// Literal registers a fixed string that a pattern requires, and returns the number
 	// by which a match.Scanner will report it. Decoders use the scanner's results to
@@ -48,7 +47,7 @@ func NewLoader(o Options) *Loader {
 	}
 	return &Loader{
 		options: o,
-		set:     &Set{names: make(map[string]bool), maxFields: o.MaxFields, release: o.Release},
+		set:     &Set{names: make(map[string]bool), maxFields: o.MaxFields, userAlias: o.UserAlias},
 		regexes: make(map[regexKey]*pattern),
 	}
 }

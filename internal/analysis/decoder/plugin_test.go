@@ -9,7 +9,6 @@ import (
 	"unicode/utf8"
 
 	"testudo/internal/analysis/event"
-	"testudo/internal/installation/release"
 )
 
 // withPlugin returns a harness whose decoder runs the plugin on every event without a
@@ -120,12 +119,11 @@ func TestJSON(t *testing.T) {
 
 func TestJSON_UserIsDstUserInLaterReleases(t *testing.T) {
 	h := withPlugin(t, "JSON_Decoder", "")
-	h.decoders.release = release.NewCurrent(release.Baseline)
 	decode := func(log string) string { return fields(h.decode(t, log, "test", time.Time{})) }
 	if got := decode(`{"user":"a"}`); got != "user:a" {
 		t.Errorf("4.7.5 decodes %s", got)
 	}
-	h.decoders.release.Set(release.Newest)
+	h.decoders.userAlias = true
 	for log, want := range map[string]string{
 		`{"user":"a"}`:               "dstuser=a",
 		`{"user":"a","dstuser":"b"}`: "dstuser=b",

@@ -11,7 +11,6 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/match"
-	"testudo/internal/installation/release"
 )
 
 // Set holds the decoders of a ruleset. It is safe for concurrent use.
@@ -21,7 +20,7 @@ type Set struct {
 	choices   choices // index that narrows down the decoders in unnamed
 	names     map[string]bool
 	maxFields int
-	release   *release.Current
+	userAlias bool
 }
 
 // builtIn lists the decoders for messages from the agent's modules. They aren't defined

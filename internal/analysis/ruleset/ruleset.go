@@ -30,7 +30,7 @@ type Settings struct {
 	DefaultTimeframe int // seconds; 0 means 360
 	DecoderOrderSize int // maximum number of fields per decoder; 0 means 256
 
-	Release *release.Current // whose meaning of rules and decoders applies; nil means 4.7.5
+	Release *release.Current // decides the Dialect; nil means 4.7.5
 }
 
 // Dir is a directory of decoder or rule files. Subdirectories are not searched.
@@ -144,7 +144,7 @@ func (l *loading) lists() (map[string]*list.List, error) {
 // decoders reads the decoder files.
 func (l *loading) decoders() (*decoder.Set, error) {
 	s := l.source
-	loader := decoder.NewLoader(decoder.Options{MaxFields: s.DecoderOrderSize, Release: s.Release, Literal: l.literals.number})
+	loader := decoder.NewLoader(decoder.Options{MaxFields: s.DecoderOrderSize, UserAlias: s.Dialect.UserAlias, Literal: l.literals.number})
 	if err := l.readAll("decoder", s.Decoders, loader); err != nil {
 		return nil, err
 	}
@@ -161,7 +161,7 @@ func (l *loading) rules(decoders *decoder.Set, lists map[string]*list.List) (*ru
 	s := l.source
 	loader := rule.NewLoader(rule.Options{
 		HasDecoder: decoders.Has, Lists: lists,
-		Timeframe: s.DefaultTimeframe, MaxFields: s.DecoderOrderSize, JoinGroups: s.Release.Get().JoinsGroupLines(),
+		Timeframe: s.DefaultTimeframe, MaxFields: s.DecoderOrderSize, JoinGroups: s.Dialect.JoinGroups,
 		Literal: l.literals.number, FieldLiteral: l.fieldLiterals.number,
 	})
 	if err := l.readAll("rule", s.Rules, loader); err != nil {

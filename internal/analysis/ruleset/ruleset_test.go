@@ -102,6 +102,22 @@ func TestLoad_LineBreaksInGroups(t *testing.T) {
 	}
 }
 
+func TestStamp_FollowsTheDialect(t *testing.T) {
+	home, current := t.TempDir(), release.NewCurrent(release.Baseline)
+	before := NewStamp(home, Settings{Release: current})
+	if current.Set(release.Release{Major: 4, Minor: 9}); !NewStamp(home, Settings{Release: current}).Equal(before) {
+		t.Error("a release with the same dialect changes the stamp")
+	}
+	current.Set(release.Newest)
+	after := NewStamp(home, Settings{Release: current})
+	if after.Equal(before) {
+		t.Error("another dialect doesn't change the stamp")
+	}
+	if !after.Equal(NewStamp(home, Settings{Release: release.NewCurrent(release.Newest)})) {
+		t.Error("reading the configuration again changes the stamp")
+	}
+}
+
 func TestLoad_Refused(t *testing.T) {
 	tests := []struct{ name, file, text, reason string }{
 		{"decoder", "ruleset/decoders/z.xml", "<decoder name='z'>", "(1226)"},

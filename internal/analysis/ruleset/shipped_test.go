@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/workspace"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/release"
 	"testudo/internal/testkit/recording"
 )
 
@@ -77,7 +78,12 @@ func runCases(t *testing.T, rules *ruleset.Ruleset, files []string) []ruletest.R
 func TestShipped_EveryRuleHasAPassingCase(t *testing.T) {
 	w, rules := shipped(t)
 	results := runCases(t, rules, w.Tests)
-	for _, r := range results {
+	w.Source.Dialect = ruleset.Settings{Release: release.NewCurrent(release.Newest)}.Dialect()
+	later, problems, err := w.Source.Compile()
+	if err != nil || len(problems) > 0 {
+		t.Fatal(problems, err)
+	}
+	for _, r := range append(runCases(t, later, w.Tests), results...) {
 		for _, f := range r.Failures {
 			t.Errorf("%s:%d: [%s] expected %s, got %s", filepath.Base(r.File), f.Line, r.Name, f.Expected, f.Got)
 		}

@@ -7,8 +7,6 @@ import (
 	"os"
 	"strings"
 	"syscall"
-
-	"testudo/internal/installation/release"
 )
 
 // Source is an uncompiled ruleset: its files in load order, and the options that affect
@@ -18,7 +16,7 @@ type Source struct {
 
 	DefaultTimeframe int // see Settings
 	DecoderOrderSize int
-	Release          *release.Current // isn't saved
+	Dialect          Dialect // isn't saved
 }
 
 // File is one file of a Source.
@@ -41,7 +39,7 @@ func Read(home string, s Settings) (*Source, error) {
 	}
 	return &Source{
 		Decoders: readFiles(home, decoders), Lists: readFiles(home, s.lists()), Rules: readFiles(home, rules),
-		DefaultTimeframe: s.DefaultTimeframe, DecoderOrderSize: s.DecoderOrderSize, Release: s.Release,
+		DefaultTimeframe: s.DefaultTimeframe, DecoderOrderSize: s.DecoderOrderSize, Dialect: s.Dialect(),
 	}, nil
 }
 

@@ -11,7 +11,8 @@ import (
 // Stamp is a snapshot of a ruleset's settings and file metadata, used to detect
 // changes.
 type Stamp struct {
-	settings Settings
+	settings Settings // without Release
+	dialect  Dialect
 	files    []FileStamp
 }
 
@@ -26,7 +27,8 @@ type FileStamp struct {
 func NewStamp(home string, s Settings) Stamp {
 	decoders, _ := s.decoders().files(home) // ignore errors here: Load reports them
 	rules, _ := s.rules().files(home)
-	stamp := Stamp{settings: s}
+	stamp := Stamp{settings: s, dialect: s.Dialect()}
+	stamp.settings.Release = nil
 	for _, name := range slices.Concat(decoders, rules, s.lists()) {
 		stamp.files = append(stamp.files, NewFileStamp(InHome(home, name)))
 	}
@@ -44,7 +46,7 @@ func NewFileStamp(path string) FileStamp {
 
 // Equal reports whether the settings and files are the same in both stamps.
 func (s Stamp) Equal(other Stamp) bool {
-	return slices.EqualFunc(s.files, other.files, FileStamp.Equal) && reflect.DeepEqual(s.settings, other.settings)
+	return s.dialect == other.dialect && slices.EqualFunc(s.files, other.files, FileStamp.Equal) && reflect.DeepEqual(s.settings, other.settings)
 }
 
 // HasWritesSince reports whether a file was modified in place, in which case its writer

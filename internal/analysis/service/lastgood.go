@@ -60,7 +60,7 @@ func (l *loader) fallBack(faults []*ruleset.Problem) *ruleset.Ruleset {
 	var rules *ruleset.Ruleset
 	saved, err := ruleset.ReadSaved(l.c.Home)
 	if err == nil {
-		saved.Release = l.settings.Release
+		saved.Dialect = l.settings.Dialect()
 		rules, _, err = saved.Compile()
 	}
 	switch {
@@ -112,6 +112,10 @@ func (l *loader) accept(c *candidate) {
 			l.log.Warn(text)
 		}
 		warned[text], l.findings = true, append(l.findings, text)
+	}
+	if d := c.source.Dialect; d != l.dialect {
+		l.dialect = d
+		l.log.Info(fmt.Sprintf("Rules and decoders work as in Wazuh %s: %s.", l.settings.Release.Get(), d))
 	}
 	if l.state.Load().Rules > 0 {
 		l.log.Info(fmt.Sprintf("Ruleset loaded again. Total rules enabled: '%d'", c.rules.Rules.Nodes))
