@@ -58,7 +58,7 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 	if len(roots) == 0 {
 		return fault.New(fault.InvalidXML, "no element")
 	}
-	if err := a.checkUpload(ctx, before, roots); err != nil {
+	if err := a.checkUpload(ctx, before, text, roots); err != nil {
 		return err
 	}
 	// Before writing the file, check that this node could start with it.

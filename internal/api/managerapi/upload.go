@@ -17,21 +17,27 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/installation/release"
 )
 
 // checkUpload checks a new ossec.conf against the upload restrictions in api.yaml
-// (docs/api.md#settings). It takes the text of the current file and the parsed new
-// one. Errors: fault.RemoteCommand, ProtectedSection, HigherVersions, PublicVirusTotal,
-// VirusTotalCheck.
-func (a *API) checkUpload(ctx context.Context, before []byte, roots []*ossecxml.Element) error {
+// (docs/api.md#settings). It takes the texts of the current and the new file, and the
+// elements of the new one. Errors: fault.InvalidXML, RemoteCommand, ProtectedSection,
+// HigherVersions, PublicVirusTotal, VirusTotalCheck.
+func (a *API) checkUpload(ctx context.Context, before, text []byte, roots []*ossecxml.Element) error {
 	conf, err := a.apiSettings()
 	if err != nil {
 		return err
 	}
 	rules := &conf.Upload
+	if _, installed := release.Installed(a.cfg.Dir); installed && rules.IsRestricted() {
+		if err := ossecxml.CheckUnambiguous(bytes.NewReader(text), ossecxml.Limits{Bytes: maxConfBytes}); err != nil {
+			return fault.New(fault.InvalidXML, "upload_configuration can't be checked, because Wazuh's daemons would read this differently: "+err.Error())
+		}
+	}
 	old, oldErr := ossecxml.Parse(bytes.NewReader(before), ossecxml.Limits{Bytes: maxConfBytes})
 	changes := func(find func([]*ossecxml.Element) []*ossecxml.Element) bool {
-		return oldErr != nil || !slices.Equal(contents(find(old)), contents(find(roots)))
+		return oldErr != nil || !slices.Equal(contents(find(effective(old))), contents(find(effective(roots))))
 	}
 	if a.cfg.Release.Get().ComparesUploads() {
 		err = checkChanges(rules, changes)
@@ -49,6 +55,11 @@ func (a *API) checkUpload(ctx context.Context, before []byte, roots []*ossecxml.
 		return a.checkVirusTotal(ctx, roots, rules.VirusTotal.MinimumQuota)
 	}
 	return nil
+}
+
+// effective returns the roots whose sections take effect.
+func effective(roots []*ossecxml.Element) []*ossecxml.Element {
+	return slices.DeleteFunc(slices.Clone(roots), func(root *ossecxml.Element) bool { return root.Name != "ossec_config" })
 }
 
 // checkPresence refuses a file that has forbidden commands or allows higher versions.

@@ -42,6 +42,8 @@ func TestUpdateConf_LaterRestrictions(t *testing.T) {
 		{release.Newest, command + indexer + `<wodle name="command"><command>id</command></wodle>`, fault.RemoteCommand},
 		{release.Newest, command, fault.ProtectedSection},
 		{release.Newest, command + indexer + "<auth><agents><allow_higher_versions>yes</allow_higher_versions></agents></auth>", fault.HigherVersions},
+		{release.Newest, command + "</ossec_config><unread>" + indexer + "</unread><ossec_config>", fault.ProtectedSection},
+		{release.Baseline, indexer + "<!-- !>" + command + "<! -->", fault.InvalidXML},
 		{release.Newest, virusTotal("key-paid"), 0},
 		{release.Newest, virusTotal("key-free"), fault.PublicVirusTotal},
 		{release.Newest, virusTotal("key-unknown"), fault.VirusTotalCheck},
@@ -51,6 +53,7 @@ func TestUpdateConf_LaterRestrictions(t *testing.T) {
 		h.uninstallExecutor()
 		h.build(Config{Release: release.NewCurrent(test.of), VirusTotalURL: quotas.URL})
 		h.write(config.ConfPath, with(command+indexer))
+		h.write("VERSION.json", `{"version": "`+test.of.String()+`"}`)
 		h.write(config.APIConfPath, `upload_configuration: {remote_commands: {localfile: {allow: no}, wodle_command: {allow: no}},
   agents: {allow_higher_versions: {allow: no}}, indexer: {allow: no}, integrations: {virustotal: {public_key: {allow: no}}}}`)
 		outcome := h.update(with(test.sections))

@@ -100,6 +100,12 @@ type APIConfUpload struct {
 	} `json:"-"`
 }
 
+// IsRestricted reports whether any upload is forbidden.
+func (u *APIConfUpload) IsRestricted() bool {
+	return !u.RemoteCommands.LocalFile.Allow || !u.RemoteCommands.Module.Allow || !u.Limits.EPS.Allow ||
+		!u.Agents.HigherVersions.Allow || !u.Indexer.Allow || !u.VirusTotal.Allow
+}
+
 // APIConfCommands says whether an uploaded configuration may contain commands to
 // execute. Exceptions lists commands that are always allowed.
 type APIConfCommands struct {

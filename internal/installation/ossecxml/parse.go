@@ -9,12 +9,16 @@ import (
 // Parse reads a document and returns its root elements in order. The error is a
 // *SyntaxError or the reader's error.
 func Parse(r io.Reader, limits Limits) ([]*Element, error) {
+	return parse(r, limits, false)
+}
+
+func parse(r io.Reader, limits Limits, strict bool) ([]*Element, error) {
 	limits = limits.withDefaults()
 	src, err := readSource(r, limits.Bytes)
 	if err != nil {
 		return nil, err
 	}
-	p := parser{source: src, limits: limits}
+	p := parser{source: src, limits: limits, strict: strict}
 	if err := p.document(); err != nil {
 		return nil, err
 	}
@@ -32,6 +36,7 @@ type openElement struct {
 type parser struct {
 	*source
 	limits   Limits
+	strict   bool // see CheckUnambiguous
 	roots    []*Element
 	stack    []*openElement
 	elements int
@@ -39,6 +44,11 @@ type parser struct {
 
 func (p *parser) document() error {
 	for !p.done() {
+		if p.strict {
+			if what := p.ambiguity(); what != "" {
+				return p.errorf("%s", what)
+			}
+		}
 		if err := p.step(); err != nil {
 			return err
 		}

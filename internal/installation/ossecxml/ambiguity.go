@@ -1,0 +1,47 @@
+package ossecxml
+
+import (
+	"io"
+	"strings"
+)
+
+// optionDepth is the depth of an option, which is below a root and a section.
+const optionDepth = 3
+
+// CheckUnambiguous is like Parse, but also returns a *SyntaxError if Wazuh's C daemons could
+// find other elements or values in the document. They have a parser of their own.
+func CheckUnambiguous(r io.Reader, limits Limits) error {
+	_, err := parse(r, limits, true)
+	return err
+}
+
+// ambiguity describes what the daemons read differently at the current position, or returns
+// "".
+func (p *parser) ambiguity() string {
+	rest := p.rest()
+	if rest[0] != '<' {
+		if n := len(p.stack); n < optionDepth || len(p.stack[n-1].element.Children) == 0 {
+			return ""
+		}
+		if text, _, _ := strings.Cut(rest, "<"); strings.TrimSpace(text) != "" {
+			return "text behind an element inside an option" // the daemons take it as the value
+		}
+		return ""
+	}
+	before := p.text[:p.pos]
+	escaped := (len(before)-len(strings.TrimRight(before, `\`)))%2 == 1
+	comment, isComment := strings.CutPrefix(rest, "<!--")
+	switch isMarkup := isComment || p.atTag(); {
+	case isMarkup && escaped:
+		return "a backslash before a tag or comment"
+	case isComment:
+		// For the daemons, "!>" ends a comment too, and the dashes of "<!--" count for "-->".
+		comment, _, _ = strings.Cut(comment, "-->")
+		if strings.Contains(comment, "!>") || strings.HasPrefix(comment, ">") || strings.HasPrefix(comment, "->") {
+			return "a comment that ends before its '-->'"
+		}
+	case !isMarkup && (!escaped || strings.HasPrefix(rest, "<!")):
+		return "a '<' that starts neither a comment nor a tag on one line"
+	}
+	return ""
+}
