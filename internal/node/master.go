@@ -174,7 +174,8 @@ func (n *Node) masterUsers(ctx context.Context, r *role, lease ledger.Lease) err
 	m := r.master
 	m.hasher = newHasher(n.cfg, n.options.PasswordCost)
 	c := UsersConfig(n.cfg, m.hasher, n.options.UID, n.options.GID)
-	c.Ledger, c.Log, c.Board, c.Release = lease, n.log, r.board, n.homeRelease()
+	c.Ledger, c.Log, c.Board = lease, n.log, r.board
+	c.Release, c.Presented = n.homeRelease(), n.releases.presented
 	m.users = userdb.New(c)
 	if lease != nil {
 		if err := m.users.Adopt(ctx); err != nil {

@@ -2,12 +2,13 @@ package userdb
 
 import (
 	"context"
-	"log/slog"
+	"fmt"
 	"slices"
 	"strings"
 
 	"testudo/internal/api/rbac"
 	"testudo/internal/installation/release"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -142,11 +143,11 @@ func (s *Snapshot) lacksUninstall() bool {
 	return true
 }
 
-// completeDefaults adds agent:uninstall to a database that was created before the home's
-// release had that action (docs/users.md#defaults-by-release). It returns the content after
+// completeDefaults adds agent:uninstall to a database that was created before the master's
+// version had that action (docs/users.md#defaults-by-release). It returns the content after
 // the change, or before if the change fails. Tokens stay valid, because nobody loses a right.
 func (s *Store) completeDefaults(ctx context.Context, before *Snapshot) *Snapshot {
-	if s.cfg.NewPassword == nil || !s.cfg.Release.Get().HasUninstallRight() || !before.lacksUninstall() || s.incomplete.Swap(true) {
+	if !s.cfg.Presented.Get().HasUninstallRight() || !before.lacksUninstall() || s.incomplete.Swap(true) {
 		return before
 	}
 	after, err := s.Update(ctx, func(tx *Tx) error {
@@ -159,6 +160,14 @@ func (s *Store) completeDefaults(ctx context.Context, before *Snapshot) *Snapsho
 	if err != nil {
 		return before
 	}
-	s.cfg.Log.Info("Added the action agent:uninstall to a default policy of the API.", slog.String("policy", defaultPolicies[agentsPolicy-1].name))
+	var roles []string
+	for _, role := range after.Roles {
+		if slices.Contains(role.Policies, agentsPolicy) {
+			roles = append(roles, role.Name)
+		}
+	}
+	slices.Sort(roles)
+	s.cfg.Log.Info(fmt.Sprintf("Added the action agent:uninstall to the API's default policy %s, which these roles have: %s.",
+		after.Policies[agentsPolicy].Name, logging.Quote(strings.Join(roles, ", "))))
 	return after
 }

@@ -11,7 +11,7 @@ import (
 
 func storeOf(t *testing.T, r release.Release) *Store {
 	cfg := newStore(t).cfg
-	cfg.Release = release.NewCurrent(r)
+	cfg.Release, cfg.Presented = release.NewCurrent(r), release.NewCurrent(r)
 	return openStore(t, cfg)
 }
 
@@ -40,7 +40,7 @@ func TestRead_AddsUninstallWhenTheReleaseRises(t *testing.T) {
 	l := new(ledgertest.Ledger)
 	s, _ := elect(t, l, storeOf(t, release.Baseline))
 	before := update(t, s, addUser("alice"))
-	s.cfg.Release.Set(release.Newest)
+	s.cfg.Presented.Set(release.Newest) // the home's installation stays behind
 	after := read(t, s)
 	if allowsUninstall(before) || !allowsUninstall(after) || len(after.Policies) != len(before.Policies) || after.User("alice") == nil {
 		t.Fatalf("%d policies, the first is %s", len(after.Policies), after.Policies[agentsPolicy].JSON)
@@ -59,8 +59,18 @@ func TestRead_LeavesAnOwnUninstallPolicyAlone(t *testing.T) {
 		_, err := tx.AddDefinition(Policies, "own", withUninstall)
 		return err
 	})
-	s.cfg.Release.Set(release.Newest)
+	s.cfg.Presented.Set(release.Newest)
 	if allowsUninstall(read(t, s)) || s.incomplete.Load() {
 		t.Error("two policies were to get the same definition")
+	}
+}
+
+// A command such as "testudo api password" has no log for the change.
+func TestRead_OnlyAMasterAddsUninstall(t *testing.T) {
+	s := storeOf(t, release.Baseline)
+	read(t, s)
+	s.cfg.Release.Set(release.Newest)
+	if s.cfg.Presented = nil; allowsUninstall(read(t, s)) {
+		t.Error("the policy has changed")
 	}
 }

@@ -54,8 +54,12 @@ type Config struct {
 	// Store neither creates nor upgrades the database.
 	NewPassword func(ctx context.Context, user string) (password, hash string, err error)
 
-	// Release chooses the default policies. Nil means those of Wazuh 4.7.5.
+	// Release chooses the default policies of a new database. Nil means those of Wazuh 4.7.5.
 	Release *release.Current
+
+	// Presented is the version of a running master. Once that has agent:uninstall, Read adds
+	// the action to an existing database. Nil means never.
+	Presented *release.Current
 
 	// Ledger, unless it is nil, gets every change before the files do. The Store is then
 	// for one term, and Adopt must succeed before any other use.
