@@ -67,12 +67,12 @@ func analysisPaths(a *config.Analysis) []string {
 }
 
 // isHandedOver reports whether a node that starts as root will change this file's owner
-// to the wazuh account. It does so for regular files owned by root, except those in
-// [analysisPaths].
+// to the wazuh account. It does so for regular files owned by root, except those with
+// several hard links and those in [analysisPaths].
 func (c *startCheck) isHandedOver(name string) bool {
 	var stat unix.Stat_t
 	return c.dropsRoot && unix.Lstat(filepath.Join(c.cfg.Home, name), &stat) == nil &&
-		stat.Uid == 0 && stat.Mode&unix.S_IFMT == unix.S_IFREG &&
+		stat.Uid == 0 && stat.Nlink == 1 && stat.Mode&unix.S_IFMT == unix.S_IFREG &&
 		!strings.HasSuffix(name, "/") && !slices.Contains(analysisPaths(&c.cfg.Analysis), name)
 }
 
