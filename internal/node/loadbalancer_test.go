@@ -17,6 +17,7 @@ func TestHAProxy_MasterReachesAgentsOfWorkers(t *testing.T) {
 	incomplete.AgentPort = 1514
 	masterConfig, workerConfig := s.home("m", config.Master), s.home("w", config.Worker)
 	masterConfig.Cluster.HAProxy, workerConfig.Cluster.HAProxy = incomplete, incomplete
+	incomplete.ClientPassword, masterConfig.Testudo.Local.ShowKey = "sesame", false
 	m, _ := s.start(masterConfig)
 	w, _ := s.start(workerConfig)
 	s.responder("web", m, m)
@@ -33,6 +34,9 @@ func TestHAProxy_MasterReachesAgentsOfWorkers(t *testing.T) {
 	}
 	if _, err := cluster.Reconnect(t.Context(), []string{"999"}); err == nil {
 		t.Error("no error, although no agent was asked")
+	}
+	if section, err := localClient(t, m.cfg)("get_config", ""); !strings.Contains(section, `"client_cert_password": "***"`) {
+		t.Errorf("get_config doesn't mask the password: %s, %v", section, err)
 	}
 	const missing = "has no <haproxy_address>, <haproxy_user>, <haproxy_password>"
 	for n, want := range map[*Node]bool{m: true, w: false} {

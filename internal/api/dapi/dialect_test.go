@@ -93,7 +93,7 @@ func TestSecrets(t *testing.T) {
 		w.register("wazuh.manager", "read_ossec_conf", func(context.Context, *Call, struct{}) (result.Result, error) {
 			return result.NewPlain(map[string]string{
 				"key": key, "authd.pass": `SECRET"SECRET`, "client_cert_password": "SECRET", "name": "visible",
-				"message": "<!-- <key>\n  " + key + "</key> --><haproxy_password>SECRET \"SECRET</haproxy_password>visible<haproxy_password>SECRET",
+				"message": "<!-- <key>\n  " + key + "</key> --><haproxy_password>SECRET \"<$SECRET</haproxy_password>visible<haproxy_password>SECRET",
 			})
 		})
 		for _, node := range []string{"m3", "w3"} {

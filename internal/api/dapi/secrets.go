@@ -21,7 +21,7 @@ var showsConfiguration = []string{
 // must be hidden in a malformed file and in comments too.
 var secrets = []*regexp.Regexp{
 	regexp.MustCompile(`("(?:authd\.pass|haproxy_password|client_cert_password)":\s*")(?:[^"\\]|\\.)+(")`),
-	regexp.MustCompile(`(?i)(<(?:haproxy_password|client_cert_password)(?:[^>"\\]|\\.)*>)(?:[^<"\\]|\\.)+()`),
+	regexp.MustCompile(`(?i)(<(?:haproxy_password|client_cert_password)(?:[^>"\\]|\\.)*>)(?:[^<"\\]|\\.|<+[^/\w<"\\])+()`),
 	regexp.MustCompile(`("key":\s*")[0-9A-Za-z]{32}(")`),
 	regexp.MustCompile(`(?i)(<key(?:[^>"\\]|\\.)*>(?:\s|\\[nrt])*)[0-9a-z]{32}\b()`),
 }

@@ -42,7 +42,7 @@ type Config struct {
 	StandIns []string // daemons that aren't installed, but for which this process writes pid files
 
 	Key     config.Secret // the cluster key that the running node uses
-	HideKey bool          // replace the cluster key with *** in replies
+	HideKey bool          // replace the cluster key and the passwords for HAProxy with *** in replies
 
 	// Check returns the problems that the node would have if it restarted with the
 	// given ossec.conf. If Check is nil, the text is validated on its own, without

@@ -32,6 +32,9 @@ func (a *API) readConf(_ context.Context, c *dapi.Call, args confArgs) (result.R
 		if a.hidesKey(c) {
 			text = []byte(a.keyHider(string(text)).Replace(string(text)))
 		}
+		if a.cfg.HideKey { // dapi masks the passwords by the user's permissions
+			text = passwordOption.ReplaceAll(text, []byte("${1}"+keyMask+"${3}"))
+		}
 		if err == nil && args.Raw {
 			raw, err = result.NewPlain(map[string]string{"message": string(bytes.ToValidUTF8(text, []byte("\ufffd")))})
 			return err

@@ -1,11 +1,14 @@
 package managerapi
 
 import (
+	"bytes"
 	"regexp"
+	"slices"
 	"strings"
 
 	"testudo/internal/api/dapi"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
 )
 
 // keyMask replaces the cluster key in replies.
@@ -18,6 +21,10 @@ var (
 	keyOption      = regexp.MustCompile(`(?i)<key[^>]*>\s*([^<\s]{16,})`)
 	maskedOption   = regexp.MustCompile(`(?i)<key>\s*\*\*\*\s*</key>`)
 )
+
+// passwordOption finds a password of <haproxy_helper>. The groups are the start tag, the
+// password and the end tag. A password is masked by its place, because it can be any word.
+var passwordOption = regexp.MustCompile(`(?i)(<(?:haproxy|client_cert)_password[^>]*>)((?:[^<]|<+[^/\w<])+<*)(</(?:haproxy|client_cert)_password)`)
 
 // hidesKey reports whether the cluster key is masked in the answer to a call.
 func (a *API) hidesKey(c *dapi.Call) bool { return a.cfg.HideKey || !c.MaySeeClusterKey() }
@@ -81,4 +88,32 @@ func (a *API) restoreKey(text, before string) string {
 		restored.WriteString(line)
 	}
 	return restored.String()
+}
+
+// restorePasswords is like restoreKey for the passwords of <haproxy_helper>. An option can
+// occur several times, such as in comments, so they are matched by their order. If their
+// number has changed, it fails with fault.InvalidConfig.
+func restorePasswords(text, before []byte) (restored []byte, err error) {
+	byOption := func(conf []byte) map[string][][]byte {
+		found := map[string][][]byte{}
+		for _, match := range passwordOption.FindAllSubmatch(conf, -1) {
+			found[string(match[3])] = append(found[string(match[3])], match[2])
+		}
+		return found
+	}
+	stored, uploaded, seen := byOption(before), byOption(text), map[string]int{}
+	restored = passwordOption.ReplaceAllFunc(text, func(element []byte) []byte {
+		match := passwordOption.FindSubmatch(element)
+		option := string(match[3])
+		seen[option]++
+		if string(bytes.TrimSpace(match[2])) != keyMask {
+			return element
+		}
+		if len(stored[option]) != len(uploaded[option]) {
+			err = fault.New(fault.InvalidConfig, "write the password instead of *** in <"+option[len("</"):]+">")
+			return element
+		}
+		return slices.Concat(match[1], stored[option][seen[option]-1], match[3])
+	})
+	return restored, err
 }

@@ -31,3 +31,28 @@ func TestConf_HiddenKey(t *testing.T) {
 		t.Errorf("%s: %s", got, h.read(config.ConfPath))
 	}
 }
+
+func TestConf_HiddenPasswords(t *testing.T) {
+	stored := strings.Replace(conf("w3"), "</cluster>", `<haproxy_helper>
+<!-- <haproxy_password>sesame1</haproxy_password> -->
+<haproxy_password>sesame2</haproxy_password><client_cert_password>a<$sesame3</client_cert_password>
+<!-- change <haproxy_password> yearly -->
+</haproxy_helper></cluster>`, 1)
+	h := newFixture(t)
+	h.serve(comSocket, always(`{"error": 0}`))
+	h.build(Config{HideKey: true})
+	h.write(config.ConfPath, stored)
+	for _, args := range []string{`{}`, `{"raw": true}`, `{"section": "cluster", "field": "haproxy_helper"}`} {
+		if got := string(h.call("wazuh.manager.read_ossec_conf", args).JSON()); strings.Contains(got, "sesame") || !strings.Contains(got, "haproxy_password") {
+			t.Errorf("%s: %s", args, got)
+		}
+	}
+	masked := strings.NewReplacer("sesame1", keyMask, "sesame2", keyMask, `a<$sesame3`, keyMask).Replace(stored)
+	if got := h.items(h.update(masked + "\n")); got != `["w3"]` || h.read(config.ConfPath) != stored+"\n" {
+		t.Errorf("%s: %s", got, h.read(config.ConfPath))
+	}
+	ambiguous := strings.Replace(masked, "<haproxy_password>***</haproxy_password>", "", 1)
+	if got := string(h.update(ambiguous).JSON()); !strings.Contains(got, "write the password") || h.read(config.ConfPath) != stored+"\n" {
+		t.Errorf("%s: %s", got, h.read(config.ConfPath))
+	}
+}

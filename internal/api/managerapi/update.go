@@ -50,6 +50,9 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 	if err != nil {
 		return fault.Wrap(fault.BackupFailed, nil, err)
 	}
+	if text, err = restorePasswords(text, before); err != nil {
+		return err
+	}
 	text = []byte(a.restoreKey(string(text), string(before)))
 	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: maxConfBytes})
 	if err != nil {
