@@ -32,7 +32,7 @@ func (n *Node) masterHAProxy(r *role) {
 		log.Warn("The master takes no agents: " + noAgentPort + ".")
 	}
 	r.master.haproxy = haproxy.New(haproxy.Config{
-		Settings: settings, Home: n.cfg.Home, Cluster: balanced{n, r},
+		Settings: settings, Home: n.cfg.Home, Self: n.cfg.Cluster.NodeName, Cluster: balanced{n, r},
 		Grace: n.cfg.Intervals.Worker.ConnectionRetry + 2*time.Second, Log: log, Health: r.board, Metrics: n.metrics,
 	})
 	r.group.Add("HAProxy", r.master.haproxy.Run)

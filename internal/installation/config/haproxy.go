@@ -98,8 +98,11 @@ func (h *HAProxy) Masked() *HAProxy {
 
 var haproxyName = regexp.MustCompile(`^[A-Za-z0-9_.:-]+$`)
 
-// IsHAProxyName reports whether HAProxy accepts name for a section or a server.
-func IsHAProxyName(name string) bool { return haproxyName.MatchString(name) }
+// IsHAProxyName reports whether HAProxy accepts name for a section or a server. Dots alone
+// don't count: in a URL of the Data Plane API, "servers/.." means the whole backend.
+func IsHAProxyName(name string) bool {
+	return haproxyName.MatchString(name) && strings.Trim(name, ".") != ""
+}
 
 // readHAProxy reads the last <haproxy_helper> of a <cluster> section, and the port for agents.
 func (r *report) readHAProxy(c *Config, cluster *ossecxml.Element, roots []*ossecxml.Element) {

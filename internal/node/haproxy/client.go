@@ -24,9 +24,9 @@ import (
 )
 
 const (
-	requestTimeout = 30 * time.Second // a commit waits for HAProxy's reload
-	cleanupTimeout = 3 * time.Second  // for undoing things, also while the role ends
-	maxAnswer      = 8 << 20
+	requestTimeout  = 30 * time.Second // a commit waits for HAProxy's reload
+	detachedTimeout = 3 * time.Second
+	maxAnswer       = 8 << 20
 )
 
 // client talks to the Data Plane API during one round.
@@ -46,6 +46,14 @@ type statusError struct {
 
 func (e *statusError) Error() string {
 	return fmt.Sprintf("status %d %q", e.code, logging.Cut(e.message))
+}
+
+// statusOf returns the status of the answer that caused err, or 0.
+func statusOf(err error) int {
+	if refusal, ok := errors.AsType[*statusError](err); ok {
+		return refusal.code
+	}
+	return 0
 }
 
 // Check returns an error if the settings are incomplete, or name TLS files that can't be
@@ -97,7 +105,7 @@ func connect(ctx context.Context, cfg *Config) (*client, error) {
 		if err = c.call(ctx, http.MethodGet, "configuration/version", nil, &c.version); err == nil {
 			return c, nil
 		}
-		if refusal, ok := errors.AsType[*statusError](err); !ok || refusal.code != http.StatusNotFound && refusal.code != http.StatusGone {
+		if statusOf(err) != http.StatusNotFound {
 			break
 		}
 	}
@@ -187,6 +195,11 @@ func (c *client) setState(ctx context.Context, name, state string) error {
 	return c.call(ctx, http.MethodPut, c.servers("runtime", name), object{"admin_state": state}, nil)
 }
 
+// detach returns a context for requests that must finish, also while the role ends.
+func detach(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(ctx), detachedTimeout)
+}
+
 type object = map[string]any
 
 // edit is one change of HAProxy's configuration.
@@ -206,9 +219,12 @@ func (c *client) commit(ctx context.Context, edits []edit) (err error) {
 		return problem{fault.ProxyResponse, errors.New("a transaction without an id"), checkAddress}
 	}
 	own := "transactions/" + url.PathEscape(transaction.ID)
+	committing := false
 	defer func() {
-		if err != nil { // the API allows only a few open transactions
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+		// The API allows only a few open transactions. But deleting one whose commit still
+		// runs can leave the configuration changed, and HAProxy not reloaded.
+		if err != nil && (!committing || statusOf(err) != 0) {
+			ctx, cancel := detach(ctx)
 			defer cancel()
 			_ = c.call(ctx, http.MethodDelete, own, nil, nil) // fails if the API has already dropped it
 		}
@@ -222,5 +238,6 @@ func (c *client) commit(ctx context.Context, edits []edit) (err error) {
 			return err
 		}
 	}
+	committing = true
 	return c.call(ctx, http.MethodPut, own+"?force_reload=true", nil, nil)
 }

@@ -1,9 +1,11 @@
 package haproxy
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -34,8 +36,9 @@ type world struct {
 	set     *config.HAProxy
 
 	major   int
-	answer  http.HandlerFunc // replaces the API if it isn't nil
-	refuse  string           // requests that begin with this fail
+	answer  http.HandlerFunc          // replaces the API if it isn't nil
+	refuse  string                    // requests that begin with this fail
+	slow    func(request string) bool // these requests take effect after a second
 	version int
 	conf    map[string]object // by path in the form of version 3, such as "backends/b/servers/m"
 	draft   map[string]object // the open transaction
@@ -94,7 +97,7 @@ func (w *world) connect(server string, agents int) {
 // start runs a helper until stop is called or the test ends.
 func (w *world) start() (h *Helper, stop func()) {
 	h = New(Config{
-		Settings: w.set, Cluster: w, Grace: 12 * time.Second, Dial: w.network.Host("10.0.0.1").DialContext,
+		Settings: w.set, Self: "m", Cluster: w, Grace: 12 * time.Second, Dial: w.network.Host("10.0.0.1").DialContext,
 		Log: slog.New(slog.NewTextHandler(w.log, nil)), Health: w.board,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
@@ -201,6 +204,11 @@ func below(conf map[string]object, path string) []object {
 var flatPath = regexp.MustCompile(`^(configuration|runtime)/(servers|binds)`)
 
 func (w *world) ServeHTTP(out http.ResponseWriter, r *http.Request) {
+	if w.slow != nil && w.slow(r.Method+" "+r.URL.Path) {
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		<-time.After(time.Second)
+	}
 	w.Lock()
 	if answer := w.answer; answer != nil {
 		w.Unlock()
@@ -221,7 +229,7 @@ func (w *world) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	case user != "admin" || given != password:
 		code = http.StatusUnauthorized
 	case w.refuse != "" && strings.HasPrefix(r.Method+" "+path, w.refuse):
-		code, answer = http.StatusBadRequest, object{"message": "validation error"}
+		code, answer = http.StatusInternalServerError, object{"message": "it failed"}
 	default:
 		if answer = w.serve(r, path); answer != nil {
 			code = http.StatusOK
@@ -244,17 +252,19 @@ func (w *world) serve(r *http.Request, path string) any {
 		return object{"id": "t1"}
 	case request == "DELETE transactions/t1":
 		w.draft = nil
-	case request == "PUT transactions/t1" && r.URL.Query().Get("force_reload") == "true":
+	case request == "PUT transactions/t1" && w.draft != nil && r.URL.Query().Get("force_reload") == "true":
 		w.conf, w.draft, w.version, w.reloads = w.draft, nil, w.version+1, w.reloads+1
 		for _, c := range w.agents {
 			c.old = true
 		}
-	case request == "GET stats/native", request == "GET runtime/backends/b/servers":
-		return w.runtime(path == "stats/native")
+	case request == "GET stats/native":
+		return w.statistics()
 	case strings.HasPrefix(request, "PUT runtime/backends/b/servers/"):
 		name := path[strings.LastIndex(path, "/")+1:]
 		if w.states[name] = body["admin_state"].(string); w.states[name] == "ready" {
 			delete(w.states, name)
+		} else if !slices.ContainsFunc(slices.Collect(maps.Keys(w.load())), func(s string) bool { return s != "m" && w.state(s) == "UP" }) && name != "m" {
+			w.t.Errorf("with %s drained, no agent could connect if the master died", name)
 		}
 	case isConf && r.Method == http.MethodGet:
 		var data any = below(w.conf, key)
@@ -279,23 +289,16 @@ func (w *world) serve(r *http.Request, path string) any {
 	return body
 }
 
-func (w *world) runtime(statistics bool) any {
+func (w *world) statistics() any {
 	var list []object
 	for name, connections := range w.load() {
-		if !statistics {
-			list = append(list, object{"name": name, "admin_state": w.states[name]})
-			continue
-		}
 		stats := object{"status": w.state(name), "scur": connections, "weight": 1}
 		if since := w.down[name]; !since.IsZero() {
 			stats["lastchg"] = time.Since(since) / time.Second
 		}
 		list = append(list, object{"name": strings.ToLower(name), "stats": stats})
 	}
-	switch {
-	case !statistics:
-		return list
-	case w.major == 2:
+	if w.major == 2 {
 		return []object{{"stats": list}}
 	}
 	return object{"stats": list}

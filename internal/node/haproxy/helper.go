@@ -42,6 +42,7 @@ type Cluster interface {
 type Config struct {
 	Settings *config.HAProxy
 	Home     string // where relative paths of certificates start
+	Self     string // the master's name
 	Cluster  Cluster
 	Grace    time.Duration // how long workers take to connect to a new master
 
@@ -67,6 +68,7 @@ type Helper struct {
 	failures logging.Recurring
 
 	imbalance   imbalance
+	leftDrained bool   // a migration couldn't make all servers ready again
 	lastChange  string // the edits of the last reload
 	lastChanged time.Time
 }
@@ -119,6 +121,9 @@ func (h *Helper) Run(ctx context.Context) error {
 		if ctx.Err() == nil {
 			h.report(&next, err)
 		}
+		if h.leftDrained {
+			wait = settleTime
+		}
 		if sleep(ctx, wait) != nil {
 			return nil //nolint:nilerr // the role has ended
 		}
@@ -155,14 +160,14 @@ func (h *Helper) round(ctx context.Context, first bool, seen *Status) error {
 	}
 	seen.Checked, seen.Servers = time.Now(), p.servers
 	for _, s := range p.servers {
-		if s.drained { // by a master that stopped during a migration
+		if strings.HasPrefix(s.State, "DRAIN") { // by a master that stopped during a migration
 			h.Log.Warn("A server was found DRAIN; making it ready. Use the state MAINT to take a server out.", "server", logging.Cut(s.Name))
 			if err := c.setState(ctx, s.Name, "ready"); err != nil {
 				return err
 			}
 		}
 	}
-	if first {
+	if h.leftDrained = false; first {
 		return nil
 	}
 	nodes, misnamed := h.nodes()

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -97,24 +98,38 @@ func TestExcludedNodeLosesItsAgents(t *testing.T) {
 	})
 }
 
+// migrating returns a world whose helper reloads HAProxy at 12 s. At 17 s it drains all
+// servers but w1, and moves w1's agents in three chunks.
+func migrating(t *testing.T) *world {
+	w := newWorld(t, 2, "m", "w1", "w2").configure()
+	for _, n := range w.nodes {
+		w.connect(n.Name, 1200)
+	}
+	w.nodes = append(w.nodes, Node{"w3", "10.0.0.3"})
+	return w
+}
+
 func TestMigration_NeverLeavesServersDrained(t *testing.T) {
 	for name, interrupt := range map[string]func(w *world, stop func()){
 		"the role ends":           func(_ *world, stop func()) { stop() },
 		"hard-stop-after is near": func(w *world, _ func()) { w.after(13*time.Second+time.Millisecond, func() { w.wantCondition("") }) },
 		"the only ready server dies": func(w *world, _ func()) {
-			w.after(0, func() { w.down["m"] = time.Now() })
+			w.after(0, func() { w.down["w1"], w.down["w2"], w.down["w3"] = time.Now(), time.Now(), time.Now() })
 			w.after(5*time.Second, func() {})
+		},
+		"the API fails for a moment": func(w *world, _ func()) {
+			w.after(0, func() { w.refuse = "PUT runtime" })
+			w.after(15*time.Second, func() { w.refuse = "" })
+			w.after(settleTime, func() {})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, 2, "m").configure()
-				w.connect("m", 2000)
-				w.conf["global"]["hard_stop_after"] = 20_000 // from the reload at 12 s
-				w.nodes = append(w.nodes, Node{"w1", "10.0.0.2"})
+				w := migrating(t)
+				w.conf["global"]["hard_stop_after"] = 20_000
 				_, stop := w.start()
 				w.after(18*time.Second, func() {
-					if w.states["w1"] != "drain" {
+					if w.states["m"] != "drain" {
 						t.Fatalf("no migration: %s", w.log)
 					}
 				})
@@ -124,6 +139,38 @@ func TestMigration_NeverLeavesServersDrained(t *testing.T) {
 						t.Errorf("states %v; %d agents found no server", w.states, w.refused)
 					}
 				})
+			})
+		})
+	}
+}
+
+func TestMigration_KeepsMaintenance(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := migrating(t)
+		w.start()
+		w.after(18*time.Second, func() { w.states["w1"] = "maint" })
+		w.after(time.Hour, func() {
+			if fmt.Sprint(w.states) != "map[w1:maint]" {
+				t.Errorf("states: %v", w.states)
+			}
+		})
+	})
+}
+
+// The API finishes a request even if its client has gone.
+func TestRoleEndsDuringRequest(t *testing.T) {
+	for path, at := range map[string]time.Duration{"transactions/t1": 12 * time.Second, "runtime/servers/m": 17 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			w := migrating(t)
+			var delayed atomic.Bool
+			w.slow = func(request string) bool { return request == "PUT /v2/services/haproxy/"+path && !delayed.Swap(true) }
+			_, stop := w.start()
+			w.after(at+time.Millisecond, func() {})
+			stop()
+			w.after(time.Minute, func() {
+				if !delayed.Load() || w.reloads != 1 || len(w.states) > 0 {
+					t.Errorf("%s: delayed %v, %d reloads, states %v", path, delayed.Load(), w.reloads, w.states)
+				}
 			})
 		})
 	}
@@ -161,8 +208,8 @@ func TestBrokenAPI(t *testing.T) {
 		"Error 3049":                 func(w *world) { w.answer = text(200, "<html>") },
 		"status 307":                 func(w *world) { w.answer = text(307, "") },
 		"more than 8388608 bytes":    func(w *world) { w.answer = text(200, strings.Repeat(" ", maxAnswer)+"1") },
-		"GET stats/native":           func(w *world) { w.refuse = "GET stats" },
-		`400 "validation error"`:     func(w *world) { w.refuse = "PUT transactions" },
+		"Error 3048":                 func(w *world) { w.refuse = "GET stats" },
+		`500 "it failed"`:            func(w *world) { w.refuse = "PUT transactions" },
 		"POST configuration/servers": func(w *world) { w.refuse = "POST configuration/backends/b/servers" },
 	} {
 		t.Run(want, func(t *testing.T) {
@@ -190,6 +237,7 @@ func TestOddConfiguration(t *testing.T) {
 			w.conf["frontends/old"], w.conf["frontends/old/binds/x"] = object{"name": "old"}, object{"port": 1600}
 		},
 		`node "a#b"`:      func(w *world) { w.nodes = append(w.nodes, Node{"a#b", "10.0.0.2"}) },
+		`node ".."`:       func(w *world) { w.nodes = append(w.nodes, Node{"..", "10.0.0.2"}) },
 		"global is empty": func(w *world) { w.conf["global"] = nil },
 		"too many servers": func(w *world) {
 			for i := range maxServers {

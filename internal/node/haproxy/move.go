@@ -70,34 +70,44 @@ func (h *Helper) migrate(ctx context.Context, c *client, before []Server, agents
 		return err
 	}
 	var first error
-	for _, b := range planMigration(before, after, agents, h.Settings.Tolerance) {
+	for _, b := range planMigration(before, after, agents, h.Self, h.Settings.Tolerance) {
 		h.Log.Info("Moving agents to HAProxy's new process.", "agents", len(b.agents), "server", cmp.Or(b.server, "any"))
-		first = cmp.Or(first, h.reconnectTo(ctx, c, b, after))
-		if ctx.Err() != nil {
+		first = cmp.Or(first, h.reconnectTo(ctx, c, b))
+		if ctx.Err() != nil || h.leftDrained {
 			break
 		}
 	}
 	return first
 }
 
-// reconnectTo is like reconnect, but drains all servers except the batch's meanwhile. If
-// it can't make one ready again, the next round does, on this master or on another.
-func (h *Helper) reconnectTo(ctx context.Context, c *client, b batch, servers []Server) (err error) {
+// reconnectTo is like reconnect, but drains the servers other than the batch's meanwhile.
+// If it can't make one ready again, the next round does, on this master or on another.
+func (h *Helper) reconnectTo(ctx context.Context, c *client, b batch) (err error) {
 	if b.server == "" {
 		return h.reconnect(ctx, c, b)
 	}
+	// The states must be fresh: draining a server would end its maintenance.
+	servers, err := c.readTargets(ctx, b)
+	if err != nil {
+		return err
+	}
 	var drained []string
 	defer func() {
-		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+		cleanup, cancel := detach(ctx)
 		defer cancel()
 		for _, name := range drained {
-			err = cmp.Or(err, c.setState(cleanup, name, "ready"))
+			if failure := c.setState(cleanup, name, "ready"); failure != nil {
+				err, h.leftDrained = failure, true
+			}
 		}
 	}()
 	for _, s := range servers {
-		if s.Name != b.server && s.takesAgents() {
+		if s.Name != b.server && s.Name != b.spare && s.takesAgents() {
 			drained = append(drained, s.Name) // also if the answer gets lost
-			if err := c.setState(ctx, s.Name, "drain"); err != nil {
+			request, cancel := detach(ctx)    // the cleanup could overtake an abandoned request
+			err := cmp.Or(c.setState(request, s.Name, "drain"), ctx.Err())
+			cancel()
+			if err != nil {
 				return err
 			}
 		}
@@ -108,16 +118,21 @@ func (h *Helper) reconnectTo(ctx context.Context, c *client, b batch, servers []
 	return sleep(ctx, settleTime-seconds(h.Settings.ChunkPause))
 }
 
+// readTargets is like readServers, but fails if the agents of b would have nowhere to go.
+func (c *client) readTargets(ctx context.Context, b batch) ([]Server, error) {
+	servers, err := c.readServers(ctx)
+	if err == nil && !slices.ContainsFunc(servers, func(s Server) bool { return s.takesAgents() && (b.server == "" || s.Name == b.server) }) {
+		err = errors.New("a server went down while agents were moving to it")
+	}
+	return servers, err
+}
+
 // reconnect asks agents to reconnect, chunk by chunk. It stops as soon as they would have
 // nowhere to go, but not for a chunk that fails: the next may be on another node.
 func (h *Helper) reconnect(ctx context.Context, c *client, b batch) (failure error) {
 	for chunk := range slices.Chunk(b.agents, h.Settings.ChunkSize) {
-		servers, err := c.readServers(ctx)
-		if err != nil {
+		if _, err := c.readTargets(ctx, b); err != nil {
 			return err
-		}
-		if !slices.ContainsFunc(servers, func(s Server) bool { return s.takesAgents() && (b.server == "" || s.Name == b.server) }) {
-			return errors.New("a server went down while agents were moving to it")
 		}
 		asked, err := h.Cluster.Reconnect(ctx, chunk)
 		h.Metrics.Add(reconnects, int64(asked))

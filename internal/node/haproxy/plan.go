@@ -79,6 +79,7 @@ func planMoves(servers []Server, tolerance float64) map[string]int {
 // batch is a list of agents to reconnect.
 type batch struct {
 	server string // where they must arrive; empty to let HAProxy choose
+	spare  string // another server that stays ready meanwhile; may be empty
 	agents []string
 }
 
@@ -86,7 +87,10 @@ type batch struct {
 // reload. An agent returns to its node, which has its data, unless that node has too many
 // or takes none. Those agents come last, so that HAProxy fills the emptiest servers.
 // Agents of a node to which HAProxy had no connections are left alone.
-func planMigration(before, after []Server, agents map[string][]string, tolerance float64) (batches []batch) {
+//
+// The server of the master, self, is never the only ready one: if the master died, nobody
+// would make the others ready. Its spare has just been filled, and so attracts few agents.
+func planMigration(before, after []Server, agents map[string][]string, self string, tolerance float64) (batches []batch) {
 	after = slices.Clone(after)
 	for i, s := range after {
 		if slices.ContainsFunc(before, func(old Server) bool { return old.Name == s.Name && old.Connections > 0 }) {
@@ -94,7 +98,7 @@ func planMigration(before, after []Server, agents map[string][]string, tolerance
 		}
 	}
 	moves := planMoves(after, tolerance)
-	var free []string
+	var free, masters []string
 	for _, old := range before {
 		if old.Connections == 0 {
 			continue
@@ -103,10 +107,17 @@ func planMigration(before, after []Server, agents map[string][]string, tolerance
 		if slices.ContainsFunc(after, func(s Server) bool { return s.Name == old.Name && s.takesAgents() }) {
 			staying = len(own) - moves[old.Name]
 		}
-		if staying > 0 {
-			batches = append(batches, batch{old.Name, own[:staying]})
+		if old.Name == self {
+			masters = own[:staying]
+		} else if staying > 0 {
+			batches = append(batches, batch{server: old.Name, agents: own[:staying]})
 		}
 		free = append(free, own[staying:]...)
+	}
+	if len(batches) == 0 {
+		free = slices.Concat(masters, free)
+	} else if len(masters) > 0 {
+		batches = append(batches, batch{self, batches[len(batches)-1].server, masters})
 	}
 	if len(free) > 0 {
 		batches = append(batches, batch{agents: free})

@@ -70,12 +70,12 @@ func TestPlanMigration(t *testing.T) {
 		before, after []Server
 		want          string
 	}{
-		{"new server", []Server{up("a", 4), up("b", 2)}, []Server{up("a", 0), up("b", 0), up("c", 0)}, "[{a [1 2]} {b [5 6]} { [3 4]}]"},
-		{"new server is down", []Server{up("a", 4)}, []Server{up("a", 0), {Name: "c", State: "DOWN"}}, "[{a [1 2 3 4]}]"},
-		{"removed server", []Server{up("a", 4), up("b", 2)}, []Server{up("a", 0)}, "[{a [1 2 3 4]} { [5 6]}]"},
-		{"agents that bypass HAProxy", []Server{up("a", 0), up("b", 2)}, []Server{up("b", 0)}, "[{b [5 6]}]"},
+		{"new server", []Server{up("a", 4), up("b", 2)}, []Server{up("a", 0), up("b", 0), up("c", 0)}, "[{b  [5 6]} {a b [1 2]} {  [3 4]}]"},
+		{"new server is down", []Server{up("a", 4)}, []Server{up("a", 0), {Name: "c", State: "DOWN"}}, "[{  [1 2 3 4]}]"},
+		{"removed server", []Server{up("a", 4), up("b", 2)}, []Server{up("a", 0)}, "[{  [1 2 3 4 5 6]}]"},
+		{"agents that bypass HAProxy", []Server{up("a", 0), up("b", 2)}, []Server{up("b", 0)}, "[{b  [5 6]}]"},
 	} {
-		if got := fmt.Sprint(planMigration(tt.before, tt.after, agents, 0.1)); got != tt.want {
+		if got := fmt.Sprint(planMigration(tt.before, tt.after, agents, "a", 0.1)); got != tt.want {
 			t.Errorf("%s: got %s, want %s", tt.name, got, tt.want)
 		}
 	}

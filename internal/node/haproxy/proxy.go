@@ -26,9 +26,8 @@ type Server struct {
 	State       string `json:"state"` // HAProxy's, such as "UP", "DOWN" or "MAINT"; empty if it hasn't loaded the server
 	Connections int    `json:"connections"`
 
-	weight  int
-	lasted  time.Duration // for how long it has had its State
-	drained bool
+	weight int
+	lasted time.Duration // for how long it has had its State
 }
 
 // takesAgents reports whether HAProxy sends new connections to s, and has no doubt about it.
@@ -84,7 +83,6 @@ func (c *client) readProxy(ctx context.Context, port int) (p proxy, err error) {
 
 // process holds the statistics of one process of HAProxy.
 type process struct {
-	Error string
 	Stats []struct {
 		Name  string
 		Stats struct {
@@ -95,12 +93,10 @@ type process struct {
 	}
 }
 
-// readServers reads the backend's servers from the configuration and from the running HAProxy.
+// readServers reads the backend's servers from the configuration and from the statistics. The
+// API's runtime/servers isn't used, because it takes some drained servers for "maint".
 func (c *client) readServers(ctx context.Context) ([]Server, error) {
-	var configured, running []struct {
-		Name, Address string
-		State         string `json:"admin_state"`
-	}
+	var configured []struct{ Name, Address string }
 	if err := c.read(ctx, c.servers("configuration", ""), &configured); err != nil {
 		return nil, err
 	}
@@ -109,16 +105,13 @@ func (c *client) readServers(ctx context.Context) ([]Server, error) {
 	if c.major == 3 {
 		into = &processes[0]
 	}
-	if err := c.call(ctx, http.MethodGet, "stats/native?type=server&parent="+url.QueryEscape(c.settings.Backend), nil, into); err != nil {
-		return nil, err
-	}
-	if len(processes) == 0 || processes[0].Error != "" {
+	err := c.call(ctx, http.MethodGet, "stats/native?type=server&parent="+url.QueryEscape(c.settings.Backend), nil, into)
+	if statusOf(err) == http.StatusInternalServerError || len(processes) == 0 {
 		return nil, problem{fault.ProxyProcess, errors.New("it has no statistics"), checkProxy}
-	}
-	if err := c.call(ctx, http.MethodGet, c.servers("runtime", ""), nil, &running); err != nil {
+	} else if err != nil {
 		return nil, err
 	}
-	if max(len(configured), len(running), len(processes[0].Stats)) > maxServers {
+	if max(len(configured), len(processes[0].Stats)) > maxServers {
 		return nil, problem{fault.ProxyResponse, errors.New("the backend has too many servers"), "give the helper a backend of its own in <haproxy_backend>"}
 	}
 	servers := make([]Server, len(configured))
@@ -131,9 +124,6 @@ func (c *client) readServers(ctx context.Context) ([]Server, error) {
 				s.State, s.Connections, s.weight = line.Stats.Status, line.Stats.Scur, line.Stats.Weight
 				s.lasted = time.Duration(line.Stats.Lastchg) * time.Second
 			}
-		}
-		for _, r := range running {
-			s.drained = s.drained || r.Name == s.Name && r.State == "drain"
 		}
 	}
 	return servers, nil
