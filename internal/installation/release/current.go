@@ -1,6 +1,7 @@
 package release
 
 import (
+	"sync"
 	"sync/atomic"
 
 	"testudo/internal/platform/wakeup"
@@ -9,7 +10,9 @@ import (
 // Current holds a release that can change while the node runs. A nil or zero Current holds
 // [Baseline].
 type Current struct {
-	value   atomic.Pointer[Release]
+	value atomic.Pointer[Release]
+
+	mu      sync.Mutex
 	changed wakeup.Broadcast
 }
 
@@ -32,6 +35,8 @@ func (c *Current) Get() Release {
 
 // Set replaces the release, and notifies those who wait for a change.
 func (c *Current) Set(r Release) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if old := c.value.Swap(&r); old == nil || *old != r {
 		c.changed.Notify()
 	}
@@ -43,5 +48,7 @@ func (c *Current) Changed() <-chan struct{} {
 	if c == nil {
 		return nil
 	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	return c.changed.Next()
 }
