@@ -210,11 +210,11 @@ const (
 // files of an interrupted backup or restore.
 func (s *Store) RunBackups(ctx context.Context) error {
 	o := s.backupOptions()
+	s.removeTempDirs(o) // an upgrade makes a backup even if they are off
 	if o.Off {
 		<-ctx.Done()
 		return nil
 	}
-	s.removeTempDirs(o)
 	for {
 		wait := min(s.backupWait(o), backupPoll)
 		if wait <= 0 {

@@ -2,6 +2,8 @@ package agentdb
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -9,9 +11,11 @@ import (
 	"sync"
 	"testing"
 
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/ledgertest"
 )
 
 // allContent selects the rows that an upgrade must keep.
@@ -96,6 +100,84 @@ func TestUpgradeOpenFile_KeepsTheJournal(t *testing.T) {
 		t.Fatal("schema", s.Schema(), "in the journal:", s.journal.isBehind(1))
 	}
 	checkCrashCopy(t, s)
+}
+
+// An elected master upgrades while agents enrol and report, and while others read and make
+// backups. Its successor has either schema.
+func TestUpgradeOpenFile_BusyElectedMaster(t *testing.T) {
+	var l ledgertest.Ledger
+	ctx, stored := t.Context(), release.NewCurrent(release.Baseline)
+	s := startFilled(t, Options{Release: stored})
+	lead(t, s, &l)
+	last := agent.ID(1)
+	var busy, all sync.WaitGroup
+	upgraded := make(chan struct{})
+	for _, work := range []func() error{
+		func() error {
+			last++
+			return errors.Join(s.InsertAgent(ctx, NewAgent{ID: last, Name: last.String()}), join(ctx, s, last, "web"))
+		},
+		func() error { return s.UpdateKeepalive(ctx, 1, "active", "syncreq_keepalive") },
+		func() error { _, err := s.Backup(ctx); return err },
+		func() error {
+			page, err := s.AgentInfo(ctx, 1)
+			if err == nil && !strings.Contains(string(page.JSON), `"name":"one"`) {
+				err = fmt.Errorf("agent 1 is %s", page.JSON)
+			}
+			return err
+		},
+	} {
+		busy.Add(1)
+		all.Go(func() {
+			err := work()
+			busy.Done()
+			for done := false; err == nil && !done; err = work() {
+				select {
+				case <-upgraded:
+					done = true
+				default:
+				}
+			}
+			if err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	busy.Wait()
+	stored.Set(release.Newest)
+	s.upgradeOpenFile(ctx, s.runExclusive)
+	close(upgraded)
+	all.Wait()
+	wantSchema(t, s, NewestSchema)
+	checkRoster(t, s)
+	checkCrashCopy(t, s)
+
+	const members = "SELECT count(*) n FROM belongs JOIN agent ON id = id_agent WHERE `group` = 'web'"
+	want := fmt.Sprintf(`[{"n":%d}]`, int(last))
+	wantRows(t, s, members, want)
+	for r, mark := range map[release.Release]string{release.Baseline: syncReq, release.Newest: "syncreq_status"} {
+		next := startFilled(t, Options{Release: release.NewCurrent(r)})
+		for id := agent.ID(2); id <= last; id++ {
+			addAgent(t, next, id, id.String())
+		}
+		must(t, next.UpdateConnectionStatus(ctx, 2, "pending", "syncreq_status", 0))
+		lead(t, next, &l)
+		wantRows(t, next, members, want)
+		wantRows(t, next, "SELECT sync_status s FROM agent WHERE id = 2", `[{"s":"`+mark+`"}]`)
+		checkRoster(t, next)
+	}
+}
+
+func TestRunBackups_CleansUpAfterAnUpgradeWhenOff(t *testing.T) {
+	s := startFilled(t, Options{Backups: BackupOptions{Off: true}})
+	left := s.homePath("backup/db/.backup-1")
+	must(t, os.MkdirAll(left, backupDirMode))
+	ctx, stop := context.WithCancel(t.Context())
+	stop()
+	must(t, s.RunBackups(ctx))
+	if _, err := os.Stat(left); err == nil {
+		t.Error("the copy of an interrupted backup is still there")
+	}
 }
 
 func TestUpgradeOpenFile_FullDisk(t *testing.T) {
