@@ -318,8 +318,15 @@ func (t *tx) execInts(query string, numbers ...int64) error {
 // Members are removed in batches, and the group itself with the last batch. A crash in
 // between leaves the group with fewer members.
 func (s *Store) DeleteGroup(ctx context.Context, name string) error {
+	_, err := s.DeleteGroupAndCheck(ctx, name)
+	return err
+}
+
+// DeleteGroupAndCheck is like DeleteGroup, and also reports whether a member is left
+// without any group because the default group doesn't exist.
+func (s *Store) DeleteGroupAndCheck(ctx context.Context, name string) (groupless bool, err error) {
 	if name == agent.DefaultGroup {
-		return ErrDefaultGroup
+		return false, ErrDefaultGroup
 	}
 	sync := synced
 	if s.master.Load() {
@@ -327,19 +334,21 @@ func (s *Store) DeleteGroup(ctx context.Context, name string) error {
 	}
 	for more := true; more; {
 		err := s.writeGroups(ctx, func(t *tx) (err error) {
-			more, err = t.shrinkGroup(name, sync)
+			g := newGroupWriter(t, GroupsRemove, sync)
+			more, err = t.shrinkGroup(name, g)
+			groupless = groupless || g.failed != nil
 			return asQueryError(err)
 		})
 		if err != nil {
-			return err
+			return false, err
 		}
 	}
-	return nil
+	return groupless, nil
 }
 
 // shrinkGroup removes up to setBatch members from a group, and deletes the group if
 // none are left.
-func (t *tx) shrinkGroup(name, sync string) (more bool, err error) {
+func (t *tx) shrinkGroup(name string, g *groupWriter) (more bool, err error) {
 	group, ok, err := findGroupID(t.c, name)
 	if err != nil || !ok {
 		return false, err
@@ -352,7 +361,6 @@ func (t *tx) shrinkGroup(name, sync string) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	g := newGroupWriter(t, GroupsRemove, sync)
 	for _, id := range members {
 		old, err := relationsOf(t.c, id, g.old[:0])
 		if err != nil {

@@ -36,7 +36,12 @@ func (s *Server) insertGroup(ctx context.Context, args string) reply {
 }
 
 func (s *Server) deleteGroup(ctx context.Context, args string) reply {
-	return s.okOrFail(s.store.DeleteGroup(ctx, args), "Error deleting group in global.db.")
+	const failure = "Error deleting group in global.db."
+	groupless, err := s.store.DeleteGroupAndCheck(ctx, args)
+	if groupless && s.o.Release.Get().ReportsGrouplessAgents() {
+		return fail(failure)
+	}
+	return s.okOrFail(err, failure)
 }
 
 func (s *Server) agentsOfGroup(ctx context.Context, args string) reply {

@@ -31,6 +31,19 @@ func TestServer_FollowsTheRelease(t *testing.T) {
 	}
 }
 
+func TestServer_DeleteGroupWithoutDefault(t *testing.T) {
+	for r, want := range map[release.Release]string{release.Baseline: "ok", {Major: 4, Minor: 8}: "err Error deleting group in global.db."} {
+		w := newWorld(t, Options{Release: release.NewCurrent(r)})
+		w.want(`global insert-agent {"id":1,"name":"one","date_add":5}`, "ok")
+		w.want("global insert-agent-group web", "ok")
+		w.want("global insert-agent-group db", "ok")
+		w.want(`global set-agent-groups {"mode":"override","data":[{"id":1,"groups":["web","db"]}]}`, "ok")
+		w.want("global delete-group web", "ok")
+		w.want("global delete-group db", want)
+		w.want("global select-groups", "ok []")
+	}
+}
+
 func TestServer_AgentsContext(t *testing.T) {
 	w := newWorld(t, Options{})
 	w.want(`global insert-agent {"id":1,"name":"line\nfeed","date_add":5}`, "ok")

@@ -53,6 +53,10 @@ func (r Release) HasNamesWithGroups() bool { return r.Since(4, 13, 0) }
 // HasAgentsContext reports whether wazuh-db knows "get-all-agents context".
 func (r Release) HasAgentsContext() bool { return r.Since(4, 8, 0) }
 
+// ReportsGrouplessAgents reports whether wazuh-db's "delete-group" answers with an error if
+// it leaves an agent without any group.
+func (r Release) ReportsGrouplessAgents() bool { return r.Since(4, 8, 0) }
+
 // ChecksInsertedGroups reports whether wazuh-db refuses to insert an agent with an invalid
 // group name.
 func (r Release) ChecksInsertedGroups() bool {

@@ -164,16 +164,26 @@ func TestLaterDatabase_SameAnswers(t *testing.T) {
 		wazuh, own := c.master, c.add(theirs, master, "m", "other")
 		wazuh.useDatabase(theirs)
 		own.useDatabase(ours)
+		same := func(request string) {
+			if want, got := wazuh.answer(request), own.answer(request); got != want {
+				t.Errorf("%s\n  ours %s\ntheirs %s", request, got, want)
+			}
+		}
+		for _, request := range []string{ // there is no group "default" yet
+			"global insert-agent-group first", `global insert-agent {"id":9,"name":"nine","date_add":5}`,
+			`global set-agent-groups {"mode":"append","data":[{"id":9,"groups":["first"]}]}`,
+			"global delete-group first", "global select-groups", "global delete-agent 9",
+		} {
+			same(request)
+		}
 		wazuh.fill()
 		own.fill()
-		script := laterScript(p.releases[0] == "4.14")
+		script := laterScript(p.releases[0] == "4.13" || p.releases[0] == "4.14")
 		if p.releases[0] != "4.7" {
 			script = append(script, "global get-all-agents context")
 		}
 		for _, request := range script {
-			if want, got := wazuh.answer(request), own.answer(request); got != want {
-				t.Errorf("%s\n  ours %s\ntheirs %s", request, got, want)
-			}
+			same(request)
 		}
 		if diff := cmp.Diff(append(wazuh.shape(), wazuh.content()), append(own.shape(), own.content())); diff != "" {
 			t.Errorf("the files differ (-theirs +ours):\n%s", diff)
@@ -182,7 +192,7 @@ func TestLaterDatabase_SameAnswers(t *testing.T) {
 		if diff := cmp.Diff(wazuh.counters(), counted); diff != "" {
 			t.Errorf("the statistics differ (-theirs +ours):\n%s", diff)
 		}
-	}, inEachRelease(twoHomes())...)
+	}, append(inEachRelease(twoHomes()), twoHomes("4.13"))...)
 }
 
 // pendingByMark returns what a 4.14 worker would send: the ids of agents by their mark.
@@ -234,7 +244,7 @@ func TestLaterDatabase_TakenOverAndGivenBack(t *testing.T) {
 			t.Errorf("pending after the return: %s, want %s", got, want)
 		}
 		n.checkWritable(shape)
-	}, twoHomes("4.14"))
+	}, twoHomes("4.13"), twoHomes("4.14"))
 }
 
 // checkWritable checks that the node's wazuh-db finds the given shape, can write the file,
@@ -282,7 +292,7 @@ func TestLaterDatabase_MadeAndUpgraded(t *testing.T) {
 			to.checkWritable(shape)
 			to.stopDatabase()
 		}
-	}, twoHomes("4.7", "4.7"), twoHomes("4.7", "4.11"), twoHomes("4.11", "4.14"), twoHomes("4.14", "4.14"))
+	}, twoHomes("4.7", "4.7"), twoHomes("4.7", "4.11"), twoHomes("4.11", "4.13"), twoHomes("4.11", "4.14"), twoHomes("4.14", "4.14"))
 }
 
 // Testudo nodes send groups to each other without names, which a worker's wazuh-db needs
