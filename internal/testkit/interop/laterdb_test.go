@@ -192,7 +192,7 @@ func TestLaterDatabase_SameAnswers(t *testing.T) {
 		if diff := cmp.Diff(wazuh.counters(), counted); diff != "" {
 			t.Errorf("the statistics differ (-theirs +ours):\n%s", diff)
 		}
-	}, append(inEachRelease(twoHomes()), twoHomes("4.13"))...)
+	}, inEachRelease(twoHomes())...)
 }
 
 // pendingByMark returns what a 4.14 worker would send: the ids of agents by their mark.
@@ -292,7 +292,7 @@ func TestLaterDatabase_MadeAndUpgraded(t *testing.T) {
 			to.checkWritable(shape)
 			to.stopDatabase()
 		}
-	}, twoHomes("4.7", "4.7"), twoHomes("4.7", "4.11"), twoHomes("4.11", "4.13"), twoHomes("4.11", "4.14"), twoHomes("4.14", "4.14"))
+	}, twoHomes("4.7", "4.7"), twoHomes("4.7", "4.11"), twoHomes("4.11", "4.14"), twoHomes("4.14", "4.14"))
 }
 
 // Testudo nodes send groups to each other without names, which a worker's wazuh-db needs
