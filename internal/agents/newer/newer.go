@@ -50,16 +50,16 @@ func (r *Refusals) Note(name, version string) {
 	r.Health.Raise(condition, status.Warning, detail, fix)
 }
 
-// remedy returns the ways to admit agents of a version. It suggests only a version that
-// Testudo was tested with: anyone can claim one, and a rise can't be undone.
+// remedy returns the ways to admit agents of a version. It never suggests that version
+// itself: anyone can claim one, and a rise can't be undone.
 func remedy(version string) string {
 	const allow = "Set <agents><allow_higher_versions> to yes in <remote> and <auth> of " + config.ConfPath + ", and restart the node."
 	r, err := release.Parse(strings.TrimPrefix(version, "v"))
-	if err != nil || !r.IsSupported() || r.Minor > release.Newest.Minor {
+	if err != nil || !r.IsSupported() || r.IsLaterSeries() {
 		return allow
 	}
 	return fmt.Sprintf("%s In a cluster without Wazuh nodes you can instead set 'version: %s' in the master's %s, and restart the master.",
-		allow, release.Min(r, release.Newest), config.SettingsPath)
+		allow, release.Newest, config.SettingsPath)
 }
 
 // Run clears the condition when the refusals have ended or the node's release has changed.

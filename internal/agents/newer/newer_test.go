@@ -53,3 +53,11 @@ func TestRemedy_SuggestsOnlyTestedVersions(t *testing.T) {
 		}
 	}
 }
+
+func TestRemedy_RepeatsNoClaimedVersion(t *testing.T) {
+	for _, version := range []string{"v4.8.0", "v4.9.99999", "v4.14.9"} {
+		if got := remedy(version); !strings.Contains(got, "'version: "+release.Newest.String()+"'") {
+			t.Errorf("%s: %s", version, got)
+		}
+	}
+}
