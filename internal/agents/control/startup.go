@@ -36,7 +36,7 @@ func (h *Handler) startup(id agent.ID, from listener.Peer, text []byte) {
 		h.limitedLog.Error(fmt.Sprintf("Error getting version from agent '%s'", from.ID))
 		h.reply(id, from, noVersionMessage)
 		h.enqueue(id, from, change{kind: traffic.Startup, code: codeNoVersion})
-	case !h.c.AllowHigher && enrolment.Newer(version, h.c.Release.Get().String()):
+	case !h.c.AllowHigher && enrolment.IsTooNew(version, h.c.Release.Get()):
 		if h.c.TooNew != nil {
 			h.c.TooNew(from.Name, version)
 		}

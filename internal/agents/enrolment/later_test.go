@@ -20,6 +20,7 @@ func TestParseLine_FollowsTheRelease(t *testing.T) {
 		{release.Newest, "OSSEC A:'.hidden'", `["ERROR: Invalid agent name: .hidden. Unable to add agent"]`, ""},
 		{release.Baseline, "OSSEC A:'web' V:'v4.14.7'", `["ERROR: ` + higher + `" "ERROR: Unable to add agent"]`, "web v4.14.7"},
 		{release.Newest, "OSSEC A:'web' V:'v4.14.9'", "", ""},
+		{release.Release{Major: 4, Minor: 5, Patch: 4}, "OSSEC A:'web' V:'v4.14.7'", "", ""},
 	} {
 		var messages, tooNew string
 		_, err := ParseLine([]byte(test.line), netip.IPv6Loopback(), LineOptions{

@@ -107,7 +107,7 @@ func (l *lineReader) part(prefix, word string, size int, ends string) (value str
 
 func (l *lineReader) version(name string, o LineOptions) (string, error) {
 	version, present, err := l.part(" V:", "version", maxVersion, "'")
-	if err == nil && present && !o.AllowHigher && Newer(version, o.Release.Get().String()) {
+	if err == nil && present && !o.AllowHigher && IsTooNew(version, o.Release.Get()) {
 		err = refusal("Agent version must be lower or equal to manager version")
 		if o.TooNew != nil {
 			o.TooNew(name, version)
@@ -141,15 +141,15 @@ func (l *lineReader) address(peer netip.Addr, ofPeer bool) (string, error) {
 	return a.Asked, nil
 }
 
-// Newer reports whether version a is higher than b, comparing major and minor numbers
-// only. By default a manager refuses agents that are newer than itself.
-func Newer(a, b string) bool {
-	majorA, minorA := versionNumbers(a)
-	majorB, minorB := versionNumbers(b)
-	return majorA > majorB || majorA == majorB && minorA > minorB
+// IsTooNew reports whether a manager of release own refuses an agent's version, such as
+// "v4.8.0", unless allow_higher_versions is set. Only the first two numbers count; a missing
+// or malformed number is 0.
+func IsTooNew(version string, own release.Release) bool {
+	major, minor := versionNumbers(version)
+	return own.ChecksAgentVersions() && !own.Since(major, minor, 0)
 }
 
-// maxVersionCompared is how many bytes of a version string Newer examines.
+// maxVersionCompared is how many bytes of a version string IsTooNew examines.
 const maxVersionCompared = 9
 
 func versionNumbers(text string) (major, minor int) {

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 )
 
 var peer = netip.MustParseAddr("192.0.2.9")
@@ -174,13 +175,13 @@ func TestParseLine_Order(t *testing.T) {
 	}
 }
 
-func TestNewer(t *testing.T) {
+func TestIsTooNew(t *testing.T) {
 	for version, want := range map[string]bool{
 		"": false, "v": false, "v4.7.5": false, "4.7.9": false, "v4.8": true, "v5": true, "v3.99": false, "v4.10.0": true,
 		"W v4.9": true, "Wazuh v4.9": false, "4..8": true, ".5": true, "x": false, "v4.7.5-rc99": false, "junk 9.9": false,
 		"123456789v5.0": true, "v 5.0": true, "v-5.0": false, "5v4.7": false,
 	} {
-		if got := Newer(version, "4.7.5"); got != want {
+		if got := IsTooNew(version, release.Baseline); got != want {
 			t.Errorf("%q: %v", version, got)
 		}
 	}

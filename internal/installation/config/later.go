@@ -23,6 +23,7 @@ func (c *Config) findRelease() {
 	}
 	c.Upgrades.ChunkSize = c.Installed.UpgradeChunkSize()
 	c.Agents.DisconnectionTime = c.Installed.DisconnectionTime()
+	c.Auth.HigherVersions = c.Installed.AllowsHigherVersions()
 }
 
 // HomeRelease returns the release whose ruleset, integrations and users the home has: that

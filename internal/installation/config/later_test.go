@@ -99,3 +99,24 @@ func TestLoad_DisconnectionTimeOfLaterInstallation(t *testing.T) {
 		}
 	}
 }
+
+// A node that takes over an installation before 4.7 keeps admitting its newer agents.
+func TestLoad_HigherVersionsOfEarlierInstallation(t *testing.T) {
+	const refuse = "<agents><allow_higher_versions>no</allow_higher_versions></agents>"
+	for _, test := range []struct {
+		control, option string
+		want            bool
+	}{
+		{"", "", false},
+		{`VERSION="v4.4.5"`, "", true},
+		{`VERSION="v4.6.0"`, "", true},
+		{`VERSION="v4.6.0"`, refuse, false},
+		{`VERSION="v4.7.0"`, "", false},
+	} {
+		sections := "<remote><connection>secure</connection>" + test.option + "</remote><auth>" + test.option + "</auth>"
+		c, problems := Load(LoadOptions{Home: writeHome(t, map[string]string{"bin/wazuh-control": test.control + "\n", ConfPath: laterConf(sections)})})
+		if c.Remote.Secure.HigherVersions != test.want || c.Auth.HigherVersions != test.want {
+			t.Errorf("%+v: <remote> has %t, <auth> %t; %v", test, c.Remote.Secure.HigherVersions, c.Auth.HigherVersions, problems)
+		}
+	}
+}

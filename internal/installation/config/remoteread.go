@@ -36,6 +36,7 @@ type remoteReader struct {
 func (d *daemonReader) remote(section *ossecxml.Element) {
 	r := remoteReader{daemonReader: d, line: RemoteLine{
 		QueueSize: defaultQueueSize, CloseCounters: defaultCloseRids, Overtake: defaultOvertake,
+		HigherVersions: d.config.Installed.AllowsHigherVersions(),
 	}}
 	if !r.connection(section) {
 		return

@@ -13,6 +13,12 @@ func (r Release) DisconnectionTime() time.Duration {
 	return 10 * time.Minute
 }
 
+// ChecksAgentVersions reports whether a manager can refuse an agent that is newer than itself.
+func (r Release) ChecksAgentVersions() bool { return r == Release{} || r.Since(4, 6, 0) }
+
+// AllowsHigherVersions returns the default of allow_higher_versions.
+func (r Release) AllowsHigherVersions() bool { return r != Release{} && !r.Since(4, 7, 0) }
+
 // ReadsServicePacks reports whether the 7 of a system's version "15-SP7" is its os_minor.
 func (r Release) ReadsServicePacks() bool { return r.Since(4, 14, 3) }
 
