@@ -14,6 +14,7 @@ import (
 	"testudo/internal/cluster/session"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -187,8 +188,15 @@ func (c *masterLink) ask(ctx context.Context, log *slog.Logger) {
 	log.Info("Sent request to obtain all agent-groups information from the master node.")
 }
 
+// resultPause delays the result of a full sync for a master that notes the start only after
+// it has read our reply.
+const resultPause = 100 * time.Millisecond
+
 // storeAll stores a full sync, and records which agents had different groups.
 func (c *masterLink) storeAll(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
+	if !c.s.PeerIsTestudo() && c.s.Release().FailsOnEarlyResult() {
+		lifecycle.Sleep(ctx, resultPause)
+	}
 	c.diff = difference{}
 	return c.store(ctx, log, list, func(ctx context.Context, data []byte) error {
 		if err := c.diff.add(ctx, c.w.sink, data); err != nil && ctx.Err() == nil {

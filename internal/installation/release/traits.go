@@ -73,3 +73,7 @@ func (r Release) ListsInStatistics(verb string) bool {
 	}
 	return true
 }
+
+// FailsOnEarlyResult reports whether a master logs an error if a worker reports its first
+// full sync of groups at once.
+func (r Release) FailsOnEarlyResult() bool { return r.Since(4, 8, 0) }
