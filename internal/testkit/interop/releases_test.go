@@ -46,7 +46,7 @@ func (n *node) release() release.Release {
 
 // inEachRelease returns each plan once for each release under test.
 func inEachRelease(plans ...plan) (all []plan) {
-	for _, r := range []string{"4.7", "4.9", "4.11", "4.13", "4.14"} {
+	for _, r := range []string{"4.7", "4.8", "4.9", "4.10", "4.11", "4.12", "4.13", "4.14"} {
 		for _, p := range plans {
 			all = append(all, p.of(r))
 		}
@@ -99,6 +99,10 @@ func TestReleases_SideBySide(t *testing.T) {
 // The same holds for the releases before 4.7.
 func TestReleases_OlderWorkers(t *testing.T) {
 	each(t, testSideBySide, plan{master: ours, workers: []impl{theirs, theirs, theirs}}.of("4.7", "4.4", "4.5", "4.6"))
+}
+
+func TestReleases_OlderMasters(t *testing.T) {
+	each(t, testSideBySide, oursUnderTheirs.of("4.4"), oursUnderTheirs.of("4.5"), oursUnderTheirs.of("4.6"))
 }
 
 func testSideBySide(t *testing.T, p plan) {
