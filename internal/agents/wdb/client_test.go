@@ -229,7 +229,10 @@ func TestExternal_Requests(t *testing.T) {
 // rows again, before newer ones.
 func TestExternal_PendingInfoUntilConfirmed(t *testing.T) {
 	pages := []string{`due [{"id":1,"name":"a"},{"id":2,"name":"a"}]`, `ok [{"id":3,"name":"a"}]`, `ok []`, `ok [{"id":1,"name":"b"}]`}
-	f := newFakeServer(t, func(string) string {
+	f := newFakeServer(t, func(request string) string {
+		if strings.HasPrefix(request, "global sql") {
+			return `ok [{"id":1},{"id":2},{"id":3}]`
+		}
 		if len(pages) == 0 {
 			return "ok []"
 		}

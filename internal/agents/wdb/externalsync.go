@@ -29,12 +29,33 @@ func (e *External) ReportAll(ctx context.Context, node string) error {
 // columns haven't changed. PendingInfo marks such agents again and reads their complete
 // rows.
 func (e *External) PendingInfo(ctx context.Context, maxAgents int) (chunks [][]byte, more bool, confirm func(context.Context) error, err error) {
+	e.dropRemoved(ctx)
 	left, err := e.fetchInfo(ctx, maxAgents)
 	if err != nil {
 		return nil, false, nil, fmt.Errorf("read the agent data to be sent: %w", err)
 	}
 	chunks, more, confirm = e.info.deliver(maxAgents)
 	return chunks, more || left, confirm, nil
+}
+
+// dropRemoved takes the rows of removed agents out of the chunks that were delivered but not
+// confirmed. A master refuses such a row if it has labels, so its chunk would never be
+// confirmed. After an error the chunks stay as they are.
+func (e *External) dropRemoved(ctx context.Context) {
+	for _, c := range e.info.delivered() {
+		rows, err := agentreport.Split(c.text)
+		if err != nil {
+			continue
+		}
+		removed, err := e.Missing(ctx, agentreport.IDs(rows))
+		if err != nil {
+			return
+		}
+		if len(removed) > 0 {
+			rows = slices.DeleteFunc(rows, func(row agentreport.Row) bool { return slices.Contains(removed, row.ID) })
+			e.info.replace(unconfirmedChunk{c.number, agentreport.Join(rows), len(rows)})
+		}
+	}
 }
 
 // fetchInfo reads complete rows into e.info, like fetchPages. Partial rows of the second

@@ -73,3 +73,26 @@ func TestExternal_PartialRowsAreReadAgain(t *testing.T) {
 		t.Errorf("requests %q", requests)
 	}
 }
+
+// A master refuses a removed agent's labels, and with them the chunk, for ever.
+func TestExternal_UnconfirmedRowsOfRemovedAgentsAreDropped(t *testing.T) {
+	replies := []string{
+		`due [{"id":1,"name":"a"}]`, `ok [{"id":2,"name":"b"},{"id":3,"name":"c"}]`,
+		"ok []", `ok [{"id":3}]`, "ok []", // two lookups, and no new rows
+	}
+	f := newFakeServer(t, func(string) (reply string) {
+		reply, replies = replies[0], replies[1:]
+		return reply
+	})
+	e := NewExternal(f.dial(ClientOptions{}), nil)
+	if _, _, _, err := e.PendingInfo(t.Context(), 0); err != nil {
+		t.Fatal(err)
+	}
+	chunks, _, confirm, err := e.PendingInfo(t.Context(), 0)
+	if got := fmt.Sprintf("%s", chunks); err != nil || got != `[[{"id":3,"name":"c"}]]` {
+		t.Fatalf("chunks %s, error %v", got, err)
+	}
+	if err := confirm(t.Context()); err != nil || e.info.bytes != 0 {
+		t.Errorf("%d bytes are left, error %v", e.info.bytes, err)
+	}
+}

@@ -24,6 +24,7 @@ type unconfirmed struct {
 	chunks []unconfirmedChunk // oldest first
 	bytes  int
 	last   uint64 // sequence number of the newest chunk
+	sent   uint64 // sequence number of the last chunk that deliver returned
 	warned bool   // the buffer was already full at the last call of size
 }
 
@@ -85,10 +86,34 @@ func (k *unconfirmed) deliver(maxAgents int) (texts [][]byte, more bool, confirm
 		texts = append(texts, c.text)
 		upTo = c.number
 	}
+	k.sent = upTo
 	return texts, more, func(context.Context) error {
 		k.drop(upTo)
 		return nil
 	}
+}
+
+// delivered returns the unconfirmed chunks of the last call of deliver.
+func (k *unconfirmed) delivered() []unconfirmedChunk {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(k.chunks), func(c unconfirmedChunk) bool { return c.number > k.sent })
+}
+
+// replace overwrites the chunk with the number of c. If c has no agents, it removes the chunk.
+func (k *unconfirmed) replace(c unconfirmedChunk) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	i := slices.IndexFunc(k.chunks, func(old unconfirmedChunk) bool { return old.number == c.number })
+	if i < 0 {
+		return
+	}
+	k.bytes -= len(k.chunks[i].text)
+	if c.agents == 0 {
+		k.chunks = slices.Delete(k.chunks, i, i+1)
+		return
+	}
+	k.chunks[i], k.bytes = c, k.bytes+len(c.text)
 }
 
 // drop removes the chunks with sequence numbers up to and including upTo.
