@@ -44,6 +44,8 @@ func (t *tx) setUpdate(u *agentreport.Update) error {
 	keepalive, node, version := ours.keepalive, ours.node, cmp.Or(u.Version, ours.version)
 	if isNewer {
 		keepalive, node = u.Seen, cmp.Or(u.Node, node)
+	} else if u.IsKeepalive && u.Node == node && keepalive < t.time {
+		keepalive++ // it came after the node's last report, and DisconnectSilent only notices a change
 	}
 	if node != ours.node || version != ours.version {
 		err := t.exec("UPDATE agent SET node_name = nullif(?1, ''), version = nullif(?2, '') WHERE id = ?3", node, version, int64(u.ID))

@@ -26,6 +26,7 @@ func TestSetUpdates(t *testing.T) {
 	}{
 		{"keep-alive", "w1", alive("w1", 10), "w1 10 active 0 0 Wazuh v4.7.5"},
 		{"time never goes back", "w1", alive("w1", -10), "w1 0 active 0 0 Wazuh v4.7.5"},
+		{"a keep-alive always counts", "w1", agentreport.Update{IsKeepalive: true, Status: agent.Active, Node: "w1", Seen: stored}, "w1 1 active 0 0 Wazuh v4.7.5"},
 		{"disconnection", "w1", gone("w1"), "w1 0 disconnected 5 3 new"},
 		{"late keep-alive of the old node", "w1", alive("w2", 0), "w1 0 active 0 0 Wazuh v4.7.5"},
 		{"late disconnection of the old node", "w1", gone("w2"), "w1 0 active 0 0 Wazuh v4.7.5"},
