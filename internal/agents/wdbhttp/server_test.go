@@ -198,6 +198,17 @@ func TestSocket_FollowsTheRelease(t *testing.T) {
 	w.want("GET ids", "", "200 [1,2,3]")
 }
 
+func TestSocket_CanBeRestored(t *testing.T) {
+	w := serving(t, Options{})
+	w.want("GET ids", "", "200 [1,2,3]")
+	w.client.CloseIdleConnections()
+	must(t, os.Remove(w.o.Path))
+	for _, socket := range w.Sockets() {
+		must(t, socket.Renew())
+	}
+	w.want("GET ids", "", "200 [1,2,3]")
+}
+
 func TestSocket_OfAnotherProcessIsLeftAlone(t *testing.T) {
 	other, err := unixsock.Listen(filepath.Join(shortdir.New(t), "s"), 0o600, -1, -1)
 	must(t, err)
