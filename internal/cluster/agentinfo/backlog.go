@@ -20,9 +20,10 @@ const (
 	retryPause    = 2 * time.Second // between two attempts to store the backlog
 	storeBatch    = 1000            // agents that are looked up at once
 	listBytes     = 60_000          // a request to an external wazuh-db holds 64 KiB
+	maxRefusals   = 8               // rows of one list that may fail before the database counts as failing
 
-	// unknownTime is how long a state waits for its agent's row. After that the agent
-	// is taken to be removed.
+	// unknownTime is how long a complete row waits for the database to get its agent. After
+	// that the agent counts as removed.
 	unknownTime = 3 * time.Minute
 	// failureTime is how long a state waits for a database that fails.
 	failureTime = time.Hour
@@ -35,17 +36,19 @@ type backlog struct {
 	maxBytes int
 	full     logging.Recurring
 
-	mu    sync.Mutex // held while the backlog is stored, so that newer states can't overtake it
-	held  map[agent.ID]*heldState
+	mu    sync.Mutex // held while a batch is stored, so that states can't overtake each other
+	held  map[agent.ID]heldState
 	bytes int
 	tried time.Time
 }
 
 // heldState is an agent's newest complete row, and the newest update after it.
 type heldState struct {
-	row    *agentreport.Row
-	update *agentreport.Update
-	since  time.Time
+	id        agent.ID
+	row       *agentreport.Row
+	update    *agentreport.Update
+	isApplied bool      // the update is stored, and must be repeated only after the row
+	since     time.Time // arrival of the row, or without one of the update
 }
 
 func (h *heldState) size() int {
@@ -62,71 +65,142 @@ func (h *heldState) size() int {
 // store writes rows and then updates, and keeps those that it couldn't write. It returns
 // the database's first error.
 func (b *backlog) store(ctx context.Context, log *slog.Logger, rows []agentreport.Row, updates []agentreport.Update) error {
-	states := make([]heldState, 0, len(rows)+len(updates))
-	for i := range rows {
-		states = append(states, heldState{row: &rows[i]})
-	}
-	for i := range updates {
-		states = append(states, heldState{update: &updates[i]})
-	}
 	var first error
-	for batch := range slices.Chunk(states, storeBatch) {
-		batch = b.hold(log, batch, func(id agent.ID) bool { return b.held[id] != nil })
-		keep, err := b.write(ctx, batch)
-		first = cmp.Or(first, err)
-		b.hold(log, batch, func(id agent.ID) bool { return keep[id] != 0 })
+	now := time.Now()
+	for batch := range slices.Chunk(rows, storeBatch) {
+		states := make([]heldState, len(batch))
+		for i, row := range batch { // copies, so that a held state doesn't keep the upload in memory
+			states[i] = heldState{id: row.ID, row: &row, since: now}
+		}
+		first = cmp.Or(first, b.storeNew(ctx, log, states))
+	}
+	for batch := range slices.Chunk(updates, storeBatch) {
+		states := make([]heldState, len(batch))
+		for i, update := range batch {
+			states[i] = heldState{id: update.ID, update: &update, since: now}
+		}
+		first = cmp.Or(first, b.storeNew(ctx, log, states))
 	}
 	return first
 }
 
-func (h *heldState) id() agent.ID {
-	if h.row != nil {
-		return h.row.ID
+// storeNew writes states in place of the held ones. An update joins its agent's held row.
+func (b *backlog) storeNew(ctx context.Context, log *slog.Logger, states []heldState) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for i, h := range states {
+		if old := b.held[h.id]; h.row == nil && old.row != nil {
+			states[i].row, states[i].since = old.row, old.since
+		}
 	}
-	return h.update.ID
+	return b.storeLocked(ctx, log, states)
 }
 
-// write stores the states of known agents. It returns the agents whose states remain,
-// each with the time for which they should be kept, and the database's first error.
-func (b *backlog) write(ctx context.Context, states []heldState) (keep map[agent.ID]time.Duration, first error) {
-	keep = make(map[agent.ID]time.Duration)
-	check := func(err error, ids []agent.ID) {
-		if err != nil {
-			first = cmp.Or(first, err)
-			for _, id := range ids {
-				keep[id] = failureTime
+// retry stores the backlog, unless the task of another worker does that or just did.
+func (b *backlog) retry(ctx context.Context, log *slog.Logger) {
+	if !b.mu.TryLock() {
+		return
+	}
+	defer b.mu.Unlock()
+	if time.Since(b.tried) < retryPause/2 {
+		return
+	}
+	for states := range slices.Chunk(slices.Collect(maps.Values(b.held)), storeBatch) {
+		_ = b.storeLocked(ctx, log, states) // the error was logged when the states arrived
+	}
+	b.tried = time.Now()
+	if len(b.held) == 0 {
+		b.full.Recovered(log, "No agent's state waits for the database.")
+	}
+}
+
+// storeLocked writes states, holds those that should be retried, and releases the others.
+//
+// It drops an unknown agent's update unless a row precedes it. The next keep-alive repeats
+// it, and it must not reach a new agent that gets the id of a removed one.
+func (b *backlog) storeLocked(ctx context.Context, log *slog.Logger, states []heldState) error {
+	missing, failed, err := b.write(ctx, states)
+	expired := 0
+	for _, h := range states {
+		if old, ok := b.held[h.id]; ok {
+			b.bytes -= old.size()
+			delete(b.held, h.id)
+		}
+		switch age := time.Since(h.since); {
+		case failed[h.id] && age >= failureTime:
+			expired++
+		case !failed[h.id] && (!missing[h.id] || h.row == nil || age >= unknownTime):
+		case b.bytes+h.size() > b.maxBytes:
+			b.full.Fail(log, slog.LevelWarn, "Too many agents' states wait for the database; the others are lost until their agents restart.")
+		default:
+			b.held[h.id], b.bytes = h, b.bytes+h.size()
+		}
+	}
+	if expired > 0 {
+		log.Warn("The database has refused agents' states for an hour; they are lost until their agents restart.", "agents", expired)
+	}
+	return err
+}
+
+// write stores the states of known agents. It returns the unknown agents, the agents whose
+// states weren't stored, and the database's first error.
+func (b *backlog) write(ctx context.Context, states []heldState) (missing, failed map[agent.ID]bool, err error) {
+	ids := make([]agent.ID, len(states))
+	for i := range states {
+		ids[i] = states[i].id
+	}
+	unknown, err := b.sink.Missing(ctx, ids)
+	if err != nil {
+		return nil, setOf(ids), err
+	}
+	missing = setOf(unknown)
+	var rows []agentreport.Row
+	for _, h := range states {
+		if h.row != nil && !missing[h.id] {
+			rows = append(rows, *h.row)
+		}
+	}
+	failed, err = b.writeRows(ctx, rows)
+	var updates []agentreport.Update
+	var updated []*heldState
+	for i, h := range states {
+		if h.update != nil && !missing[h.id] && (!h.isApplied || !failed[h.id]) {
+			updates, updated = append(updates, *h.update), append(updated, &states[i])
+		}
+	}
+	if len(updates) == 0 {
+		return missing, failed, err
+	}
+	updateErr := b.sink.SetUpdates(ctx, updates)
+	for _, h := range updated {
+		if h.isApplied = updateErr == nil; !h.isApplied {
+			failed[h.id] = true
+		}
+	}
+	return missing, failed, cmp.Or(err, updateErr)
+}
+
+// writeRows returns the agents whose rows it couldn't store, and the first error. A database
+// stops at a row that it refuses, so the rows of a failed list are tried one by one.
+func (b *backlog) writeRows(ctx context.Context, rows []agentreport.Row) (failed map[agent.ID]bool, first error) {
+	failed = make(map[agent.ID]bool)
+	for len(rows) > 0 {
+		list := rows[:fitRows(rows)]
+		rows = rows[len(list):]
+		if b.sink.SetSyncInfo(ctx, agentreport.Join(list)) == nil {
+			continue
+		}
+		refusals := 0
+		for i, row := range list {
+			if refusals == maxRefusals {
+				failed[row.ID] = true
+			} else if err := b.sink.SetSyncInfo(ctx, agentreport.Join(list[i:i+1])); err != nil {
+				failed[row.ID], first = true, cmp.Or(first, err)
+				refusals++
 			}
 		}
 	}
-	ids := make([]agent.ID, len(states))
-	for i := range states {
-		ids[i] = states[i].id()
-	}
-	missing, err := b.sink.Missing(ctx, ids)
-	check(err, ids)
-	for _, id := range missing {
-		keep[id] = unknownTime
-	}
-	var rows []agentreport.Row
-	var updates []agentreport.Update
-	ids = ids[:0]
-	for _, h := range states {
-		if h.row != nil && keep[h.id()] == 0 {
-			rows = append(rows, *h.row)
-		}
-		if h.update != nil && keep[h.id()] == 0 {
-			updates, ids = append(updates, *h.update), append(ids, h.update.ID)
-		}
-	}
-	for len(rows) > 0 {
-		n := fitRows(rows)
-		check(b.sink.SetSyncInfo(ctx, agentreport.Join(rows[:n])), agentreport.IDs(rows[:n]))
-		rows = rows[n:]
-	}
-	if len(updates) > 0 {
-		check(b.sink.SetUpdates(ctx, updates), ids)
-	}
-	return keep, first
+	return failed, first
 }
 
 // fitRows returns how many rows fit into one list, but at least one.
@@ -139,56 +213,10 @@ func fitRows(rows []agentreport.Row) (n int) {
 	return n
 }
 
-// hold adds the states for which waits is true to the backlog, and returns the others.
-// waits runs with b.mu held.
-func (b *backlog) hold(log *slog.Logger, states []heldState, waits func(agent.ID) bool) []heldState {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return slices.DeleteFunc(states, func(h heldState) bool {
-		id := h.id()
-		if !waits(id) {
-			return false
-		}
-		next, before := &heldState{since: time.Now()}, 0
-		if old := b.held[id]; old != nil {
-			next.row, before = old.row, old.size()
-		}
-		if h.row != nil { // copies, so that the rest of the upload can be freed
-			next.row = new(*h.row)
-		} else {
-			next.update = new(*h.update)
-		}
-		if b.bytes-before+next.size() > b.maxBytes {
-			b.full.Fail(log, slog.LevelWarn, "Too many agents' states wait for the database; the others are lost until their agents restart.")
-			return true
-		}
-		b.held[id], b.bytes = next, b.bytes-before+next.size()
-		return true
-	})
-}
-
-// retry stores the backlog, unless that was tried a moment ago for another worker.
-func (b *backlog) retry(ctx context.Context, log *slog.Logger) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if len(b.held) == 0 || time.Since(b.tried) < retryPause/2 {
-		return
+func setOf(ids []agent.ID) map[agent.ID]bool {
+	set := make(map[agent.ID]bool, len(ids))
+	for _, id := range ids {
+		set[id] = true
 	}
-	for ids := range slices.Chunk(slices.Sorted(maps.Keys(b.held)), storeBatch) {
-		states := make([]heldState, len(ids))
-		for i, id := range ids {
-			states[i] = *b.held[id]
-		}
-		keep, _ := b.write(ctx, states) // the error was logged when the states arrived
-		for _, h := range states {
-			if time.Since(h.since) >= keep[h.id()] {
-				b.bytes -= h.size()
-				delete(b.held, h.id())
-			}
-		}
-	}
-	b.tried = time.Now()
-	if len(b.held) == 0 {
-		b.full.Recovered(log, "No agent's state waits for the database.")
-	}
+	return set
 }

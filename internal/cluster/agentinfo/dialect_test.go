@@ -133,6 +133,20 @@ func TestWorker_SendsTheMastersDialect(t *testing.T) {
 	}
 }
 
+func TestWorker_LooksUpLabelledAgentsUnlessTheMasterRefusesThem(t *testing.T) {
+	for version, want := range map[string]int{"4.7.0": 1, "4.7.5": 0, "4.12.0": 0, "4.13.0": 1} {
+		inBubble(t, func(t *testing.T) {
+			src, m := newSource(0), &scripted{command: cmdDone, result: storedOne, database: hasAll}
+			src.set(state{ID: 1, Labels: &[]struct{}{{}}})
+			pairtest.ConnectAs(t, version, "w1", true, m.as, pairtest.Of(NewWorker(WorkerConfig{Node: "w1", Ask: m.ask}, src).Offer))
+			synctest.Wait()
+			if m.lookups != want || src.left() != 0 {
+				t.Errorf("%s: %d lookups, %d agents pending", version, m.lookups, src.left())
+			}
+		})
+	}
+}
+
 // Agents that the master lacks don't block the others, and arrive once it has them.
 func TestExchange_AgentsThatTheMasterLacks(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -237,16 +251,49 @@ func TestMaster_KeepsWhatItCantStoreYet(t *testing.T) {
 	}
 }
 
+func TestMaster_RefusedRowAffectsOnlyItsAgent(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		dst := newSink()
+		dst.bad = func(a state) error { return map[int]error{1: errDisk}[a.ID] }
+		m := NewMaster(MasterConfig{}, dst)
+		master, upload := objectWorker(t, m)
+		upload(`{"syncreq": [{"id": 1}, {"id": 2}]}`)
+		pairtest.Quiet(failureTime / 2)
+		if got := upload(`{"syncreq_keepalive": [{"id": 1}]}`); !strings.Contains(got, errDisk.Error()) {
+			t.Errorf("the row isn't stored, but the result is %s", got)
+		}
+		pairtest.Quiet(failureTime/2 + retryPause)
+		if dst.count() != 1 || len(dst.updates) != 1 || m.backlog.bytes != 0 {
+			t.Errorf("rows %v, %d updates, %d bytes held", dst.agents, len(dst.updates), m.backlog.bytes)
+		}
+		master.Log.Want(t, "The database has refused agents' states for an hour")
+	})
+}
+
+func TestMaster_RemovedAgentsUpdateMissesItsSuccessor(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		dst := newSink()
+		dst.lacks = map[agent.ID]bool{1: true}
+		_, upload := objectWorker(t, NewMaster(MasterConfig{}, dst))
+		upload(`{"syncreq_keepalive": [{"id": 1}]}`)
+		dst.change(func() { dst.lacks = nil })
+		pairtest.Quiet(2 * retryPause)
+		if len(dst.updates) > 0 {
+			t.Errorf("updates %+v", dst.updates)
+		}
+	})
+}
+
 func TestMaster_BacklogIsBounded(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dst := newSink()
 		dst.lacks = map[agent.ID]bool{1: true, 2: true, 3: true}
 		m := NewMaster(MasterConfig{}, dst)
-		m.backlog.maxBytes = 2 * stateOverhead
+		m.backlog.maxBytes = 3 * stateOverhead
 		master, upload := objectWorker(t, m)
-		upload(`{"syncreq_keepalive": [{"id": 1}, {"id": 2}, {"id": 3}, {"id": 4}]}`)
-		if len(m.backlog.held) != 2 || len(dst.updates) != 1 {
-			t.Errorf("%d states held, updates %+v", len(m.backlog.held), dst.updates)
+		upload(`{"syncreq": [{"id": 1}, {"id": 2}, {"id": 3}, {"id": 4}]}`)
+		if len(m.backlog.held) != 2 || dst.count() != 1 {
+			t.Errorf("%d states held, %d stored", len(m.backlog.held), dst.count())
 		}
 		master.Log.Want(t, "Too many agents' states wait for the database")
 	})

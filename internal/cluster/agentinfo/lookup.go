@@ -28,6 +28,8 @@ func (c *masterLink) unknownAtMaster(ctx context.Context, log *slog.Logger, list
 	if c.s.PeerIsTestudo() || c.w.cfg.Ask == nil {
 		return nil, nil
 	}
+	// In a list, a label of an unknown agent makes its chunk fail.
+	labelsFail := !c.sendsObjects() && c.s.Release().RefusesOrphanLabels()
 	var doubtful []agent.ID
 	for _, list := range lists {
 		rows, err := agentreport.Split(list)
@@ -35,8 +37,7 @@ func (c *masterLink) unknownAtMaster(ctx context.Context, log *slog.Logger, list
 			return nil, fmt.Errorf("read the agents to be sent: %w", err)
 		}
 		for _, row := range rows {
-			// In a list, a label of an unknown agent makes its chunk fail.
-			if !c.known[row.ID] && (c.sendsObjects() || !row.HasLabels) {
+			if !c.known[row.ID] && (!labelsFail || !row.HasLabels) {
 				doubtful = append(doubtful, row.ID)
 			}
 		}

@@ -55,7 +55,7 @@ func NewMaster(cfg MasterConfig, sink Sink) *Master {
 	cfg.Bytes = cmp.Or(cfg.Bytes, 256<<20)
 	return &Master{
 		cfg: cfg, sink: sink, writing: make(chan struct{}, cmp.Or(cfg.Writing, 2)), workers: make(map[string]*workerLink),
-		backlog: backlog{sink: sink, maxBytes: maxBacklog, held: make(map[agent.ID]*heldState)},
+		backlog: backlog{sink: sink, maxBytes: maxBacklog, held: make(map[agent.ID]heldState)},
 	}
 }
 

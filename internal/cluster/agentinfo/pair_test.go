@@ -24,6 +24,8 @@ type state struct {
 	ID      int    `json:"id"`
 	Alive   int64  `json:"last_keepalive"`
 	Comment string `json:"comment,omitempty"`
+
+	Labels *[]struct{} `json:"labels,omitempty"`
 }
 
 // source is a worker's database in memory.

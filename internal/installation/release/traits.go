@@ -26,6 +26,9 @@ func (r Release) AgentSchema() int {
 // list of chunks.
 func (r Release) HasStatesObject() bool { return r.Since(4, 13, 0) }
 
+// RefusesOrphanLabels reports whether wazuh-db fails to store a label of an unknown agent.
+func (r Release) RefusesOrphanLabels() bool { return r.Since(4, 7, 4) }
+
 // HasDatabaseHTTP reports whether programs of this release use the agent database's HTTP
 // socket.
 func (r Release) HasDatabaseHTTP() bool { return r.Since(4, 13, 0) }
