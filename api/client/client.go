@@ -231,3 +231,17 @@ func (c *Client) roundTrip(r *http.Request) ([]byte, error) {
 	}
 	return body, nil
 }
+
+// Revision is the revision of a release, such as "40720" or "rc1". The API sends a number
+// before version 4.12.0, and a string since.
+type Revision string
+
+// UnmarshalJSON decodes a string or a number.
+func (r *Revision) UnmarshalJSON(data []byte) error {
+	var number json.Number
+	if json.Unmarshal(data, &number) == nil {
+		*r = Revision(number)
+		return nil
+	}
+	return json.Unmarshal(data, (*string)(r))
+}

@@ -2,6 +2,7 @@ package client
 
 import (
 	"crypto/sha256"
+	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -219,5 +220,14 @@ func TestErrors(t *testing.T) {
 	wantError(t, &Error{Code: 1, Message: "Bad", IDs: strings.Split("abcdefghijkl", "")}, "i, j and 2 more: Bad (error 1)")
 	if err := Failure(nil); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestRevision(t *testing.T) {
+	for sent, want := range map[string]Revision{`40720`: "40720", `"rc1"`: "rc1", `null`: ""} {
+		var info Info
+		if err := json.Unmarshal([]byte(`{"revision": `+sent+`}`), &info); err != nil || info.Revision != want {
+			t.Errorf("%s: got %q, %v", sent, info.Revision, err)
+		}
 	}
 }

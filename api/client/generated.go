@@ -401,9 +401,9 @@ type Info struct {
 	LicenseURL  string `json:"license_url,omitempty,omitzero"`
 
 	// Revision A number such as 40720, or from version 4.12.0 on a string such as `rc1`.
-	Revision  any    `json:"revision,omitempty,omitzero"`
-	Timestamp string `json:"timestamp,omitempty,omitzero"`
-	Title     string `json:"title,omitempty,omitzero"`
+	Revision  Revision `json:"revision,omitempty,omitzero"`
+	Timestamp string   `json:"timestamp,omitempty,omitzero"`
+	Title     string   `json:"title,omitempty,omitzero"`
 }
 
 // IngestEventsBody defines model for IngestEventsBody.

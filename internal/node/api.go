@@ -88,7 +88,7 @@ func (a *api) close() error {
 func (n *Node) requestsConfig() dapi.Config {
 	set := n.cfg.Testudo.Requests
 	return dapi.Config{
-		Node: n.cfg.Cluster.NodeName, Single: !n.cfg.DistributedAPI, Ready: n.readiness(),
+		Node: n.cfg.Cluster.NodeName, Single: !n.cfg.DistributedAPI, Alone: !n.cfg.Cluster.Present || n.cfg.Cluster.Disabled, Ready: n.readiness(),
 		Fallback: n.api.executor, Timeout: n.cfg.Intervals.Communication.TimeoutDAPIRequest, RequestBytes: int(n.cfg.Testudo.Local.MessageBytes),
 		Queue: dapi.QueueConfig{Running: set.Running, Open: set.Open}, Owed: set.Owed, AnswerBytes: int64(set.AnswerBytes),
 		Log: n.log, Metrics: n.metrics,

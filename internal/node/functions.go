@@ -26,7 +26,7 @@ func (n *Node) addFunctions() {
 	n.api.parts = []functions.Part{
 		agents, changes, n.managerFunctions(), ruleset, n.tokens,
 		moduleapi.New(moduleapi.Config{Home: n.home, Database: n.agents.queries, Agents: changes, Release: n.releases.presented}),
-		mitreapi.New(mitreapi.Config{Path: filepath.Join(n.cfg.Home, mitreFile), Techniques: ruleset.Techniques}),
+		mitreapi.New(mitreapi.Config{Path: filepath.Join(n.cfg.Home, mitreFile), Techniques: ruleset.Techniques, Release: n.releases.presented}),
 		n.scannerFunctions(changes),
 	}
 	n.api.alerts, n.api.executor, n.api.survey = n.alertStore(agents), n.executor(), survey.New(n.surveyConfig())

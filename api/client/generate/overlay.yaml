@@ -10,3 +10,6 @@ actions:
   - description: A member whose default is true needs a pointer, so that false can be sent.
     target: $.components.schemas..properties[?(@.default == true)]
     update: {x-go-type-skip-optional-pointer: false}
+  - description: The revision is a number or a string, and client.go decodes both.
+    target: $.components.schemas.Info.properties.revision
+    update: {x-go-type: Revision}

@@ -1,9 +1,12 @@
 package agentapi
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"testudo/internal/api/dapi"
+	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/release"
 )
@@ -27,6 +30,24 @@ func TestFunctionsOfLaterReleases(t *testing.T) {
 			if got := strings.ReplaceAll(string(result.Outcome{Result: r}.JSON()), " ", ""); !strings.Contains(got, c.want) {
 				t.Errorf("%T: %s %s: got %s, want %s", db, c.function, c.args, got, c.want)
 			}
+		}
+	}
+}
+
+func TestSummary_CountsOnlyReadableAgents(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
+	list := New(Config{Home: w.root, Database: Embedded{w.store}}).Functions()
+	summary := list[slices.IndexFunc(list, func(f dapi.Function) bool { return f.Name == "get_agents_summary" })]
+	for rules, want := range map[string]string{
+		`{}`: `"active":0,"disconnected":0,"never_connected":0,"pending":0},"os":{},"groups":{}`,
+		`{"agent:id:002": "allow", "agent:id:007": "allow"}`: `"active":1,"disconnected":1,"never_connected":0,"pending":0},"os":{},"groups":{"db":2,"default":2}}`,
+	} {
+		permissions, err := rbac.Parse([]byte(`{"rbac_mode": "white", "agent:read": ` + rules + `}`))
+		must(t, err)
+		r, err := summary.Run(t.Context(), &dapi.Call{Permissions: permissions}, []byte(`{}`))
+		must(t, err)
+		if got := strings.ReplaceAll(string(result.Outcome{Result: r}.JSON()), " ", ""); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", rules, got, want)
 		}
 	}
 }

@@ -92,8 +92,9 @@ func renameArgs(peer release.Release, function string, args result.Object) resul
 		if format := take("return_format"); format != nil {
 			put("raw", strings.EqualFold(string(format), `"xml"`))
 		}
-	case function == "wazuh.agent.get_file_conf":
+	case function == "wazuh.agent.get_file_conf" && string(args.Get("filename")) == `"agent.conf"`: // the peer parses all others
 		if string(take("raw")) == "true" {
+			take("type_conf")
 			put("return_format", "xml")
 		}
 	case function == "wazuh.security.update_user" && peer.HasOldArguments():

@@ -19,7 +19,9 @@ func TestTranslate(t *testing.T) {
 		{"4.8.0", "active_response.run_command", `{"command": "a", "custom": true}`, `{"command": "a"} false`},
 		{"4.9.0", "agent.get_file_conf", `{"return_format": "xml"}`, `{"raw": true} false`},
 		{"4.9.0", "agent.get_file_conf", `{"return_format": "json"}`, `{"raw": false} false`},
-		{"4.8.2", "agent.get_file_conf", `{"raw": true}`, `{"return_format": "xml"} false`},
+		{"4.8.2", "agent.get_file_conf", `{"filename": "agent.conf", "type_conf": "rcl", "raw": true}`, `{"filename": "agent.conf", "return_format": "xml"} false`},
+		{"4.8.2", "agent.get_file_conf", `{"filename": "a.txt", "raw": true}`, "get_file_conf with raw needs Wazuh 4.9.0 or later"},
+		{"4.5.4", "cluster.get_nodes_info", `{"distinct": false}`, `{} false`},
 		{"4.8.2", "agent.get_file_conf", `{"raw": false}`, `{} false`},
 		{"4.5.4", "manager.ossec_log", `{"distinct": false, "limit": 1}`, `{"limit": 1} false`},
 		{"4.5.4", "manager.ossec_log", `{"distinct": true}`, "ossec_log with distinct needs Wazuh 4.6.0 or later"},
@@ -100,7 +102,7 @@ func TestSecrets(t *testing.T) {
 			for permitted, secrets := range map[string]int{node: 8, "other": 0} {
 				answer, err := w.Ask(t.Context(), "c", ask{
 					"wazuh.manager.read_ossec_conf", `{"node_id": "` + node + `"}`, DistributedMaster,
-					`, "rbac_permissions": {"rbac_mode": "white", "cluster:read": {"node:id:*": "allow"}, "cluster:update_config": {"node:id:` + permitted + `": "allow"}}`,
+					`, "rbac_permissions": {"rbac_mode": "black", "cluster:update_config": {"node:id:*": "deny", "node:id:` + permitted + `": "allow"}}`,
 				}.JSON())
 				text := string(mustAsk(t, answer, err))
 				if code(t, answer) != 0 || strings.Count(text, "SECRET") != secrets || strings.Count(text, "visible") != 2 {

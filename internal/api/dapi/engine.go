@@ -24,6 +24,7 @@ type Config struct {
 	Ready    Readiness // tells whether the daemons that API functions need are running
 	Fallback Fallback  // runs functions that aren't in the registry; may be nil
 	Single   bool      // run every request on this node (distributed_api.enabled is false)
+	Alone    bool      // the cluster is disabled
 	// Settle returns once the master's files are replicated, or with an error if one of
 	// paths isn't. The master calls it before it answers a request that can change
 	// replicated state. It is nil in a cluster without elections.

@@ -38,10 +38,10 @@ func hidesSecrets(r *Request, node string) bool {
 	return slices.Contains(showsConfiguration, r.Function.Key()) && !r.Permissions.Allows("cluster:update_config", "node:id:"+node)
 }
 
-// maskOwn masks the secrets in a result of this node. A user who may upload the
-// configuration through /manager gets the passwords, or the upload would store the masks.
+// maskOwn masks the secrets in a result of this node. Without a cluster, the permission
+// to change the configuration is manager:update_config.
 func (e *engine) maskOwn(r *Request, res result.Result) {
-	if !hidesSecrets(r, e.cfg.Node) || r.Permissions.Allows("manager:update_config", "*:*:*") {
+	if !hidesSecrets(r, e.cfg.Node) || e.cfg.Alone && r.Permissions.Allows("manager:update_config", "*:*:*") {
 		return
 	}
 	switch res := res.(type) {

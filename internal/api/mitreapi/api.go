@@ -16,6 +16,7 @@ import (
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -32,6 +33,7 @@ type Config struct {
 	Path string // the database file, which may be missing
 	// Techniques returns the IDs of the techniques that the node's rules name.
 	Techniques func(ctx context.Context) ([]string, error)
+	Release    *release.Current // the version that the node presents; may be nil
 }
 
 // API implements the functions of the module wazuh.mitre.
@@ -79,6 +81,9 @@ func (a *API) list(ctx context.Context, k *kind, args *listArgs) (result.Result,
 		}
 	}
 	r := &result.Affected{AllMsg: k.allMsg, NoneMsg: k.noneMsg}
+	if k.name == "metadata" && a.cfg.Release.Get().CapitalisesMetadata() {
+		r.AllMsg = "MITRE Metadata information was returned"
+	}
 	var objects []result.Object
 	if _, statErr := os.Stat(a.cfg.Path); errors.Is(statErr, fs.ErrNotExist) {
 		objects, err = a.withoutDatabase(ctx, k, r)

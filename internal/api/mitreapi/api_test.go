@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
 	"testudo/internal/testkit/sqlfile"
 )
 
@@ -62,6 +63,11 @@ func TestFunctions(t *testing.T) {
 	}
 	if got, _ := ask(t, a, rbac.Permissions{}, "tactics"); got != "error 4000" {
 		t.Errorf("without the permission: %s", got)
+	}
+	for presented, want := range map[release.Release]string{release.Baseline: "MITRE Metadata", release.Newest: "MITRE metadata"} {
+		if _, got := ask(t, New(Config{Path: path, Release: release.NewCurrent(presented)}), rbac.All(), "metadata"); !strings.HasPrefix(got, want) {
+			t.Errorf("%s has the message %q", presented, got)
+		}
 	}
 }
 

@@ -37,7 +37,7 @@ const (
 var kinds = []*kind{
 	{
 		name: "metadata", table: "metadata", columns: "key value", order: "key",
-		allMsg: "MITRE Metadata information was returned", noneMsg: "No MITRE metadata information was returned",
+		allMsg: "MITRE metadata information was returned", noneMsg: "No MITRE metadata information was returned",
 	},
 	{
 		name: "references", table: "reference", columns: "id source external_id url description type", order: "id, source, url",

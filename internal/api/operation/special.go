@@ -20,6 +20,7 @@ var specials = map[string]func(*Runner, context.Context, *request) (*Answer, err
 	"GET /agents/stats/distinct":               (*Runner).distinctAgents,
 	"PUT /agents/group/{group_id}/restart":     (*Runner).restartGroup,
 	"GET /groups/{group_id}/files/{file_name}": (*Runner).groupFile,
+	"GET /overview/agents":                     (*Runner).overview,
 	"GET /cluster/ruleset/synchronization":     (*Runner).compareRulesets,
 	"GET /security/user/authenticate":          (*Runner).logIn,
 	"POST /security/user/authenticate":         (*Runner).logIn,

@@ -28,6 +28,7 @@ var calls = map[string]span{
 	"wazuh.agent.get_group_files distinct":               since460,
 	"wazuh.cdb_list.get_lists q":                         since460,
 	"wazuh.cdb_list.get_lists distinct":                  since460,
+	"wazuh.cluster.get_nodes_info distinct":              since460,
 	"wazuh.decoder.delete_decoder_file relative_dirname": since460,
 	"wazuh.decoder.get_decoder_file relative_dirname":    since460,
 	"wazuh.decoder.upload_decoder_file relative_dirname": since460,
@@ -53,6 +54,7 @@ var calls = map[string]span{
 	"wazuh.vulnerability.run_vulnerability_scan": before480,
 
 	"wazuh.manager.get_update_information":    {since: Release{4, 8, 0}},
+	"wazuh.agent.get_file_conf raw":           {since: Release{4, 9, 0}},
 	"wazuh.agent.upgrade_agents package_type": {since: Release{4, 9, 0}},
 	"wazuh.agent.check_uninstall_permission":  {since: Release{4, 10, 0}},
 	"wazuh.agent.get_agents_summary":          {since: Release{4, 13, 0}},
@@ -110,6 +112,10 @@ func (r Release) MissingValue() string {
 	}
 	return "unknown"
 }
+
+// CapitalisesMetadata reports whether the message of mitre_metadata has "Metadata" in place
+// of "metadata".
+func (r Release) CapitalisesMetadata() bool { return !r.Since(4, 9, 0) }
 
 // IsNotReadyInternal reports whether error 1017 is an internal error, and not a bad request.
 func (r Release) IsNotReadyInternal() bool { return r.Since(4, 9, 1) }
