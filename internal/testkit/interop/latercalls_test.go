@@ -177,7 +177,7 @@ func TestLaterCalls_OurWorker(t *testing.T) {
 			api.shows(admin, "PUT /manager/analysisd/reload", http.StatusOK, `"code": 1914`)
 			return
 		}
-		api.shows(admin, "GET /overview/agents", http.StatusOK, theirAPI.shows(theirAdmin, "GET /overview/agents", http.StatusOK, `"active": 2`))
+		api.shows(admin, "GET /overview/agents", http.StatusOK, `"node_name": "w1"`, `"name": "default"`, `"active": 2`, `"last_registered_agent": [{`)
 		api.shows(admin, "GET /agents/summary", http.StatusOK, `"active": 2`)
 		api.shows(admin, "GET /agents/uninstall", http.StatusOK)
 		c.waitInStep()
