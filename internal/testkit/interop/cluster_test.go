@@ -136,7 +136,10 @@ func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)
 	t.Cleanup(c.close)
 	c.explain(incompleteRuleset()...)
 	if p.releases != nil {
-		c.explain(explanation{"their master", wrongVersion, "a Testudo worker learns the version from its first refusal"})
+		c.explain(
+			explanation{"their master", wrongVersion, "a Testudo worker learns the version from its first refusal"},
+			explanation{"our worker", `Ruleset reload failed .* the analysis isn't running`, "the installation has no wazuh-analysisd"},
+		)
 	}
 	for _, f := range change {
 		f(c.settings)
