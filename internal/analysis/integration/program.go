@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -46,7 +47,7 @@ func (i *integration) run(ctx context.Context, command []string, a *forward.Aler
 		key, hook = "", ""
 	}
 	command = append(command, filepath.Join(i.home, base+".alert"), key, hook)
-	p.Args = append(command, i.lastArguments(options)...)
+	p.Args = slices.Concat(command, i.lastArguments(options))
 	return p.Run(ctx)
 }
 

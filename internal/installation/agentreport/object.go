@@ -112,7 +112,8 @@ func convertRow(s *scanner) Row {
 			s.Fail(fmt.Errorf("labels of agent %s: %w", row.ID, err))
 		}
 	}
-	row.JSON = append(text, "]}"...)
+	text = append(text, "]}"...)
+	row.JSON = text
 	return row
 }
 

@@ -56,7 +56,7 @@ var laterCodes = map[Code]definition{
 	FileHandling:       {ClassInternal, "Error during file handling", ""},
 	ProxyServerTimeout: {ClassProxy, "Server status check timed out after adding new servers", ""},
 	ProxyConfig:        {ClassProxy, "User configuration is not valid", "Correct <haproxy_helper> in etc/ossec.conf."},
-	ProxyInit:          {ClassProxy, "Could not initialize Proxy API", ""},
+	ProxyInit:          {ClassProxy, "Could not initialize Proxy API", ""}, //nolint:misspell // Wazuh's spelling
 	ProxyUnreachable:   {ClassProxy, "Could not connect to the HAProxy dataplane API", "Check <haproxy_address> and <haproxy_port>."},
 	ProxyRefused:       {ClassProxy, "Could not connect to HAProxy", ""},
 	ProxyCredentials:   {ClassProxy, "Invalid credentials for the Proxy API", "Check <haproxy_user> and <haproxy_password>."},
