@@ -12,6 +12,7 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
 )
 
 // fakeDatabase records requests and answers them from a table.
@@ -212,9 +213,15 @@ func TestDecode_LongTextsAreShortened(t *testing.T) {
 }
 
 func TestDecode_InodesAsStrings(t *testing.T) {
-	got := decode(t, &fakeDatabase{}, defaults, changeOf(`"path":"/a","type":"modified","changed_attributes":["inode"],`+
-		`"attributes":{"type":"file","inode":"18446744073709551615"},"old_attributes":{"inode":"7"}`))
-	if !strings.Contains(got.Fields, "inode=18446744073709551615; inode_before=7") || !strings.Contains(got.Full, "Old inode was: '7'") {
-		t.Errorf("%+v", got)
+	for r, want := range map[release.Release]bool{release.Baseline: false, release.Newest: true} {
+		e := newEvent(t, changeOf(`"path":"/a","type":"modified","changed_attributes":["inode"],`+
+			`"attributes":{"type":"file","inode":"18446744073709551615"},"old_attributes":{"inode":"7"}`))
+		d := New(module.Env{Database: &fakeDatabase{}, Release: release.NewCurrent(r)}, defaults)
+		if _, err := d.Decode(t.Context(), e); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Contains(e.Full, "Old inode was: '7', now it is '18446744073709551615'"); got != want {
+			t.Errorf("as %v, the log is %q", r, e.Full)
+		}
 	}
 }

@@ -223,13 +223,11 @@ func (d *Decoder) set(s source, v cjson.Value) {
 	switch {
 	case s.isNumber && v.IsNumber():
 		d.fields.Set(s.field, d.number(v))
-	case v.IsString() && (!s.isNumber || isInode(s.field)):
+	case v.IsString() && (!s.isNumber || isInode(s.field) && d.release.Get().ReadsInodeStrings()):
 		d.fields.Set(s.field, v.Text())
 	}
 }
 
-// isInode reports whether a field holds an inode. Since Wazuh 4.13 agents send inodes as
-// strings, which keep all 64 bits.
 func isInode(field event.FIMField) bool {
 	return field == event.FIMInode || field == event.FIMInode.Before()
 }
