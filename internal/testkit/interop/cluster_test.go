@@ -177,6 +177,9 @@ func (c *cluster) add(m impl, role, name, dir string) *node {
 	n := &node{impl: m, role: role, name: name, home: filepath.Join(c.dir, dir), dbMode: c.dbMode, cluster: c}
 	n.programs = c.plan.reference(c.t, len(c.made))
 	c.made = append(c.made, n)
+	if m == theirs && role == worker {
+		c.explain(explanation{"their master", `\[Worker ` + name + `\] .*'syn_wgc_e'': time data 'n/a'`, "a real worker can be too fast for a real master"})
+	}
 	var err error
 	switch {
 	case n.isExternal(), n.isInstalled():

@@ -169,6 +169,7 @@ func (k *agentSet) differAt(w *node, m, got *tables) string {
 func (n *node) overlookRelease(atMaster, own row) {
 	if !n.release().Since(4, 6, 0) {
 		delete(atMaster, "status_code") // the column is younger
+		delete(own, "status_code")
 	}
 	if !n.release().HasStatesObject() {
 		return
