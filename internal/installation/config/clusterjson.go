@@ -1,10 +1,12 @@
 package config
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"testudo/internal/installation/fault"
@@ -21,6 +23,38 @@ func (r *report) readClusterJSON(c *Config, overlay bool) {
 		return
 	}
 	r.clusterJSON(c, data, overlay)
+}
+
+// importedJSON matches the copies of cluster.json that Wazuh's cluster daemon reads: in the
+// installed package, or in an egg before 4.8.
+var importedJSON = []string{
+	"framework/python/lib/python3.*/site-packages/wazuh/core/cluster/cluster.json",
+	"framework/python/lib/python3.*/site-packages/wazuh-*.egg/wazuh/core/cluster/cluster.json",
+}
+
+// compareImportedJSON warns if r.file equals none of the copies that Wazuh's cluster daemon
+// reads, unless the operator has settings in OwnJSONPath already.
+func (r *report) compareImportedJSON(home string) {
+	installed, err := readSmall(r.file)
+	if _, ownErr := os.Stat(filepath.Join(home, OwnJSONPath)); err != nil || ownErr == nil {
+		return
+	}
+	differing := ""
+	for _, pattern := range importedJSON {
+		names, _ := fs.Glob(os.DirFS(home), pattern) // the patterns are valid
+		for _, name := range names {
+			switch imported, err := readSmall(filepath.Join(home, name)); {
+			case err != nil:
+			case bytes.Equal(imported, installed):
+				return
+			default:
+				differing = name
+			}
+		}
+	}
+	if differing != "" {
+		r.warnf(0, "", "Wazuh's cluster daemon reads %s, which differs from this file; put the changes that you need into %s", differing, OwnJSONPath)
+	}
 }
 
 func (r *report) clusterJSON(c *Config, data []byte, overlay bool) {

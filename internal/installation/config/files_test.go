@@ -270,3 +270,29 @@ func TestClusterJSON_KeepAliveLongerThanAllowed(t *testing.T) {
 		t.Errorf("problems (-want +got):\n%s", diff)
 	}
 }
+
+func TestLoad_WarnsOfChangesInTheImportedJSON(t *testing.T) {
+	const (
+		packages = "framework/python/lib/python3.10/site-packages/"
+		imported = "wazuh/core/cluster/cluster.json"
+		changed  = `{"intervals": {"worker": {"sync_integrity": 5}}}`
+	)
+	tests := []struct {
+		name  string
+		files map[string]string
+		warns bool
+	}{
+		{"equal", map[string]string{packages + imported: "{}"}, false},
+		{"changed", map[string]string{packages + imported: changed}, true},
+		{"changed in an egg", map[string]string{packages + "wazuh-4.7.5-py3.9.egg/" + imported: changed}, true},
+		{"changes taken over", map[string]string{packages + imported: changed, OwnJSONPath: changed}, false},
+	}
+	for _, tt := range tests {
+		tt.files[InstalledJSONPath] = "{}"
+		home := writeHome(t, tt.files)
+		_, problems := Load(LoadOptions{Home: home})
+		if got := lines(home, problems); strings.Contains(got, "differs from this file") != tt.warns {
+			t.Errorf("%s: %s", tt.name, got)
+		}
+	}
+}

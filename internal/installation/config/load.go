@@ -70,6 +70,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	settings.readSettings(c) // read this first: it decides which services the node runs itself
 	c.findRelease()
 	installed.readClusterJSON(c, false)
+	installed.compareImportedJSON(o.Home)
 	own.readClusterJSON(c, true)
 	if lines := conf.readClusterFile(c, o.ConfText); lines != nil {
 		conf.check(c, lines)
