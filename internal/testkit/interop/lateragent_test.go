@@ -72,9 +72,13 @@ func TestLaterAgent_Reload(t *testing.T) {
 
 		c.master.write(shared+"default/agent.conf", "<agent_config>\n<labels><label key=\"site\">reloaded</label></labels>\n</agent_config>\n")
 		a.settle(3, "default", w)
+		labelled := c.master
+		if w.impl == theirs { // it may never report them (docs/protocol/interop.md#limits-of-mixed-clusters)
+			labelled = w
+		}
 		wait(t, waitTimeout, func() string {
-			if labels := c.master.exec("global get-labels 1"); !strings.Contains(labels, "reloaded") {
-				return "the master has the labels " + labels
+			if labels := labelled.exec("global get-labels 1"); !strings.Contains(labels, "reloaded") {
+				return labelled.String() + " has the labels " + labels
 			}
 			return ""
 		})

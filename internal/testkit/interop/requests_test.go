@@ -204,7 +204,8 @@ func requestsForAgents(c *cluster) []requestCase {
 	names := c.names()
 	const wazuhAgent = "wazuh.agent"
 	ask := func(function, kind string, args map[string]any) request {
-		return request{module: wazuhAgent, function: function, kind: kind, args: args, nodes: names}
+		async := strings.HasPrefix(function, "restart_") && c.master.release().HasAsyncAgentCalls()
+		return request{module: wazuhAgent, function: function, kind: kind, args: args, nodes: names, async: async}
 	}
 	list := []string{"009", "001", "002", "003", "099", "004", "005", "006", "007", "008"}
 	overview := ask("Agent.get_agents_overview", masterNode, map[string]any{"filters": map[string]any{"status": "active"}, "select": []string{"id", "node_name", "status"}})
