@@ -72,7 +72,7 @@ func (n *node) embed(embedded bool) {
 	if embedded {
 		who, n.dbMode = "embedded", ""
 	}
-	settings := "metrics:\n  address: \"\"\nservices:\n  execd: external\n  agentdb: " + who + "\n"
+	settings := "metrics:\n  address: \"\"\nservices:\n  execd: external\n  listener: external\n  agentdb: " + who + "\n"
 	if err := os.WriteFile(filepath.Join(n.home, "etc/testudo.yaml"), []byte(settings), 0o640); err != nil {
 		n.cluster.t.Fatal(err)
 	}
