@@ -81,7 +81,7 @@ func (e *External) fetchInfo(ctx context.Context, maxAgents int) (left bool, err
 func (e *External) dropPartialLocked(page []byte) []byte {
 	rows, err := agentreport.Split(page)
 	if err != nil {
-		return page // the master reports what is wrong with it
+		return page // the master reports the malformed page
 	}
 	before := len(e.partial)
 	rows = slices.DeleteFunc(rows, func(row agentreport.Row) bool {

@@ -77,7 +77,7 @@ func (e *engine) relay(ctx context.Context, client, node string, request []byte,
 	r, err := DecodeRequest(request, e.cfg.RequestBytes)
 	if err == nil {
 		answer, err = l.call(ctx, local, r, request, &record.Hops[0].ID)
-	} else { // the node may understand more than we do, or else says what is wrong
+	} else { // the peer may be able to decode the request; otherwise it returns the error
 		answer, err = l.ask(ctx, local, request, &record.Hops[0].ID)
 	}
 	e.recordRelayed(record, answer, err)

@@ -114,7 +114,7 @@ func (b *backlog) retry(ctx context.Context, log *slog.Logger) {
 	}
 }
 
-// storeLocked writes states, holds those that should be retried, and releases the others.
+// storeLocked writes states to the database. Only states that need a retry stay in the backlog.
 //
 // It drops an unknown agent's update unless a row precedes it. The next keep-alive repeats
 // it, and it must not reach a new agent that gets the id of a removed one.

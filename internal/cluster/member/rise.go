@@ -104,7 +104,7 @@ type Rise struct {
 	At     time.Time       `json:"at,omitzero"` // zero if only the operator can make it
 }
 
-// Describe says what will happen and what the operator can do, each in lower case and
+// Describe returns the pending change and the operator's options, each in lower case and
 // without a full stop.
 func (r Rise) Describe() (text, remedy string) {
 	if r.At.IsZero() {

@@ -33,7 +33,7 @@ func (c *Current) Get() Release {
 	return Baseline
 }
 
-// Set replaces the release, and notifies those who wait for a change.
+// Set replaces the release, and closes the channels from Changed if it differs.
 func (c *Current) Set(r Release) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

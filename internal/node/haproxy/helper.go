@@ -146,7 +146,7 @@ func (h *Helper) report(next *Status, err error) {
 	h.failures.Fail(h.Log, slog.LevelWarn, "HAProxy may not follow the cluster; "+remedy+".", slog.String("error", next.Problem))
 }
 
-// round compares HAProxy with the cluster once, and stores what it saw in seen.
+// round compares HAProxy with the cluster once, and records the observed state in seen.
 func (h *Helper) round(ctx context.Context, first bool, seen *Status) error {
 	c, err := connect(ctx, &h.Config)
 	if err != nil {

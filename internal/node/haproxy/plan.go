@@ -88,8 +88,8 @@ type batch struct {
 // or takes none. Those agents come last, so that HAProxy fills the emptiest servers.
 // Agents of a node to which HAProxy had no connections are left alone.
 //
-// The server of the master, self, is never the only ready one: if the master died, nobody
-// would make the others ready. Its spare has just been filled, and so attracts few agents.
+// The server of the master, self, is never the only ready one: if the master died, the other
+// servers would stay drained. Its spare has just been filled, and so attracts few agents.
 func planMigration(before, after []Server, agents map[string][]string, self string, tolerance float64) (batches []batch) {
 	after = slices.Clone(after)
 	for i, s := range after {
