@@ -4,6 +4,7 @@ import (
 	"testudo/internal/cluster/session"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/proxy"
 )
 
 func (n *Node) sessionConfig(uploadBytes int64) session.Config {
@@ -19,6 +20,11 @@ func (n *Node) sessionConfig(uploadBytes int64) session.Config {
 			QueueBytes: int64(l.QueueBytes), TokenAge: l.TokenAge,
 		},
 	}
+}
+
+// proxyGate returns the reader of PROXY headers for the named port.
+func (n *Node) proxyGate(port string) *proxy.Gate {
+	return &proxy.Gate{Port: port, Trusted: n.cfg.Testudo.TrustedProxies, Metrics: n.metrics, Log: n.log}
 }
 
 // bytesPerFile is a generous estimate of the size of one entry in the file list that a

@@ -32,6 +32,7 @@ import (
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/node/failover"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sdnotify"
@@ -70,6 +71,7 @@ type Node struct {
 	tag      logging.TagVar // of log; follows the role
 	metrics  *status.Registry
 	board    *status.Board
+	budget   *descriptors.Budget
 	home     confine.Dir
 	tree     *filetree.Tree
 	states   *filestate.Store
@@ -114,6 +116,7 @@ func New(ctx context.Context, o Options) (n *Node, err error) {
 	n.setMaster(cfg.Cluster.Role != config.Worker)
 	n.log = o.Log.With(n.tag.Attr())
 	n.group, n.runRoles = lifecycle.New(n.log), n.runChosenRoles
+	n.budget = descriptors.New(descriptors.Limit(), n.board, n.log)
 	defer func() {
 		if err != nil {
 			n.Close()

@@ -28,6 +28,7 @@ func (n *Node) publish() {
 	if n.upgrader != nil {
 		status.Publish(r, "agent_upgrades", n.upgrader.Status)
 	}
+	status.Publish(r, "descriptors", n.budget.Status)
 	status.Publish(r, "conditions", n.board.All)
 }
 
@@ -43,6 +44,7 @@ func optionalTime(t time.Time) *time.Time {
 // without it.
 func (n *Node) addOps(ctx context.Context) {
 	n.group.Add("gauges", n.updateGauges)
+	n.group.Add("descriptors", n.budget.Run)
 	n.group.Add("survey", n.api.survey.Run)
 	n.publish()
 	address := n.cfg.Testudo.Metrics.Address

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"math"
+	"net/netip"
 	"strconv"
 	"time"
 )
@@ -30,6 +31,8 @@ func (f *field) set(c *Config, n *node, numericSeconds bool) error {
 	switch at := f.at(c).(type) {
 	case *string:
 		return f.setText(at, n)
+	case *[]netip.Prefix:
+		return setNetworks(at, n)
 	case *bool:
 		// numericSeconds is set when reading cluster.json. There, accept only JSON
 		// booleans, because Wazuh would treat any string as true, even "no".
@@ -179,6 +182,8 @@ func show(at any) string {
 	switch v := at.(type) {
 	case *string:
 		return strconv.Quote(*v)
+	case *[]netip.Prefix:
+		return showNetworks(*v)
 	case *bool:
 		return strconv.FormatBool(*v)
 	case *int:

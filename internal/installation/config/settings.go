@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"math"
+	"net/netip"
 	"regexp"
 	"strconv"
 	"time"
@@ -33,6 +34,8 @@ type Settings struct {
 	Retention     RetentionSettings
 	Agentless     AgentlessSettings
 	Users         UserSettings
+
+	TrustedProxies []netip.Prefix // the load balancers that may name a client's address
 }
 
 // UserSettings is the "users" section of testudo.yaml.

@@ -1,0 +1,200 @@
+// Package descriptors divides the process's limit of open files, so that connections never
+// take the descriptors that the node needs for its own work (docs/listener.md#open-files).
+//
+// The node keeps a reserve. Each server claims a fixed share of the remainder, and the
+// agents get the rest. No server can use another's share, so none can starve another.
+package descriptors
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+// Size is the largest part of the descriptors that a server may claim, as a divisor.
+type Size int
+
+// The sizes of shares.
+const (
+	Large  Size = 8   // syslog ports and the agents' databases
+	Medium Size = 16  // other ports, and local sockets that daemons stay connected to
+	Small  Size = 128 // other local sockets
+)
+
+const (
+	// The node keeps minReserve descriptors, and one in reserveShare, for its files, its
+	// outgoing connections and its child processes.
+	minReserve   = 96
+	reserveShare = 32
+	// minShare lets a server work under any limit.
+	minShare = 2
+
+	// Condition is raised while connections are refused for lack of descriptors.
+	Condition = "descriptors-short"
+	remedy    = "Raise the limit of open files (LimitNOFILE in the service, or 'ulimit -n' before starting), and restart the node."
+	quietTime = 10 * time.Minute // without a refusal, after which the condition ends
+)
+
+// Limit returns the process's limit of open files.
+func Limit() int {
+	var l syscall.Rlimit
+	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &l) != nil {
+		return math.MaxInt32
+	}
+	return int(min(l.Cur, math.MaxInt32))
+}
+
+// Budget divides a number of descriptors. It is safe for concurrent use. A nil *Budget
+// grants every claim.
+type Budget struct {
+	limit, usable int
+	board         *status.Board
+	log           *slog.Logger
+	agents        *Share
+
+	mu     sync.Mutex
+	shares map[string]*Share
+}
+
+// Share is the number of descriptors that one server may use.
+type Share struct {
+	budget  *Budget
+	name    string
+	wanted  int
+	limit   atomic.Int64
+	refused atomic.Uint64
+	last    time.Time // of the latest refusal; guarded by budget.mu
+	lines   logging.Refusals
+}
+
+// New returns a budget for a process that may have limit files open.
+func New(limit int, board *status.Board, log *slog.Logger) *Budget {
+	b := &Budget{limit: limit, usable: max(limit-minReserve-limit/reserveShare, limit/2), board: board, log: log}
+	b.agents = b.newShare("agents", math.MaxInt32, b.usable)
+	b.shares = map[string]*Share{b.agents.name: b.agents}
+	return b
+}
+
+func (b *Budget) newShare(name string, wanted, limit int) *Share {
+	s := &Share{budget: b, name: name, wanted: wanted}
+	s.limit.Store(int64(limit))
+	return s
+}
+
+// Claim returns the share of a server that wants up to wanted descriptors. name identifies
+// the server in metrics and in the log. A later claim of that name gets the same share.
+func (b *Budget) Claim(name string, size Size, wanted int) *Share {
+	if b == nil {
+		return b.newShare(name, wanted, wanted)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.shares[name] == nil {
+		limit := min(wanted, max(min(b.usable/int(size), b.agents.Limit()/4), minShare))
+		b.shares[name] = b.newShare(name, wanted, limit)
+		b.agents.limit.Add(-int64(limit))
+	}
+	return b.shares[name]
+}
+
+// Agents returns the share of the agents' port: all that isn't claimed. It shrinks with
+// each claim.
+func (b *Budget) Agents() *Share {
+	if b == nil {
+		return b.newShare("agents", math.MaxInt32, math.MaxInt32)
+	}
+	return b.agents
+}
+
+// Limit returns how many descriptors the server may use.
+func (s *Share) Limit() int { return int(s.limit.Load()) }
+
+// Refused reports that the server was at its limit, and has refused or closed a connection
+// from the given host. If more descriptors would have helped, Refused counts it, logs it and
+// raises the condition.
+func (s *Share) Refused(host string) {
+	b := s.budget
+	if s.Limit() >= s.wanted {
+		return
+	}
+	s.refused.Add(1)
+	s.lines.Log(b.log, slog.LevelWarn, "Too few file descriptors; closed a connection from "+host+". "+remedy,
+		slog.String("server", s.name), slog.Int("connections", s.Limit()), slog.Int("open_files", b.limit))
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	before := s.last
+	if s.last = time.Now(); s.last.Sub(before) >= quietTime {
+		b.updateLocked()
+	}
+}
+
+// updateLocked raises or clears the condition.
+func (b *Budget) updateLocked() {
+	var full []string
+	for _, name := range slices.Sorted(maps.Keys(b.shares)) {
+		if s := b.shares[name]; time.Since(s.last) < quietTime {
+			full = append(full, fmt.Sprintf("%s (at most %d)", name, s.Limit()))
+		}
+	}
+	if full == nil {
+		b.board.Clear(Condition)
+		return
+	}
+	b.board.Raise(Condition, status.Warning,
+		fmt.Sprintf("The node may open only %d files, and has refused connections: %s.", b.limit, strings.Join(full, ", ")), remedy)
+}
+
+// Run clears the condition ten minutes after the last refusal, until ctx ends.
+func (b *Budget) Run(ctx context.Context) error {
+	tick := time.NewTicker(time.Minute)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tick.C:
+		}
+		b.mu.Lock()
+		b.updateLocked()
+		b.mu.Unlock()
+	}
+}
+
+// Status holds the shares by name.
+type Status map[string]ShareStatus
+
+// ShareStatus describes one share.
+type ShareStatus struct {
+	Limit   int    `json:"limit"`
+	Refused uint64 `json:"refused"`
+}
+
+// Status returns a snapshot of the shares.
+func (b *Budget) Status() Status {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	all := make(Status, len(b.shares))
+	for name, s := range b.shares {
+		all[name] = ShareStatus{s.Limit(), s.refused.Load()}
+	}
+	return all
+}
+
+// Measure implements status.Measurer.
+func (all Status) Measure(m status.Samples) {
+	for name, s := range all {
+		m.Gauge("descriptors_share", "File descriptors that a server may use.", float64(s.Limit), "server", name)
+		m.Counter("descriptors_refused_total", "Connections refused or closed for lack of file descriptors.", float64(s.Refused), "server", name)
+	}
+}
