@@ -2,10 +2,12 @@ package cli
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 
 	"testudo/internal/analysis/rule"
 	"testudo/internal/analysis/ruletest"
+	"testudo/internal/installation/home"
 )
 
 // rulesetCoverageCmd lists the rules that have no test.
@@ -52,7 +54,12 @@ func (c *rulesetCoverageCmd) Run(e *env) error {
 	}
 	report := &coverageReport{Untested: []untestedRule{}, FailedCases: tests.Failed, Errors: tests.Errors, loaded: tests.rules != nil}
 	if report.loaded {
-		report.count(tests.rules.Rules, tests.Cases, func(file string) bool { return c.All || w.Selected(file) })
+		report.count(tests.rules.Rules, tests.Cases, func(file string) bool {
+			if len(c.Paths) == 0 && filepath.Base(file) == filepath.Base(home.ExampleRules) {
+				return false // the examples come without tests, which would fail once they are deleted
+			}
+			return c.All || w.Selected(file)
+		})
 		report.OK = len(report.Errors) == 0 && 100*float64(report.Tested) >= c.Min*float64(report.Rules)
 	}
 	return c.report(e, report, report.OK)

@@ -172,7 +172,7 @@ func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 	w2, _ := s.start(s.home("w2", config.Worker))
 	s.awaitSameGroups(m, w1, w2)
 
-	s.edit(filepath.Join(m.cfg.Home, "etc/rules/local_rules.xml"))
+	s.edit(filepath.Join(m.cfg.Home, "etc/rules/example_rules.xml"))
 	s.edit(filepath.Join(m.cfg.Home, "etc/shared/g1/agent.conf"))
 	leave()
 	leave = s.connect(keys[1], w2, m)

@@ -5,12 +5,15 @@ package ruleset
 import (
 	"errors"
 	"fmt"
+	"path"
+	"slices"
 
 	"testudo/internal/analysis/decoder"
 	"testudo/internal/analysis/list"
 	"testudo/internal/analysis/match"
 	"testudo/internal/analysis/rule"
 	"testudo/internal/analysis/rulexml"
+	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/release"
 )
 
@@ -171,6 +174,16 @@ func (l *loading) rules(decoders *decoder.Set, lists map[string]*list.List) (*ru
 	return loader.Tree(), nil
 }
 
+// isEmptiedExample reports whether f is an example file without a rule or decoder. Any
+// other such file is refused, because it has probably lost its content by accident.
+func (f File) isEmptiedExample() bool {
+	if name := path.Base(f.Name); name != path.Base(homes.ExampleRules) && name != path.Base(homes.ExampleDecoders) {
+		return false
+	}
+	roots, err := rulexml.Parse(f.Name, f.Text)
+	return err == nil && !slices.ContainsFunc(roots, func(e *rulexml.Element) bool { return len(e.Children) > 0 })
+}
+
 // loader is the common interface of decoder.Loader and rule.Loader.
 type loader interface {
 	Read(name string, text []byte) (accepted bool)
@@ -184,6 +197,9 @@ func (l *loading) readAll(kind string, files []File, to loader) error {
 		switch {
 		case f.Err != nil:
 			l.problems = append(l.problems, f.unreadable())
+		case f.isEmptiedExample():
+			l.problems = append(l.problems, &Problem{File: f.Name, Line: 1, Warning: true, OwnText: true,
+				Text: "The file has no " + kind + " and is skipped. Delete it, because a Wazuh node may refuse it."})
 		case !to.Read(f.Name, f.Text):
 			l.problems = append(l.problems, to.Problems()...)
 			return fmt.Errorf("%w: %s file %s", ErrRefused, kind, f.Name)

@@ -28,7 +28,6 @@ func shipped(t *testing.T) (*workspace.Workspace, *ruleset.Ruleset) {
 	w, err := workspace.Open(dir, ruleset.Settings{
 		DecoderDirs: []ruleset.Dir{{Path: "ruleset/decoders"}, {Path: "etc/decoders"}},
 		RuleDirs:    []ruleset.Dir{{Path: "ruleset/rules"}, {Path: "etc/rules"}},
-		Lists:       []string{"etc/lists/backup-critical"},
 	}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -89,7 +88,9 @@ func TestShipped_EveryRuleHasAPassingCase(t *testing.T) {
 		}
 	}
 	for _, r := range ruletest.Untested(rules.Rules, results) {
-		t.Errorf("rule %d has no test", r.ID)
+		if !strings.HasSuffix(r.File, home.ExampleRules) {
+			t.Errorf("rule %d has no test", r.ID)
+		}
 	}
 }
 

@@ -52,7 +52,7 @@ func TestPage_OnARealCluster(t *testing.T) {
 		await(v, "/", "worker2 is down.").expect(200, "mine.xml has an error in line 3", "worker2 Worker Down", "Never connected")
 		v.get("/page/nodes/worker1").expect(200, "Testudo", "Free disk", "Check of files", "Latest warnings and errors", "!can’t be read")
 		v.get("/page/nodes/worker2").expect(200, "testudo ctl forget worker2", "What the master logged", "!can’t be read")
-		v.get("/page/rules").expect(200, "3 <descr>x</descr>Invalid option 'descr'", "local_rules.xml", "worker1 Loaded")
+		v.get("/page/rules").expect(200, "3 <descr>x</descr>Invalid option 'descr'", "example_rules.xml", "worker1 Loaded")
 		v.get("/page/groups?q=defa").expect(200, "default no agents agent.conf")
 	}
 

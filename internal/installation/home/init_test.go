@@ -70,8 +70,7 @@ func TestInit_CompleteHome(t *testing.T) {
 		"var/": 0o750, "var/multigroups/": 0o770, "var/run/": 0o770,
 		"etc/client.keys": 0o640, "etc/ossec.conf": 0o660, "etc/testudo.yaml": 0o660,
 		"etc/internal_options.conf": 0o640, "etc/local_internal_options.conf": 0o640,
-		"etc/decoders/local_decoder.xml": 0o660, "etc/lists/backup-critical": 0o660,
-		"etc/rules/local_rules.xml": 0o660, "etc/rules/local_rules.ini": 0o660, "etc/shared/default/agent.conf": 0o660,
+		ExampleDecoders: 0o660, ExampleRules: 0o660, "etc/shared/default/agent.conf": 0o660,
 		"etc/sslmanager.cert": 0o640, "etc/sslmanager.key": 0o640,
 	}
 	for _, name := range shippedNames(t) {
@@ -331,7 +330,7 @@ func TestInit_NeverOverwrites(t *testing.T) {
 	if diff := cmp.Diff(wantCreated, report.Created); diff != "" {
 		t.Errorf("created (-want +got):\n%s", diff)
 	}
-	if report.Key != "" || len(report.Kept) != 10 || report.Fingerprint != "" {
+	if report.Key != "" || len(report.Kept) != 6 || report.Fingerprint != "" {
 		t.Errorf("report: %+v", report)
 	}
 	if text, err := os.ReadFile(rules); err != nil || string(text) != "mine" {
@@ -404,7 +403,11 @@ func TestInit_FollowsLinkToAnotherDisk(t *testing.T) {
 }
 
 func TestInit_StarterFilesAreSynchronisedAndWellFormed(t *testing.T) {
-	files, err := Spec{}.files()
+	spec, _, err := masterSpec().complete()
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := spec.files()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -420,8 +423,8 @@ func TestInit_StarterFilesAreSynchronisedAndWellFormed(t *testing.T) {
 			}
 		}
 	}
-	if synchronised != 6 {
-		t.Errorf("%d starter files are synchronised, want 6", synchronised)
+	if synchronised != 4 {
+		t.Errorf("%d starter files are synchronised, want 4", synchronised)
 	}
 }
 

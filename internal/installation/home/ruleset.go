@@ -10,6 +10,13 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
+// The examples in a new installation. Each file loads without the other one, and neither
+// takes a file name or rule id that guides give to users' own rules.
+const (
+	ExampleDecoders = "etc/decoders/example_decoder.xml"
+	ExampleRules    = "etc/rules/example_rules.xml"
+)
+
 // rulesetDirs returns the directories of the shipped decoders and rules.
 func rulesetDirs() []string { return []string{"ruleset/decoders", "ruleset/rules"} }
 

@@ -147,14 +147,13 @@ func (s Spec) files() ([]starterFile, error) {
 	files := []starterFile{
 		{config.OptionsPath, 0o640, false, nil},
 		{config.LocalOptionsPath, 0o640, false, nil},
-		{"etc/decoders/local_decoder.xml", 0o660, true, nil},
-		{"etc/lists/backup-critical", 0o660, true, nil},
-		{"etc/rules/local_rules.ini", 0o660, true, nil},
-		{"etc/rules/local_rules.xml", 0o660, true, nil},
 		{"etc/shared/default/agent.conf", 0o660, true, nil},
 		{KeysPath, 0o640, true, []byte{}},
 		{config.SettingsPath, 0o660, false, settings},
 		{config.ConfPath, 0o660, false, conf},
+	}
+	if s.Role != "" { // in an existing installation the examples could hide its own rules
+		files = slices.Insert(files, 0, starterFile{ExampleDecoders, 0o660, true, nil}, starterFile{ExampleRules, 0o660, true, nil})
 	}
 	if s.MastersKey != "" {
 		files = slices.Insert(files, 0, starterFile{MastersKeyPath, 0o640, false, []byte(s.MastersKey.Reveal() + "\n")})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
 )
 
 // FixtureOptions configures StartFixture.
@@ -75,11 +76,17 @@ func (n *Node) copyRuleset(dir string) {
 			t.Fatal(err)
 		}
 	}
-	n.Replace(config.ConfPath, "<list>etc/lists/backup-critical</list>", `<rule_exclude>0215-policy_rules.xml</rule_exclude>
+	n.Replace(config.ConfPath, "<rule_dir>ruleset/rules</rule_dir>", `<rule_dir>ruleset/rules</rule_dir>
+    <rule_exclude>0215-policy_rules.xml</rule_exclude>
     <list>etc/lists/audit-keys</list>
     <list>etc/lists/amazon/aws-eventnames</list>
     <list>etc/lists/security-eventchannel</list>`)
-	n.Replace("etc/rules/local_rules.xml", `<list field="job" lookup="match_key">etc/lists/backup-critical</list>`, `<field name="job">payroll</field>`)
+	// Clients expect the examples under the names that they have in a Wazuh installation.
+	for from, to := range map[string]string{home.ExampleRules: "etc/rules/local_rules.xml", home.ExampleDecoders: "etc/decoders/local_decoder.xml"} {
+		if err := os.Rename(n.Path(from), n.Path(to)); err != nil {
+			t.Fatal(err)
+		}
+	}
 	n.Replace(config.ConfPath, "</ruleset>", "  <decoder_dir>etc/decoders/subdir</decoder_dir>\n    <rule_dir>etc/rules/subdir</rule_dir>\n  </ruleset>")
 	for _, name := range []string{"etc/decoders/subdir", "etc/rules/subdir"} {
 		if err := os.Mkdir(n.Path(name), 0o750); err != nil {

@@ -1,8 +1,8 @@
 <!--
-  Decoders of this cluster. Edit them on the master: every worker has the change
-  a moment later.
+  An example, which you can change or delete. Put your own decoders into another
+  file of this directory, such as local_decoder.xml, on the master.
 
-  The example decodes lines such as
+  It decodes lines such as
 
     Nov 22 03:10:44 db1 backup-job[812]: job payroll on db1: failed after 35 s
 -->
