@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,6 +34,20 @@ type candidate struct {
 	// too late by the time that the message has travelled.
 	origin   enrolment.Origin
 	replaces []string // see enrolment.Arguments.Replaces
+}
+
+// isFromThisMachine reports whether the agent asks from the master's own machine. Such an
+// agent may take the master's host name, which is its default name.
+func (w *candidate) isFromThisMachine() bool {
+	from := net.ParseIP(w.from)
+	if !w.fromPort || from == nil {
+		return false
+	}
+	own, _ := net.InterfaceAddrs() // after an error, only loopback counts
+	return from.IsLoopback() || slices.ContainsFunc(own, func(a net.Addr) bool {
+		network, ok := a.(*net.IPNet)
+		return ok && network.IP.Equal(from)
+	})
 }
 
 // locks returns the names of the locks that serialise requests for the same name,
@@ -204,7 +220,7 @@ func (m *Master) examine(ctx context.Context, w candidate, patient bool) (replac
 		old, exists := m.cfg.Keys.ByBareAddress(w.address.Asked)
 		check(old, exists, addressTaken)
 	}
-	if d == nil && wait == nil && w.name == m.cfg.HostName {
+	if d == nil && wait == nil && w.name == m.cfg.HostName && !w.isFromThisMachine() {
 		d = ownName(w)
 	}
 	old, exists := m.cfg.Keys.ByName(w.name)

@@ -45,6 +45,18 @@ func manyGroups(n int) string {
 	return strings.Join(names, ",")
 }
 
+func TestRegister_AgentOnTheMastersMachine(t *testing.T) {
+	w := newFixture(t)
+	reg, err := w.Register(t.Context(), request(t, line(hostName)), "127.0.0.1")
+	if err != nil {
+		t.Fatalf("an agent on the master's machine can't take its default name: %v", err)
+	}
+	reg.Delivered()
+	if name := w.liveKeys(t)[reg.Entry.ID].Name; name != hostName {
+		t.Errorf("the key is for %q, want %s", name, hostName)
+	}
+}
+
 // TestRefusals_AtThePort checks the refusals that agents get from a master and from a
 // worker (docs/protocol/enrolment-messages.md#the-reply). Malformed lines are covered
 // by ParseLine's tests.

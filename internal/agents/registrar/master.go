@@ -45,7 +45,7 @@ type MasterConfig struct {
 	Keys          Keys
 	Agents        Agents
 	Home          confine.Dir        // the installation directory, which contains etc/shared
-	HostName      string             // no agent may use this name
+	HostName      string             // only an agent on this machine may use this name
 	Settings      enrolment.Settings // rules for replacing existing agents; also returned by "getconfig auth"
 	Release       *release.Current   // that the node presents
 	InCluster     bool               // clustering is enabled in the configuration
