@@ -35,7 +35,7 @@ overrides:
   deb:
     depends: [passwd]
   rpm:
-    depends: [/bin/sh, /usr/sbin/groupadd, /usr/sbin/useradd]
+    depends: [/bin/sh, /usr/sbin/groupadd, /usr/sbin/useradd, /usr/sbin/usermod]
 
 rpm:
   buildhost: localhost
