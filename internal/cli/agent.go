@@ -3,18 +3,16 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"io"
-	"os"
 
 	"testudo/internal/agents/nodekeys"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
-	"testudo/internal/platform/textfile"
 )
 
 // agentsCmd groups the subcommands of "testudo agents".
 type agentsCmd struct {
 	List   agentsListCmd  `cmd:"" default:"withargs" help:"List the agents with their states, nodes and groups."`
+	Setup  agentSetupCmd  `cmd:"" help:"Print the commands that install and connect an agent."`
 	Groups agentGroupsCmd `cmd:"" help:"Show or change the groups of an agent."`
 	Data   agentDataCmd   `cmd:"" help:"Show the files, inventory and policy results of an agent."`
 	keyVerbs
@@ -145,30 +143,6 @@ func (c *agentAddCmd) Run(e *env) error {
 	}
 	_, err = fmt.Fprintf(e.out, "Added agent %s, %s (%s). 'testudo agents key %s' prints its key.\n", added.Text, added.Name, added.Address, added.Text)
 	return err
-}
-
-// readSecret reads a password or key from the first line of a file, or of standard
-// input if name is "-". Secrets aren't passed on the command line, where other users
-// could see them.
-func readSecret(name, what string) (agent.Secret, error) {
-	var text []byte
-	var err error
-	if name == "-" {
-		text, err = io.ReadAll(io.LimitReader(os.Stdin, 4<<10))
-	} else {
-		text, err = readSmall(name)
-	}
-	if err != nil {
-		return agent.Secret{}, fmt.Errorf("read the %s: %w", what, err)
-	}
-	first, err := textfile.FirstLine(text)
-	if err != nil {
-		return agent.Secret{}, fmt.Errorf("read the %s from %s: %w", what, name, err)
-	}
-	if first == "" {
-		return agent.Secret{}, fmt.Errorf("read the %s: %s is empty", what, name)
-	}
-	return agent.NewSecret(first), nil
 }
 
 // agentRemoveCmd implements "testudo agents remove".

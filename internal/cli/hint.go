@@ -46,15 +46,25 @@ func (e *env) completeHints(run *kong.Context) {
 	}
 	dir, _ := home.Locate(given)
 	e.hints = &hints{root: run.Model.Node, program: programName(e.args[0]), isWorker: sync.OnceValue(func() bool { return mayBeWorker(dir) })}
-	// Add --home even if $TESTUDO_HOME points to this directory: the variable may have
-	// been set for this one invocation only.
-	if usual, _ := home.Locate(""); dir != home.Installed || dir != usual {
-		e.hints.home = escapeArg(dir)
-	}
+	e.hints.setHome(dir)
 	e.err = hintWriter{e.err, e.hints.completer(false)}
 	if name := run.Selected().Name; name != "logtest" && name != "call" { // these print log lines and files, which must not be rewritten
 		e.out = hintWriter{e.out, e.hints.completer(value("--json") == true)}
 	}
+}
+
+// setHome selects the home that suggested commands refer to.
+func (h *hints) setHome(dir string) {
+	if h.home = ""; !isImplied(dir) {
+		h.home = escapeArg(dir)
+	}
+}
+
+// isImplied reports whether commands find dir without --home. $TESTUDO_HOME doesn't suffice,
+// because it may be set for this one invocation only.
+func isImplied(dir string) bool {
+	usual, _ := home.Locate("")
+	return dir == usual && dir == home.Default()
 }
 
 // programName returns "testudo" if that is on the PATH, or else the path by which the

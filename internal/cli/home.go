@@ -15,7 +15,7 @@ import (
 
 // homeFlag is the --home flag, which selects the node's home directory.
 type homeFlag struct {
-	Home string `placeholder:"DIR" help:"Home directory of the node. Default: $$TESTUDO_HOME, else the parent of this program's bin/ directory if it has an etc/ossec.conf, else /var/ossec."`
+	Home string `placeholder:"DIR" help:"Home directory of the node. Default: $$TESTUDO_HOME, else the parent of this program's bin/ directory if it has an etc/ossec.conf, else /var/ossec. Beside an agent it is /var/lib/testudo, and for a user who can't write there ~/.local/share/testudo."`
 }
 
 // errNoHome is returned when a directory is missing or isn't a node's home.
@@ -28,7 +28,7 @@ func (h homeFlag) locate(confFile string) (string, error) {
 	info, err := os.Stat(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return "", fmt.Errorf("%s (%s) does not exist: %w; create one with 'testudo init --role master --name NAME' or give its path with --home", dir, why, errNoHome)
+		return "", fmt.Errorf("%s (%s) does not exist: %w; create one with 'testudo init' or give its path with --home", dir, why, errNoHome)
 	case err != nil:
 		return "", fmt.Errorf("look for the home: %w", err)
 	case !info.IsDir():
@@ -38,7 +38,7 @@ func (h homeFlag) locate(confFile string) (string, error) {
 		return dir, nil
 	}
 	if _, err := os.Stat(filepath.Join(dir, config.ConfPath)); errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%s (%s) has no %s: %w; create one with 'testudo init --role master --name NAME' or give its path with --home", dir, why, config.ConfPath, errNoHome)
+		return "", fmt.Errorf("%s (%s) has no %s: %w; create one with 'testudo init' or give its path with --home", dir, why, config.ConfPath, errNoHome)
 	}
 	return dir, nil
 }

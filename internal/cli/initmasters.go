@@ -38,12 +38,12 @@ func (f *initMastersFlags) list() ([]config.MasterEntry, error) {
 	return list, nil
 }
 
-// addTo adds the list of masters and their key to the settings of the new home in dir.
-func (f *initMastersFlags) addTo(spec *home.Spec, dir string) (err error) {
+// addMasters adds the list of masters and their key to the settings of a new home.
+func (f *initMastersFlags) addMasters(spec *home.Spec, isNew bool) (err error) {
 	if spec.Masters, err = f.list(); err != nil || len(spec.Masters) == 0 {
 		return err
 	}
-	if _, err := os.Lstat(filepath.Join(dir, config.ConfPath)); err == nil {
+	if !isNew {
 		return fmt.Errorf("--masters is only for a new home; edit %s, or use 'testudo ctl masters add'", config.SettingsPath)
 	}
 	var key masterport.Key
@@ -61,19 +61,18 @@ func (f *initMastersFlags) addTo(spec *home.Spec, dir string) (err error) {
 	return nil
 }
 
-// mastersSummary returns the paragraph of init's output about the election, or "".
+// mastersSummary returns the line of init's output about the election, or "".
 func mastersSummary(cfg *config.Config) string {
 	if _, listed := cfg.OwnMasterEntry(); !listed {
 		return ""
 	}
 	path := filepath.Join(cfg.Home, home.MastersKeyPath)
 	if _, err := os.Lstat(path); err != nil {
-		return fmt.Sprintf("\nThis node is master-eligible. Before it starts, copy %s from the first master to %s.\n", home.MastersKeyPath, path)
+		return fmt.Sprintf("Before this node starts, copy %s from the first master to %s.", home.MastersKeyPath, path)
 	}
 	if cfg.Cluster.Role != config.Master {
-		return "\nThis node is master-eligible, and joins the others when it starts.\n"
+		return "This node joins the other master-eligible nodes when it starts."
 	}
-	return fmt.Sprintf("\nThis node founds the cluster once a majority of the listed masters runs. Create the others\n"+
-		"with --role worker, the same --masters, and --masters-key-file with a copy of %s.\n"+
-		"If that cluster exists already, this node joins it, and the cluster's passwords apply.\n", path)
+	return "This node founds the cluster once a majority of --masters runs; if that cluster exists, it joins, and the cluster's passwords apply. " +
+		"Create the others with --role worker, the same --masters, and --masters-key-file with a copy of " + home.MastersKeyPath + "."
 }

@@ -1,13 +1,11 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -42,28 +40,20 @@ func (c *initCmd) runUnattended(e *env, dir string) error {
 // createUnattended creates the home directory. It fails if a node has used the
 // directory before and only ossec.conf is missing. Otherwise a worker that lost the
 // file would restart as the master of a new cluster.
-func (c *initCmd) createUnattended(e *env, dir string) (err error) {
+func (c *initCmd) createUnattended(e *env, dir string) error {
 	if err := home.CheckUnused(dir); err != nil {
 		return fmt.Errorf("%s has no %s, but the %w; restore ossec.conf, or write a new one with 'testudo init --force' and the flags of this node",
 			dir, config.ConfPath, err)
 	}
-	if c.Role == "" && c.Master != "" {
-		return usageError{text: "--master needs --role"}
-	}
-	c.Role = cmp.Or(c.Role, string(config.Master))
-	if c.Name == "" {
-		if c.Name, err = os.Hostname(); err != nil {
-			return fmt.Errorf("name the node after this machine: %w; give --name", err)
-		}
-		if c.Role == string(config.Worker) { // later Wazuh masters refuse names with dots
-			c.Name = strings.ReplaceAll(c.Name, ".", "-")
-		}
-	}
-	if _, err := c.create(e.ctx, dir, true); err != nil {
+	made, err := c.create(e.ctx, dir, true)
+	if err != nil {
 		return err
 	}
-	if _, err = fmt.Fprintf(e.out, "Created %s for %s %s. The cluster's key is in its %s.\n", dir, c.Role, c.Name, config.ConfPath); err != nil {
+	made.password = "" // keep it out of the journal
+	cluster := &made.cfg.Cluster
+	text := fmt.Sprintf("Created %s for %s %s. The cluster's key is in its %s.\n", dir, cluster.Role, cluster.NodeName, config.ConfPath)
+	if err := e.print(text + lines(made.enrolment(), made.localLogs())); err != nil {
 		return err
 	}
-	return createUsersUnattended(e, dir)
+	return createUsersUnattended(e, made.cfg)
 }

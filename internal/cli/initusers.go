@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"testudo/internal/api/password"
 	"testudo/internal/api/userdb"
@@ -49,23 +48,9 @@ func createUsers(ctx context.Context, cfg *config.Config, report *home.Report) (
 	return credentials, nil
 }
 
-// usersSummary returns the paragraph of init's output that shows the new passwords.
-func usersSummary(credentials []userdb.Credential) string {
-	if credentials == nil {
-		return ""
-	}
-	var b strings.Builder
-	b.WriteString("\nUsers of the API and their passwords, shown only once ('testudo api password USER' sets another):\n\n")
-	for _, c := range credentials {
-		fmt.Fprintf(&b, "  %-9s  %s\n", c.User, c.Password)
-	}
-	return b.String()
-}
-
 // createUsersUnattended is like createUsers, but writes the passwords to a file and prints
 // only its name.
-func createUsersUnattended(e *env, dir string) error {
-	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // ignore problems here: the node reports them at start-up
+func createUsersUnattended(e *env, cfg *config.Config) error {
 	if !needsUsers(cfg) {
 		return nil
 	}
@@ -74,7 +59,7 @@ func createUsersUnattended(e *env, dir string) error {
 		return fmt.Errorf("create the API's users: %w", err)
 	}
 	if created {
-		_, err = fmt.Fprintf(e.out, "The passwords of the API's users are in %s.\n", filepath.Join(dir, userdb.PasswordsFile))
+		_, err = fmt.Fprintf(e.out, "The passwords of the API's users are in %s.\n", filepath.Join(cfg.Home, userdb.PasswordsFile))
 	}
 	return err
 }

@@ -22,7 +22,7 @@ func logtestHome(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(shortdir.New(t), "m")
 	var out strings.Builder
-	if Main([]string{"testudo", "init", "--home", dir, "--role", "master", "--name", "m"}, Streams{&out, &out}) != exitDone {
+	if Main([]string{"testudo", "init", "--home", dir, "--role", "master", "--name", "m", "--no-local-logs"}, Streams{&out, &out}) != exitDone {
 		t.Fatal(out.String())
 	}
 	writePingRule(t, dir, "first")

@@ -39,8 +39,8 @@ The home directory, unless \-\-home is given.
 The cluster key that init uses.
 .SH FILES
 .TP
-.I /var/ossec
-The default home. The following paths are relative to the home.
+.IR /var/ossec ", " /var/lib/testudo ", " ~/.local/share/testudo
+The default home: the second on a machine with an agent, the third for a user who can't write there. The following paths are relative to the home.
 .TP
 .IR etc/ossec.conf ", " etc/testudo.yaml
 The configuration.

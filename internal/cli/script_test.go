@@ -65,6 +65,7 @@ func TestCommandLine(t *testing.T) {
 			e.Setenv("PUBLIC", public)
 			e.Setenv("TMPDIR", e.WorkDir)
 			e.Setenv("TZ", "UTC")
+			e.Setenv("TESTUDO_LOCAL_LOGS", "false") // the machine's own logs would raise alerts
 			e.Setenv("KEY", strings.Repeat("k", 32))
 			// When run as root, "node -t" checks permissions for the wazuh account, so
 			// that account needs access to the test directories.

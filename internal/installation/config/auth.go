@@ -2,6 +2,8 @@ package config
 
 import (
 	"errors"
+	"net"
+	"strconv"
 	"strings"
 	"time"
 
@@ -86,6 +88,21 @@ func defaultAuth() Auth {
 // port.
 func (c *Config) EnrolmentEmbedded() bool {
 	return c.Testudo.Services.Enrolment != External && c.Auth.Present && !c.Auth.Disabled
+}
+
+// EnrolmentAddress returns the host and port at which agents enrol. The host is empty for all
+// addresses of IPv4 and IPv6.
+func (c *Config) EnrolmentAddress() string {
+	host := c.Testudo.Enrolment.Address
+	if host == "" && !c.Auth.IPv6 {
+		host = "0.0.0.0"
+	}
+	return net.JoinHostPort(host, strconv.Itoa(c.Auth.Port))
+}
+
+// IsEnrolmentOpen reports whether the node's port gives a key to anyone who reaches it.
+func (c *Config) IsEnrolmentOpen() bool {
+	return c.EnrolmentEmbedded() && c.Auth.RemoteEnrollment && !c.Auth.UsePassword && c.Auth.AgentCA == ""
 }
 
 // authFields returns the options of <auth>.

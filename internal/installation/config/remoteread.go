@@ -177,7 +177,7 @@ func (r *remoteReader) peers(option *ossecxml.Element) {
 		*list = append(*list, netip.PrefixFrom(netip.IPv4Unspecified(), 0), netip.PrefixFrom(netip.IPv6Unspecified(), 0))
 		return
 	}
-	network, err := parseNetwork(option.Text)
+	network, err := ParseNetwork(option.Text)
 	if err != nil {
 		r.refuse(option, invalidAddress, printable(option.Text))
 		return
@@ -185,9 +185,9 @@ func (r *remoteReader) peers(option *ossecxml.Element) {
 	*list = append(*list, network)
 }
 
-// parseNetwork reads an address, or a network as 10.0.0.0/8 or
+// ParseNetwork reads an address, or a network as 10.0.0.0/8 or
 // 10.0.0.0/255.0.0.0.
-func parseNetwork(text string) (netip.Prefix, error) {
+func ParseNetwork(text string) (netip.Prefix, error) {
 	host, mask, ok := strings.Cut(text, "/")
 	address, err := netip.ParseAddr(host)
 	if err != nil || !ok {

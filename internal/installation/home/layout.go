@@ -26,6 +26,8 @@ const (
 	KeysPath = "etc/client.keys"
 	stateDir = "queue/db"
 
+	PasswordPath = "etc/authd.pass" //nolint:gosec // the path of the enrolment password, not a credential
+
 	MastersDir     = "queue/masters"   // a master-eligible node's part of the election
 	MastersKeyPath = "etc/masters.key" // the secret that master-eligible nodes share
 

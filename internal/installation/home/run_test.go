@@ -81,13 +81,13 @@ func TestLocate(t *testing.T) {
 		{"then the executable", "", "", []string{whole + "/bin/testudo"}, whole, "above the executable " + whole + "/bin/testudo"},
 		{"a link in the home counts before its target", "", "", []string{whole + "/bin/wazuh-clusterd", "/usr/local/bin/testudo"}, whole, "above the executable " + whole + "/bin/wazuh-clusterd"},
 		{"the target counts as well", "", "", []string{"/usr/local/bin/x", whole + "/bin/testudo"}, whole, "above the executable " + whole + "/bin/testudo"},
-		{"not without ossec.conf", "", "", []string{bare + "/bin/testudo"}, "/var/ossec", "where installations are"},
-		{"not outside bin", "", "", []string{whole + "/sbin/testudo"}, "/var/ossec", "where installations are"},
-		{"nothing known", "", "", nil, "/var/ossec", "where installations are"},
+		{"not without ossec.conf", "", "", []string{bare + "/bin/testudo"}, "/var/ossec", "the default"},
+		{"not outside bin", "", "", []string{whole + "/sbin/testudo"}, "/var/ossec", "the default"},
+		{"nothing known", "", "", nil, "/var/ossec", "the default"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			got, why := locate(test.flag, test.variable, test.executables)
+			got, why := locate(test.flag, test.variable, test.executables, func() string { return Installed })
 			if got != test.want || why != test.why {
 				t.Errorf("got %s (%s), want %s (%s)", got, why, test.want, test.why)
 			}

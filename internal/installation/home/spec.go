@@ -11,6 +11,7 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 	"text/template"
 
 	"testudo/internal/installation/config"
@@ -33,8 +34,15 @@ type Spec struct {
 	EnrolPort int    // enrolment port; 0 means 1515, and -1 disables enrolment
 	EnrolBind string // address of the enrolment port; empty means all
 
+	EnrolPassword config.Secret // content of etc/authd.pass; empty means that agents need no password
+
 	AgentPort int    // port that agents connect to; 0 means 1514, and -1 disables it
-	AgentBind string // address of the agents' port; empty means all
+	AgentBind string // address of the ports for agents and syslog; empty means all
+
+	SyslogFrom []netip.Prefix // networks that may send syslog; none means no syslog ports
+	SyslogPort int            // port for syslog over UDP and TCP; default 514
+
+	Logs []LocalLog // logs of this machine that the node reads
 
 	APIPort int // port of the HTTP API, which listens on Bind; 0 means no API
 
@@ -98,6 +106,9 @@ func (s Spec) complete() (full Spec, key string, err error) {
 	if s.AgentPort == 0 {
 		s.AgentPort = 1514
 	}
+	if s.SyslogPort == 0 {
+		s.SyslogPort = 514
+	}
 	if s.Master == "" {
 		s.Master = s.ownAddress()
 	}
@@ -118,6 +129,22 @@ func (s Spec) EnrolAt() int {
 
 // Listens reports whether agents connect to the node.
 func (s Spec) Listens() bool { return s.AgentPort > 0 }
+
+// AgentsUseIPv6 reports whether the ports for agents listen on an IPv6 address.
+func (s Spec) AgentsUseIPv6() bool { return strings.Contains(s.AgentBind, ":") }
+
+// SyslogUsesIPv6 reports whether the syslog ports must accept IPv6.
+func (s Spec) SyslogUsesIPv6() bool {
+	return s.AgentsUseIPv6() || slices.ContainsFunc(s.SyslogFrom, func(p netip.Prefix) bool { return p.Addr().Is6() })
+}
+
+// SyslogProtocols returns the protocols that get a syslog port.
+func (s Spec) SyslogProtocols() []string {
+	if len(s.SyslogFrom) == 0 {
+		return nil
+	}
+	return []string{"udp", "tcp"}
+}
 
 // ownAddress returns the address to write into <nodes> in a master's ossec.conf. The
 // master doesn't use that address, but validation rejects placeholders such as
@@ -157,6 +184,9 @@ func (s Spec) files() ([]starterFile, error) {
 	}
 	if s.MastersKey != "" {
 		files = slices.Insert(files, 0, starterFile{MastersKeyPath, 0o640, false, []byte(s.MastersKey.Reveal() + "\n")})
+	}
+	if s.EnrolPassword != "" {
+		files = slices.Insert(files, 0, starterFile{PasswordPath, 0o640, false, []byte(s.EnrolPassword.Reveal() + "\n")})
 	}
 	for i := range files {
 		if files[i].content != nil || files[i].path == config.ConfPath {

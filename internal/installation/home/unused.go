@@ -23,7 +23,7 @@ func CheckUnused(dir string) error {
 		return err
 	}
 	auth := config.Default(dir).Auth
-	known := map[string]bool{auth.Certificate: true, auth.CertificateKey: true}
+	known := map[string]bool{auth.Certificate: true, auth.CertificateKey: true, PasswordPath: true}
 	for _, f := range files {
 		known[f.path] = f.path != config.ConfPath
 	}

@@ -122,7 +122,7 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 		return x.done()
 	}
 	if info == nil || !info.IsDir() {
-		x.add("home", Error, fmt.Sprintf("There is no home in %s.", dir), "Create one with 'testudo init --role master --name NAME', or give its path with --home.")
+		x.add("home", Error, fmt.Sprintf("There is no home in %s.", dir), "Create one with 'testudo init', or give its path with --home.")
 		return x.done()
 	}
 	asking, cancel := context.WithTimeout(ctx, patience)

@@ -7,20 +7,17 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"strconv"
 	"time"
 
 	"testudo/internal/agents/enrolport"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
 	"testudo/internal/platform/confine"
 )
 
 const (
 	authSocket = "queue/sockets/auth"
-	// passwordPath is the file with the enrolment password. Findings never show its
-	// content.
-	passwordPath = "etc/authd.pass" //nolint:gosec // where it is, not what it is
 
 	// expiresSoon is how long before a certificate's expiry the doctor starts to warn
 	// about it.
@@ -52,15 +49,18 @@ func (x *exam) enrolment(ctx context.Context) {
 		x.fine("Remote enrolment is disabled (<remote_enrollment>no).")
 		return
 	}
-	host := x.cfg.Testudo.Enrolment.Address
-	if host == "" && !auth.IPv6 {
-		host = "0.0.0.0"
-	}
-	x.port(ctx, "enrolment", net.JoinHostPort(host, strconv.Itoa(auth.Port)), Error,
+	x.port(ctx, "enrolment", x.cfg.EnrolmentAddress(), Error,
 		"Stop the other program, set another <port> in the section <auth>, or leave enrolment to it: services.enrolment: external in etc/testudo.yaml.")
 	x.certificate(time.Now())
-	if auth.UsePassword {
+	switch {
+	case auth.UsePassword:
 		x.password()
+	case !x.cfg.IsEnrolmentOpen():
+	case net.ParseIP(x.cfg.Testudo.Enrolment.Address).IsLoopback():
+		x.fine("Anyone on this machine can enrol without a password; other machines can't reach %s.", x.cfg.EnrolmentAddress())
+	default:
+		x.warn("Set <use_password> to yes in etc/ossec.conf and restart the node; it then writes a password to "+home.PasswordPath+" (docs/enrolment.md).",
+			"Enrolment is open to everyone who reaches %s: it needs no password and no certificate.", x.cfg.EnrolmentAddress())
 	}
 }
 
@@ -119,14 +119,14 @@ func (x *exam) password() {
 	defer root.Close()
 	switch _, err := enrolport.ReadPassword(root); {
 	case errors.Is(err, fs.ErrNotExist):
-		x.fine("There is no %s: the node generates a password when it starts.", passwordPath)
+		x.fine("There is no %s: the node generates a password when it starts.", home.PasswordPath)
 		return
 	case err != nil && !errors.Is(err, enrolport.ErrPassword):
 		return // exam.start reports this error
 	case err != nil:
 		x.fail("Write the password into its first line, or remove the file: the node generates one when it starts.",
-			"The first line of %s is not a valid password, and the node does not start with it.", passwordPath)
+			"The first line of %s is not a valid password, and the node does not start with it.", home.PasswordPath)
 		return
 	}
-	x.fine("Agents need the password in %s.", passwordPath)
+	x.fine("Agents need the password in %s.", home.PasswordPath)
 }

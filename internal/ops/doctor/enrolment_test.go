@@ -38,14 +38,18 @@ func TestExamine_Enrolment(t *testing.T) {
 		{"no authority of agents", func(b *testHome) {
 			b.edit(config.ConfPath, "<!-- <ssl_agent_ca>etc/rootCA.pem</ssl_agent_ca> -->", "<ssl_agent_ca>etc/rootCA.pem</ssl_agent_ca>")
 		}, Error, "CA certificate for agents", "ssl_agent_ca"},
+		{"open to this machine", func(*testHome) {}, Fine, "Anyone on this machine can enrol", ""},
+		{"open to everyone", func(b *testHome) {
+			b.edit(config.SettingsPath, `address: "127.0.0.1"`, `address: "198.51.100.1"`)
+		}, Warning, "open to everyone who reaches 198.51.100.1:", "<use_password>"},
 		{"password to be made", func(b *testHome) { b.edit(config.ConfPath, "<use_password>no</use_password>", yes) }, Fine, "generates a password", ""},
 		{"password", func(b *testHome) {
 			b.edit(config.ConfPath, "<use_password>no</use_password>", yes)
-			b.write(passwordPath, "secret\n")
+			b.write(home.PasswordPath, "secret\n")
 		}, Fine, "Agents need the password", ""},
 		{"no password", func(b *testHome) {
 			b.edit(config.ConfPath, "<use_password>no</use_password>", yes)
-			b.write(passwordPath, "\n")
+			b.write(home.PasswordPath, "\n")
 		}, Error, "not a valid password", "first line"},
 		{"disabled", func(b *testHome) {
 			b.edit(config.ConfPath, "<disabled>no</disabled>\n\n    <!-- The port at", "<disabled>yes</disabled>\n\n    <!-- The port at")
@@ -104,8 +108,8 @@ func (b *testHome) remove(name string) {
 func TestExamine_WorldReadableEnrolmentFiles(t *testing.T) {
 	b := newEnrolmentHome(t)
 	b.chmod(certificate.DefaultKey, 0o644)
-	b.write(passwordPath, "secret\n")
-	b.chmod(passwordPath, 0o644)
+	b.write(home.PasswordPath, "secret\n")
+	b.chmod(home.PasswordPath, 0o644)
 	r := Examine(t.Context(), b.dir)
 	wantFinding(t, r, "files", Warning, "Any user can read etc/sslmanager.key", "chmod o-r")
 	wantFinding(t, r, "files", Warning, "Any user can read etc/authd.pass", "chmod o-r")

@@ -30,13 +30,13 @@ func (x *exam) newest() (at time.Time, path string) {
 // secret.
 var secrets = map[string]string{ //nolint:gosec // descriptions of secrets, not their values
 	config.ConfPath: "the cluster's key", home.KeysPath: "the keys of all agents", agentDatabase: "the keys of all agents",
-	config.AuthKeyPath: "the private key of this node's certificate", passwordPath: "the enrolment password",
+	config.AuthKeyPath: "the private key of this node's certificate", home.PasswordPath: "the enrolment password",
 	home.MastersKeyPath: "the secret of the master-eligible nodes",
 }
 
 // neededFiles lists the files that a node must be able to read.
 var neededFiles = []string{config.ConfPath, config.SettingsPath, home.KeysPath, config.OptionsPath, config.LocalOptionsPath, agentDatabase, "queue/db/cluster.db",
-	config.AuthCertificatePath, config.AuthKeyPath, passwordPath, home.MastersKeyPath}
+	config.AuthCertificatePath, config.AuthKeyPath, home.PasswordPath, home.MastersKeyPath}
 
 // files checks the owners and permissions of the node's directories and files.
 func (x *exam) files(context.Context) {

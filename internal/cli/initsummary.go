@@ -1,0 +1,178 @@
+package cli
+
+import (
+	"fmt"
+	"net"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"testudo/internal/api/userdb"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/ops/ctl"
+)
+
+// madeHome is the result of "testudo init".
+type madeHome struct {
+	home.Report
+	isNew    bool // the directory had no ossec.conf
+	cfg      *config.Config
+	users    []userdb.Credential // only if they are new
+	password config.Secret       // the enrolment password, only if it is new
+
+	logs        []home.LocalLog
+	lacksLogins bool // init looked for the system's log in vain
+}
+
+// summary returns the output of "testudo init": at most 20 lines, plus the list of files if
+// verbose is set.
+func (m *madeHome) summary(verbose bool) string {
+	title := fmt.Sprintf("Home of %s %s: %s", ctl.ConfiguredRole(m.cfg), m.cfg.Cluster.NodeName, m.cfg.Home)
+	var agents, api string
+	if port := m.cfg.Remote.Secure; port != nil {
+		agents = fmt.Sprintf("Agents connect to port %d.", port.Port)
+	}
+	if url := apiURL(m.cfg); url != "" {
+		api = fmt.Sprintf("The API and the page listen on %s: %s", m.cfg.API.Address(), url)
+	}
+	paragraphs := []string{
+		lines(title, m.files(verbose), agents, m.enrolment(), api, m.otherPorts(), m.localLogs(), mastersSummary(m.cfg)),
+		m.secrets(),
+		m.next(),
+	}
+	return strings.Join(slices.DeleteFunc(paragraphs, func(text string) bool { return text == "" }), "\n")
+}
+
+// lines returns the texts that aren't empty, each on a line of its own.
+func lines(texts ...string) string {
+	var b strings.Builder
+	for _, text := range texts {
+		if text != "" {
+			b.WriteString(text + "\n")
+		}
+	}
+	return b.String()
+}
+
+// files lists the created and the kept files. Unless verbose is set, it names only a few
+// additions to an existing home.
+func (m *madeHome) files(verbose bool) string {
+	const most = 5
+	switch {
+	case verbose:
+	case m.isNew:
+		return ""
+	case len(m.Created) == 0:
+		return "Nothing was missing."
+	case len(m.Created) > most:
+		return fmt.Sprintf("Added %s and %d more.", strings.Join(m.Created[:most], ", "), len(m.Created)-most)
+	default:
+		return "Added " + strings.Join(m.Created, ", ") + "."
+	}
+	var list []string
+	shipped := 0
+	for _, name := range m.Created {
+		if strings.HasPrefix(name, "ruleset/") && !strings.HasSuffix(name, "/") {
+			shipped++
+		} else {
+			list = append(list, "  made  "+name)
+		}
+	}
+	if shipped > 0 {
+		list = append(list, fmt.Sprintf("  made  %d files of decoders, rules and their tests in ruleset/", shipped))
+	}
+	for _, name := range m.Kept {
+		list = append(list, "  kept  "+name)
+	}
+	return strings.Join(list, "\n")
+}
+
+// enrolment says who can enrol, and where.
+func (m *madeHome) enrolment() string {
+	auth, address := &m.cfg.Auth, m.cfg.EnrolmentAddress()
+	switch {
+	case !m.cfg.EnrolmentEmbedded() || !auth.RemoteEnrollment:
+		return ""
+	case m.cfg.IsEnrolmentOpen():
+		return "Enrolment is open to everyone who reaches " + address + ". To require a password, set <use_password> in " + config.ConfPath + "."
+	case m.password != "":
+		return fmt.Sprintf("Agents enrol at %s with the password in %s: %s", address, home.PasswordPath, m.password.Reveal())
+	case auth.UsePassword:
+		return fmt.Sprintf("Agents enrol at %s with the password in %s.", address, home.PasswordPath)
+	}
+	return fmt.Sprintf("Agents enrol at %s with a client certificate.", address)
+}
+
+// otherPorts names the ports for the cluster, syslog and metrics.
+func (m *madeHome) otherPorts() string {
+	var ports []string
+	if c := &m.cfg.Cluster; c.Role == config.Master || ctl.IsEligible(m.cfg) {
+		ports = append(ports, net.JoinHostPort(c.BindAddr, strconv.Itoa(c.Port))+" for workers")
+	}
+	for i := range m.cfg.Remote.Syslog {
+		port, protocol := &m.cfg.Remote.Syslog[i], "TCP"
+		if port.UDP {
+			protocol = "UDP"
+		}
+		ports = append(ports, strings.TrimPrefix(port.Address(), ":")+" for syslog over "+protocol)
+	}
+	if address := m.cfg.Testudo.Metrics.Address; address != "" {
+		ports = append(ports, address+" for metrics")
+	}
+	if len(ports) == 0 {
+		return ""
+	}
+	return "Other open ports: " + strings.Join(ports, ", ") + "."
+}
+
+// localLogs names the logs that a new node reads.
+func (m *madeHome) localLogs() string {
+	names := make([]string, len(m.logs))
+	for i, log := range m.logs {
+		if names[i] = log.Location; log == home.Journal {
+			names[i] = "the journal"
+		}
+	}
+	var text string
+	if len(names) > 0 {
+		text = "The node reads " + strings.Join(names, ", ") + ". "
+	}
+	if m.lacksLogins {
+		text += "This machine has no journal and no syslog file, so its logins raise no alerts (docs/local-logs.md)."
+	}
+	return strings.TrimSpace(text)
+}
+
+// secrets shows the new secrets. Scripts find them by the form of the indented lines.
+func (m *madeHome) secrets() string {
+	var b strings.Builder
+	if len(m.users) > 0 {
+		b.WriteString("Users of the API and their passwords, shown only once ('testudo api password USER' sets another):\n")
+	}
+	for _, c := range m.users {
+		fmt.Fprintf(&b, "  %-9s  %s\n", c.User, c.Password)
+	}
+	if m.Key != "" {
+		fmt.Fprintf(&b, "New key of cluster %s, shown only once (it is stored in etc/ossec.conf); workers need it:\n  %s\n", m.cfg.Cluster.Name, m.Key)
+	}
+	if m.Fingerprint != "" {
+		fmt.Fprintf(&b, "SHA-256 fingerprint of the new certificate for agents, etc/sslmanager.cert:\n  %s\n", m.Fingerprint)
+	}
+	return b.String()
+}
+
+// next returns the three commands to run next.
+func (m *madeHome) next() string {
+	var flag string
+	if !isImplied(m.cfg.Home) {
+		flag = " --home " + quoteArg(m.cfg.Home)
+	}
+	second := "  testudo doctor" + flag + "           # check it"
+	if m.cfg.Remote.Secure != nil && m.enrolment() != "" {
+		second = "  testudo agents setup" + flag + "     # show how to connect an agent"
+	}
+	return lines("Next:", "  testudo node"+flag+" --daemon    # start the node", second,
+		"  tail -F "+quoteArg(filepath.Join(m.cfg.Home, "logs/alerts/alerts.log")))
+}
