@@ -42,6 +42,10 @@ func TestMain(m *testing.M) {
 // and the wazuh account exists.
 func TestCommandLine(t *testing.T) {
 	t.Setenv("TMPDIR", shortdir.Parent()) // socket paths have a length limit, so use a short directory
+	testdata, err := filepath.Abs("testdata")
+	if err != nil {
+		t.Fatal(err)
+	}
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata",
 		RequireExplicitExec: true,
@@ -63,6 +67,7 @@ func TestCommandLine(t *testing.T) {
 			e.Defer(func() { _ = os.RemoveAll(public) })
 			e.Values[testingKey{}] = e.T()
 			e.Setenv("PUBLIC", public)
+			e.Setenv("TESTDATA", testdata)
 			e.Setenv("TMPDIR", e.WorkDir)
 			e.Setenv("TZ", "UTC")
 			e.Setenv("TESTUDO_LOCAL_LOGS", "false") // the machine's own logs would raise alerts
