@@ -60,9 +60,7 @@ var comparisons = map[string]comparison{
 func (c *counting) compare(with comparison) {
 	if with.different {
 		c.different = append(c.different, with.subject)
-		c.otherComparison = true
 		return
 	}
 	c.same = append(c.same, with.subject)
-	c.otherComparison = c.otherComparison || with.subject != Subject(event.SrcIP)
 }

@@ -72,7 +72,6 @@ type counting struct {
 
 	same, different             []Subject
 	sameFields, differentFields []string // the field names given in same_field and different_field
-	otherComparison             bool     // has a same_* or different_* element for a static field, other than same_srcip
 }
 
 // search selects the earlier events that a rule counts. Overwriting a rule doesn't

@@ -63,7 +63,6 @@ func (f *file) elements(d *draft, elements []*rulexml.Element) (use bool, err er
 		f.Line = e.Line
 		if e.Is("mitre") && len(e.Children) == 0 {
 			f.Warn("Empty Mitre information for rule '%d'", d.id)
-			i++ // as Wazuh does, also skip the element after the empty <mitre>
 			continue
 		}
 		if use, err = f.element(d, e); err != nil {

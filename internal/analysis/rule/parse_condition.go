@@ -139,9 +139,7 @@ func (f *file) list(d *draft, e *rulexml.Element) (use bool, err error) {
 		f.Warn("(7616): List '%s' could not be loaded. Rule '%d' will be ignored.", e.Text, d.id)
 		return false, nil
 	}
-	// Keep only the last two <list> conditions of a rule, because Wazuh ignores the
-	// others.
-	d.lists = append(d.lists[max(0, len(d.lists)-1):], c)
+	d.lists = append(d.lists, c)
 	return true, nil
 }
 
@@ -154,7 +152,6 @@ func (f *file) listSubject(name string) Subject {
 		return Hostname
 	case "program_name":
 		return Program
-	case "srcuser", "dstuser": // as in Wazuh, these count as dynamic fields, so the event never has a value for them
 	default:
 		if field, ok := event.FieldByName(lower); ok {
 			return Subject(field)

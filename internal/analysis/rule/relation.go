@@ -68,16 +68,5 @@ func (d *draft) counts() *Counts {
 	if d.search == searchAll {
 		c.Regex, c.Pattern = true, d.regex
 	}
-	// Reproduce a Wazuh bug: if same_field or different_field is combined with another
-	// comparison, Wazuh reads past the end of an array, with the effect that it also
-	// compares the events' logs.
-	if d.otherComparison || d.search == searchAll {
-		if d.sameFields != nil {
-			c.Same = append(c.Same[:len(c.Same):len(c.Same)], Log)
-		}
-		if d.differentFields != nil {
-			c.Different = append(c.Different[:len(c.Different):len(c.Different)], Log)
-		}
-	}
 	return c
 }

@@ -46,9 +46,6 @@ func (t *tree) checkThreshold(e *entry) {
 func (t *tree) checkKey(e *entry) {
 	c, d := e.Counts, e.source
 	switch {
-	case slices.Contains(c.Same, rule.Log):
-		t.report(comparesLogs, d.place("same_field"), "Rule %d counts only identical logs: combined with <if_matched_regex> or a comparison of a static field other than srcip, <same_field> also compares the logs.", e.ID).
-			advise("Have the decoder give the other field a dynamic name, and compare it with <same_field> or <different_field>.")
 	case len(c.Same)+len(c.Different) > 0:
 	case c.Global && !d.has("same_agent"):
 		t.report(mixedAgents, d.place("global_frequency"), "Rule %d counts unrelated events of all agents together: it has <global_frequency/> and compares no field.", e.ID).

@@ -85,13 +85,6 @@ func TestCheck_RivalsAndKeys(t *testing.T) {
 			rules:  `<rule id="20" level="9" frequency="2" timeframe="60"><if_matched_sid>11</if_matched_sid>«<same_field>srcip</same_field>→<same_srcip/>»</rule>`,
 			intent: failed + failed + "rule = 20",
 		},
-		{
-			name: comparesLogs, about: "same_field beside same_user",
-			decoders: `<decoder name="c"><parent>kv</parent><regex>^kv (\w+) (\w+)</regex><order>a, «user→who»</order></decoder>`,
-			rules: `<rule id="20" level="3"><decoded_as>kv</decoded_as></rule>
-				<rule id="21" level="9" frequency="2" timeframe="60"><if_matched_sid>20</if_matched_sid><same_field>a</same_field>«<same_user/>→<same_field>who</same_field>»</rule>`,
-			intent: "log = kv x root 1\nlog = kv x root 2\nrule = 21",
-		},
 	})
 }
 

@@ -51,10 +51,6 @@ func (c *checker) checkIgnored(d *definition) {
 		c.report(noEffect, d.place("check_if_ignored"), "<check_if_ignored> never suppresses an alert.").
 			advise(`Use <if_fts/>, or the attribute ignore="SECONDS", which pauses the rule for all agents.`)
 	}
-	if lists := d.all("list"); len(lists) > 2 {
-		c.report(noEffect, d.at(lists[0]), "Only the last two of the rule's %d lists are tested.", len(lists)).
-			advise(`Move the others into a parent rule with noalert="1".`)
-	}
 	for _, name := range []string{"decoded_as", "if_matched_sid", "time", "weekday", "compiled_rule", "category"} {
 		if all := d.all(name); len(all) > 1 && all[0].Text != all[len(all)-1].Text {
 			c.report(noEffect, d.at(all[0]), "Only the last <%s> of a rule counts.", name).advise("Write one rule for each.")

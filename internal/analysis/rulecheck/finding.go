@@ -37,7 +37,6 @@ const (
 	multipliedCount    Name = "multiplied-count"
 	uncountedEvents    Name = "uncounted-events"
 	mixedAgents        Name = "mixed-agents"
-	comparesLogs       Name = "compares-logs"
 	takesWholeLine     Name = "takes-whole-line"
 	splitSiblings      Name = "split-siblings"
 	orderMismatch      Name = "order-mismatch"
@@ -57,7 +56,7 @@ var (
 		missingField, hiddenDecoderName, shadowedDecoder, neverMatches, countsLevelZero, countsNothing, frequencyLevelZero,
 	}
 	warningNames = []Name{
-		loadWarning, missingFrequency, competingFrequency, multipliedCount, uncountedEvents, mixedAgents, comparesLogs,
+		loadWarning, missingFrequency, competingFrequency, multipliedCount, uncountedEvents, mixedAgents,
 		takesWholeLine, splitSiblings, orderMismatch, alwaysMatches, costlyPattern, oddCharacter, wrongSyntax,
 		joinedElements, extraParents, misreadValue, noEffect,
 	}

@@ -124,11 +124,5 @@ func TestCheck_Elements(t *testing.T) {
 			rules:  `<rule id="20" level="3"><if_sid>10</if_sid><description>$(«→dst»user) </description></rule>`,
 			intent: denied + "description = root d",
 		},
-		{
-			name: noEffect, about: "three lists",
-			rules: `<rule id="20" level="3"«→ noalert="1"»><if_sid>10</if_sid><list field="site">known</list>
-				«→</rule><rule id="21" level="3"><if_sid>20</if_sid>»<list field="user">known</list><list field="user">known</list></rule>`,
-			intent: denied + "rule = 10",
-		},
 	})
 }

@@ -169,7 +169,7 @@ func (t *tree) fieldObstacle(e *entry, s rule.Subject, here path) func() {
 	case f.isStaticOnly(s, name):
 		return func() {
 			t.report(missingField, e.source.place("same_field", "list"), "Rule %d never fires: it looks for %s among the dynamic fields, but this field is static.", e.ID, name).
-				advise(`Use the field's own element, such as <same_srcip/> or <same_user/>. In <list>, write field="user" for both users.`)
+				advise(`Use the field's own element, such as <same_srcip/> or <same_user/>.`)
 		}
 	case f.lacks(s, name):
 		return func() {

@@ -51,11 +51,6 @@ func TestCheck_UnreachableRules(t *testing.T) {
 			intent: denied + "rule = 20",
 		},
 		{
-			name: missingField, about: "dstuser in a list",
-			rules:  `<rule id="20" level="3"><if_sid>10</if_sid><list field="«dstuser→user»">known</list></rule>`,
-			intent: denied + "rule = 20",
-		},
-		{
 			name: hiddenDecoderName, about: "child decoder",
 			decoders: `<decoder name="c"><parent>kv</parent><prematch>a=</prematch>«→<use_own_name>true</use_own_name>»</decoder>`,
 			rules:    `<rule id="20" level="3"><decoded_as>c</decoded_as></rule>`,
