@@ -69,6 +69,9 @@ func resultLines(out *logtest.Output, report *explain.Report) []string {
 		}
 		lines = append(lines, "  "+name+": "+value)
 	}
+	for _, name := range report.GaveUp {
+		lines = append(lines, "limit    a pattern of "+name+" gave up and counts as no match; a node adds an alert of rule 12")
+	}
 	rule, explained := &out.Rule, report.Predecoding != nil
 	if rule.ID == "" {
 		lines = append(lines, "rule     none")

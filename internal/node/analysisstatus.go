@@ -82,6 +82,7 @@ func (a *AnalysisStatus) Measure(m status.Samples) {
 	m.Counter("events_blocked_seconds_total", "Time in which agents and programs had to wait because the analysis was behind.", s.Behind.Seconds())
 	m.Counter("events_limited_seconds_total", "Time in which the limit of events a second (<eps>) held the analysis back.", s.Limited.Seconds())
 
+	m.Counter("pattern_searches_abandoned_total", "Searches of a decoder or rule that reached their limit and counted as no match.", float64(s.GaveUp))
 	m.Gauge("rules", "Rules in use.", float64(s.Rules))
 	m.Gauge("ruleset_warnings", "Warnings about the ruleset in use, such as rules that are left out.", float64(a.ruleset.Warnings))
 	m.Gauge("ruleset_broken", "1 while the files of the ruleset have an error and the last good ruleset stays in use, else 0.",

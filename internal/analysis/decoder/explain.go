@@ -109,7 +109,7 @@ func (d *decoding) readRecorded(n *node) {
 	r, e := &n.reader, d.event
 	input := d.input(r.offset)
 	if r.plugin == nil {
-		d.recorder.below = append(d.recorder.below, n.step("regex", r.regex.String(), input, d.match(r)))
+		d.recorder.below = append(d.recorder.below, n.step("regex", r.regex.String(), input, d.match(n)))
 		return
 	}
 	static, dynamic := e.Static, len(e.Dynamic)

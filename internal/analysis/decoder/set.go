@@ -105,11 +105,19 @@ func (p *pattern) possible(found *match.Set) bool {
 	return false
 }
 
-// textAfter returns the text after the match. It returns ok == false if the pattern
-// doesn't match.
-func (p *pattern) textAfter(text string) (rest string, ok bool) {
-	end, ok := p.End(text)
+// noteMiss notes in e if a search with a pattern of n, which returned end, has given up.
+func (n *node) noteMiss(e *event.Event, end int) {
+	if end == match.GaveUp {
+		e.NoteGaveUp("decoder " + n.name)
+	}
+}
+
+// afterPrematch returns the part of a text of e that follows the match of n's prematch.
+// It returns ok == false if there is no match.
+func (n *node) afterPrematch(e *event.Event, text string) (rest string, ok bool) {
+	end, ok := n.prematch.End(text)
 	if !ok {
+		n.noteMiss(e, end)
 		return "", false
 	}
 	return text[min(end+1, len(text)):], true

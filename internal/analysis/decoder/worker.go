@@ -49,7 +49,7 @@ func (w *Worker) Decode(e *event.Event, found *match.Set) {
 			if !top.prematch.possible(found) {
 				continue
 			}
-			if rest, ok = top.prematch.textAfter(e.Log); !ok {
+			if rest, ok = top.afterPrematch(e, e.Log); !ok {
 				continue
 			}
 		}
@@ -71,21 +71,23 @@ func (w *Worker) Decode(e *event.Event, found *match.Set) {
 // candidates returns the top-level decoders to try for an event, in order.
 func (w *Worker) candidates(e *event.Event, found *match.Set) []*node {
 	if e.HasProgram {
-		return w.forProgram(e.Program)
+		return w.forProgram(e)
 	}
 	w.chosen = w.decoders.choices.append(w.chosen[:0], e.Log, found)
 	return w.chosen
 }
 
-// forProgram returns the decoders to try for a program name, in order. The list ends at
-// the first decoder without a prematch, since that one always matches.
-func (w *Worker) forProgram(name string) []*node {
+// forProgram returns the decoders to try for e's program name, in order. The list ends
+// at the first decoder without a prematch, since that one always matches.
+func (w *Worker) forProgram(e *event.Event) []*node {
+	name := e.Program
 	fitting, known := w.programs[name]
 	if known {
 		return fitting
 	}
 	for _, top := range w.decoders.named {
-		if !top.program.Match(name) {
+		if end, ok := top.program.End(name); !ok {
+			top.noteMiss(e, end)
 			continue
 		}
 		fitting = append(fitting, top)
@@ -93,7 +95,7 @@ func (w *Worker) forProgram(name string) []*node {
 			break
 		}
 	}
-	if len(name) <= maxProgramLength {
+	if len(name) <= maxProgramLength && e.GaveUp == nil {
 		if len(w.programs) >= maxPrograms {
 			clear(w.programs)
 		}
@@ -152,7 +154,7 @@ func (d *decoding) enter(child *node) bool {
 	if !child.prematch.possible(d.found) {
 		return false
 	}
-	rest, ok := child.prematch.textAfter(input)
+	rest, ok := child.afterPrematch(d.event, input)
 	if !ok {
 		return false
 	}
@@ -174,16 +176,17 @@ func (d *decoding) read(n *node) bool {
 	case r.plugin != nil:
 		r.plugin(d)
 	case r.regex != nil:
-		d.match(r)
+		d.match(n)
 	default:
 		return false
 	}
 	return true
 }
 
-// match runs the regex of r and reports whether it matched. If so, it stores the
+// match runs the regex of n and reports whether it matched. If so, it stores the
 // capture groups as fields of the event.
-func (d *decoding) match(r *reader) bool {
+func (d *decoding) match(n *node) bool {
+	r := &n.reader
 	if !r.regex.possible(d.found) {
 		return false
 	}
@@ -191,6 +194,7 @@ func (d *decoding) match(r *reader) bool {
 	end, groups, ok := r.regex.Find(input, d.groups[:0])
 	d.groups = groups
 	if !ok {
+		n.noteMiss(d.event, end)
 		return false
 	}
 	d.afterRegex, d.hasRegex = input[min(end+1, len(input)):], true

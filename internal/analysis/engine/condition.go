@@ -1,6 +1,9 @@
 package engine
 
 import (
+	"strconv"
+
+	"testudo/internal/analysis/match"
 	"testudo/internal/analysis/rule"
 )
 
@@ -44,7 +47,7 @@ func (w *Worker) holds(r *rule.Rule, c *rule.Condition) bool {
 	}
 	switch c.Test {
 	case rule.Fits:
-		return w.fits(c, text) != c.Negate
+		return w.fits(r, c, text) != c.Negate
 	case rule.Equals:
 		return (text == c.Text) != c.Negate
 	case rule.InNetworks:
@@ -57,15 +60,25 @@ func (w *Worker) holds(r *rule.Rule, c *rule.Condition) bool {
 // pattern where it can: a text that contains none of the pattern's fixed strings
 // (c.Literals) can't match. If c.Decisive is set, a text that contains one of them
 // always matches.
-func (w *Worker) fits(c *rule.Condition, text string) bool {
+func (w *Worker) fits(r *rule.Rule, c *rule.Condition, text string) bool {
 	if c.Literals == nil || w.noIndex || !w.isScanned(c.Subject) {
-		return c.Pattern.Match(text)
+		return w.search(r, c.Pattern, text)
 	}
 	found := w.literals(c.Subject)
 	for _, literal := range c.Literals {
 		if found.Has(literal) {
-			return c.Decisive || c.Pattern.Match(text)
+			return c.Decisive || w.search(r, c.Pattern, text)
 		}
 	}
 	return false
+}
+
+// search reports whether text matches a pattern of rule r. It notes in the event if the
+// search gives up.
+func (w *Worker) search(r *rule.Rule, p *match.Pattern, text string) bool {
+	end, ok := p.End(text)
+	if end == match.GaveUp {
+		w.event.NoteGaveUp("rule " + strconv.Itoa(r.ID))
+	}
+	return ok
 }

@@ -121,7 +121,7 @@ func (w *Worker) remember(r *rule.Rule) {
 	k.own, k.global, k.values = k.own[:0], k.global[:0], k.values[:0]
 	for _, by := range r.CountedBy {
 		c := by.Counts
-		if c.Pattern != nil && !c.Pattern.Match(w.event.Log) || w.forCluster && !w.rules.frequencies[c.Rule.Index].overCluster {
+		if c.Pattern != nil && !w.search(c.Rule, c.Pattern, w.event.Log) || w.forCluster && !w.rules.frequencies[c.Rule.Index].overCluster {
 			continue
 		}
 		p, ok := w.place(c)

@@ -36,6 +36,17 @@ type Event struct {
 	FirstSeen bool // set by a built-in decoder: the event is new, for rules with <if_fts>
 
 	ForwardedRule int // rule id if the event is an alert that another manager forwarded; else 0
+
+	// GaveUp names the decoders and rules with a pattern whose search reached its limit on
+	// this event, and so counted as no match: "decoder sshd", "rule 5760".
+	GaveUp []string
+}
+
+// NoteGaveUp adds a decoder or rule to e.GaveUp.
+func (e *Event) NoteGaveUp(name string) {
+	if !slices.Contains(e.GaveUp, name) {
+		e.GaveUp = append(e.GaveUp, name)
+	}
 }
 
 // Named is a dynamic field: a decoded field whose name the decoder chooses.

@@ -23,6 +23,8 @@ type Report struct {
 	Alert       bool   `json:"alert"` // a node would write an alert; unlike Wazuh's logtest, this considers no_log and log_alert
 	AlertReason string `json:"alert_reason"`
 
+	GaveUp []string `json:"gave_up,omitempty"` // see event.Event.GaveUp
+
 	Reason      string        `json:"reason,omitempty"` // why this rule fired, or why none did
 	Predecoding *Predecoding  `json:"predecoding,omitempty"`
 	Decoders    []DecoderStep `json:"decoders,omitempty"`
@@ -79,6 +81,7 @@ func (x *Explainer) Process(e *event.Event, q Question) (v event.Verdict, report
 		v, t.Explanation = x.Worker.Explain(e)
 		t.report.Reason = t.reason(&v)
 	}
+	t.report.GaveUp = e.GaveUp
 	t.report.Alert, t.report.AlertReason = t.alert(&v)
 	if q.Steps {
 		t.report.Predecoding = &Predecoding{Timestamp: e.Stamp, Hostname: e.Hostname, Location: e.Location, Log: e.Log}

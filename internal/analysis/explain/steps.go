@@ -3,6 +3,8 @@ package explain
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 
 	"testudo/internal/analysis/decoder"
 	"testudo/internal/analysis/engine"
@@ -85,6 +87,8 @@ func (t *inquiry) addDecoders() {
 			s.Result, s.Reason = Matched, element
 		case d.Element == "plugin_decoder":
 			s.Result, s.Reason, s.Near = Failed, element+" found no field in "+input, true
+		case slices.Contains(t.report.GaveUp, "decoder "+d.Name):
+			s.Result, s.Reason, s.Near = Failed, element+" gave up on, or doesn't match, "+input, true
 		default:
 			s.Result, s.Reason, s.Near = Failed, element+" doesn't match "+input, d.Near || d.Element == "regex"
 		}
@@ -131,6 +135,9 @@ func (t *inquiry) step(s *engine.Step) (step Step) {
 	case r.Counts != nil:
 		step.Condition, step.Reason = t.count(r, s.Counted)
 		step.Near = !s.Matched
+	}
+	if slices.Contains(t.report.GaveUp, fmt.Sprint("rule ", r.ID)) {
+		step.Near, step.Reason = true, strings.TrimSuffix("a pattern gave up, which counts as no match; "+step.Reason, "; ")
 	}
 	switch {
 	case !s.Matched:

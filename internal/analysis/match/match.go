@@ -92,7 +92,12 @@ func Compile(language Language, pattern string) (*Pattern, error) {
 	return p, nil
 }
 
-// Match reports whether the pattern matches text. It never allocates.
+// GaveUp is the end that End and Find return, with ok == false, if an OS_Regex or PCRE2
+// search has reached its limit. The text may or may not match.
+const GaveUp = pcre.GaveUp
+
+// Match reports whether the pattern matches text. Only a long search allocates. Use End
+// to learn whether the search gave up.
 func (p *Pattern) Match(text string) bool { return p.program.Match(text) }
 
 // End matches text without capturing and returns the index of the match's last

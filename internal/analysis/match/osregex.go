@@ -31,16 +31,21 @@ func (r *osRegex) Match(text string) bool {
 
 // End implements program.
 func (r *osRegex) End(text string) (end int, ok bool) {
+	missed := 0
 	for i := range r.alternatives {
 		a := &r.alternatives[i]
 		if !a.possible(text) {
 			continue
 		}
-		if end, ok = a.run(text, false, nil); ok {
+		var h history
+		if end, ok = a.run(text, false, nil, &h); ok {
 			return end, true
 		}
+		if h.gaveUp() {
+			missed = GaveUp
+		}
 	}
-	return 0, false
+	return missed, false
 }
 
 // fewMarks is the number of parentheses that Find can track without allocating.
@@ -53,7 +58,7 @@ func (r *osRegex) Find(text string, groups []string) (end int, found []string, o
 		return end, groups, ok
 	}
 	var few [fewMarks]int32
-	marks := few[:]
+	marks, missed := few[:], 0
 	if r.maxMarks > fewMarks {
 		marks = make([]int32, r.maxMarks)
 	}
@@ -65,14 +70,18 @@ func (r *osRegex) Find(text string, groups []string) (end int, found []string, o
 		for i := range a.marks {
 			marks[i] = unset
 		}
-		if end, ok = a.run(text, true, marks[:a.marks]); ok {
+		var h history
+		if end, ok = a.run(text, true, marks[:a.marks], &h); ok {
 			if found, ok = appendGroups(groups, text, marks[:a.marks]); !ok {
 				return 0, groups, false
 			}
 			return end, found, true
 		}
+		if h.gaveUp() {
+			missed = GaveUp
+		}
 	}
-	return 0, groups, false
+	return missed, groups, false
 }
 
 // appendGroups appends the captured strings, stopping at the first group that lacks a

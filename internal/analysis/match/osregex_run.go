@@ -13,10 +13,6 @@ const unset = -2
 // maxBacktracks is the number of backtrack points that a search remembers.
 const maxBacktracks = 4
 
-// maxReread is the number of characters that a search may read again before it gives
-// up. Nested backtracking could otherwise take n^4 steps on a text of n characters.
-const maxReread = 2_000_000
-
 // backtrack is a point to which a failed search can return, to let a repetition (* or
 // +) consume more characters. step is the repetition's index in the pattern's steps,
 // and at is the text position where it stopped.
@@ -26,26 +22,38 @@ type backtrack struct{ step, at int }
 // compiler keeps it in memory, which leaves the registers free for the inner loop.
 type history struct {
 	backtracks [maxBacktracks]backtrack
-	reread     int // characters read again
+	reread     int       // characters read again
+	deadEnds   *deadEnds // nil until reread exceeds freeReread
 }
 
-// goBack moves the search back from position s to position at, and adds the distance to
-// h.reread. ok is false once that total exceeds maxReread.
-func (h *history) goBack(s, at int) (position int, ok bool) {
+// goBack moves the search back from position s, where it has failed with backs backtrack
+// points, to position at. ok is false if the search has to give up.
+func (h *history) goBack(s, at, backs int, f failure) (position int, ok bool) {
 	h.reread += s - at
-	return at, h.reread <= maxReread
+	return at, h.reread <= freeReread || h.limit(backs, f)
+}
+
+// gaveUp reports whether the search has ended at maxReread.
+func (h *history) gaveUp() bool { return h.reread > maxReread }
+
+// limit remembers a failure of a long search, and reports whether the search may go on.
+func (h *history) limit(backs int, f failure) bool {
+	if h.deadEnds == nil {
+		h.deadEnds = &deadEnds{visits: make(map[level][]int32)}
+	}
+	h.deadEnds.fail(backs, f)
+	return h.reread <= maxReread
 }
 
 // run searches text for the alternative and returns the index of the match's last
 // character. When capturing, it stores the positions of the parentheses in marks;
-// otherwise marks is nil.
+// otherwise marks is nil. h must be new.
 //
 // This isn't a full backtracking search. A repetition stops at the first character that
 // the next item accepts, and only a few backtrack points are remembered. Wazuh's
 // results depend on these details, so run follows its algorithm exactly. See
 // reference_test.go for the same algorithm without optimisations.
-func (a *alternative) run(text string, capturing bool, marks []int32) (last int, ok bool) {
-	var h history
+func (a *alternative) run(text string, capturing bool, marks []int32, h *history) (last int, ok bool) {
 	restart, repeating := unset, false // text position where this attempt began; whether a * or + has begun to match
 	p, s, backs := 0, 0, 0             // step index, text position, number of backtrack points
 	for ok = true; ok && s < len(text); {
@@ -74,6 +82,8 @@ func (a *alternative) run(text string, capturing bool, marks []int32) (last int,
 			st.setFirst(marks, s, len(text))
 			repeating, last, s = true, s, s+1
 			continue
+		case accepts && h.deadEnds != nil && h.deadEnds.has(a, level{p, backs}, text, s, restart != unset):
+			repeating = h.deadEnds.known.repeating
 		case accepts:
 			end, next := st.repeat(text, s, marks)
 			if !next {
@@ -109,13 +119,12 @@ func (a *alternative) run(text string, capturing bool, marks []int32) (last int,
 		}
 		switch {
 		case backs > 0:
-			backs--
-			p = h.backtracks[backs].step
-			s, ok = h.goBack(s, h.backtracks[backs].at)
+			s, ok = h.goBack(s, h.backtracks[backs-1].at, backs, failure{repeating, restart != unset})
+			p, backs = h.backtracks[backs-1].step, backs-1
 		case a.start:
 			return 0, false
 		case restart != unset:
-			s, ok = h.goBack(s, restart)
+			s, ok = h.goBack(s, restart, 0, failure{repeating, true})
 			p, last, restart = 0, unset, unset
 		default:
 			p, last = 0, unset

@@ -118,18 +118,51 @@ func TestFind_GroupThatEndsBeforeItBegins(t *testing.T) {
 	}
 }
 
-// A search gives up after rereading maxReread characters. Without that limit, nested
-// backtracking would take minutes on the longest text.
+// Filler text doesn't hide a match, although each of its repeated parts starts a new attempt.
+func TestOSRegex_BehindFiller(t *testing.T) {
+	for _, test := range []struct{ pattern, filler, end, group string }{
+		{`\S+,\S+,(\S+),(\S+),(LOGIN),\d+,(\S+),`, "b,", " ,LOGIN, b,b,b,b,LOGIN,7,bob,", "bob"},
+		{`user=(\S+) failed`, "user=", " user=eve failed", "eve"},
+		{`/\S+/(\w+).php`, "/", " /a/shell.php", "shell"},
+		{`^ \.+b(\S+)c`, "b", " bxc", "x"},
+		{`\.+b(\S+)c`, "b", " bxc", "x"},
+	} {
+		p, err := Compile(OSRegex, test.pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text := " " + strings.Repeat(test.filler, 65000/len(test.filler)) + test.end
+		if end, groups, ok := p.Find(text, nil); !ok || groups[len(groups)-1] != test.group {
+			t.Errorf("%s: end %d, groups %.20q, want %q", test.pattern, end, groups, test.group)
+		}
+	}
+}
+
+// A search that remembers dead ends finds the same match.
+func TestOSRegex_DeadEnds(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r, err := compileOSRegex(somePattern().Draw(t, "pattern"))
+		if err != nil {
+			t.Skip(err)
+		}
+		a := &r.alternatives[0]
+		for range 20 {
+			text := strings.Repeat(someText(4).Draw(t, "filler"), 5) + someText(12).Draw(t, "text")
+			wantEnd, want := a.run(text, false, nil, &history{})
+			if end, ok := a.run(text, false, nil, &history{reread: freeReread + 1}); ok != want || ok && end != wantEnd {
+				t.Fatalf("%q: got %d, %t, want %d, %t", text, end, ok, wantEnd, want)
+			}
+		}
+	})
+}
+
 func TestOSRegex_GivesUp(t *testing.T) {
-	const pattern = `\S+,\S+,(\S+),(\S+),(LOGIN),\d+,(\S+),`
-	p, err := Compile(OSRegex, pattern)
+	r, err := compileOSRegex(`ab\S+c`)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for fields, want := range map[int]bool{0: true, 20: true, 1000: false} {
-		text := " " + strings.Repeat("b,", fields) + " ,LOGIN, b,b,b,b,LOGIN,7,bob,"
-		if _, _, ok := p.Find(text, nil); ok != want {
-			t.Errorf("%d fields: matches: %t, want %t", fields, ok, want)
-		}
+	h := &history{reread: maxReread}
+	if _, ok := r.alternatives[0].run("abxx abxc", false, nil, h); ok || !h.gaveUp() {
+		t.Errorf("matches: %t, gave up: %t", ok, h.gaveUp())
 	}
 }

@@ -34,6 +34,8 @@ type instruction struct {
 	assertion assertion
 	negative  bool
 	fold      bool
+	join      bool  // several paths can reach the instruction at the same position
+	loop      int32 // slot of the innermost loop around the instruction within its opLook or opAtomic; else -1
 	to        int32
 	slot      int32 // index of a saved position; a group's start is even, its end is the next
 	max       int32
@@ -51,7 +53,7 @@ var errTooBig = unsupported("the pattern needs more than %d instructions; use sm
 type compiler struct {
 	program []instruction
 	slots   int32 // number of slots: two per group, one per unbounded loop
-	pure    bool  // can be memoised: no look-around, back-references or atomic groups
+	inLoop  int32 // instruction.loop of the next instruction
 	full    bool  // the program has reached maxProgram
 }
 
@@ -60,6 +62,7 @@ func (c *compiler) emit(i instruction) int32 {
 		c.full = true
 		return 0
 	}
+	i.loop = c.inLoop
 	c.program = append(c.program, i)
 	return int32(len(c.program) - 1)
 }
@@ -95,12 +98,11 @@ func (c *compiler) compile(n *node) error {
 	case kindAssertion:
 		c.emit(instruction{op: opAssert, assertion: n.assertion})
 	case kindBackreference:
-		c.pure = false
 		c.emit(instruction{op: opBackreference, slot: int32(n.group-1) * 2, fold: n.fold})
 	case kindAtomic:
-		return c.atomic(n.subs[0])
+		return c.enclose(instruction{op: opAtomic}, n.subs[0])
 	case kindLook:
-		return c.look(n)
+		return c.enclose(instruction{op: opLook, negative: n.negative}, n.subs[0])
 	case kindBack:
 		c.emit(instruction{op: opBack, max: int32(n.min)})
 	}
@@ -170,39 +172,29 @@ func (c *compiler) choice(n *node) error {
 	return nil
 }
 
-func (c *compiler) atomic(body *node) error {
-	c.pure = false
-	at := c.emit(instruction{op: opAtomic})
+// enclose compiles an opLook or opAtomic with its body.
+func (c *compiler) enclose(head instruction, body *node) error {
+	at, outer := c.emit(head), c.inLoop
+	c.inLoop = -1
 	if err := c.compile(body); err != nil {
 		return err
 	}
 	c.emit(instruction{op: opDone})
-	c.program[at].to = c.here()
-	return nil
-}
-
-func (c *compiler) look(n *node) error {
-	c.pure = false
-	at := c.emit(instruction{op: opLook, negative: n.negative})
-	if err := c.compile(n.subs[0]); err != nil {
-		return err
-	}
-	c.emit(instruction{op: opDone})
-	c.program[at].to = c.here()
+	c.program[at].to, c.inLoop = c.here(), outer
 	return nil
 }
 
 // repeat compiles a repetition: first the required iterations, then the optional ones.
 func (c *compiler) repeat(n *node) error {
 	body := n.subs[0]
-	if body.kind == kindChar || body.kind == kindSet {
-		c.run(n)
+	if s, ok := body.characters(); ok {
+		c.run(n, s)
 		return nil
 	}
 	if n.greed == possessive {
 		plain := *n
 		plain.greed = greedy
-		return c.atomic(&plain)
+		return c.enclose(instruction{op: opAtomic}, &plain)
 	}
 	required := n.min
 	if n.max < 0 && n.min > 0 {
@@ -233,13 +225,29 @@ func (c *compiler) repeat(n *node) error {
 	return nil
 }
 
-// run compiles the repetition of a single character or set.
-func (c *compiler) run(n *node) {
-	body := n.subs[0]
-	s := body.set
-	if body.kind == kindChar {
-		s = singleton(body.char, body.fold)
+// characters returns the characters that n matches. It returns false unless n matches
+// exactly one character and captures nothing, as in (?:\w|\.).
+func (n *node) characters() (s set, ok bool) {
+	switch {
+	case n.kind == kindChar:
+		return singleton(n.char, n.fold), true
+	case n.kind == kindSet:
+		return n.set, true
+	case n.kind != kindChoice && (n.kind != kindSequence || len(n.subs) != 1):
+		return s, false
 	}
+	for _, sub := range n.subs {
+		more, ok := sub.characters()
+		if !ok {
+			return s, false
+		}
+		s.addAll(more)
+	}
+	return s, true
+}
+
+// run compiles the repetition n of a character in s.
+func (c *compiler) run(n *node, s set) {
 	if n.min > 0 {
 		for range n.min {
 			c.emit(instruction{op: opSet, set: &s})
@@ -261,10 +269,13 @@ func (c *compiler) loop(n *node, optional bool) error {
 	slot := c.slots
 	c.slots++
 	start := c.emit(instruction{op: opSave, slot: slot})
+	outer := c.inLoop
+	c.inLoop = slot
 	if err := c.compile(n.subs[0]); err != nil {
 		return err
 	}
 	c.emit(instruction{op: opLoop, slot: slot, to: start, greed: n.greed})
+	c.inLoop = outer
 	if optional {
 		c.program[split].to = c.here()
 	}

@@ -6,14 +6,14 @@
 // Recursion, subroutine calls, conditionals and verbs other than a leading (*UTF) are
 // rejected.
 //
-// The engine backtracks. If a search takes many steps, it starts to memoise the states
-// it has visited, which bounds the time by the length of the text times the length of
-// the pattern. That is impossible with back-references, look-around or atomic groups;
-// such a search reports no match after a million steps (PCRE2 gives up after ten
-// million).
+// The engine backtracks. If a search takes many steps, it starts to memoise (memo.go),
+// which bounds the time by the length of the text times the length of the pattern. Only
+// back-references can take longer. A search that reaches a limit (run.go) ends with
+// [GaveUp].
 package pcre
 
 import (
+	"math"
 	"sync"
 	"unicode/utf8"
 
@@ -33,9 +33,15 @@ type Regexp struct {
 	slots     int
 	utf       bool
 	anchored  bool // matches only at the start of the text
-	pure      bool // no look-around, back-references or atomic groups
+	pure      bool // no back-references
 	pool      sync.Pool
+
+	firstReferenced int32 // up to this instruction, all groups with a back-reference are unset
 }
+
+// GaveUp is the end that End and Find return, with ok == false, if the search has reached
+// a limit. The text may or may not match.
+const GaveUp = math.MinInt32
 
 // Compile compiles a pattern. A syntax error includes the byte position in the pattern.
 func Compile(pattern string) (*Regexp, error) {
@@ -43,7 +49,7 @@ func Compile(pattern string) (*Regexp, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &compiler{slots: int32(p.groups) * 2, pure: true}
+	c := &compiler{slots: int32(p.groups) * 2, inLoop: -1}
 	if err := c.compile(root); err != nil {
 		return nil, err
 	}
@@ -52,6 +58,7 @@ func Compile(pattern string) (*Regexp, error) {
 		return nil, errTooBig
 	}
 	c.setFollow()
+	markJoins(c.program)
 	r := &Regexp{
 		program:  c.program,
 		needs:    root.needs(),
@@ -59,8 +66,10 @@ func Compile(pattern string) (*Regexp, error) {
 		slots:    int(c.slots),
 		utf:      p.utf,
 		anchored: root.isAnchored(),
-		pure:     c.pure,
+
+		firstReferenced: firstReferenced(c.program),
 	}
+	r.pure = r.firstReferenced == c.here()
 	first := c.charsAt(0)
 	if first != nil {
 		r.starts = startTable(first, c.secondCharsAt(0))
@@ -184,7 +193,7 @@ func (r *Regexp) matcher(text string, capturing bool) *matcher {
 	}
 	m.text = text
 	m.stack = m.stack[:0]
-	m.steps = 0
+	m.steps, m.references = 0, 0
 	m.memoising = false
 	m.exhausted = false
 	m.saveFrom = 0
@@ -198,7 +207,7 @@ func (r *Regexp) matcher(text string, capturing bool) *matcher {
 }
 
 // maxKept limits the buffers that a matcher keeps when it returns to the pool: the
-// stack, in frames, and the visited set, in words.
+// stack, in frames, and the memo, in words.
 const maxKept = 1 << 12
 
 func (r *Regexp) release(m *matcher) {
@@ -206,17 +215,21 @@ func (r *Regexp) release(m *matcher) {
 	if cap(m.stack) > maxKept {
 		m.stack = m.fewFrames[:0]
 	}
-	if cap(m.visited) > maxKept {
-		m.visited = nil
+	if m.bytes > maxKept*8 {
+		m.memo = memo{}
 	}
 	r.pool.Put(m)
 }
 
-// search tries each possible start position in turn, beginning at start.
+// search tries each possible start position in turn, beginning at start. It returns the
+// position behind the match, which is one more than the result of End.
 func (m *matcher) search(start int) (end int, ok bool) {
 	r := m.regexp
 	for start >= 0 {
-		if end, ok = m.run(0, start); ok || m.exhausted || r.anchored || start == len(m.text) {
+		if end, ok = m.run(0, start); m.exhausted {
+			return GaveUp + 1, false
+		}
+		if ok || r.anchored || start == len(m.text) {
 			return end, ok
 		}
 		if r.leading != nil {

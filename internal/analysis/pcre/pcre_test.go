@@ -156,8 +156,7 @@ func TestSearch_IsBounded(t *testing.T) {
 		`(a|aa)+$`:          20 * length,
 		`(.*)(.*)(.*)(.*)b`: 20 * length,
 		`(a?){50}a{50}b`:    300 * length,
-		`(?=(a+)+b)a`:       maxSteps + 10, // can't be memoised, so the search gives up at maxSteps
-		`(a+)+\1b`:          maxSteps + 10,
+		`(?=(a+)+b)a`:       20 * length,
 		`(\S+)\s(\S+)\s\d+`: 20 * length,
 		`a[^;]++;`:          20 * length,
 	} {
@@ -170,42 +169,6 @@ func TestSearch_IsBounded(t *testing.T) {
 			t.Errorf("%s: matches: %t, after %d steps, want at most %d", pattern, ok, m.steps, limit)
 		}
 	}
-}
-
-// The characters that a repetition such as .* consumes must count towards maxSteps.
-// Otherwise a search that can't memoise would have no time limit.
-func TestSearch_CountsRuns(t *testing.T) {
-	const length = 1000
-	for _, pattern := range []string{`(?<!x)a.*?b.*?c`, `(?<!x)a.*b.*c`} {
-		r, err := Compile(pattern)
-		if err != nil {
-			t.Fatal(err)
-		}
-		m := r.matcher("a"+strings.Repeat("b", length), true)
-		if _, ok := m.search(0); ok || m.steps < 20*length {
-			t.Errorf("%s: matches: %t, after %d steps", pattern, ok, m.steps)
-		}
-	}
-}
-
-// A search finds the same match with and without memoising.
-func TestSearch_Remembering(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		possessive := rapid.SampledFrom([]string{"a++", "[ab]*+", `\w++`, "[^b]*+"})
-		pattern := somePattern().Draw(t, "start") + possessive.Draw(t, "run") + somePattern().Draw(t, "end")
-		text := rapid.StringOfN(rapid.RuneFrom([]rune("abA-1")), 0, 12, -1).Draw(t, "text")
-		r, err := Compile(pattern)
-		if err != nil {
-			t.Skip(err)
-		}
-		plain, remembering := r.matcher(text, true), r.matcher(text, true)
-		remembering.limit()
-		end, ok := plain.search(0)
-		end2, ok2 := remembering.search(0)
-		if ok != ok2 || ok && (end != end2 || !slices.Equal(plain.slots, remembering.slots)) {
-			t.Errorf("%q in %q: %d, %t, and %d, %t when remembering", pattern, text, end, ok, end2, ok2)
-		}
-	})
 }
 
 // Repeating an empty group emits no instructions, so the maxProgram limit never

@@ -16,7 +16,9 @@ type matcher struct {
 	steps     int
 	memoising bool
 	exhausted bool
-	visited   []uint64 // when memoising: one bit for each pair of instruction and position
+	memo
+
+	references int // how many back-references the search has tested
 
 	fewSlots  [16]int32 // inline storage that is enough for most patterns
 	fewFrames [24]frame
@@ -39,12 +41,20 @@ const (
 	frameSlot                   // restore slot frame.at to the value frame.pos
 	frameFewer                  // retry a greedy repetition (opRun) with fewer characters, from pos down to end
 	frameMore                   // retry a lazy opRun with more characters, from pos up to end
+	frameState                  // when memoising: instruction frame.at is being tried at frame.pos; frame.end is matcher.references then
 )
 
-// Limits on the steps of a search.
+// Limits of a search.
 const (
-	freeSteps = 2_000     // steps before a search starts to remember visited states (memoising)
-	maxSteps  = 1_000_000 // steps before a search that can't memoise gives up
+	freeSteps = 2_000 // steps before a search starts memoising
+
+	// A search gives up after baseSteps plus an allowance for long texts (see
+	// matcher.limit), but at the latest after maxSteps, which take about a second.
+	baseSteps = 10_000_000
+	maxSteps  = 100_000_000
+
+	maxFrames    = 4 << 20 // 64 MiB
+	maxMemoBytes = 64 << 20
 )
 
 func (m *matcher) push(kind frameKind, at int32, pos, end int) {
@@ -58,7 +68,13 @@ func (m *matcher) run(pc int32, pos int) (int, bool) {
 	program, text := m.regexp.program, m.text
 	for {
 		in := &program[pc]
-		ok := !m.memoising || m.visit(pc, pos)
+		ok := true
+		if m.memoising && in.join {
+			var end int
+			if end, ok = m.recall(in, pc, pos); end >= 0 {
+				return end, true
+			}
+		}
 		if ok {
 			switch in.op {
 			case opMatch, opDone:
@@ -76,10 +92,6 @@ func (m *matcher) run(pc int32, pos int) (int, bool) {
 					pos++
 				}
 			case opRun:
-				if m.memoising && in.max < 0 {
-					pc, pos = m.takeOne(in, pc, pos)
-					continue
-				}
 				pos, ok = m.take(in, pc, pos)
 			case opSplit:
 				if in.greed == lazy {
@@ -94,7 +106,7 @@ func (m *matcher) run(pc int32, pos int) (int, bool) {
 			case opSave:
 				m.save(in.slot, pos)
 			case opLoop:
-				if pos == int(m.slots[in.slot]) {
+				if ok = m.step(); !ok || pos == int(m.slots[in.slot]) {
 					break
 				}
 				if in.greed == lazy {
@@ -128,21 +140,18 @@ func (m *matcher) run(pc int32, pos int) (int, bool) {
 func (m *matcher) rare(in *instruction, pc int32, pos int) (next int32, at int, ok bool) {
 	switch in.op {
 	case opBackreference:
+		m.references++
+		m.steps += len(m.regexp.program) / 16 // the way here may be taken again and again
 		from, to := m.slots[in.slot], m.slots[in.slot+1]
-		if to < 0 {
-			return 0, 0, false
-		}
-		want, rest := m.text[from:to], m.text[pos:]
-		if len(rest) < len(want) || rest[:len(want)] != want &&
-			(!in.fold || !fold.EqualFold(rest[:len(want)], want)) {
-			return 0, 0, false
-		}
-		return pc + 1, pos + len(want), true
+		return pc + 1, pos + int(to-from), to >= 0 && m.repeats(m.text[pos:], m.text[from:to], in.fold)
 	case opBack:
 		return pc + 1, pos - int(in.max), pos >= int(in.max)
 	case opLook, opAtomic:
 		before := len(m.stack)
 		end, ok := m.run(pc+1, pos)
+		if ok && m.memoising {
+			m.noteSuccess(before, end)
+		}
 		if in.negative {
 			if ok {
 				m.undo(before)
@@ -156,6 +165,24 @@ func (m *matcher) rare(in *instruction, pc int32, pos int) (next int32, at int, 
 		return in.to, pos, ok
 	}
 	return 0, 0, false // the instruction is opFail, which never matches
+}
+
+// repeats reports whether text starts with group. It counts long comparisons as steps.
+func (m *matcher) repeats(text, group string, ignoreCase bool) bool {
+	if len(text) < len(group) {
+		return false
+	}
+	for from := 0; from < len(group); from += 64 {
+		to := min(from+64, len(group))
+		if m.steps++; text[from:to] == group[from:to] {
+			continue
+		}
+		if !ignoreCase || !fold.EqualFold(text[from:to], group[from:to]) {
+			return false
+		}
+		m.steps += (to - from) / 8
+	}
+	return true
 }
 
 // save sets a slot and pushes a frame that restores it on backtracking.
@@ -174,6 +201,16 @@ func (m *matcher) take(in *instruction, pc int32, pos int) (int, bool) {
 	if in.max >= 0 && int(in.max) < limit-pos {
 		limit = pos + int(in.max)
 	}
+	if m.memoising {
+		switch end := min(limit, m.stretchEnd(in, pc, pos)); in.greed {
+		case greedy:
+			return m.takeUntried(frameFewer, pc, end, pos)
+		case lazy:
+			return m.takeUntried(frameMore, pc, pos, end)
+		default:
+			return end, true
+		}
+	}
 	if in.greed == lazy {
 		return m.takeMore(in, pc, pos, limit)
 	}
@@ -186,22 +223,6 @@ func (m *matcher) take(in *instruction, pc int32, pos int) (int, bool) {
 		return end, true
 	}
 	return m.takeFewer(in, pc, end, pos)
-}
-
-// takeOne executes an unbounded repetition (opRun) one character at a time. It replaces
-// take while the matcher is memoising, so that matcher.visit records every position.
-func (m *matcher) takeOne(in *instruction, pc int32, pos int) (int32, int) {
-	switch {
-	case pos == len(m.text) || !in.set.has(m.text[pos]):
-		return pc + 1, pos
-	case in.greed == lazy:
-		m.push(frameSplit, pc, pos+1, 0)
-		return pc + 1, pos
-	case in.greed == possessive:
-		return pc, pos + 1
-	}
-	m.push(frameSplit, pc+1, pos, 0)
-	return pc, pos + 1
 }
 
 // takeFewer ends a greedy opRun at the highest position in [low, end] at which the rest
@@ -240,9 +261,7 @@ func (m *matcher) takeMore(in *instruction, pc int32, pos, limit int) (int, bool
 
 // backtrack pops frames above base until it finds one from which matching can resume.
 func (m *matcher) backtrack(base int) (pc int32, pos int, ok bool) {
-	if m.steps++; m.steps > freeSteps && !m.memoising {
-		m.limit()
-	}
+	m.step()
 	for len(m.stack) > base && !m.exhausted {
 		top := len(m.stack) - 1
 		f := m.stack[top]
@@ -253,10 +272,22 @@ func (m *matcher) backtrack(base int) (pc int32, pos int, ok bool) {
 		case frameSlot:
 			m.slots[f.at] = f.pos
 			continue
+		case frameState:
+			m.noteFailure(f)
+			continue
 		case frameFewer:
+			if m.memoising {
+				pos, ok = m.takeUntried(frameFewer, f.at, int(f.pos)-1, int(f.end))
+				break
+			}
 			pos, ok = m.takeFewer(&m.regexp.program[f.at], f.at, int(f.pos)-1, int(f.end))
 		case frameMore:
-			pos, ok = m.takeMore(&m.regexp.program[f.at], f.at, int(f.pos)+1, int(f.end))
+			in := &m.regexp.program[f.at]
+			if m.memoising {
+				pos, ok = m.takeUntried(frameMore, f.at, int(f.pos)+1, min(int(f.end), m.stretchEnd(in, f.at, int(f.pos))))
+				break
+			}
+			pos, ok = m.takeMore(in, f.at, int(f.pos)+1, int(f.end))
 		}
 		if ok {
 			return f.at + 1, pos, true
@@ -288,31 +319,26 @@ func (m *matcher) forget(size int) {
 	m.stack = m.stack[:kept]
 }
 
-// limit keeps a search from backtracking without end. It is called once the search has
-// taken more than freeSteps steps. If the pattern allows it, limit turns on memoising,
-// so that no state is tried twice. Otherwise it aborts the search after maxSteps steps.
-func (m *matcher) limit() {
-	if !m.regexp.pure {
-		m.exhausted = m.steps > maxSteps
-		return
-	}
-	words := (len(m.regexp.program)*(len(m.text)+1) + 63) / 64
-	if cap(m.visited) < words {
-		m.visited = make([]uint64, words)
-	}
-	m.visited = m.visited[:words]
-	clear(m.visited)
-	m.memoising = true
+// step counts a step, and reports whether the search may go on.
+func (m *matcher) step() bool {
+	m.steps++
+	return m.steps <= freeSteps && len(m.stack) <= maxFrames || m.limit()
 }
 
-// visit marks a pair of instruction and position and reports whether it is new. A
-// repeated pair can be skipped, because it would fail again.
-func (m *matcher) visit(pc int32, pos int) bool {
-	bit := int(pc)*(len(m.text)+1) + pos
-	word, mask := bit/64, uint64(1)<<(bit%64)
-	seen := m.visited[word]&mask != 0
-	m.visited[word] |= mask
-	return !seen
+// limit keeps a long search from backtracking without end. It turns on memoising, and
+// returns false once the search has to give up.
+func (m *matcher) limit() bool {
+	if !m.memoising {
+		m.startMemoising()
+	}
+	// Allow four steps for each state, and two for each pair of positions, which a
+	// back-reference may have to compare.
+	length := int64(len(m.text))
+	allowed := min(baseSteps+length*(4*int64(len(m.regexp.program))+2*length), maxSteps)
+	if int64(m.steps) > allowed || len(m.stack) > maxFrames || m.bytes > maxMemoBytes {
+		m.exhausted = true
+	}
+	return !m.exhausted
 }
 
 // holds reports whether the assertion holds before the character at pos.

@@ -86,8 +86,8 @@ func TestCheck_CharactersAndCost(t *testing.T) {
 		},
 		{
 			name: costlyPattern, about: "the search gives up",
-			rules:  `<rule id="20" level="3"><if_sid>10</if_sid><regex type="pcre2">(?=a)«(\w+ ?)+→[\w ]+»!</regex></rule>`,
-			intent: "log = app aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa, alarm!\nrule = 20",
+			rules:  `<rule id="20" level="3"><if_sid>10</if_sid><regex type="pcre2">(a)«(\w+ ?)+→[\w ]+»\1!</regex></rule>`,
+			intent: "log = app aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa, aloha!\nrule = 20",
 		},
 	})
 }

@@ -99,6 +99,8 @@ type Service struct {
 	limit     *limiter
 	refusals  logging.Recurring
 	undecoded logging.Recurring
+	gaveUpLog logging.Recurring
+	gaveUp    atomic.Uint64 // see Statistics.GaveUp
 
 	startFailures, askFailures, stateFailures logging.Recurring
 

@@ -16,6 +16,7 @@ type Statistics struct {
 	Malformed uint64            // messages that couldn't be parsed
 	Analysed  uint64            // events that were matched against the rules
 	Undecoded map[string]uint64 // messages that are malformed or couldn't be stored, per module name
+	GaveUp    uint64            // how often a decoder or rule reached the limit of a search
 	Files     journal.Stats
 
 	Waiting int           // events queued for the analysis goroutines
@@ -42,7 +43,7 @@ func (s *Service) Statistics() Statistics {
 	total := s.totals()
 	st := Statistics{
 		Running: s.Running(), Received: total.received, Bytes: total.bytes, Malformed: total.refused, Analysed: total.processed,
-		Undecoded: make(map[string]uint64, len(moduleNames)), Behind: s.behind.Total(), Limited: s.limit.waited(),
+		Undecoded: make(map[string]uint64, len(moduleNames)), Behind: s.behind.Total(), Limited: s.limit.waited(), GaveUp: s.gaveUp.Load(),
 	}
 	for from, name := range moduleNames {
 		for _, w := range s.workers {

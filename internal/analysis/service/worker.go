@@ -137,6 +137,9 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 	}
 	w.output.Write(e, &v)
 	w.service.respond(ctx, w.output, e, &v, false)
+	if e.GaveUp != nil {
+		w.reportGaveUp(e)
+	}
 	w.service.outcome(e, &v, &o)
 	w.counter.count(e, len(message), o)
 }

@@ -1,0 +1,60 @@
+package match
+
+// Limits on the characters that an OS_Regex search reads again. Nested backtracking could
+// otherwise take n^5 steps on a text of n characters.
+const (
+	freeReread = 20_000     // before the search starts to remember dead ends
+	maxReread  = 20_000_000 // before it gives up
+)
+
+// deadEnds lets a search skip a repetition (* or +) at a position from which it has failed
+// before. Until the next failure, the course of a search depends only on the step, the
+// position and the number of backtrack points.
+type deadEnds struct {
+	visits   map[level][]int32        // by position: 1 + index in failures, or 0
+	failures []failure                // shared by all visits that ended in the same failure
+	pending  [maxBacktracks + 1]int32 // by number of backtrack points: the failure to come, as in visits
+	known    failure                  // the result of the last successful call of has
+}
+
+// level is a step of the pattern together with the number of backtrack points.
+type level struct{ step, backs int }
+
+// failure is the part of a search's state that outlasts a failure.
+type failure struct {
+	repeating bool
+	restarts  bool // the attempt has a position to restart from
+}
+
+// has reports whether the repetition at l fails from position s. If that is unknown, it
+// assumes that the search goes on from there.
+func (d *deadEnds) has(a *alternative, l level, text string, s int, restarts bool) bool {
+	if d.visits[l] == nil {
+		d.visits[l] = make([]int32, len(text))
+	}
+	visits := d.visits[l]
+	if visits[s] != 0 {
+		d.known = d.failures[visits[s]-1]
+		// Without a position to restart from, the skipped steps decide where the search goes on.
+		return restarts || a.start || l.backs > 0 && !d.known.restarts
+	}
+	if d.pending[l.backs] == 0 {
+		d.failures = append(d.failures, failure{})
+		d.pending[l.backs] = int32(len(d.failures))
+	}
+	end, next := a.steps[l.step].repeat(text, s, nil)
+	if next {
+		end++
+	}
+	for i := s; i < end; i++ {
+		visits[i] = d.pending[l.backs]
+	}
+	return false
+}
+
+// fail notes a failure with the given number of backtrack points.
+func (d *deadEnds) fail(backs int, f failure) {
+	if d.pending[backs] != 0 {
+		d.failures[d.pending[backs]-1], d.pending[backs] = f, 0
+	}
+}
