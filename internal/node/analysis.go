@@ -63,7 +63,7 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 	log := n.log.With(logging.Tag("Analysis"))
 	n.analysis.outbox = outbox.New(n.cfg.Home, log)
 	modules := builtin.New(builtin.Options{
-		Env:      module.Env{Database: n.agents.queries, Sender: n.analysis.outbox, Log: log, Release: n.homeRelease()},
+		Env:      module.Env{Database: n.agents.queries, Sender: n.analysis.outbox, Log: log},
 		Settings: &n.cfg.Analysis, Home: n.cfg.Home, UID: o.UID, GID: o.GID,
 	})
 	settings := n.cfg.Analysis

@@ -72,6 +72,10 @@ func TestData_ServicePack(t *testing.T) {
 			t.Errorf("%s: os_minor is %q, want %q", own, got, want)
 		}
 	}
+	r := keepalive.Parse([]byte("Linux |a |x86_64 [SLES|sles: 15-SP6] - Wazuh v4.14.3\n"))
+	if got := orEmpty(New(Config{}).data(1, &r, true).OSMinor); got != "6" {
+		t.Errorf("a later agent in an older home: os_minor is %q", got)
+	}
 }
 
 // The counters of the queue add up, also when writes fail and are repeated.

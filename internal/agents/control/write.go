@@ -16,6 +16,7 @@ import (
 	"testudo/internal/agents/traffic"
 	"testudo/internal/agents/wdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -206,10 +207,17 @@ func orEmpty(text *string) string {
 	return *text
 }
 
+// releaseOf returns the release that an agent reports, or the zero value.
+func releaseOf(r *keepalive.Report) release.Release {
+	_, version, _ := strings.Cut(orEmpty(r.Version), " v")
+	own, _ := release.Parse(version)
+	return own
+}
+
 // data builds the database row for a parsed keep-alive.
 func (h *Handler) data(id agent.ID, r *keepalive.Report, inSync bool) agentdb.Data {
 	s := &r.System
-	if s.Minor == nil && h.c.Release.Get().ReadsServicePacks() {
+	if s.Minor == nil && (h.c.Release.Get().ReadsServicePacks() || releaseOf(r).ReadsServicePacks()) {
 		s.Minor = s.ServicePack()
 	}
 	d := agentdb.Data{

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -117,7 +118,8 @@ func (s *Store) noteRefusal(f *file, text, reply string) {
 // inventory than its database has tables for.
 func (s *Store) noteLackingTable(f *file) {
 	s.lackingTables.Do(func() {
-		s.o.Log.Info("An agent reports users, groups, services or browser extensions. Rules see their changes, but storing them needs the databases of release 4.14; see the setting version.",
-			"agent", f.id.String(), "schema", int(f.version))
+		s.o.Log.Warn("An agent reports users, groups, services or browser extensions. Rules see their changes, but storing them needs the databases of release 4.14.",
+			"agent", f.id.String(), "schema", int(f.version),
+			"remedy", "Set 'version: "+release.Newest.String()+"' in the master's etc/testudo.yaml and restart it. In a home with a Wazuh installation, upgrade or remove that too.")
 	})
 }

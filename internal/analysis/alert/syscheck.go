@@ -95,7 +95,7 @@ func (r *Renderer) appendAttribute(dst []byte, a titledField, suffix, value stri
 	case event.FIMModTime:
 		return append(r.fileTime(value).AppendFormat(append(dst, '"'), "2006-01-02T15:04:05"), '"')
 	case event.FIMInode:
-		return strconv.AppendInt(dst, int64(inodeNumber(value)), 10)
+		return strconv.AppendUint(dst, inodeNumber(value), 10)
 	}
 	return jsontext.AppendRaw(dst, value)
 }
@@ -106,11 +106,15 @@ func (r *Renderer) fileTime(seconds string) time.Time {
 	return time.Unix(unix, 0).In(r.options.Zone)
 }
 
-// inodeNumber returns the low 32 bits of an inode, which is all that Wazuh's
-// alerts.json shows.
-func inodeNumber(inode string) int32 {
-	n, _ := strconv.ParseInt(inode, 10, 64) // clamps a number that is out of range, like atoi
-	return int32(n)
+// inodeNumber returns the number of an inode, or 0 if the text is none. Wazuh keeps only the
+// low 32 bits. Some agents send the high bit as a sign.
+func inodeNumber(inode string) uint64 {
+	digits, negative := strings.CutPrefix(inode, "-")
+	n, _ := strconv.ParseUint(digits, 10, 64) // clamps a number that is out of range
+	if negative {
+		return -n
+	}
+	return n
 }
 
 // appendList appends the non-empty parts of a list as a JSON array.

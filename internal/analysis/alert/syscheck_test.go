@@ -25,9 +25,9 @@ func TestFileIntegrity(t *testing.T) {
 			text:   " - Size: 2\n - User: root (0)\n",
 		},
 		{
-			name:   "local time, and 32 bits of the inode",
+			name:   "local time, and all bits of the inode",
 			fields: fields{event.FIMModTime: "86400", event.FIMInodeBefore: "0", event.FIMInode: "4294967301"},
-			json:   `"mtime_after":"1970-01-02T01:00:00","inode_before":0,"inode_after":5,`,
+			json:   `"mtime_after":"1970-01-02T01:00:00","inode_before":0,"inode_after":4294967301,`,
 			text:   " - Date: Fri Jan  2 01:00:00 1970\n - Inode: 4294967301\n",
 		},
 		{

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 
 	"testudo/internal/analysis/event"
-	"testudo/internal/installation/release"
 )
 
 // Decoder decodes the messages of one kind. Each analysis worker has its own decoders,
@@ -27,7 +26,6 @@ type Env struct {
 	Database Database
 	Sender   Sender
 	Log      *slog.Logger
-	Release  *release.Current // the home's; nil means 4.7.5
 }
 
 // Database takes requests in the wazuh-db protocol, such as "agent 001 sca query 7".

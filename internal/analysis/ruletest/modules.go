@@ -32,7 +32,7 @@ type Database interface {
 
 // newModules returns decoders for the module messages of one case.
 func newModules(settings *config.Analysis, db Database) module.Decoder {
-	env := module.Env{Database: db, Sender: nowhere{}, Log: slog.New(slog.DiscardHandler), Release: settings.Release}
+	env := module.Env{Database: db, Sender: nowhere{}, Log: slog.New(slog.DiscardHandler)}
 	return builtin.New(builtin.Options{Env: env, Settings: settings}).Worker()
 }
 

@@ -61,7 +61,3 @@ func (r Release) UpgradeChunkSize() int {
 // KeepsTLSNames reports whether the API looks for its TLS files under their names as
 // written, and not in lower case.
 func (r Release) KeepsTLSNames() bool { return r.Since(4, 14, 2) }
-
-// ReadsInodeStrings reports whether alerts about files have inodes that arrive as strings.
-// Agents send them so since the same release, to keep all 64 bits.
-func (r Release) ReadsInodeStrings() bool { return r.Since(4, 13, 0) }

@@ -16,7 +16,6 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/release"
 )
 
 // The types of events, and of the entries that they are about.
@@ -38,7 +37,6 @@ const maxRequest = 65535
 type Decoder struct {
 	database module.Database
 	settings config.FileIntegrity
-	release  *release.Current
 	scanEnds map[string]int64 // by agent id: when an old agent's last scan ended; 0 if none has
 
 	document cjson.Document
@@ -49,7 +47,7 @@ type Decoder struct {
 
 // New returns a Decoder.
 func New(env module.Env, settings config.FileIntegrity) *Decoder {
-	return &Decoder{database: env.Database, settings: settings, release: env.Release, scanEnds: make(map[string]int64)}
+	return &Decoder{database: env.Database, settings: settings, scanEnds: make(map[string]int64)}
 }
 
 // Decode implements module.Decoder. A change goes on to the rules even if it can't be

@@ -12,7 +12,6 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/release"
 )
 
 // fakeDatabase records requests and answers them from a table.
@@ -213,15 +212,12 @@ func TestDecode_LongTextsAreShortened(t *testing.T) {
 }
 
 func TestDecode_InodesAsStrings(t *testing.T) {
-	for r, want := range map[release.Release]bool{release.Baseline: false, release.Newest: true} {
-		e := newEvent(t, changeOf(`"path":"/a","type":"modified","changed_attributes":["inode"],`+
-			`"attributes":{"type":"file","inode":"18446744073709551615"},"old_attributes":{"inode":"7"}`))
-		d := New(module.Env{Database: &fakeDatabase{}, Release: release.NewCurrent(r)}, defaults)
-		if _, err := d.Decode(t.Context(), e); err != nil {
-			t.Fatal(err)
-		}
-		if got := strings.Contains(e.Full, "Old inode was: '7', now it is '18446744073709551615'"); got != want {
-			t.Errorf("as %v, the log is %q", r, e.Full)
-		}
+	e := newEvent(t, changeOf(`"path":"/a","type":"modified","changed_attributes":["inode"],`+
+		`"attributes":{"type":"file","inode":"18446744073709551615"},"old_attributes":{"inode":"7"}`))
+	if _, err := New(module.Env{Database: &fakeDatabase{}}, defaults).Decode(t.Context(), e); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(e.Full, "Old inode was: '7', now it is '18446744073709551615'") {
+		t.Errorf("the log is %q", e.Full)
 	}
 }

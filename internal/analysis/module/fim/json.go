@@ -223,7 +223,7 @@ func (d *Decoder) set(s source, v cjson.Value) {
 	switch {
 	case s.isNumber && v.IsNumber():
 		d.fields.Set(s.field, d.number(v))
-	case v.IsString() && (!s.isNumber || isInode(s.field) && d.release.Get().ReadsInodeStrings()):
+	case v.IsString() && (!s.isNumber || isInode(s.field)): // agents since 4.13 send strings, to keep all 64 bits
 		d.fields.Set(s.field, v.Text())
 	}
 }
