@@ -182,6 +182,9 @@ func (s Spec) files() ([]starterFile, error) {
 	if s.Role != "" { // in an existing installation the examples could hide its own rules
 		files = slices.Insert(files, 0, starterFile{ExampleDecoders, 0o660, true, nil}, starterFile{ExampleRules, 0o660, true, nil})
 	}
+	for _, name := range RootcheckLists() {
+		files = slices.Insert(files, len(files)-3, starterFile{path.Join(DefaultGroupDir, name), 0o660, true, nil})
+	}
 	if s.MastersKey != "" {
 		files = slices.Insert(files, 0, starterFile{MastersKeyPath, 0o640, false, []byte(s.MastersKey.Reveal() + "\n")})
 	}

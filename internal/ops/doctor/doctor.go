@@ -84,6 +84,7 @@ var checks = []struct {
 	{"api", (*exam).api, true},
 	{"agents", (*exam).agents, true},
 	{"content", (*exam).content, false},
+	{"rootcheck", (*exam).rootcheck, true},
 	{"analysis", (*exam).analysis, true},
 	{"files", (*exam).files, false},
 	{"disk", (*exam).disk, false},
