@@ -47,10 +47,10 @@ type masterRole struct {
 // buildMaster makes r the master's role.
 func (n *Node) buildMaster(ctx context.Context, r *role, spec roleSpec) error {
 	r.master = &masterRole{listener: spec.workers}
-	if err := n.takeOver(ctx, r, spec); err != nil {
+	if err := n.masterVersion(ctx, spec.lease); err != nil {
 		return err
 	}
-	if err := n.masterVersion(ctx, spec.lease); err != nil {
+	if err := n.takeOver(ctx, r, spec); err != nil {
 		return err
 	}
 	agents := n.masterAgents(r)

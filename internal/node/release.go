@@ -35,6 +35,7 @@ const versionKey = "version"
 
 // masterVersion makes an elected master continue with the cluster's version, which it may
 // have missed as a standby. A master with a fixed version passes that on to the next one.
+// It must run before the first master imports its keys.
 func (n *Node) masterVersion(ctx context.Context, lease ledger.Lease) error {
 	n.releases.chooser.ForgetMaster()
 	if lease == nil {
@@ -42,6 +43,9 @@ func (n *Node) masterVersion(ctx context.Context, lease ledger.Lease) error {
 	}
 	record, _ := lease.Get(ledger.Cluster, versionKey)
 	last, err := release.Parse(string(record.Value))
+	if err != nil && ledger.IsImported(lease, ledger.Keys) && n.releases.chooser.Choice().Source == release.FromNewHome {
+		last, err = release.Baseline, nil // a new home has joined an existing cluster
+	}
 	switch own := n.releases.presented.Get(); {
 	case err == nil && n.releases.chooser.IsAuto():
 		n.releases.chooser.Learn(last, release.FromElection)

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/filestate"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/peertest"
 )
@@ -17,7 +18,9 @@ import (
 // A pinned worker raises the master, and the master a worker that follows it.
 func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 	s := site{t, freeport.New(t), peertest.NewLines()}
-	master, _ := s.start(s.home("m", config.Master))
+	existing := s.home("m", config.Master)
+	s.must(os.Remove(filepath.Join(existing.Home, release.FirstPath)))
+	master, _ := s.start(existing)
 	c := s.home("follower", config.Worker)
 	s.must(os.MkdirAll(filepath.Join(c.Home, "bin"), 0o750))
 	s.must(os.WriteFile(filepath.Join(c.Home, "bin/wazuh-control"), []byte(`VERSION="v4.7.5"`), 0o750))
@@ -57,5 +60,28 @@ func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 		if got, err := localClient(t, tt.at.cfg)(tt.command, tt.payload); err != nil || !strings.Contains(got, tt.want) {
 			t.Errorf("%s %s: %s, %v", tt.command, tt.payload, got, err)
 		}
+	}
+}
+
+// A new worker follows a new master, and an older worker joins without lowering the version.
+func TestRelease_OfANewCluster(t *testing.T) {
+	s := site{t, freeport.New(t), peertest.NewLines()}
+	master, _ := s.start(s.home("m", config.Master))
+	follower, _ := s.start(s.home("follower", config.Worker))
+	c := s.home("old", config.Worker)
+	c.Testudo.Version = "4.8.2"
+	old, _ := s.start(c)
+
+	for _, n := range []*Node{master, follower} {
+		eventually(t, "the node stores the newest formats", func() bool { return n.releases.stored.Get() == release.Newest })
+	}
+	s.must(os.WriteFile(filepath.Join(master.cfg.Home, "etc/lists/hosts"), []byte("a:b\n"), 0o640))
+	eventually(t, "the older worker has the file", func() bool {
+		_, err := os.Stat(filepath.Join(old.cfg.Home, "etc/lists/hosts"))
+		return err == nil
+	})
+	got, err := localClient(t, master.cfg)("t_why", "m")
+	if err != nil || !strings.Contains(got, "newer than itself: old (4.8.2).") {
+		t.Errorf("t_why: %s, %v", got, err)
 	}
 }

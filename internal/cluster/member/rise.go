@@ -32,6 +32,7 @@ type rise struct {
 	raising  sync.Mutex // held from a decision until it is in effect
 	failures logging.Recurring
 	warned   release.Release // the last release for which a pending rise was logged
+	older    []Peer          // the result of olderWorkers at the last check
 
 	mu        sync.Mutex
 	followers map[string]bool // the known workers that follow the master's version
@@ -160,7 +161,7 @@ func (m *Master) HeldBackBy() []Peer {
 // predecessor, which it may not know.
 func (m *Master) followWorkers(ctx context.Context) {
 	settled := time.Now()
-	if m.cfg.Chooser.Choice().Source != release.FromDefault {
+	if !m.cfg.Chooser.Choice().IsInitial() {
 		settled = settled.Add(m.cfg.Settle)
 	}
 	tick := time.NewTicker(min(riseEvery, m.cfg.Settle))
@@ -173,6 +174,7 @@ func (m *Master) followWorkers(ctx context.Context) {
 		m.rise.raising.Lock()
 		peers, followers := m.peers()
 		m.cfg.Chooser.SetFollowers(followers)
+		m.warnOfOlder(peers)
 		switch next := m.nextRise(peers); {
 		case next.Worker == "", ctx.Err() != nil, time.Now().Before(settled):
 		case !next.At.IsZero() && !time.Now().Before(next.At):
@@ -187,7 +189,7 @@ func (m *Master) followWorkers(ctx context.Context) {
 }
 
 // takeFirstVersion gives a fresh master the release of its first worker: one that has a new
-// home and only the default version, and knows no other worker.
+// home and only its initial version, and knows no other worker.
 func (m *Master) takeFirstVersion(ctx context.Context, h session.Hello) {
 	r, _ := release.Parse(h.Version) // check has accepted it
 	if !m.cfg.Chooser.IsAuto() || r.Compare(m.cfg.Release.Get()) <= 0 || r.IsLaterSeries() || !m.hasNewHome() {
@@ -195,7 +197,7 @@ func (m *Master) takeFirstVersion(ctx context.Context, h session.Hello) {
 	}
 	m.rise.raising.Lock()
 	defer m.rise.raising.Unlock()
-	if peers, followers := m.peers(); len(peers) == 1 && len(followers) == 0 && m.cfg.Chooser.Choice().Source == release.FromDefault {
+	if peers, followers := m.peers(); len(peers) == 1 && len(followers) == 0 && m.cfg.Chooser.Choice().IsInitial() {
 		m.raise(ctx, peers[0].Version)
 	}
 }

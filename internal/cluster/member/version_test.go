@@ -91,6 +91,29 @@ func TestMaster_AcceptsEverySupportedRelease(t *testing.T) {
 	})
 }
 
+func TestMaster_OfANewHomeNamesOlderWorkers(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		dir := t.TempDir()
+		if err := errors.Join(os.Mkdir(filepath.Join(dir, "etc"), 0o700), os.WriteFile(filepath.Join(dir, release.FirstPath), release.First(dir), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		w, c := autoWorld(t, dir)
+		w.joinAs("first", "4.7.5")
+		w.joinAs("admits-all", "4.4.5")
+		w.joinAs("same-series", "4.14.1")
+		w.startChoosing("follower", release.Auto)
+		pass(time.Minute)
+		w.joinAs("late", "4.13.1")
+		pass(time.Minute)
+		wantPresented(t, c, "4.14.7")
+		w.wantVersions("admits-all=4.4.5 first=4.7.5 follower=4.14.7 late=4.13.1 same-series=4.14.1")
+		const text = "newer than itself: "
+		if w.lines.Count(text) != 2 || w.lines.Count(text+"first (4.7.5)") != 1 || w.lines.Count(text+"late (4.13.1)") != 1 {
+			t.Errorf("wrong warnings:\n%s", w.lines)
+		}
+	})
+}
+
 func TestMaster_RisesWithItsLastWorker(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w, c := autoWorld(t, t.TempDir())

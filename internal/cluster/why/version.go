@@ -2,6 +2,7 @@ package why
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"testudo/internal/cluster/member"
@@ -17,6 +18,7 @@ type VersionSnapshot struct {
 	Rise       member.Rise     `json:"version_rise,omitzero"`
 
 	choice release.Choice
+	older  []member.Peer // see member.Master.OlderWorkers
 }
 
 // Version returns the state of a node's version. master is nil on a worker.
@@ -24,7 +26,7 @@ func Version(c *release.Chooser, master *member.Master) VersionSnapshot {
 	choice := c.Choice()
 	s := VersionSnapshot{Source: choice.Source, Stored: c.Stored.Get(), choice: choice}
 	if master != nil {
-		s.HeldBackBy, s.Rise = master.HeldBackBy(), master.PendingRise()
+		s.HeldBackBy, s.Rise, s.older = master.HeldBackBy(), master.PendingRise(), master.OlderWorkers()
 	}
 	return s
 }
@@ -61,27 +63,36 @@ func (s VersionSnapshot) findings() (list []Finding) {
 	if len(s.HeldBackBy) > 0 {
 		list = append(list, heldBack(c.Presented, s.HeldBackBy))
 	}
+	if len(s.older) > 0 {
+		text, remedy := member.DescribeOlder(listPeers(s.older), c.Presented)
+		list = append(list, MisfitFinding(release.Misfit{Text: text, Remedy: remedy, Harmless: true}))
+	}
 	return list
 }
 
 func heldBack(own release.Release, by []member.Peer) Finding {
 	f := Finding{Severity: Note, Version: true, Remedy: "It rises once these workers are upgraded; on a Testudo worker, set version in etc/testudo.yaml to auto."}
-	names, hinted := make([]string, 0, maxLost+1), false
-	for _, p := range by[:min(len(by), maxLost)] {
+	if i := slices.IndexFunc(by, func(p member.Peer) bool { return p.Absent }); i >= 0 {
+		f.Remedy = fmt.Sprintf("%s If %s has left permanently, run 'testudo ctl forget %[2]s'.", f.Remedy, by[i].Name)
+	}
+	f.Text = fmt.Sprintf("Some workers are newer, but the cluster's version stays %s because of %s.", own, listPeers(by))
+	return f
+}
+
+// listPeers returns the names and versions of the first maxLost workers.
+func listPeers(peers []member.Peer) string {
+	names := make([]string, 0, maxLost+1)
+	for _, p := range peers[:min(len(peers), maxLost)] {
 		state := p.Version.String()
 		if p.Absent {
 			state += ", absent"
 		}
-		if p.Absent && !hinted {
-			f.Remedy, hinted = fmt.Sprintf("%s If %s has left permanently, run 'testudo ctl forget %[2]s'.", f.Remedy, p.Name), true
-		}
 		names = append(names, fmt.Sprintf("%s (%s)", p.Name, state))
 	}
-	if len(by) > maxLost {
-		names = append(names, fmt.Sprint(len(by)-maxLost, " more"))
+	if len(peers) > maxLost {
+		names = append(names, fmt.Sprint(len(peers)-maxLost, " more"))
 	}
-	f.Text = fmt.Sprintf("Some workers are newer, but the cluster's version stays %s because of %s.", own, strings.Join(names, ", "))
-	return f
+	return strings.Join(names, ", ")
 }
 
 // refusalAdvice returns the error number of a refusal, and what to do about it.

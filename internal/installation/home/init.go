@@ -1,6 +1,7 @@
 package home
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -8,11 +9,13 @@ import (
 	"math/big"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -53,6 +56,9 @@ func Init(dir string, s Spec, force bool) (Report, error) {
 	files, err := s.files()
 	if err != nil {
 		return Report{}, err
+	}
+	if first := release.First(dir); first != nil && s.Role == string(config.Master) && cmp.Or(s.Version, release.Auto) == release.Auto {
+		files = slices.Insert(files, 0, starterFile{release.FirstPath, 0o640, false, first})
 	}
 	shipped, err := shippedRuleset()
 	if err != nil {

@@ -71,6 +71,8 @@ func TestInit_CompleteHome(t *testing.T) {
 		"etc/client.keys": 0o640, "etc/ossec.conf": 0o660, "etc/testudo.yaml": 0o660,
 		"etc/internal_options.conf": 0o640, "etc/local_internal_options.conf": 0o640,
 		ExampleDecoders: 0o660, ExampleRules: 0o660, "etc/shared/default/agent.conf": 0o660,
+		"etc/shared/default/rootkit_files.txt": 0o660, "etc/shared/default/rootkit_trojans.txt": 0o660, "etc/testudo-version.json": 0o640,
+		"etc/shared/default/win_applications_rcl.txt": 0o660, "etc/shared/default/win_malware_rcl.txt": 0o660,
 		"etc/sslmanager.cert": 0o640, "etc/sslmanager.key": 0o640,
 	}
 	for _, name := range shippedNames(t) {
@@ -326,7 +328,11 @@ func TestInit_NeverOverwrites(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantCreated := []string{"etc/shared/default/", "queue/db/", "etc/shared/default/agent.conf", "etc/testudo.yaml"}
+	wantCreated := []string{"etc/shared/default/", "queue/db/", "etc/shared/default/agent.conf"}
+	for _, name := range RootcheckLists() {
+		wantCreated = append(wantCreated, "etc/shared/default/"+name)
+	}
+	wantCreated = append(wantCreated, "etc/testudo.yaml")
 	if diff := cmp.Diff(wantCreated, report.Created); diff != "" {
 		t.Errorf("created (-want +got):\n%s", diff)
 	}
@@ -423,8 +429,8 @@ func TestInit_StarterFilesAreSynchronisedAndWellFormed(t *testing.T) {
 			}
 		}
 	}
-	if synchronised != 4 {
-		t.Errorf("%d starter files are synchronised, want 4", synchronised)
+	if synchronised != 8 {
+		t.Errorf("%d starter files are synchronised, want 8", synchronised)
 	}
 }
 

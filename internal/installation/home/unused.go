@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/atomicfile"
 )
 
@@ -23,7 +24,7 @@ func CheckUnused(dir string) error {
 		return err
 	}
 	auth := config.Default(dir).Auth
-	known := map[string]bool{auth.Certificate: true, auth.CertificateKey: true, PasswordPath: true}
+	known := map[string]bool{auth.Certificate: true, auth.CertificateKey: true, PasswordPath: true, release.FirstPath: true}
 	for _, f := range files {
 		known[f.path] = f.path != config.ConfPath
 	}

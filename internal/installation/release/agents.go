@@ -19,6 +19,12 @@ func (r Release) ChecksAgentVersions() bool { return r == Release{} || r.Since(4
 // AllowsHigherVersions returns the default of allow_higher_versions.
 func (r Release) AllowsHigherVersions() bool { return r != Release{} && !r.Since(4, 7, 0) }
 
+// RefusesAgentsOf reports whether a manager with its default settings refuses agents of
+// another release.
+func (r Release) RefusesAgentsOf(other Release) bool {
+	return !r.AllowsHigherVersions() && !r.Since(other.Major, other.Minor, 0)
+}
+
 // ReadsServicePacks reports whether the 7 of a system's version "15-SP7" is its os_minor.
 func (r Release) ReadsServicePacks() bool { return r.Since(4, 14, 3) }
 

@@ -1,6 +1,7 @@
 package release
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,6 +24,7 @@ type Source string
 // The sources of a release.
 const (
 	FromDefault      Source = "default"
+	FromNewHome      Source = "init"
 	FromInstallation Source = "installation"
 	FromSetting      Source = "setting"
 	FromLastRun      Source = "saved"
@@ -34,6 +36,8 @@ const (
 // Phrase describes the source, for use after "from".
 func (s Source) Phrase() string {
 	switch s {
+	case FromNewHome:
+		return FirstPath
 	case FromInstallation:
 		return "the Wazuh installation"
 	case FromSetting:
@@ -65,6 +69,7 @@ type Choice struct {
 
 	followers []string // see Chooser.Followers
 	damage    error    // why SavedPath was ignored
+	badFirst  error    // why FirstPath was ignored
 }
 
 // Choose returns the release with which a node starts in a home. setting is [Auto] or a
@@ -75,8 +80,12 @@ func Choose(home, setting string) (Choice, error) {
 		if c.Installed = installed; installed.IsSupported() {
 			c.Presented, c.Source = installed, FromInstallation
 		}
+	} else if first, err := load(home, FirstPath); first.Version.IsSupported() {
+		c.Presented, c.Source = first.Version, FromNewHome
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		c.badFirst = cmp.Or(err, errors.New("it names no supported version"))
 	}
-	last, err := load(home)
+	last, err := load(home, SavedPath)
 	switch {
 	case !errors.Is(err, fs.ErrNotExist):
 		c.damage = err
@@ -98,17 +107,38 @@ func Choose(home, setting string) (Choice, error) {
 	}
 	// The daemons of an installation that was upgraded meanwhile need its formats at once.
 	upgraded := c.Installed != last.Installed && c.Source == FromInstallation && c.Installed.Compare(last.Version) > 0
-	if !c.IsFixed() && last.Version.IsSupported() && !upgraded {
+	unchanged := c.Source == FromNewHome && c.Presented == last.Version
+	if !c.IsFixed() && last.Version.IsSupported() && !upgraded && !unchanged {
 		c.Presented, c.Source = last.Version, FromLastRun
 	}
 	return c, nil
 }
 
 // hasRun reports whether any Testudo node has run in a home.
-func hasRun(home string) bool {
-	_, err := os.Lstat(filepath.Join(home, "queue/db/cluster.db"))
+func hasRun(home string) bool { return exists(home, "queue/db/cluster.db") }
+
+func exists(home, path string) bool {
+	_, err := os.Lstat(filepath.Join(home, path))
 	return !errors.Is(err, fs.ErrNotExist)
 }
+
+// FirstPath is the file in a master's home that names the release with which the home was
+// created. It isn't beside SavedPath, so that a home that loses its databases still admits
+// its agents.
+const FirstPath = "etc/testudo-version.json"
+
+// First returns the content of FirstPath for a new master. It returns nil if the directory
+// has a Wazuh installation or a node's data, whose release must not change.
+func First(home string) []byte {
+	if _, ok := Installed(home); ok || hasRun(home) || exists(home, SavedPath) || exists(home, "queue/db/global.db") {
+		return nil
+	}
+	data, _ := json.Marshal(saved{Format: savedFormat, Version: Newest}) // all its fields can be encoded
+	return append(data, '\n')
+}
+
+// IsInitial reports whether neither the operator nor another node has decided the release.
+func (c Choice) IsInitial() bool { return c.Source == FromDefault || c.Source == FromNewHome }
 
 // IsFixed reports whether the setting names the release.
 func (c Choice) IsFixed() bool { return c.Source == FromSetting }
@@ -133,7 +163,7 @@ const (
 	maxSavedBytes = 4 << 20
 )
 
-// saved is the content of SavedPath.
+// saved is the content of SavedPath and FirstPath.
 type saved struct {
 	Format    int      `json:"format"`
 	Version   Release  `json:"version,omitzero"`
@@ -146,8 +176,8 @@ type saved struct {
 }
 
 // load returns the zero value with an error.
-func load(home string) (saved, error) {
-	file, _, err := openfile.Regular(os.OpenFile, filepath.Join(home, SavedPath))
+func load(home, path string) (saved, error) {
+	file, _, err := openfile.Regular(os.OpenFile, filepath.Join(home, path))
 	if err != nil {
 		return saved{}, err
 	}

@@ -46,7 +46,7 @@ func NewChooser(cfg ChooserConfig) (*Chooser, error) {
 	c := &Chooser{Presented: NewCurrent(choice.Presented), Stored: NewCurrent(choice.Stored()), cfg: cfg, choice: choice}
 	c.announceLocked("")
 	c.choice.damage = nil
-	if last, err := load(cfg.Home); err == nil {
+	if last, err := load(cfg.Home, SavedPath); err == nil {
 		c.written, _ = json.Marshal(last) // it was just parsed
 	}
 	c.saveLocked()

@@ -187,3 +187,21 @@ func TestCandidates(t *testing.T) {
 		t.Errorf("%d candidates: %v", len(list), list)
 	}
 }
+
+func TestChooser_NewHome(t *testing.T) {
+	h := newHome(t)
+	h.write(FirstPath, `{"format":1,"version":"4.13.1"}`) // by a Testudo that knew no later release
+	h.start(Auto, "4.13.1 4.13.1 init")
+	h.start(Auto, "4.13.1 4.13.1 init").Learn(Baseline, FromMaster)
+	h.start(Auto, "4.7.5 4.7.5 saved")
+	h.start("4.9.2", "4.9.2 4.9.2 setting")
+	if err := os.Remove(filepath.Join(h.dir, SavedPath)); err != nil {
+		t.Fatal(err)
+	}
+	h.start(Auto, "4.13.1 4.13.1 init")
+
+	h = newHome(t)
+	h.write(FirstPath, "{}")
+	h.start(Auto, "4.7.5 4.7.5 default")
+	h.logged(FirstPath+" is ignored", 1)
+}

@@ -69,5 +69,8 @@ func (c Choice) Misfits() (list []Misfit) {
 	if c.damage != nil {
 		add(true, "delete the file; the node learns its cluster's version again", "%s is ignored: %v", SavedPath, c.damage)
 	}
+	if c.badFirst != nil {
+		add(true, "delete the file; if the node refuses agents then, set version in etc/testudo.yaml", "%s is ignored: %v", FirstPath, c.badFirst)
+	}
 	return list
 }

@@ -19,8 +19,8 @@ var (
 	// Oldest is the first release whose cluster protocol Testudo speaks. Earlier ones
 	// transfer ZIP archives, and keep agents' groups in files.
 	Oldest = Release{4, 4, 0}
-	// Newest is the last release that Testudo was tested with. Later 4.x releases are
-	// taken to have its traits.
+	// Newest is the last release that Testudo was tested with, and the one that a new
+	// master presents. Later 4.x releases are taken to have its traits.
 	Newest = Release{4, 14, 7}
 )
 

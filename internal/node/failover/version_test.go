@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/apitest"
 )
 
 // A new master has the cluster's version from the ledger, even if it never saw it as a standby.
@@ -33,4 +34,16 @@ func TestFailover_KeepsTheVersion(t *testing.T) {
 	c.Wait("the master takes the version from the ledger", func() bool {
 		return strings.Contains(master.Log(), "presents version 4.11.2 instead of 4.7.5, from the previous master")
 	})
+}
+
+func TestFailover_KeepsTheVersionOfANewCluster(t *testing.T) {
+	t.Parallel()
+	c := cluster{apitest.Start(t, apitest.Options{Eligible: 3, Newest: true}), t}
+	c.waitMembers(c.Nodes[0], 3)
+	first := c.master(c.Nodes...)
+	first.Stop()
+	master := c.master(c.others(first)...)
+	if choice, err := release.Choose(master.Home, release.Auto); err != nil || choice.Presented != release.Newest {
+		t.Errorf("the next master presents %s: %v", choice.Presented, err)
+	}
 }

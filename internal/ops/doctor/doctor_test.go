@@ -154,7 +154,7 @@ func TestExamine_StoppedNode(t *testing.T) {
 	wantFinding(t, r, "ports", Fine, "is free", "")
 	wantFinding(t, r, "files", Fine, "", "")
 	wantFinding(t, r, "clock", Fine, "", "")
-	wantFinding(t, r, "versions", Fine, "presents version 4.7.5", "")
+	wantFinding(t, r, "versions", Fine, "presents version 4.14.7", "")
 	if r.Worst != Warning || r.Running || r.Node != "m" || r.Role != "master" {
 		t.Errorf("%+v", r)
 	}
@@ -225,6 +225,7 @@ var broken = []struct {
 		_ = os.Remove(b.path("etc/client.keys"))
 		_ = os.Mkdir(b.path("etc/client.keys"), 0o750)
 	}, "files", Error, "etc/client.keys is not a regular file", "put the file back"},
+	{"a list of rootcheck is missing", nil, func(b *testHome) { _ = os.Remove(b.path("etc/shared/default/rootkit_trojans.txt")) }, "rootcheck", Warning, "lacks rootkit_trojans.txt, so", "init --force"},
 	{"not a database", nil, func(b *testHome) { b.write("queue/db/global.db", strings.Repeat("no database ", 1000)) }, "databases", Error, "global.db", "testudo db restore"},
 	{"database damaged", nil, func(b *testHome) { b.damage("queue/db/cluster.db") }, "databases", Warning, "cluster.db", "rebuilds it"},
 	{"another version is installed", func(s *home.Spec) { s.Version = "4.7.5" }, func(b *testHome) { b.write("bin/wazuh-control", "#!/bin/sh\nVERSION=\"v4.7.4\"\nREVISION=1\n") }, "versions", Warning, "installed Wazuh 4.7.4", "etc/testudo.yaml"},
@@ -286,7 +287,7 @@ func TestExamine_BrokenConfigurationSkipsChecks(t *testing.T) {
 		b.listen("tcp", portOf(b)) // the "ports" check would report this if it ran
 		harm(b)
 		r := Examine(t.Context(), b.dir)
-		wantFinding(t, r, "configuration", Warning, "Skipped because the configuration has errors: sockets, ports, enrolment, api, agents, analysis, limits, versions.", "again")
+		wantFinding(t, r, "configuration", Warning, "Skipped because the configuration has errors: sockets, ports, enrolment, api, agents, rootcheck, analysis, limits, versions.", "again")
 		for _, f := range r.Findings {
 			if f.Check == "ports" || f.Severity == Error && f.Check != "configuration" || strings.Contains(f.Text, "disabled") {
 				t.Errorf("%+v", f)

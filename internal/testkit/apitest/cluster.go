@@ -8,12 +8,14 @@ package apitest
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/release"
 	"testudo/internal/lab/poll"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/shortdir"
@@ -40,6 +42,9 @@ type Options struct {
 	Alone bool
 	// Eligible is the number of nodes, from the first on, that elect the master.
 	Eligible int
+	// Newest lets the cluster present release.Newest, as a new one does. Otherwise it presents
+	// release.Baseline, whose answers the tests know.
+	Newest bool
 	// Prepare, if not nil, may change a node's files before its first start.
 	Prepare func(n *Node)
 	// Configure, if not nil, may change a node's settings before each start.
@@ -113,6 +118,11 @@ func (c *Cluster) newNode(name, dir string) *Node {
 	}
 	if _, err := home.Init(dir, spec, false); err != nil {
 		c.t.Fatal(err)
+	}
+	if !c.options.Newest {
+		if err := os.RemoveAll(n.Path(release.FirstPath)); err != nil {
+			c.t.Fatal(err)
+		}
 	}
 	n.Write(APISettings, fmt.Sprintf(apiSettings, loopback, apiPort))
 	return n

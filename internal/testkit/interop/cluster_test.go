@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/release"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -213,6 +214,9 @@ func (c *cluster) makeOurs(n *node) error {
 		spec.Masters, spec.MastersKey = c.masters, mastersKey
 	}
 	if _, err := home.Init(n.home, spec, false); err != nil {
+		return err
+	}
+	if err := os.RemoveAll(filepath.Join(n.home, release.FirstPath)); err != nil { // take the release of the Wazuh nodes
 		return err
 	}
 	return os.WriteFile(filepath.Join(n.home, "etc/cluster.json"), c.clusterJSON(), 0o640)
