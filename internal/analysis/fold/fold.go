@@ -1,5 +1,6 @@
 // Package fold compares and searches strings ignoring the case of ASCII letters. All
 // other bytes must match exactly. Search strings must be given in lower case.
+// Only [Rune] knows the letters of other scripts.
 package fold
 
 import (

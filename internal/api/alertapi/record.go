@@ -34,13 +34,17 @@ type entry struct {
 
 var nameSeed = maphash.MakeSeed()
 
-// hashName returns a hash of an agent's name that ignores ASCII case.
+// hashName returns a hash of an agent's name that ignores letter case.
 func hashName(name []byte) uint64 {
 	var buffer [128]byte
-	return maphash.Bytes(nameSeed, appendLower(buffer[:0], name))
+	return maphash.Bytes(nameSeed, appendLower(buffer[:0], name, true))
 }
 
-func appendLower(dst, text []byte) []byte {
+// appendLower appends text in lower case. Letters beyond ASCII change only with allScripts.
+func appendLower(dst, text []byte, allScripts bool) []byte {
+	if allScripts && !fold.IsASCII(text) {
+		return append(dst, bytes.Map(fold.Rune, text)...)
+	}
 	dst = append(dst, text...)
 	added := dst[len(dst)-len(text):]
 	for i, c := range added {
@@ -192,6 +196,8 @@ type matcher struct {
 	fields  []Condition
 	needles [][]byte // texts that every matching line contains, as JSON in lower case
 	lower   []byte   // scratch space
+
+	allScripts bool // the text has characters beyond ASCII
 }
 
 // newMatcher returns nil if the index alone can answer f.
@@ -199,9 +205,10 @@ func newMatcher(f *Filter) *matcher {
 	if f.Text == "" && len(f.Fields) == 0 {
 		return nil
 	}
-	m := &matcher{key: strconv.Quote(f.Text), text: fold.Append(nil, f.Text), fields: f.Fields}
+	m := &matcher{key: strconv.Quote(f.Text), fields: f.Fields, allScripts: !fold.IsASCII(f.Text)}
+	m.text = appendLower(nil, []byte(f.Text), m.allScripts)
 	require := func(text string) {
-		m.needles = append(m.needles, appendLower(nil, jsontext.AppendRawContent(nil, text)))
+		m.needles = append(m.needles, appendLower(nil, jsontext.AppendRawContent(nil, text), m.allScripts))
 	}
 	require(f.Text)
 	for _, c := range f.Fields {
@@ -214,7 +221,7 @@ func newMatcher(f *Filter) *matcher {
 }
 
 func (m *matcher) matches(line []byte) bool {
-	m.lower = appendLower(m.lower[:0], line)
+	m.lower = appendLower(m.lower[:0], line, m.allScripts)
 	for _, needle := range m.needles {
 		if !bytes.Contains(m.lower, needle) {
 			return false
@@ -223,8 +230,8 @@ func (m *matcher) matches(line []byte) bool {
 	hasText := len(m.text) == 0
 	var hasField [MaxFields]bool
 	eachValue(line, func(path, value []byte) {
-		if !hasText && len(value) >= len(m.text) {
-			m.lower = appendLower(m.lower[:0], value)
+		if !hasText && (m.allScripts || len(value) >= len(m.text)) { // cases of a letter can differ in length
+			m.lower = appendLower(m.lower[:0], value, m.allScripts)
 			hasText = bytes.Contains(m.lower, m.text)
 		}
 		for i, c := range m.fields {

@@ -16,7 +16,7 @@ func TestFilters(t *testing.T) {
 	w.nodes[0].raise(daysAgo(0),
 		testAlert{name: "expired", age: 73 * time.Hour, level: 12, rule: 5710, agent: 1},
 		testAlert{name: "a", level: 3, rule: 5501, agent: 1, log: `Session "Opened" for C:\Users`},
-		testAlert{name: "b", level: 7, rule: 5710, agent: 2, log: "Invalid user", data: `{"srcip":"192.0.2.7","tags":["x","y"]}`},
+		testAlert{name: "b", level: 7, rule: 5710, agent: 2, log: "Invalid user ЖУК ΟΔΟΣ", data: `{"srcip":"192.0.2.7","tags":["x","y"]}`},
 		testAlert{name: "c", level: 12, rule: 5710, agent: 3, log: "<script>", data: `{"srcip":"192.0.2.77","win":{"code":4625}}`},
 	)
 	only := func(name, value string) Filter { return Filter{Fields: []Condition{{Field: Field{name, value}}}} }
@@ -33,6 +33,7 @@ func TestFilters(t *testing.T) {
 		{"part of a name", Filter{Agent: "Web"}, ""},
 		{"group", Filter{Group: "odd"}, "c a"},
 		{"text in any case", Filter{Text: "INVALID u"}, "b"},
+		{"text beyond ASCII", Filter{Text: "USER жуК οδος"}, "b"},
 		{"text that JSON escapes", Filter{Text: `"opened" for c:\u`}, "a"},
 		{"markup", Filter{Text: "<script>"}, "c"},
 		{"names of fields aren't text", Filter{Text: "firedtimes"}, ""},

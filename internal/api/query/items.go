@@ -162,7 +162,7 @@ func (rules *Rules) sortAndFilter(r *Request, items []json.RawMessage) ([]json.R
 	var kept []json.RawMessage
 	lower := ""
 	if r.Search != nil {
-		lower = strings.ToLower(r.Search.Value)
+		lower = folded(r.Search.Value)
 	}
 	for _, it := range list {
 		if r.Search != nil && r.Search.found(it.value, lower) == r.Search.Negated {
@@ -186,7 +186,7 @@ func decode(raw json.RawMessage) (v any, err error) {
 }
 
 // found reports whether any searched field of the item contains the search text, which
-// must be given in lower case.
+// must be folded.
 func (s *Search) found(item any, lower string) bool {
 	if object, ok := item.(map[string]any); ok && len(s.In) > 0 {
 		return slices.ContainsFunc(s.In, func(name string) bool { return leafContains(object[name], lower) })
@@ -208,7 +208,7 @@ func leafContains(v any, lower string) bool {
 	case nil, bool:
 		return false
 	}
-	return strings.Contains(strings.ToLower(leafText(v)), lower)
+	return strings.Contains(folded(leafText(v)), lower)
 }
 
 func leafText(v any) string {

@@ -245,6 +245,9 @@ func (w *Where) compare(f *Field, c Clause, isFilter bool) (string, error) {
 	if c.Value == Null { // Wazuh ignores the operator, even "!="
 		return f.Column + " IS NULL", nil
 	}
+	if sql, ok := w.compareCaseless(f, c); ok {
+		return sql, nil
+	}
 	switch {
 	case f.Kind == Timestamp:
 		return w.timestamp(f, c)

@@ -26,10 +26,15 @@ func (w *Where) Search(s *Search) {
 			w.args = append(w.args, n)
 		}
 	}
-	if strings.ContainsAny(s.Value, "%_") { // a wildcard would match the separator too
+	pattern, beyondASCII := caseless(s.Value, true)
+	switch {
+	case beyondASCII:
+		term += "coalesce(lower(" + strings.Join(others[1:], ") GLOB ? OR lower(") + ") GLOB ?, 0)"
+		w.args = append(w.args, slices.Repeat([]any{"*" + pattern + "*"}, len(others)-1)...)
+	case strings.ContainsAny(s.Value, "%_"): // a wildcard would match the separator too
 		term += "coalesce(" + strings.Join(others[1:], " LIKE ? OR ") + " LIKE ?, 0)"
 		w.args = append(w.args, slices.Repeat([]any{"%" + s.Value + "%"}, len(others)-1)...)
-	} else {
+	default:
 		term += "instr(lower(" + w.t.concat(others) + "), lower(?)) > 0"
 		w.args = append(w.args, s.Value)
 	}

@@ -1,0 +1,81 @@
+package query
+
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"testudo/internal/analysis/fold"
+)
+
+// folded returns a text that is the same for all texts that differ only in letter case.
+func folded(text string) string {
+	if fold.IsASCII(text) {
+		return strings.ToLower(text)
+	}
+	return strings.Map(fold.Rune, text)
+}
+
+// maxGlob is SQLite's limit on the bytes of a pattern, less four for wildcards and commas.
+const maxGlob = 50_000 - 4
+
+// caseless returns a GLOB pattern that matches lower(TEXT) if TEXT is text in any letter
+// case. SQLite itself knows only the cases of ASCII letters, and an external wazuh-db has
+// none of our functions, so the pattern lists the cases: [жЖ][уУ][кК]. With wildcards, "%"
+// and "_" mean the same as in LIKE.
+//
+// It returns false if text has no such letter, which allows faster SQL, or is too long.
+func caseless(text string, wildcards bool) (pattern string, ok bool) {
+	if fold.IsASCII(text) || strings.ContainsRune(text, 0) {
+		return "", false
+	}
+	var b strings.Builder
+	for _, r := range text {
+		switch lower := fold.Rune(r); {
+		case wildcards && r == '%':
+			b.WriteByte('*')
+		case wildcards && r == '_':
+			b.WriteByte('?')
+		case r == '*' || r == '?' || r == '[':
+			b.WriteString("[" + string(r) + "]")
+		case r < utf8.RuneSelf || lower == r && unicode.SimpleFold(r) == r:
+			b.WriteRune(lower)
+		default:
+			b.WriteString("[" + string(lower))
+			for other := unicode.SimpleFold(r); ; other = unicode.SimpleFold(other) {
+				if other != lower {
+					b.WriteRune(other)
+				}
+				if other == r {
+					break
+				}
+			}
+			b.WriteByte(']')
+			ok = true
+		}
+	}
+	return b.String(), ok && b.Len() <= maxGlob
+}
+
+// compareCaseless returns the SQL for a clause on a text and appends its parameter, if the
+// value needs a pattern from caseless.
+func (w *Where) compareCaseless(f *Field, c Clause) (sql string, ok bool) {
+	column, value := "lower("+f.Column+")", c.Value
+	if c.Op == Equal && strings.ContainsAny(value, `'"`) { // either quote matches both
+		column, value = "replace("+column+", char(34), char(39))", strings.ReplaceAll(value, `"`, "'")
+	}
+	pattern, ok := caseless(value, false)
+	switch {
+	case !ok || c.Op == Less || c.Op == Greater || f.Kind == Timestamp:
+		return "", false
+	case c.Op == Contains:
+		pattern = "*" + pattern + "*"
+	case f.Kind == Names:
+		column, pattern = "(',' || "+column+" || ',')", "*,"+pattern+",*"
+	}
+	w.args = append(w.args, pattern)
+	if c.Op == Unequal {
+		return column + " NOT GLOB ?", true
+	}
+	return column + " GLOB ?", true
+}
