@@ -32,7 +32,7 @@ func (r *runner) becomeOwner() error {
 	if err := handOverHome(r.cfg, r.owner); err != nil {
 		return err
 	}
-	err := syscall.Setgroups([]int{gid})
+	err := syscall.Setgroups(home.Groups(uid, gid))
 	if err == nil {
 		err = syscall.Setgid(gid)
 	}

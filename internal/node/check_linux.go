@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"testudo/internal/installation/home"
 )
 
 // holdsPort reports whether process pid listens on a port. It also returns true if we
@@ -45,10 +47,14 @@ func runAs(uid, gid int, f func()) error {
 	go func() {
 		runtime.LockOSThread() // never unlocked: the thread ends with this goroutine
 		// Use raw system calls, because Go's wrappers would change the credentials of
-		// all threads.
+		// all threads. Package unix changes the groups of this thread only.
+		if err := unix.Setgroups(home.Groups(uid, gid)); err != nil {
+			done <- err
+			return
+		}
 		const keep = ^uintptr(0)
 		for _, call := range [][4]uintptr{
-			{unix.SYS_SETGROUPS}, {unix.SYS_SETRESGID, keep, uintptr(gid), keep}, {unix.SYS_SETRESUID, keep, uintptr(uid), keep},
+			{unix.SYS_SETRESGID, keep, uintptr(gid), keep}, {unix.SYS_SETRESUID, keep, uintptr(uid), keep},
 		} {
 			if _, _, errno := unix.RawSyscall(call[0], call[1], call[2], call[3]); errno != 0 {
 				done <- errno

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/analysis/agentless"
 	"testudo/internal/analysis/daily"
 	"testudo/internal/analysis/journal"
+	"testudo/internal/analysis/localfile"
 	"testudo/internal/api/auth"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/httpapi"
@@ -49,7 +50,7 @@ func NewRegistry(name, role string) *status.Registry {
 	r := status.NewRegistry("testudo")
 	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, dapi.Metrics, auth.Metrics, localsock.Metrics, journal.Metrics, daily.Metrics, agentless.Metrics,
 		agentdb.Metrics, wdb.Metrics, census.Metrics, reconcile.Metrics, groups.Metrics, registrar.Metrics, enrolport.Metrics, httpapi.Metrics,
-		replica.Metrics, masterport.Metrics, haproxy.Metrics, proxy.Metrics)
+		replica.Metrics, masterport.Metrics, haproxy.Metrics, localfile.Metrics, proxy.Metrics)
 	r.Set(nodeInfo, 1, name, role)
 	return r
 }

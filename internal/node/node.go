@@ -165,6 +165,7 @@ func (n *Node) addServices(ctx context.Context, o Options) error {
 	if err := n.addAnalysis(ctx, o); err != nil {
 		return err
 	}
+	n.addLocalLogs(o)
 	if err := n.addNotifications(o); err != nil {
 		return err
 	}

@@ -104,6 +104,11 @@ func (n *Node) destinations(o Options) (byService [len(notifyServices)][]forward
 
 // addConfigSocket serves the socket at which the API asks a service for its settings.
 func (n *Node) addConfigSocket(service config.Service, o Options, sections forward.Sections) {
+	n.addDaemonSocket(service, o, sections.Answer)
+}
+
+// addDaemonSocket is addConfigSocket for a service that answers other requests too.
+func (n *Node) addDaemonSocket(service config.Service, o Options, answer func(request string) []byte) {
 	path := forward.ConfigSocket(service)
 	listener, err := unixsock.Listen(filepath.Join(n.cfg.Home, path), 0o660, o.UID, o.GID)
 	if err != nil {
@@ -116,7 +121,7 @@ func (n *Node) addConfigSocket(service config.Service, o Options, sections forwa
 	n.group.Add("socket "+path, func(ctx context.Context) error {
 		return server.Serve(ctx, listener, func(_ context.Context, conn *unixsock.Conn, request []byte) []byte {
 			conn.Hangup() // one request per connection
-			return sections.Answer(string(request))
+			return answer(string(request))
 		})
 	})
 }

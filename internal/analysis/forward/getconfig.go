@@ -12,7 +12,7 @@ import (
 func ConfigSocket(s config.Service) string {
 	return "queue/sockets/" + map[config.Service]string{
 		config.MailService: "mail", config.IntegrationService: "integrator", config.SyslogOutputService: "csyslog",
-		config.MonitorService: "monitor", config.AgentlessService: "agentless",
+		config.MonitorService: "monitor", config.AgentlessService: "agentless", config.LocalLogService: "logcollector",
 	}[s]
 }
 

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"testudo/internal/platform/lifecycle"
 )
 
 // run writes buffered data until the journal is closed.
@@ -66,6 +68,24 @@ func (j *Journal) flush() (waiting, ok bool) {
 		waiting = waiting || folder.waiting > 0
 	}
 	return waiting, ok
+}
+
+// Flush returns when the alerts of all earlier calls of Append are in their files. While
+// they can't be written, it retries until ctx ends.
+func (j *Journal) Flush(ctx context.Context) error {
+	// After a failed write, one flush writes only the rest of that write.
+	for good := 0; good < 2; {
+		j.flush()
+		j.mu.Lock()
+		err := j.folders[0].err
+		j.mu.Unlock()
+		if good++; err != nil {
+			if good = 0; !lifecycle.Sleep(ctx, retryInterval) {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // takeWaiting swaps f's two buffers, so that the waiting data is written next. It does

@@ -17,6 +17,7 @@ var ErrStopped = errors.New("the analysis is stopping")
 type batch struct {
 	text     []byte
 	messages []message
+	flushed  []chan struct{} // closed when the messages are analysed; see Service.Flush
 }
 
 type message struct {
@@ -24,7 +25,9 @@ type message struct {
 	received int64 // arrival time in Unix nanoseconds
 }
 
-func (b *batch) reset() { b.text, b.messages = b.text[:0], b.messages[:0] }
+func (b *batch) reset() { b.text, b.messages, b.flushed = b.text[:0], b.messages[:0], nil }
+
+func (b *batch) isEmpty() bool { return len(b.messages) == 0 && len(b.flushed) == 0 }
 
 // maxInboxBytes limits the total size of the messages waiting for one worker.
 const maxInboxBytes = 4 << 20
@@ -124,7 +127,7 @@ func (in *inbox) waitForRoom(ctx context.Context) error {
 func (in *inbox) wait() bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	for len(in.filling.messages) == 0 {
+	for in.filling.isEmpty() {
 		if in.closed {
 			return false
 		}
@@ -147,7 +150,7 @@ func (in *inbox) take(b *batch) bool {
 	b.reset()
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if len(in.filling.messages) == 0 {
+	if in.filling.isEmpty() {
 		return false
 	}
 	*b, in.filling = in.filling, *b

@@ -98,6 +98,10 @@ func (w *worker) next(ctx context.Context) bool {
 		}
 		messages = messages[allowed:]
 	}
+	for _, flushed := range w.batch.flushed {
+		w.output.Flush()
+		close(flushed)
+	}
 	return true
 }
 

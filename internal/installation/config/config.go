@@ -55,6 +55,8 @@ type Config struct {
 	Reports Reports
 	// Agentless holds the checks of devices without an agent.
 	Agentless Agentless
+	// LocalFiles holds the logs of this machine that the node reads.
+	LocalFiles LocalFiles
 	// Upgrades holds the settings for upgrading agents.
 	Upgrades Upgrades
 	// Execd holds the settings for running active responses on this machine.

@@ -53,6 +53,7 @@ func (c *Config) Explain() []Setting {
 	}
 	c.explainNotifications(add)
 	c.explainChecksAndReports(add)
+	c.explainLocalFiles(add)
 	if c.Runs(MonitorService) {
 		tables = append([][]field{dailyOptionFields()}, tables...)
 	}

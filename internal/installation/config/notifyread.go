@@ -74,6 +74,11 @@ func (d *daemonReader) notifications(roots []*ossecxml.Element) {
 			d.agentless(section)
 		}
 	}
+	if d.config.Runs(LocalLogService) {
+		for _, section := range sections["localfile"] {
+			d.localFile(section)
+		}
+	}
 	if d.config.Runs(UpgradeService) {
 		d.upgrades(sections["agent-upgrade"], sections["task-manager"])
 	}

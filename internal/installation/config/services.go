@@ -22,6 +22,7 @@ const (
 	AgentlessService                   // checks devices that have no agent
 	APIService                         // serves the HTTP API
 	UpgradeService                     // upgrades agents
+	LocalLogService                    // reads the logs of the node's machine
 	serviceCount
 )
 
@@ -38,6 +39,7 @@ var serviceTable = [serviceCount]struct{ key, daemon, work string }{
 	MonitorService:      {"monitor", "wazuh-monitord", "The daily work on old logs"},
 	AgentlessService:    {"agentless", "wazuh-agentlessd", "Checks of devices without an agent"},
 	UpgradeService:      {"upgrades", "wazuh-modulesd", "Upgrades of agents"},
+	LocalLogService:     {"local_logs", "wazuh-logcollector", "The logs of this machine"},
 	APIService:          {"api", "wazuh-apid", "The HTTP API and the page"},
 }
 

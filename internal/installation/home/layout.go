@@ -119,6 +119,20 @@ func Identity() (uid, gid int, ok bool) {
 	return uid, gid, uidErr == nil && gidErr == nil
 }
 
+// Groups returns gid and the supplementary groups of a user, which let a node read logs.
+func Groups(uid, gid int) []int {
+	groups := []int{gid}
+	if u, err := user.LookupId(strconv.Itoa(uid)); err == nil {
+		ids, _ := u.GroupIds() // without them, the node names the logs that it can't read
+		for _, text := range ids {
+			if id, err := strconv.Atoi(text); err == nil && id != gid {
+				groups = append(groups, id)
+			}
+		}
+	}
+	return groups
+}
+
 // owner decides the ownership of new files. It is active only if we are root and
 // Account exists.
 type owner struct {

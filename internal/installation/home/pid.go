@@ -31,12 +31,13 @@ const (
 	IntegrationDaemon  = "wazuh-integratord"
 	SyslogOutputDaemon = "wazuh-csyslogd"
 	AgentlessDaemon    = "wazuh-agentlessd"
+	LocalLogDaemon     = "wazuh-logcollector"
 	APIDaemon          = "wazuh-apid"
 )
 
 var otherDaemons = []string{
 	DatabaseDaemon, EnrolmentDaemon, ListenerDaemon, AnalysisDaemon, MonitorDaemon, ExecDaemon, ModulesDaemon,
-	MailDaemon, IntegrationDaemon, SyslogOutputDaemon, AgentlessDaemon, APIDaemon,
+	MailDaemon, IntegrationDaemon, SyslogOutputDaemon, AgentlessDaemon, LocalLogDaemon, APIDaemon,
 }
 
 func pidPath(daemon string, pid int) string { return fmt.Sprintf("%s/%s-%d.pid", RunDir, daemon, pid) }

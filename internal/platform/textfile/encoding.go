@@ -29,6 +29,15 @@ var wideEncodings = []*wideEncoding{
 // encoding and line ends.
 const sampleSize = 64 << 10
 
+// WideEncoding returns UTF-16 or UTF-32 if a text that begins with data is in one of them,
+// and otherwise nil. The encoding treats a byte-order mark as a character.
+func WideEncoding(data []byte) encoding.Encoding {
+	if e := detect(data); e != nil {
+		return e.codec
+	}
+	return nil
+}
+
 // detect returns the encoding of a text that begins with data. It returns nil for UTF-8
 // and legacy code pages.
 func detect(data []byte) *wideEncoding {

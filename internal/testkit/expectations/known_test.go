@@ -16,14 +16,9 @@ type knownFailure struct {
 // knownFailures also covers lines of the whole set that the shared file lacks.
 var knownFailures = []knownFailure{
 	{
-		regexp.MustCompile(`^(agent_GET|cluster|manager)-\S+ GET /(agents/000/config|(manager|cluster/[\w-]+)/configuration)/(logcollector|syscheck)/(localfile|socket|syscheck|rootcheck|internal) 200 `),
+		regexp.MustCompile(`^(agent_GET|cluster|manager)-\S+ GET /(agents/000/config|(manager|cluster/[\w-]+)/configuration)/syscheck/(syscheck|rootcheck|internal) 200 `),
 		regexp.MustCompile(`Error connecting with socket`),
-		"a node doesn't monitor its own machine, so it has no such component and answers with error 1121",
-	},
-	{
-		regexp.MustCompile(`^\S+ GET /agents/000/stats/logcollector 200 .*"error":0`),
-		regexp.MustCompile(`"code": 1121`),
-		"a node doesn't collect its own machine's logs, so it has no statistics about that",
+		"a node doesn't monitor its own machine's files, so it has no such component and answers with error 1121",
 	},
 	{
 		regexp.MustCompile(`^manager-\S+ PUT /manager/configuration \S+ .*"manager"`),

@@ -1,0 +1,147 @@
+package localfile
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/status"
+)
+
+// obstacle says why a log can't be read, and what to do.
+type obstacle struct {
+	path           string
+	detail, remedy string
+}
+
+// obstacleAt explains an error from opening a path.
+func obstacleAt(path string, err error) obstacle {
+	if inner, ok := errors.AsType[*fs.PathError](err); ok {
+		err = inner.Err
+	}
+	o := obstacle{path, fmt.Sprintf("Can't read %q: %v.", path, err), "Correct the file, or its <localfile> in ossec.conf."}
+	if !errors.Is(err, fs.ErrPermission) {
+		return o
+	}
+	// The last part of the path that can be seen is the one that denies access.
+	info, err := os.Stat(path)
+	for ; err != nil && path != filepath.Dir(path); info, err = os.Stat(path) {
+		path = filepath.Dir(path)
+	}
+	if err != nil {
+		return o
+	}
+	account, gid := strconv.Itoa(os.Geteuid()), info.Sys().(*syscall.Stat_t).Gid //nolint:errcheck // always this type on Unix
+	if u, err := user.LookupId(account); err == nil {
+		account = u.Username
+	}
+	group := strconv.Itoa(int(gid))
+	if g, err := user.LookupGroupId(group); err == nil {
+		group = g.Name
+	}
+	if info.Mode()&0o040 != 0 && gid != 0 {
+		o.remedy = fmt.Sprintf("Add the account %s to the group %s (usermod -aG %[2]s %[1]s), and restart the node.", account, group)
+	} else {
+		o.remedy = fmt.Sprintf("No group that the account %s should join may read %q. Give it to the group adm with read access, also in logrotate's settings; "+
+			"then add the account to that group (usermod -aG adm %[1]s), and restart the node.", account, path)
+	}
+	return o
+}
+
+// journalDirs are the directories in which journald stores the journal.
+var journalDirs = []string{"/run/log/journal", "/var/log/journal"}
+
+// journalObstacles returns why the caller can't read the system's journal. journalctl itself
+// shows an account without the right its own entries, and succeeds.
+func journalObstacles() []obstacle {
+	if _, err := exec.LookPath(journalProgram); err != nil {
+		return []obstacle{{detail: "Can't read the journal, because the program journalctl isn't installed.",
+			remedy: "Install it, or replace the <localfile> for journald with sections for this machine's log files."}}
+	}
+	l := listJournal()
+	l.tryFiles()
+	return l.obstacles
+}
+
+func listJournal() (l listing) {
+	for _, dir := range journalDirs {
+		l.expand(dir + "/*/system.journal")
+	}
+	return l
+}
+
+// tryFiles adds an obstacle for each file that can't be opened.
+func (l *listing) tryFiles() {
+	for _, candidate := range l.files {
+		file, _, err := openfile.Regular(os.OpenFile, candidate.name)
+		if l.report(candidate.name, err); err == nil {
+			_ = file.Close()
+		}
+	}
+}
+
+// summary returns the first obstacle, with the number of the others.
+func summary(obstacles []obstacle) (o obstacle) {
+	if len(obstacles) > 0 {
+		o = obstacles[0]
+	}
+	if len(obstacles) > 1 {
+		o.detail += fmt.Sprintf(" %d more can't be read.", len(obstacles)-1)
+	}
+	return o
+}
+
+// reporter keeps a condition and the log current.
+type reporter struct{ last obstacle }
+
+func (r *reporter) update(c *Collector, condition string, obstacles []obstacle) {
+	switch o := summary(obstacles); {
+	case o == r.last:
+		return
+	case len(obstacles) == 0:
+		c.o.Health.Clear(condition)
+	default:
+		c.o.Health.Raise(condition, status.Warning, o.detail, o.remedy)
+		c.warnings.Log(c.o.Log, slog.LevelWarn, o.detail+" "+o.remedy)
+	}
+	r.last = summary(obstacles)
+}
+
+// Check returns what would keep the caller from reading a section's log, with the remedies.
+func Check(f *config.LocalFile, home string) (problems []string) {
+	s, err := newSection(f, home)
+	if err != nil {
+		return []string{err.Error() + "; the section is ignored"}
+	}
+	if _, unknown := parseTemplate(f.OutFormat); len(unknown) > 0 {
+		problems = append(problems, fmt.Sprintf("<out_format> has no parameter %.32q; correct or remove it", unknown[0]))
+	}
+	var obstacles []obstacle
+	switch now := time.Now(); {
+	case f.IsFile():
+		l := s.list(now, now)
+		if l.tryFiles(); len(l.files)+len(l.obstacles) == 0 && !strings.ContainsAny(f.Location, "*?[%") {
+			problems = append(problems, fmt.Sprintf("%q doesn't exist, or is compressed or excluded; the node waits for it", f.Location))
+		}
+		obstacles = l.obstacles
+	case f.Format == config.FormatJournal:
+		if obstacles = journalObstacles(); len(obstacles) == 0 && len(listJournal().files) == 0 {
+			problems = append(problems, "this machine has no journal; name its log files in <localfile> instead")
+		}
+	}
+	if o := summary(obstacles); len(obstacles) > 0 {
+		problems = append(problems, o.detail+" "+o.remedy)
+	}
+	return problems
+}

@@ -1,0 +1,205 @@
+package localfile
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/openfile"
+)
+
+const (
+	maxFiles = 10_000 // files that are followed
+
+	pollTime      = 250 * time.Millisecond
+	saveTime      = time.Second // least time between two saves of the positions
+	readsPerRound = 16          // then the other files get their turn
+
+	// How long a file that is no longer at its path is followed after its last change. A
+	// program writes to it until it reopens its log.
+	rotatedTime = 24 * time.Hour
+	deletedTime = time.Minute
+)
+
+// fileID identifies a file while it exists.
+type fileID struct {
+	Device uint64 `json:"device"`
+	Inode  uint64 `json:"inode"`
+}
+
+func idOf(info fs.FileInfo) fileID {
+	s := info.Sys().(*syscall.Stat_t)   //nolint:errcheck // always this type on Unix
+	return fileID{uint64(s.Dev), s.Ino} //nolint:unconvert,gosec // the type of Dev varies
+}
+
+// follower reads the files of all sections. Its methods run on one goroutine.
+type follower struct {
+	c *Collector
+	positions
+	open   []*tail
+	buffer []byte
+
+	s          *sender
+	now        time.Time // when the round began
+	isStarting bool      // no round has ended yet
+	hasRun     bool      // an earlier release or Wazuh has run in the home, and has left no positions
+	isDirty    bool      // the positions differ from the saved ones
+	obstacles  []obstacle
+	reported   reporter
+}
+
+func (f *follower) run(ctx context.Context, s *sender) {
+	defer func() {
+		for len(f.open) > 0 {
+			f.close(f.open[0])
+		}
+	}()
+	f.s = s
+	var saved time.Time
+	for ctx.Err() == nil && s.err == nil {
+		more := f.round(time.Now())
+		if f.isDirty && time.Since(saved) >= saveTime {
+			f.checkpoint()
+			saved = time.Now()
+		}
+		f.c.endInterval(f.now)
+		if !more {
+			lifecycle.Sleep(ctx, pollTime+time.Duration(len(f.Files))*pollTime/1000)
+		}
+	}
+	if f.isDirty {
+		f.checkpoint()
+	}
+}
+
+// round reads the known files and looks for new ones. It reports whether there is more to read.
+func (f *follower) round(now time.Time) (more bool) {
+	f.now, f.obstacles = now, nil
+	behind := map[string]bool{}                           // paths whose older file must be finished first
+	for i := 0; i < len(f.Files) && f.s.err == nil; i++ { // poll may append files
+		if t := f.Files[i]; t.section != nil && !behind[t.Path] && f.poll(t) {
+			behind[t.Path] = true
+		}
+	}
+	if f.s.err != nil {
+		return false
+	}
+	known := len(f.Files)
+	f.scan(f.c.sections)
+	more = len(behind) > 0 || len(f.Files) > known
+	f.dropDone()
+	f.Scanned, f.isStarting = now, false
+	f.reported.update(f.c, "localfile-unreadable", f.obstacles)
+	return more
+}
+
+// poll reads the new lines of one file, and reports whether there are more.
+func (f *follower) poll(t *tail) (more bool) {
+	info, err := f.stat(t)
+	if err == nil && !t.isDone && (info.Size() != t.size || !info.ModTime().Equal(t.Modified)) {
+		more, err = f.drain(t, info)
+	}
+	switch {
+	case errors.Is(err, errTruncated):
+		f.truncated(t)
+		return !t.isDone
+	case errors.Is(err, fs.ErrNotExist): // it was moved this moment; the next round looks for it
+	case err != nil:
+		f.obstacles = append(f.obstacles, obstacleAt(t.Name, err))
+		return false
+	case t.Rotated && !more && !t.isDone:
+		idle := f.now.Sub(t.active)
+		isDeleted := info.Sys().(*syscall.Stat_t).Nlink == 0 //nolint:errcheck // always this type on Unix
+		t.isDone = idle > rotatedTime || (isDeleted || t.isPacked) && idle > deletedTime
+	case !t.Rotated:
+		t.Seen = f.now
+	}
+	if !more && t.sendWaiting(f.s, f.now) {
+		f.isDirty = true
+	}
+	return more
+}
+
+// drain reads a file that has changed.
+func (f *follower) drain(t *tail, info fs.FileInfo) (more bool, err error) {
+	if err := f.reopen(t); err != nil {
+		return false, err
+	}
+	if (t.isBacklog || t.at.Offset == 0) && !t.Rotated && t.at.isIn(t.file) {
+		f.adoptMissed(t) // a position at the very start doesn't show a truncation
+	}
+	if limit := t.section.MaxSize; t.isBacklog && limit > 0 && info.Size()-t.at.Offset > limit && t.at.isIn(t.file) {
+		f.c.note(t.out, overSize, slog.Int64("bytes", info.Size()-limit-t.at.Offset))
+		t.seek(info.Size() - limit)
+	}
+	t.isBacklog, t.size, more = false, -1, true
+	for i := 0; i < readsPerRound && more && err == nil; i++ {
+		more, err = t.read(f.s, f.buffer)
+	}
+	if f.isDirty = true; err != nil {
+		return false, err
+	}
+	if t.active, t.Modified = time.Now(), info.ModTime(); !more {
+		t.size = info.Size()
+	}
+	return more, nil
+}
+
+// reopen opens a tail's file if it is closed. It returns fs.ErrNotExist if t.Name has become
+// another file.
+func (f *follower) reopen(t *tail) error {
+	if t.file != nil {
+		return nil
+	}
+	if len(f.open) >= f.c.o.MaxOpen {
+		f.close(slices.MinFunc(f.open, func(a, b *tail) int { return a.active.Compare(b.active) }))
+	}
+	file, info, err := openfile.Regular(os.OpenFile, t.Name)
+	if err != nil {
+		return err
+	}
+	if idOf(info) != t.ID {
+		return errors.Join(fs.ErrNotExist, file.Close())
+	}
+	if t.file, t.isPacked, err = f.unpack(file); err == nil {
+		f.open = append(f.open, t)
+	}
+	return err
+}
+
+func (f *follower) close(t *tail) {
+	if t.file != nil {
+		_ = t.file.Close() // it was only read
+		t.file, f.open = nil, slices.DeleteFunc(f.open, func(other *tail) bool { return other == t })
+	}
+}
+
+// dropDone forgets the tails that are done, and the statistics of paths without a tail.
+func (f *follower) dropDone() {
+	var paths []string
+	f.Files = slices.DeleteFunc(f.Files, func(t *tail) bool {
+		if t.isDone {
+			f.close(t)
+			paths, f.isDirty = append(paths, t.Path), true
+		}
+		return t.isDone
+	})
+	for _, path := range paths {
+		f.release(path)
+	}
+}
+
+// release removes a path from the statistics unless a tail has it.
+func (f *follower) release(path string) {
+	if !slices.ContainsFunc(f.Files, func(t *tail) bool { return t.Path == path }) {
+		f.c.mu.Lock()
+		defer f.c.mu.Unlock()
+		delete(f.c.outlets, path)
+	}
+}

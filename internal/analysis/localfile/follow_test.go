@@ -1,0 +1,255 @@
+package localfile
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+const (
+	renamed = "1:logcollector:ossec: File rotated (inode changed): 'a.log'."
+	reduced = "1:logcollector:ossec: File size reduced (inode remained): 'a.log'."
+)
+
+// following returns a rig that has read the line "one" of a.log, and has saved that.
+func following(t *testing.T, location string) *rig {
+	r := newRig(t, fileSection("syslog", location))
+	r.write("a.log", "old\n")
+	r.start()
+	r.write("a.log", "one\n")
+	r.expect("1:a.log:one")
+	r.c.files.checkpoint()
+	return r
+}
+
+func (r *rig) rename(from, to string) { r.Helper(); r.must(os.Rename(r.path(from), r.path(to))) }
+
+func (r *rig) copyAndTruncate(to string) {
+	text, err := os.ReadFile(r.path("a.log"))
+	r.write(to, string(text))
+	r.must(errors.Join(err, os.Truncate(r.path("a.log"), 0)))
+}
+
+func (r *rig) compress(name string) {
+	text, err := os.ReadFile(r.path(name))
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, _ = w.Write(text)
+	r.must(errors.Join(err, w.Close()))
+	r.write(name+".gz", packed.String())
+	r.must(os.Remove(r.path(name)))
+}
+
+func TestRotation_LosesNoLine(t *testing.T) {
+	const long = "a line that is longer than all that was in the file"
+	for name, rotate := range map[string]func(r *rig){
+		"rename":               func(r *rig) { r.rename("a.log", "a.log.1") },
+		"rename to a new name": func(r *rig) { r.rename("a.log", "other") },
+		"rename into old":      func(r *rig) { r.write("old/x", ""); r.rename("a.log", "old/a.log.1") },
+		"rename and compress":  func(r *rig) { r.rename("a.log", "a.log-20240131"); r.compress("a.log-20240131") },
+		"copy":                 func(r *rig) { r.copyAndTruncate("a.log.1") },
+		"copy and compress":    func(r *rig) { r.copyAndTruncate("a.log.1"); r.compress("a.log.1") },
+	} {
+		for _, location := range []string{"a.log", "a.log*"} {
+			for _, isDown := range []bool{false, true} {
+				t.Run(fmt.Sprint(name, " ", location, " ", isDown), func(t *testing.T) {
+					r := following(t, location)
+					if isDown {
+						r.kill()
+					}
+					r.write("a.log", "two\n")
+					rotate(r)
+					r.write("a.log", long+"\n")
+					if isDown {
+						r.start()
+					}
+					r.expectLines("two", long)
+					r.expectFlaw(notFound, false)
+					r.stop()
+					r.start()
+					r.expect()
+				})
+			}
+		}
+	}
+}
+
+// expectLines compares the texts of the events, without those about rotation.
+func (r *rig) expectLines(want ...string) {
+	r.Helper()
+	var got []string
+	for _, event := range r.read(0) {
+		if parts := strings.SplitN(event, ":", 3); parts[1] != "logcollector" {
+			got = append(got, parts[2])
+		}
+	}
+	if !slices.Equal(got, want) {
+		r.Fatalf("got %q, want %q\nlog: %s", got, want, &r.log)
+	}
+}
+
+func TestRename_WriterKeepsTheOldFile(t *testing.T) {
+	r := following(t, "a.log")
+	r.rename("a.log", "a.log.1")
+	r.write("a.log", "new\n")
+	r.expect(renamed, "1:a.log:new")
+	r.write("a.log.1", "late\n")
+	r.expect("1:a.log:late")
+	r.stop()
+	r.write("a.log.1", "later\nhalf")
+	r.start()
+	r.expect("1:a.log:later")
+	r.expectLater(2*rotatedTime, "1:a.log:half")
+	if len(r.c.files.Files) != 1 || len(r.c.files.open) != 1 {
+		t.Errorf("the old file is still followed: %d files, %d open", len(r.c.files.Files), len(r.c.files.open))
+	}
+}
+
+func TestRotation_SeveralTimesWhileDown(t *testing.T) {
+	for _, isEmpty := range []bool{false, true} {
+		for _, copies := range []bool{false, true} {
+			r := newRig(t, fileSection("syslog", "a.log"))
+			age := func(name string, by time.Duration) {
+				r.must(os.Chtimes(r.path(name), time.Time{}, time.Now().Add(-by)))
+			}
+			r.write("a.log.9", "ancient\n")
+			age("a.log.9", 9*time.Hour)
+			r.write("a.log", map[bool]string{false: "old\n"}[isEmpty])
+			age("a.log", 8*time.Hour)
+			r.start()
+			r.c.files.Files[0].Seen = time.Now().Add(-7 * time.Hour)
+			r.stop()
+			for i := 3; i > 0; i-- {
+				name := fmt.Sprint("a.log.", i)
+				if r.write("a.log", fmt.Sprintln("line", i)); copies {
+					r.copyAndTruncate(name)
+				} else {
+					r.rename("a.log", name)
+				}
+				age(name, time.Duration(i)*time.Hour)
+			}
+			r.compress("a.log.2")
+			age("a.log.2.gz", 2*time.Hour)
+			r.start()
+			r.expectLines("line 3", "line 2", "line 1")
+		}
+	}
+}
+
+func TestTruncation_WithoutCopy(t *testing.T) {
+	r := following(t, "a.log")
+	r.write("a.log", "half")
+	r.expect()
+	r.must(os.Truncate(r.path("a.log"), 0))
+	r.write("a.log", strings.Repeat("\x00", 2*readBytes+5)+"after the hole\n")
+	r.expect("1:a.log:half", reduced, "1:a.log:after the hole")
+	r.expectFlaw(notFound, true)
+	r.expectFlaw(hasNUL, true)
+}
+
+func TestStart_Positions(t *testing.T) {
+	const past = "<only-future-events>no</only-future-events>"
+	t.Run("the end is saved at once", func(t *testing.T) {
+		r := newRig(t, fileSection("syslog", "*.log"))
+		r.write("a.log", "old\nha")
+		r.start()
+		r.write("a.log", "lf\n")
+		r.write("b.log", "new file\n")
+		r.start()
+		r.expect("1:a.log:half", "1:b.log:new file")
+	})
+	t.Run("the past", func(t *testing.T) {
+		r := newRig(t, fileSection("syslog", "a.log", past), fileSection("syslog", "b.log", `<only-future-events max-size="8B">no</only-future-events>`))
+		r.write("a.log", "old\n")
+		r.write("b.log", "one\ntwo\nsix\n")
+		r.start()
+		r.expect("1:a.log:old", "1:b.log:two", "1:b.log:six")
+		r.expectFlaw(overSize, true)
+	})
+	t.Run("an existing home", func(t *testing.T) {
+		r := newRig(t, fileSection("syslog", "a.log", past))
+		r.write("a.log", "old\n")
+		r.write("logs/alerts/alerts.log", "")
+		r.start()
+		r.expect()
+	})
+	t.Run("a changed or broken section", func(t *testing.T) {
+		r := following(t, "a.log")
+		r.write("a.log", "two\n")
+		r.configure(fileSection("syslog", "a.log", "<ignore>(</ignore>"))
+		r.start()
+		r.expect()
+		r.stop()
+		r.configure(fileSection("syslog", "*.log"))
+		r.start()
+		r.expect("1:a.log:two")
+	})
+	t.Run("a later version", func(t *testing.T) {
+		r := following(t, "a.log")
+		r.must(os.WriteFile(r.path(positionsFile), []byte(`{"version":2}`), 0o640))
+		r.start()
+		r.expect()
+		if !strings.Contains(r.log.String(), "has version 2") {
+			t.Errorf("log: %s", &r.log)
+		}
+	})
+}
+
+func TestCheckpoint_WaitsForTheAnalysis(t *testing.T) {
+	r := following(t, "a.log")
+	r.c.o.Flush = func(context.Context) error { return context.Canceled }
+	r.write("a.log", "two\n")
+	r.expect("1:a.log:two")
+	r.stop()
+	r.start()
+	r.c.o.Submit = func(context.Context, []byte) error { return context.Canceled }
+	r.expect()
+	r.stop()
+	r.start()
+	r.expect("1:a.log:two")
+}
+
+func TestLocation_Patterns(t *testing.T) {
+	r := newRig(t, fileSection("syslog", "*/[!x]*", "<exclude>*.tmp</exclude><exclude>DIR/queue/*</exclude><age>1d</age>"), fileSection("syslog", "%F.log"))
+	r.start()
+	r.c.files.Scanned = time.Now().Add(-72 * time.Hour)
+	r.stop()
+	yesterday := time.Now().Add(-30*time.Hour).Format(time.DateOnly) + ".log"
+	for _, name := range []string{"d/a", "d/x", "d/.a", "d/a.tmp", "d/a.gz", "d/stale", yesterday, "1999-01-01.log"} {
+		r.write(name, "line\n")
+	}
+	r.must(os.Symlink("a", r.path("d/link")))
+	r.must(os.Chtimes(r.path("d/stale"), time.Time{}, time.Now().Add(-48*time.Hour)))
+	r.start()
+	r.expect("1:d/a:line", "1:"+yesterday+":line")
+	r.write("d/stale", "fresh\n")
+	r.expect("1:d/stale:fresh")
+}
+
+func TestManyFiles_AreBounded(t *testing.T) {
+	r := newRig(t, fileSection("syslog", "*.log"))
+	r.start()
+	for range 2 {
+		for i := range 20 {
+			r.write(fmt.Sprint(i, ".log"), "the same line\n")
+		}
+		if events := r.read(0); len(events) != 20 || len(r.c.files.open) != r.options.MaxOpen {
+			t.Fatalf("%d events, %d open files", len(events), len(r.c.files.open))
+		}
+	}
+	for len(r.c.files.Files) < maxFiles {
+		r.c.files.Files = append(r.c.files.Files, new(tail))
+	}
+	r.write("more.log", "line\n")
+	r.expect()
+	if got := r.condition("localfile-unreadable"); !strings.Contains(got, "10000 files") {
+		t.Errorf("condition: %q", got)
+	}
+}

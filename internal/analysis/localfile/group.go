@@ -1,0 +1,90 @@
+package localfile
+
+import (
+	"strings"
+	"time"
+
+	"testudo/internal/installation/config"
+)
+
+// group collects the lines of one event.
+type group struct {
+	text  []byte
+	lines int
+	start int64  // offset of its first line in the file
+	id    string // of an event of auditd
+}
+
+// auditTime is how long an event of auditd waits for more records.
+const auditTime = 500 * time.Millisecond
+
+// groupTime returns how long an incomplete event waits for more lines; 0 means for ever.
+func (s *section) groupTime() time.Duration {
+	if s.Format == config.FormatAudit {
+		return auditTime
+	}
+	return s.Multiline.Timeout
+}
+
+// add sends a line, or adds it to the event that it belongs to.
+func (t *tail) add(s *sender, line string, offset int64) {
+	g := &t.group
+	switch t.section.Format {
+	case config.FormatAudit:
+		_, id, _ := strings.Cut(line, "msg=audit(")
+		if id, _, _ = strings.Cut(id, "):"); id != g.id || id == "" {
+			t.sendGroup(s)
+			g.id = strings.Clone(id)
+		}
+		t.join(s, " ", line, offset)
+	case config.FormatLines:
+		if t.join(s, " ", line, offset); g.lines == t.section.Lines {
+			t.sendGroup(s)
+		}
+	case config.FormatRegex:
+		t.addByPattern(s, line+"\n", offset)
+	default:
+		s.send(t.section, t.out, line)
+	}
+}
+
+var lineEnds = map[string]string{"no-replace": "\n", "none": "", "wspace": " ", "tab": "\t"}
+
+// addByPattern is add for <multiline_regex>. The pattern sees the line with its line end.
+func (t *tail) addByPattern(s *sender, line string, offset int64) {
+	g, options, pattern := &t.group, &t.section.Multiline, t.section.multiline
+	if options.Match == "start" && g.lines > 0 && pattern.Match(line) {
+		t.sendGroup(s)
+	}
+	t.join(s, "", line, offset)
+	if options.Match == "end" && pattern.Match(line) || options.Match == "all" && pattern.Match(string(g.text)) {
+		t.sendGroup(s)
+	} else {
+		g.text = append(g.text[:len(g.text)-1], lineEnds[options.Replace]...)
+	}
+}
+
+// join appends a line to the group. If the event would become too long, its earlier lines
+// are sent first.
+func (t *tail) join(s *sender, separator, line string, offset int64) {
+	g := &t.group
+	if lines := g.lines; len(g.text) > 0 && len(t.out.prefix)+len(g.text)+len(separator)+len(line) > maxMessage {
+		s.c.note(t.out, splitGroup)
+		t.sendGroup(s)
+		g.lines = lines
+	}
+	if g.lines == 0 {
+		g.start = offset
+	}
+	if len(g.text) > 0 {
+		g.text = append(g.text, separator...)
+	}
+	g.text = append(g.text, line...)
+	g.lines++
+}
+
+func (t *tail) sendGroup(s *sender) {
+	g := &t.group
+	s.send(t.section, t.out, strings.TrimSuffix(string(g.text), "\n"))
+	g.text, g.lines = g.text[:0], 0
+}

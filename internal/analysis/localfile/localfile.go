@@ -1,0 +1,159 @@
+// Package localfile reads the logs of the node's own machine, as wazuh-logcollector does:
+// files, the journal and the output of commands (docs/local-logs.md).
+//
+// One goroutine follows all files (follow.go), one the journal, and one runs each command.
+// A position is saved only after the analysis has finished the lines before it. So a crash
+// can repeat lines, but loses none.
+package localfile
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+var (
+	// Metrics declares the metrics of this package.
+	Metrics = new(status.MetricSet)
+
+	eventsTotal = Metrics.Counter("localfile_events_total", "Events from the logs of this machine.")
+	flawsTotal  = Metrics.Counter("localfile_flaws_total", "Input from the logs of this machine that was cut, changed or missed, by reason.", status.By("reason"))
+)
+
+// Options holds the arguments of New.
+type Options struct {
+	Home  confine.Dir
+	Files *config.LocalFiles
+	// Submit passes a message to the analysis, and blocks while that is behind.
+	Submit func(ctx context.Context, message []byte) error
+	// Flush returns when the death of this process can no longer lose a submitted message.
+	// It is nil if that holds as soon as Submit has returned.
+	Flush    func(ctx context.Context) error
+	MaxOpen  int // files to keep open, at least 1; the others are opened when they change
+	UID, GID int // owner of the saved positions; -1 keeps the process's user
+	Log      *slog.Logger
+	Health   *status.Board    // may be nil
+	Metrics  *status.Registry // may be nil
+}
+
+// Collector reads the logs that the <localfile> sections name.
+type Collector struct {
+	o        Options
+	sections []*section
+	files    *follower
+	journal  *journal // nil if no section reads it
+	warnings logging.Refusals
+	host     string
+	started  time.Time
+
+	mu       sync.Mutex
+	outlets  map[string]*outlet // by location
+	interval time.Time          // when the current interval of the statistics began
+}
+
+// New loads the saved positions, and saves the current ends of the logs that have none. So
+// Run reads everything that is written after New has returned. New must be called before the
+// home's analysis starts. Problems become conditions on o.Health.
+func New(o Options) *Collector {
+	now := time.Now()
+	c := &Collector{o: o, started: now, interval: now, outlets: map[string]*outlet{}}
+	c.host, _ = os.Hostname()
+	unusable := make([]string, 0, len(o.Files.Unusable))
+	for _, p := range o.Files.Unusable {
+		unusable = append(unusable, p.String())
+	}
+	for i := range o.Files.List {
+		s, err := newSection(&o.Files.List[i], o.Home.Name())
+		if err != nil {
+			unusable = append(unusable, err.Error())
+			o.Log.Warn("A <localfile> is ignored; correct ossec.conf and restart the node.", "error", err)
+			continue
+		}
+		c.sections = append(c.sections, s)
+	}
+	if len(unusable) > 0 {
+		o.Health.Raise("localfile-unusable", status.Warning, "A log of this machine isn't read: "+unusable[0], "Correct ossec.conf and restart the node.")
+	}
+	c.files = newFollower(c, len(unusable) > 0)
+	c.journal = newJournal(c, len(unusable) > 0)
+	return c
+}
+
+// stopTime is how long a stopping collector waits for the analysis, in order to save its
+// positions.
+const stopTime = 3 * time.Second
+
+// Run reads the logs until ctx ends. It returns an error only if the analysis stops first.
+func (c *Collector) Run(ctx context.Context) error {
+	group, running := errgroup.WithContext(ctx)
+	sending, stopSending := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopSending()
+	context.AfterFunc(running, func() { time.AfterFunc(stopTime, stopSending) })
+	start := func(run func(context.Context, *sender)) {
+		group.Go(func() error {
+			s := &sender{c: c, ctx: sending}
+			if run(running, s); ctx.Err() != nil {
+				return nil
+			}
+			return s.err
+		})
+	}
+	start(c.files.run)
+	if c.journal != nil {
+		start(c.journal.run)
+	}
+	for _, s := range c.sections {
+		if s.IsCommand() {
+			start(s.repeat)
+		}
+	}
+	return group.Wait()
+}
+
+// flaw is a reason why input didn't reach the analysis as it was written.
+type flaw struct {
+	reason string // for the metric
+	isLoss bool
+	text   string
+}
+
+var (
+	tooLong    = flaw{"too_long", true, "An event is longer than 64 KiB; the rest of it isn't analysed."}
+	splitGroup = flaw{"split", false, "The lines of one event are longer than 64 KiB together, and are analysed as several events."}
+	hasNUL     = flaw{"nul", false, "A log has NUL bytes. They are skipped before a line, and become spaces inside one."}
+	notJSON    = flaw{"not_json", false, "A line isn't a JSON object, and is analysed as plain text. Check <log_format>."}
+	unfinished = flaw{"unfinished", false, "A file's last line has no line end. It is analysed as it is, and again if it grows."}
+	isBinary   = flaw{"binary", true, "A file isn't text, and is skipped because of <ignore_binaries>."}
+	overSize   = flaw{"max_size", true, "A file's unread part is larger than max-size; the oldest lines are skipped."}
+	notFound   = flaw{"gone", true, "A log was truncated or removed, and no copy was found. Lines written just before that may be missing."}
+	badEntry   = flaw{"bad_entry", true, "An entry of the journal is skipped, because it is damaged or larger than 8 MiB."}
+	badCommand = flaw{"command", false, "The command of a <localfile> failed."}
+)
+
+// note counts and logs a flaw.
+func (c *Collector) note(o *outlet, f flaw, attrs ...slog.Attr) {
+	c.o.Metrics.Inc(flawsTotal, f.reason)
+	if f.isLoss {
+		o.drops.Add(1)
+	}
+	c.warnings.Log(c.o.Log, slog.LevelWarn, f.text+" Source: '"+logging.Quote(o.location)+"'.", attrs...)
+}
+
+// inHome returns a path of ossec.conf as an absolute one.
+func inHome(home, path string) string {
+	if filepath.IsAbs(path) {
+		return path
+	}
+	home, _ = filepath.Abs(home)
+	return filepath.Join(home, path)
+}

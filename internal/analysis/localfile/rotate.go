@@ -1,0 +1,196 @@
+package localfile
+
+import (
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/platform/openfile"
+)
+
+// stat returns the state of a tail's file, and follows the file if it has been rotated. If
+// the file is gone, it marks the tail as done.
+func (f *follower) stat(t *tail) (fs.FileInfo, error) {
+	info, err := os.Stat(t.Name)
+	switch {
+	case err == nil && idOf(info) == t.ID:
+		return info, nil
+	case t.file == nil && err != nil && !isAbsent(err):
+		return nil, err
+	case t.file == nil:
+		return f.relocate(t, false), nil
+	case !t.Rotated && (err == nil || isAbsent(err)):
+		t.Rotated, t.active, f.isDirty = true, f.now, true
+		f.adoptMissed(t)
+	}
+	return t.file.Stat()
+}
+
+// truncated moves a tail to the copy of its file, and reads the file from its start.
+func (f *follower) truncated(t *tail) {
+	name, wasRotated := t.Name, t.Rotated
+	f.close(t)
+	f.relocate(t, true)
+	if t.isDone {
+		t.sendWaiting(f.s, f.now)
+	}
+	if info, err := os.Stat(name); err == nil && !wasRotated {
+		f.s.announce("File size reduced (inode remained)", t.Path)
+		f.add(t.section, t.Path, found{name, info})
+	}
+}
+
+// relocate finds the file that has the content of a closed tail, by its inode or else by the
+// checksum. If there is none, or another tail reads it, relocate marks t as done and returns nil.
+func (f *follower) relocate(t *tail, isTruncated bool) fs.FileInfo {
+	old := *t
+	files := neighbours(t)
+	at := -1
+	for _, wants := range []func(found) bool{
+		func(file found) bool { return !isTruncated && idOf(file.info).Inode == t.ID.Inode },
+		func(file found) bool { return file.name != t.Name && t.at.Offset > 0 && !t.at.Unchecked },
+		func(file found) bool {
+			return file.name == t.Name && t.at.Offset > 0 && !t.at.Unchecked && !isTruncated
+		},
+	} {
+		if at < 0 {
+			at = slices.IndexFunc(files, func(file found) bool { return wants(file) && f.has(file, t) })
+		}
+	}
+	var info fs.FileInfo
+	if f.isDirty = true; at < 0 {
+		t.isDone, t.Rotated = true, true
+		if !old.Rotated && t.at.Offset > 0 {
+			f.c.note(t.out, notFound)
+		}
+	} else {
+		info = files[at].info
+		t.Name, t.ID, t.size, t.Rotated = files[at].name, idOf(info), -1, old.Rotated || files[at].name != old.Name
+		if slices.ContainsFunc(f.Files, func(other *tail) bool { return other != t && other.ID == t.ID && other.size >= 0 && !other.isDone }) {
+			t.isDone, t.group, t.partial = true, group{}, ""
+		}
+	}
+	if !old.Rotated {
+		f.adoptMissed(&old)
+	}
+	return info
+}
+
+// neighbours returns the files to which a tail's file may have been renamed or copied, the
+// oldest first: those with its inode or a similar name, in its directory or one below.
+func neighbours(t *tail) []found {
+	dir, base := filepath.Split(t.Name)
+	stem, _, _ := strings.Cut(base[1:], ".")
+	stem = base[:1] + stem
+	var files []found
+	var visit func(dir string, isTop bool)
+	visit = func(dir string, isTop bool) {
+		entries, _ := os.ReadDir(dir)
+		for _, entry := range entries {
+			name, isSimilar := filepath.Join(dir, entry.Name()), strings.HasPrefix(entry.Name(), stem)
+			if entry.IsDir() && isTop {
+				visit(name, false)
+			}
+			if !entry.Type().IsRegular() || !isSimilar && (!isTop || t.at.Offset == 0) {
+				continue
+			}
+			if info, err := entry.Info(); err == nil && (isSimilar || idOf(info).Inode == t.ID.Inode) {
+				files = append(files, found{name, info})
+			}
+		}
+	}
+	visit(dir, true)
+	slices.SortStableFunc(files, func(a, b found) int { return a.info.ModTime().Compare(b.info.ModTime()) })
+	return files
+}
+
+// has reports whether a file has the bytes that a tail has read last.
+func (f *follower) has(candidate found, t *tail) bool {
+	if isCompressed(candidate.name) && candidate.info.ModTime().Before(t.Modified.Truncate(time.Second)) {
+		return false // an older generation; don't unpack it
+	}
+	file, _, err := openfile.Regular(os.OpenFile, candidate.name)
+	if err != nil {
+		return idOf(candidate.info) == t.ID // reopen reports the error
+	}
+	if file, _, err = f.unpack(file); err != nil {
+		return false
+	}
+	defer file.Close()
+	return t.at.isIn(file)
+}
+
+var rotationSuffix = regexp.MustCompile(`^[-._][0-9][-._0-9T]*(\.gz)?$`)
+
+// isRotated reports whether a file is named like a rotated generation of a log: NAME.1,
+// NAME-20240131 or NAME.2.gz.
+func isRotated(name, log string) bool {
+	suffix, ok := strings.CutPrefix(filepath.Base(name), filepath.Base(log))
+	return ok && rotationSuffix.MatchString(suffix)
+}
+
+// clockTick is how far the time of a file's change may lag behind the clock.
+const clockTick = 10 * time.Millisecond
+
+// adoptMissed follows the generations of a log that were written and rotated since it was
+// last seen, such as while the node was down.
+func (f *follower) adoptMissed(t *tail) {
+	files := neighbours(t)
+	for _, file := range files {
+		if !isRotated(file.name, t.Name) || !file.info.ModTime().After(t.Seen.Add(-clockTick)) || file.info.ModTime().After(time.Now()) ||
+			slices.ContainsFunc(files, func(plain found) bool { return plain.name+".gz" == file.name }) {
+			continue
+		}
+		isKnown := slices.ContainsFunc(f.Files, func(other *tail) bool {
+			return other.ID == idOf(file.info) && (!other.isDone || other.Name == file.name) ||
+				other.Path == t.Path && other.at.Offset > 0 && !other.at.Unchecked && f.has(file, other)
+		})
+		if isKnown {
+			continue
+		}
+		if missed := f.add(t.section, t.Path, file); missed != nil {
+			missed.Rotated = true
+		}
+	}
+}
+
+// originalOf returns the tail of whose file t's is a rotated copy, or nil.
+func (f *follower) originalOf(t *tail) *tail {
+	for _, other := range f.Files {
+		if other.at.Offset > 0 && !other.at.Unchecked && isRotated(t.Name, other.Name) && f.reopen(t) == nil && other.at.isIn(t.file) {
+			return other
+		}
+	}
+	return nil
+}
+
+// unpack returns file itself, unless gzip has compressed it. Then it closes the file and
+// returns its content in a temporary file without a name.
+func (f *follower) unpack(file *os.File) (plain *os.File, isPacked bool, err error) {
+	if filepath.Ext(file.Name()) != ".gz" {
+		return file, false, nil
+	}
+	defer file.Close()
+	packed, err := gzip.NewReader(file)
+	if err == nil {
+		plain, err = os.CreateTemp(inHome(f.c.o.Home.Name(), stateDir), "testudo-unpacked-")
+	}
+	if err != nil {
+		return nil, true, fmt.Errorf("unpack it: %w", err)
+	}
+	if err = os.Remove(plain.Name()); err == nil {
+		_, err = io.Copy(plain, packed) //nolint:gosec // the machine's own log, which was this large before
+	}
+	if err != nil {
+		return nil, true, fmt.Errorf("unpack it: %w", errors.Join(err, plain.Close()))
+	}
+	return plain, true, nil
+}

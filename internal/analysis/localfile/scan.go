@@ -1,0 +1,219 @@
+package localfile
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/ncruces/go-strftime"
+
+	"testudo/internal/platform/openfile"
+)
+
+// found is a regular file.
+type found struct {
+	name string
+	info fs.FileInfo
+}
+
+// listing is the result of expanding a location.
+type listing struct {
+	files     []found
+	obstacles []obstacle
+}
+
+// maxDateGap limits how far back the date pattern of a location is expanded.
+const maxDateGap = 90 * 24 * time.Hour
+
+// list returns the files that the section's location has named between since and now.
+func (s *section) list(since, now time.Time) (l listing) {
+	patterns := []string{inHome(s.home, s.Location)}
+	if strings.Contains(s.Location, "%") {
+		at := now.Add(-min(max(now.Sub(since), 0), maxDateGap))
+		for ; at.Before(now); at = at.Add(time.Hour) {
+			patterns = append(patterns, inHome(s.home, strftime.Format(s.Location, at)))
+		}
+		patterns = append(patterns, inHome(s.home, strftime.Format(s.Location, now)))
+	}
+	for _, pattern := range slices.Compact(patterns) {
+		l.expand(pattern)
+	}
+	l.files = slices.DeleteFunc(l.files, func(file found) bool { return isCompressed(file.name) || s.excludes(file.name, now) })
+	return l
+}
+
+// excludes reports whether an <exclude> matches a file's path, or its name alone.
+func (s *section) excludes(path string, now time.Time) bool {
+	return slices.ContainsFunc(s.Exclude, func(pattern string) bool {
+		pattern = strftime.Format(pattern, now)
+		return matches(inHome(s.home, pattern), path) || matches(pattern, filepath.Base(path))
+	})
+}
+
+func isCompressed(name string) bool {
+	return slices.Contains([]string{".gz", ".bz2", ".xz", ".zst", ".zip"}, filepath.Ext(name))
+}
+
+// matches reports whether a name is the pattern, or matches it as in the shell.
+func matches(pattern, name string) bool {
+	ok, _ := filepath.Match(strings.ReplaceAll(pattern, "[!", "[^"), name)
+	return ok || pattern == name
+}
+
+// expand adds the files that match a pattern. Unlike filepath.Glob, it reports the
+// directories that it can't read.
+func (l *listing) expand(pattern string) {
+	const wildcards = "*?["
+	paths := []string{pattern}
+	hasWildcards := strings.ContainsAny(pattern, wildcards)
+	if hasWildcards {
+		paths = []string{"/"}
+		for part := range strings.SplitSeq(pattern, "/") {
+			var next []string
+			for _, dir := range paths {
+				if !strings.ContainsAny(part, wildcards) {
+					next = append(next, filepath.Join(dir, part))
+					continue
+				}
+				entries, err := os.ReadDir(dir)
+				l.report(dir, err)
+				for _, entry := range entries {
+					if name := entry.Name(); matches(part, name) && (name[0] != '.' || part[0] == '.') {
+						next = append(next, filepath.Join(dir, name))
+					}
+				}
+			}
+			paths = next
+		}
+	}
+	for _, path := range paths {
+		switch info, err := os.Stat(path); {
+		case err != nil:
+			l.report(path, err)
+		case info.Mode().IsRegular():
+			l.files = append(l.files, found{path, info})
+		case !hasWildcards:
+			l.report(path, openfile.ErrNotRegular)
+		}
+	}
+}
+
+func (l *listing) report(path string, err error) {
+	if err != nil && !isAbsent(err) {
+		l.obstacles = append(l.obstacles, obstacleAt(path, err))
+	}
+}
+
+func isAbsent(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
+}
+
+// scan starts to follow the new files of the sections, and marks the files that none of them
+// names as rotated. A file belongs to the first section that names it.
+func (f *follower) scan(sections []*section) {
+	byID, byPath, named := map[fileID]*tail{}, map[string]*tail{}, map[*tail]bool{}
+	for _, t := range f.Files {
+		if byPath[t.Path] = t; t.section != nil && !t.isDone {
+			byID[t.ID] = t
+		}
+	}
+	for _, s := range sections {
+		if !s.IsFile() {
+			continue
+		}
+		l := s.list(f.Scanned, f.now)
+		f.obstacles = append(f.obstacles, l.obstacles...)
+		for _, file := range l.files {
+			t, earlier := byID[idOf(file.info)], byPath[file.name]
+			switch {
+			case t == nil:
+				if t = f.adopt(s, file); t == nil {
+					continue
+				}
+				if byID[t.ID] = t; earlier != nil && earlier.Rotated && f.s != nil {
+					f.s.announce("File rotated (inode changed)", file.name)
+				}
+			case f.s != nil && !named[t] && (t.Rotated || t.Path != file.name || t.section != s):
+				path := t.Path
+				f.assign(t, s, file.name)
+				t.Name, t.Rotated, t.Seen, f.isDirty = realName(file.name), false, f.now, true
+				f.release(path)
+			}
+			named[t] = true
+		}
+		f.noteHidden(s, l.obstacles)
+	}
+	for _, t := range byID {
+		isHidden := func(o obstacle) bool { return strings.HasPrefix(t.Path, o.path) }
+		if !named[t] && !t.Rotated && f.s != nil && !slices.ContainsFunc(f.obstacles, isHidden) {
+			t.Rotated, f.isDirty = true, true
+		}
+	}
+}
+
+// noteHidden remembers the paths that a section has never been able to look into. Files that
+// turn up there once it can aren't new.
+func (f *follower) noteHidden(s *section, obstacles []obstacle) {
+	before, isKnown := f.Hidden[s.Location]
+	hidden := []string{}
+	for _, o := range obstacles {
+		if !isKnown || slices.Contains(before, o.path) {
+			hidden = append(hidden, o.path)
+		}
+	}
+	f.Hidden[s.Location], f.isDirty = hidden, f.isDirty || !isKnown || len(hidden) != len(before)
+}
+
+// adopt starts to follow a file that a section names. It returns nil if there are too many.
+func (f *follower) adopt(s *section, file found) *tail {
+	t := f.add(s, file.name, found{realName(file.name), file.info})
+	if t == nil {
+		return nil
+	}
+	hidden, isKnown := f.Hidden[s.Location]
+	wasThere := !isKnown || slices.ContainsFunc(hidden, func(path string) bool { return strings.HasPrefix(file.name, path) })
+	isOld := s.Age > 0 && f.now.Sub(file.info.ModTime()) > s.Age
+	if isOld || wasThere && (!s.ReadsPast || f.hasRun) {
+		if size := file.info.Size(); f.reopen(t) == nil {
+			t.seek(size)
+		} else {
+			t.at = position{Offset: size, Unchecked: true}
+		}
+	} else if original := f.originalOf(t); original != nil {
+		t.at = original.Saved
+	}
+	t.Saved = t.at
+	return t
+}
+
+// add appends a tail at the start of a file, whose events have path as their location. It
+// returns nil if there are too many.
+func (f *follower) add(s *section, path string, file found) *tail {
+	if len(f.Files) >= maxFiles {
+		detail := fmt.Sprintf("Can't read %q, because the node follows %d files already.", file.name, maxFiles)
+		f.obstacles = append(f.obstacles, obstacle{file.name, detail, "Narrow the wildcards of <localfile>, or add <exclude>."})
+		return nil
+	}
+	t := &tail{Name: file.name, ID: idOf(file.info), Modified: file.info.ModTime(), Seen: f.now, size: -1, active: f.now, isBacklog: f.isStarting}
+	f.assign(t, s, path)
+	f.Files, f.isDirty = append(f.Files, t), true
+	return t
+}
+
+func (f *follower) assign(t *tail, s *section, path string) {
+	t.section, t.Location, t.Path, t.out = s, s.Location, path, f.c.outlet(path)
+}
+
+// realName returns the name that a path has without links, beside which its rotated files are.
+func realName(path string) string {
+	if name, err := filepath.EvalSymlinks(path); err == nil {
+		return name
+	}
+	return path
+}

@@ -1,0 +1,235 @@
+package localfile
+
+import (
+	"bytes"
+	"errors"
+	"hash/crc32"
+	"io"
+	"log/slog"
+	"os"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/textfile"
+)
+
+const (
+	sumBytes = 1024 // bytes before a position that its checksum covers
+	// readBytes is the size of one read. It holds more than maxMessage characters in every
+	// encoding, so the sender notices a line that fills it.
+	readBytes = 4 * (maxMessage + 1)
+	// unfinishedTime is how long a file's last line may wait for its line end.
+	unfinishedTime = 10 * time.Second
+)
+
+// position is a place in a file. Its checksum shows whether a file still has the same
+// content there, and identifies copies.
+type position struct {
+	Offset     int64  `json:"offset"`
+	Sum        uint32 `json:"sum"`
+	Unchecked  bool   `json:"unchecked,omitempty"`    // the file couldn't be read, so Sum is unknown
+	InLongLine bool   `json:"in_long_line,omitempty"` // the next bytes are the rest of a line that was cut
+	Sent       int    `json:"sent,omitempty"`         // length of the next line, if it was sent without its line end
+}
+
+// positionAfter returns the position at offset. data holds the file's bytes before it.
+func positionAfter(data []byte, offset int64) position {
+	return position{Offset: offset, Sum: crc32.ChecksumIEEE(data[max(0, len(data)-sumBytes):])}
+}
+
+// isIn reports whether a file has the bytes that were before p.
+func (p position) isIn(file io.ReaderAt) bool {
+	data := make([]byte, min(p.Offset, sumBytes))
+	n, _ := file.ReadAt(data, p.Offset-int64(len(data)))
+	return n == len(data) && (p.Unchecked || crc32.ChecksumIEEE(data) == p.Sum)
+}
+
+// tail follows one file, whatever its name becomes. The exported fields are saved.
+type tail struct {
+	Location string    `json:"location"` // of its section
+	Path     string    `json:"path"`     // the location of its events
+	Name     string    `json:"name"`     // where the file was last found, without links
+	ID       fileID    `json:"id"`
+	Rotated  bool      `json:"rotated,omitempty"` // the file is no longer at Path
+	Modified time.Time `json:"modified"`          // of the file, at the last read
+	Seen     time.Time `json:"seen"`              // when the file was last known not to have been rotated
+	Saved    position  `json:"position"`          // all events before it have been submitted
+
+	section *section
+	out     *outlet
+	file    *os.File // nil while it is closed
+	form    *form    // nil until it has been detected
+	at      position // of the next line; ahead of Saved while lines wait in group
+	group   group
+	partial string    // the last line, while it has no line end
+	size    int64     // of the file when it was last read to its end; -1 if it must be read
+	active  time.Time // when the file last changed, by the node's clock
+
+	isBacklog bool // the unread part is from before the node's start
+	isPacked  bool // file is an unpacked copy of a compressed file
+	isDone    bool // the follower drops the tail after this round
+}
+
+// form is the encoding of a file.
+type form struct {
+	decoder  *encoding.Decoder // nil for UTF-8 and other encodings with single bytes
+	newline  string
+	endsAtCR bool // lines may end with a lone CR
+	isBinary bool
+}
+
+func detectForm(file io.ReaderAt) *form {
+	head := make([]byte, 4096)
+	n, _ := file.ReadAt(head, 0)
+	head = head[:n]
+	if wide := textfile.WideEncoding(head); wide != nil {
+		newline, _ := wide.NewEncoder().String("\n")
+		return &form{decoder: wide.NewDecoder(), newline: newline}
+	}
+	first, _, hasLF := bytes.Cut(bytes.TrimLeft(head, "\x00"), []byte("\n"))
+	return &form{
+		newline: "\n", endsAtCR: !hasLF && bytes.IndexByte(bytes.TrimSuffix(first, []byte("\r")), '\r') >= 0,
+		isBinary: bytes.IndexByte(first, 0) >= 0 || hasLF && !utf8.Valid(first),
+	}
+}
+
+// lineEnd returns the index of the first line end in text, or -1.
+func (f *form) lineEnd(text string) int {
+	switch {
+	case f.endsAtCR:
+		return strings.IndexAny(text, "\r\n")
+	case f.decoder == nil:
+		return strings.IndexByte(text, '\n')
+	}
+	for i := 0; i < len(text); i += len(f.newline) {
+		if strings.HasPrefix(text[i:], f.newline) {
+			return i
+		}
+	}
+	return -1
+}
+
+// decode returns a line as UTF-8, without a byte-order mark and a final CR.
+func (f *form) decode(line string) string {
+	if f.decoder != nil {
+		line, _ = f.decoder.String(line) // damaged text becomes U+FFFD
+	}
+	return strings.TrimRight(strings.TrimPrefix(line, "\ufeff"), "\r")
+}
+
+// seek moves an open tail to the start of the line that contains offset. The part of that
+// line before offset counts as sent.
+func (t *tail) seek(offset int64) {
+	t.form = detectForm(t.file)
+	start := max(0, offset-maxMessage) &^ 3 // a multiple of the size of any character
+	data := make([]byte, offset-start)
+	n, _ := t.file.ReadAt(data, start)
+	line := string(data[:n])
+	for end := t.form.lineEnd(line); end >= 0; end = t.form.lineEnd(line) {
+		line = line[end+len(t.form.newline):]
+	}
+	offset = start + int64(n-len(line))
+	data = make([]byte, min(offset, sumBytes))
+	_, _ = t.file.ReadAt(data, offset-int64(len(data))) // after an error the next read finds a wrong checksum
+	t.at = positionAfter(data, offset)
+	t.at.Sent, t.at.InLongLine = len(t.form.decode(line)), offset == start && start > 0
+	t.Saved = t.at
+}
+
+// errTruncated says that a file no longer has the content that was read from it.
+var errTruncated = errors.New("the file was truncated")
+
+// read sends the lines in the next readBytes of the open file, and reports whether there may
+// be more. buffer must have sumBytes+readBytes bytes.
+func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
+	// One system call gets both the bytes to check and the new ones, so that no truncation
+	// can come between the two.
+	start := t.at.Offset
+	before := int(min(start, sumBytes))
+	n, err := t.file.ReadAt(buffer[:before+readBytes], start-int64(before))
+	switch {
+	case err != nil && !errors.Is(err, io.EOF):
+		return false, err
+	case n < before || !t.at.Unchecked && crc32.ChecksumIEEE(buffer[:before]) != t.at.Sum:
+		return false, errTruncated
+	case t.form == nil || start == 0:
+		t.form = detectForm(t.file)
+	}
+	if t.form.isBinary && t.section.IgnoreBinaries {
+		s.c.note(t.out, isBinary)
+		return false, nil
+	}
+	more = n == before+readBytes
+	used := t.split(s, string(buffer[before:n]), more)
+	if s.err != nil {
+		return false, nil // Saved stays, so the next start reads these lines again
+	}
+	next := positionAfter(buffer[:before+used], start+int64(used))
+	next.InLongLine, next.Sent = t.at.InLongLine, t.at.Sent
+	t.at = next
+	if t.group.lines == 0 {
+		t.Saved = next
+	} else if t.group.start >= start {
+		t.Saved = positionAfter(buffer[:before+int(t.group.start-start)], t.group.start)
+	}
+	return more, nil
+}
+
+// split passes on the lines of text, which starts at t.at, and returns the number of bytes
+// that they took. isFull says that text has readBytes bytes.
+func (t *tail) split(s *sender, text string, isFull bool) (used int) {
+	for t.partial = ""; used < len(text) && s.err == nil; {
+		rest := text[used:]
+		// A program that doesn't append leaves a hole of NULs when its log is truncated.
+		if rest[0] == 0 && t.form.decoder == nil {
+			if rest = strings.TrimLeft(rest, "\x00"); rest == "" && !isFull {
+				break
+			}
+			s.c.note(t.out, hasNUL)
+			used = len(text) - len(rest)
+			continue
+		}
+		end := t.form.lineEnd(rest)
+		length, isLong := end+len(t.form.newline), end < 0
+		if isLong && (used > 0 || !isFull) {
+			if !isFull && !t.at.InLongLine {
+				t.partial = strings.Clone(t.form.decode(rest))
+			}
+			break
+		}
+		if isLong {
+			end, length = len(rest), len(rest)
+		}
+		if line := t.form.decode(rest[:end]); !t.at.InLongLine && (t.at.Sent == 0 || t.at.Sent != len(line)) {
+			t.add(s, s.withoutNUL(t.out, line), t.at.Offset+int64(used))
+		}
+		t.at.InLongLine, t.at.Sent = isLong, 0
+		used += length
+	}
+	return used
+}
+
+// sendWaiting sends the lines that have waited long enough for the rest of their event, or
+// all of them if the tail is done. It reports whether Saved has changed.
+func (t *tail) sendWaiting(s *sender, now time.Time) bool {
+	idle, saved := now.Sub(t.active), t.Saved
+	if limit := t.section.groupTime(); t.group.lines > 0 && (t.isDone || limit > 0 && idle >= limit) {
+		t.sendGroup(s)
+	}
+	// The position stays before the line, because a program may have written only half of it.
+	if t.partial != "" && len(t.partial) != t.at.Sent && (t.isDone || idle >= unfinishedTime) {
+		if t.isDone || t.section.Format != config.FormatJSON || isObject(t.partial) {
+			s.c.note(t.out, unfinished, slog.Int64("offset", t.at.Offset))
+			s.send(t.section, t.out, s.withoutNUL(t.out, t.partial))
+			t.at.Sent = len(t.partial)
+		}
+	}
+	if t.group.lines == 0 && s.err == nil {
+		t.Saved = t.at
+	}
+	return t.Saved != saved
+}

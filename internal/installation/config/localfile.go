@@ -1,0 +1,307 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/installation/ossecxml"
+)
+
+// LocalFiles holds the <localfile> sections (docs/local-logs.md). They are read only if the
+// node runs LocalLogService. A mistake in them is never more than a warning.
+type LocalFiles struct {
+	List     []LocalFile
+	Unusable []Problem // why sections were left out
+}
+
+// The log formats that need more than one event for each line of a file.
+const (
+	FormatJSON        = "json"
+	FormatAudit       = "audit"
+	FormatLines       = "multi-line"
+	FormatRegex       = "multi-line-regex"
+	FormatCommand     = "command"
+	FormatFullCommand = "full_command"
+	FormatJournal     = "journald"
+)
+
+// LocalFile is one <localfile> section.
+type LocalFile struct {
+	Setting  string // its path in problems, such as "localfile.2"
+	Format   string // for FormatLines without the number
+	Location string // a path that may have wildcards and date patterns, or the name of a command's events
+
+	Command   string
+	Frequency time.Duration
+
+	Exclude        []string
+	Age            time.Duration // 0 for no limit
+	IgnoreBinaries bool
+	ReadsPast      bool  // <only-future-events> is no
+	MaxSize        int64 // most bytes of a file's backlog that a starting node reads; 0 for all
+
+	Lines     int // lines in an event of FormatLines
+	Multiline Multiline
+	Filters   []JournalFilter
+
+	Ignore, Restrict []LogPattern
+	Labels           []Label
+	OutFormat        string
+}
+
+// Multiline is the option <multiline_regex>.
+type Multiline struct {
+	Pattern string
+	Match   string // "start", "end" or "all"
+	Replace string // "no-replace", "none", "wspace" or "tab"
+	Timeout time.Duration
+}
+
+// JournalFilter is a condition on a field of the journal's entries.
+type JournalFilter struct {
+	Field           string `json:"field"`
+	Pattern         string `json:"expression"`
+	IgnoreIfMissing bool   `json:"ignore_if_missing"`
+}
+
+// LogPattern is the value of <ignore> or <restrict>.
+type LogPattern struct {
+	Text string `json:"value"`
+	Type string `json:"type"` // "pcre2", "osregex" or "osmatch"
+}
+
+// IsCommand reports whether the section reads the output of a command.
+func (f *LocalFile) IsCommand() bool {
+	return f.Format == FormatCommand || f.Format == FormatFullCommand
+}
+
+// IsFile reports whether the section reads files.
+func (f *LocalFile) IsFile() bool { return !f.IsCommand() && f.Format != FormatJournal }
+
+var (
+	logFormats = strings.Fields("syslog apache generic iis snort-fast squid json audit multi-line multi-line-regex command full_command journald")
+
+	localFileOptions = strings.Fields(`age alias command exclude filter frequency ignore ignore_binaries label location log_format
+		multiline_regex only-future-events out_format query reconnect_time restrict target`)
+)
+
+// takes reports whether an option has an effect with the section's format.
+func (f *LocalFile) takes(option string) bool {
+	switch option {
+	case "alias", "command", "frequency":
+		return f.IsCommand()
+	case "age", "exclude", "ignore_binaries":
+		return f.IsFile()
+	case "location", "only-future-events":
+		return !f.IsCommand()
+	case "filter":
+		return f.Format == FormatJournal
+	case "label":
+		return f.Format == FormatJSON
+	case "multiline_regex":
+		return f.Format == FormatRegex
+	}
+	return option != "query" && option != "reconnect_time"
+}
+
+// localFileReader reads one <localfile> section.
+type localFileReader struct {
+	destinationReader
+	file LocalFile
+}
+
+func (d *daemonReader) localFile(section *ossecxml.Element) {
+	all := &d.config.LocalFiles
+	r := localFileReader{
+		destinationReader{daemonReader: d, section: section, consequence: "the section is ignored", unusable: &all.Unusable},
+		LocalFile{Setting: numbered(section.Name, len(all.List)), Frequency: 6 * time.Minute},
+	}
+	if r.format(); r.failed {
+		return
+	}
+	f := &r.file
+	for _, option := range section.Children {
+		switch {
+		case !slices.Contains(localFileOptions, option.Name):
+			r.warn(option, "there is no such option%s; it is ignored", strings.TrimSuffix(didYouMean(option.Name, localFileOptions), "?"))
+		case !f.takes(option.Name):
+			r.warn(option, "has no effect with the format %s; remove it", f.Format)
+		case !r.listOption(option):
+			if last := section.Child(option.Name); last != option {
+				r.warn(last, "overrides the value on line %d; give each a <localfile> of its own", option.Line)
+			} else {
+				r.option(option, strings.TrimSpace(option.Text))
+			}
+		}
+	}
+	switch {
+	case f.Format == FormatJournal:
+		f.Location = FormatJournal
+	case f.IsCommand() && f.Command == "":
+		r.reject("command", "is missing")
+	case f.IsCommand():
+		f.Location = cmp.Or(f.Location, f.Command)
+	case f.Location == "":
+		r.reject("location", "is missing")
+	case f.Format == FormatRegex && f.Multiline.Pattern == "":
+		r.reject("multiline_regex", "is missing")
+	case slices.ContainsFunc(all.List, func(other LocalFile) bool { return other.IsFile() && other.Location == f.Location }):
+		r.warnf(section.Line, "localfile.location", "an earlier <localfile> reads %.64q already; remove one of the two", f.Location)
+		return
+	}
+	if r.accept(len(all.List)) {
+		all.List = append(all.List, *f)
+	}
+}
+
+func (r *localFileReader) warn(option *ossecxml.Element, format string, args ...any) {
+	r.warnf(option.Line, "localfile."+printable(option.Name), format, args...)
+}
+
+func (r *localFileReader) format() {
+	const name = "log_format"
+	format, count, _ := strings.Cut(childText(r.section, name), ":")
+	format = strings.TrimSpace(format)
+	r.file.Format = format
+	switch format {
+	case "":
+		r.reject(name, "is missing")
+	case FormatLines:
+		if r.file.Lines, _ = strconv.Atoi(strings.TrimSpace(count)); r.file.Lines < 1 {
+			r.reject(name, "needs the number of lines, as in \"multi-line: 3\"")
+		}
+	case "eventchannel", "eventlog", "macos":
+		r.reject(name, "%s is for agents on Windows or macOS; move the section to the agent.conf of their group", format)
+	case "djb-multilog", "mssql_log", "mysql_log", "nmapg", "ossecalert", "postgresql_log", "snort-full", "syslog-pipe":
+		r.reject(name, "a node can't read %s; let an agent on this machine read it, or use syslog or multi-line-regex with a regular file", format)
+	default:
+		r.choice(name, logFormats...)
+	}
+}
+
+// listOption reads an option that may be repeated. It returns false for the others.
+func (r *localFileReader) listOption(option *ossecxml.Element) bool {
+	f := &r.file
+	switch option.Name {
+	case "exclude":
+		f.Exclude = append(f.Exclude, strings.TrimSpace(option.Text))
+	case "ignore", "restrict":
+		list := map[string]*[]LogPattern{"ignore": &f.Ignore, "restrict": &f.Restrict}[option.Name]
+		if option.Text == "" {
+			r.warn(option, "is empty; remove it")
+		} else {
+			*list = append(*list, LogPattern{option.Text, r.attribute(option, "type", "pcre2", "osregex", "osmatch")})
+		}
+	case "label":
+		if key, _ := option.Attr("key"); key == "" || key[0] == '_' {
+			r.warn(option, "needs a key that doesn't begin with \"_\"; the label is ignored")
+		} else {
+			f.Labels = append(slices.DeleteFunc(f.Labels, func(l Label) bool { return l.Key == key }), Label{Key: key, Value: option.Text})
+		}
+	case "filter":
+		field, _ := option.Attr("field")
+		if field == "" || option.Text == "" {
+			r.rejectAt(option.Line, option.Name, "needs the attribute field and a pattern")
+		}
+		f.Filters = append(f.Filters, JournalFilter{field, option.Text, r.attribute(option, "ignore_if_missing", "no", "yes") == "yes"})
+	case "out_format":
+		if target, _ := option.Attr("target"); target != "" && target != "agent" {
+			r.warn(option, "has no effect, because a node has only the target agent; remove it")
+		} else if target != "" || f.OutFormat == "" {
+			f.OutFormat = option.Text
+		}
+	default:
+		return false
+	}
+	return true
+}
+
+// option reads an option with a single value.
+func (r *localFileReader) option(option *ossecxml.Element, text string) {
+	f := &r.file
+	switch option.Name {
+	case "location", "alias":
+		f.Location = r.text(option.Name)
+	case "command":
+		f.Command = text
+	case "frequency":
+		seconds := cmp.Or(map[string]string{"hourly": "3600", "daily": "86400"}[text], text)
+		f.Frequency = cmp.Or(time.Duration(r.amount(option, seconds, timeUnits))*time.Second, f.Frequency)
+	case "age":
+		f.Age = time.Duration(r.amount(option, text, timeUnits)) * time.Second
+	case "ignore_binaries":
+		f.IgnoreBinaries = r.oneOf(option, text, "no", "yes") == "yes"
+	case "only-future-events":
+		f.ReadsPast = r.oneOf(option, text, "yes", "no") == "no"
+		if size, ok := option.Attr("max-size"); ok && f.IsFile() {
+			f.MaxSize = r.amount(option, strings.TrimSuffix(strings.ToLower(size), "b"), sizeUnits)
+		} else if ok {
+			r.warn(option, "max-size has no effect on the journal; remove it")
+		}
+	case "multiline_regex":
+		f.Multiline = Multiline{
+			Pattern: option.Text, Match: r.attribute(option, "match", "start", "end", "all"),
+			Replace: r.attribute(option, "replace", "no-replace", "none", "wspace", "tab"), Timeout: 5 * time.Second,
+		}
+		if timeout, ok := option.Attr("timeout"); ok {
+			f.Multiline.Timeout = cmp.Or(time.Duration(r.amount(option, timeout, timeUnits))*time.Second, f.Multiline.Timeout)
+		}
+	case "target":
+		const noSockets = "a node sends lines only to its analysis, the target agent; remove the other targets, or let an agent on this machine read this log"
+		if targets := strings.Fields(strings.ReplaceAll(text, ",", " ")); !slices.Contains(targets, "agent") {
+			r.reject(option.Name, noSockets)
+		} else if len(targets) > 1 {
+			r.warn(option, noSockets)
+		}
+	}
+}
+
+// attribute is oneOf for an attribute of the option, which may be missing.
+func (r *localFileReader) attribute(option *ossecxml.Element, name string, values ...string) string {
+	text, _ := option.Attr(name)
+	return r.oneOf(option, cmp.Or(text, values[0]), values...)
+}
+
+// oneOf returns text in lower case. If that isn't one of values, it warns and returns the first.
+func (r *localFileReader) oneOf(option *ossecxml.Element, text string, values ...string) string {
+	if slices.Contains(values, strings.ToLower(text)) {
+		return strings.ToLower(text)
+	}
+	r.warn(option, "%.32q is not one of %s; %s is used", text, strings.Join(values, ", "), values[0])
+	return values[0]
+}
+
+// units is a set of suffixes for numbers.
+type units struct {
+	factors  map[string]int64
+	examples string
+}
+
+var (
+	timeUnits = units{map[string]int64{"": 1, "s": 1, "m": 60, "h": 3600, "d": day, "w": 7 * day}, "a time such as 90, 30m or 2d"}
+	sizeUnits = units{map[string]int64{"": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30}, "a size such as 500KB or 10MB"}
+)
+
+// amount returns a positive number times its unit. For any other text it warns and returns 0.
+func (r *localFileReader) amount(option *ossecxml.Element, text string, u units) int64 {
+	suffix := strings.TrimLeft(text, "0123456789")
+	n, err := strconv.ParseInt(strings.TrimSuffix(text, suffix), 10, 32)
+	if n *= u.factors[strings.TrimSpace(suffix)]; err != nil || n < 1 || n > 2*math.MaxInt32 {
+		r.warn(option, "%.32q is not %s; the default is used", text, u.examples)
+		return 0
+	}
+	return n
+}
+
+// explainLocalFiles adds one line for each <localfile> section.
+func (c *Config) explainLocalFiles(add func(path, value string)) {
+	for i := range c.LocalFiles.List {
+		f := &c.LocalFiles.List[i]
+		add(f.Setting, fmt.Sprintf("%q as %s", f.Location, f.Format))
+	}
+}
