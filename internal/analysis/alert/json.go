@@ -52,8 +52,11 @@ func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labe
 	if e.IsFIM() {
 		dst = r.appendSyscheck(dst, e)
 	}
-	sender, hasSender := stampedHost(e.Full)
-	early := e.HasProgram || e.Stamp != ""
+	sender, hasSender := e.Sender, e.Sender != ""
+	if !e.Reparsed {
+		sender, hasSender = stampedHost(e.Full)
+	}
+	early := e.HasProgram || e.Stamp != "" || e.Sender != ""
 	if early {
 		dst = appendPredecoder(dst, e, sender, hasSender)
 	}

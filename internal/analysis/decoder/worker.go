@@ -22,7 +22,8 @@ type Worker struct {
 	HasRule func(id int) bool
 
 	decoders *Set
-	programs map[string][]*node // cache: program name to the top-level decoders that match it
+	programs map[string][]*node   // cache: program name to the top-level decoders that match it
+	names    map[[2]string]string // cache: element and parameter of structured data to the field's name
 	chosen   []*node
 	groups   []string
 	paths    paths
@@ -33,7 +34,7 @@ type Worker struct {
 
 // Worker returns a new worker.
 func (s *Set) Worker() *Worker {
-	return &Worker{decoders: s, programs: make(map[string][]*node)}
+	return &Worker{decoders: s, programs: make(map[string][]*node), names: make(map[[2]string]string)}
 }
 
 // Decode sets the decoder and the fields of a parsed event.
@@ -42,45 +43,49 @@ func (s *Set) Worker() *Worker {
 // strings that a match.Scanner found in the log, identified by the numbers that
 // Options.Literal gave them. If it is nil, Decode tries every pattern.
 func (w *Worker) Decode(e *event.Event, found *match.Set) {
-	for _, top := range w.candidates(e, found) {
-		rest := e.Log
-		if top.prematch != nil {
-			var ok bool
-			if !top.prematch.possible(found) {
-				continue
-			}
-			if rest, ok = top.afterPrematch(e, e.Log); !ok {
-				continue
-			}
-		}
-		e.Decoder = &top.info
-		if w.recorder != nil {
-			w.recorder.top = top
-		}
-		d := &w.current // reuse w.current: a local variable would be allocated on the heap
-		*d = decoding{Worker: w, event: e, found: found, decoder: top, afterTop: rest, afterPrematch: rest}
-		if len(top.children) == 0 {
-			d.read(top)
-		} else {
-			d.descend(top.children)
-		}
+	top, rest := w.find(e, e.HasProgram, e.Program, e.Log, found)
+	if top == nil {
 		return
 	}
-}
-
-// candidates returns the top-level decoders to try for an event, in order.
-func (w *Worker) candidates(e *event.Event, found *match.Set) []*node {
-	if e.HasProgram {
-		return w.forProgram(e)
+	e.Decoder = &top.info
+	if w.recorder != nil {
+		w.recorder.top = top
 	}
-	w.chosen = w.decoders.choices.append(w.chosen[:0], e.Log, found)
-	return w.chosen
+	d := &w.current // reuse w.current: a local variable would be allocated on the heap
+	*d = decoding{Worker: w, event: e, found: found, decoder: top, afterTop: rest, afterPrematch: rest}
+	if len(top.children) == 0 {
+		d.read(top)
+	} else {
+		d.descend(top.children)
+	}
 }
 
-// forProgram returns the decoders to try for e's program name, in order. The list ends
+// find returns the first top-level decoder that matches a program and a log of e, and the
+// log after its prematch. It returns nil if none matches.
+func (w *Worker) find(e *event.Event, hasProgram bool, program, log string, found *match.Set) (top *node, rest string) {
+	var candidates []*node
+	if hasProgram {
+		candidates = w.forProgram(e, program)
+	} else {
+		w.chosen = w.decoders.choices.append(w.chosen[:0], log, found)
+		candidates = w.chosen
+	}
+	for _, top := range candidates {
+		if top.prematch == nil {
+			return top, log
+		}
+		if top.prematch.possible(found) {
+			if rest, ok := top.afterPrematch(e, log); ok {
+				return top, rest
+			}
+		}
+	}
+	return nil, ""
+}
+
+// forProgram returns the decoders to try for a program name of e, in order. The list ends
 // at the first decoder without a prematch, since that one always matches.
-func (w *Worker) forProgram(e *event.Event) []*node {
-	name := e.Program
+func (w *Worker) forProgram(e *event.Event, name string) []*node {
 	fitting, known := w.programs[name]
 	if known {
 		return fitting

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/memory"
 	"testudo/internal/analysis/rule"
 )
@@ -97,7 +98,7 @@ func (w *Worker) lookBack(c *rule.Counts) (newest *memory.Event) {
 		return nil
 	}
 	m := w.memory
-	if c.Global && !w.forCluster {
+	if w.isShared(c) {
 		m = w.lockGlobal()
 	}
 	k.texts, newest = m.Count(&p, w.now, k.texts)
@@ -129,7 +130,7 @@ func (w *Worker) remember(r *rule.Rule) {
 			continue
 		}
 		p.Times = by.Times
-		if c.Global && !w.forCluster {
+		if w.isShared(c) {
 			k.global = append(k.global, p)
 		} else {
 			k.own = append(k.own, p)
@@ -147,6 +148,12 @@ func (w *Worker) remember(r *rule.Rule) {
 	if len(k.global) > 0 {
 		w.lockGlobal().Add(e, k.global)
 	}
+}
+
+// isShared reports whether a rule counts the current event together with the events of
+// other workers.
+func (w *Worker) isShared(c *rule.Counts) bool {
+	return !w.forCluster && (c.Global || w.event.AgentID == event.NodeID)
 }
 
 // lockGlobal locks and returns the store of recent events that all workers share. The

@@ -2,13 +2,17 @@
 //
 // An Engine holds the state that all events share: hit counters, ignore times and
 // first-time-seen keys. A Worker remembers the recent events of its agents for
-// frequency rules. All events of one agent must go to the same Worker, in order.
+// frequency rules. All events of one agent must go to the same Worker, in order. Only
+// the events of agent 000, which include those of all syslog devices, may go to any Worker:
+// the Engine remembers them.
 package engine
 
 import (
 	"log/slog"
+	"sync"
 	"sync/atomic"
 
+	"testudo/internal/analysis/decoder"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/platform/logging"
 )
@@ -22,8 +26,8 @@ type Options struct {
 	UID, GID int // owner of new files and directories below Home; -1 leaves it unchanged
 
 	// MemoryBytes limits the memory that each worker uses to remember events for
-	// frequency rules. Rules with global_frequency use a separate store with the same
-	// limit, which all workers share. 0 means 16 MiB.
+	// frequency rules. Rules with global_frequency, and the events of agent 000, use a
+	// separate store with the same limit, which all workers share. 0 means 16 MiB.
 	MemoryBytes int64
 
 	// Share lets frequency rules count events across the cluster. It is called with an
@@ -56,6 +60,9 @@ type Engine struct {
 	seen     *seen
 	logs     *lastLogs
 	failures logging.Recurring
+
+	accumulatorMu sync.Mutex
+	accumulator   *decoder.Accumulator // for agent 000
 }
 
 // New returns an engine for a ruleset. It loads the first-time-seen keys from the
@@ -73,7 +80,7 @@ func New(r *ruleset.Ruleset, o Options) (*Engine, error) {
 	if o.FTSMinSizeStr == 0 {
 		o.FTSMinSizeStr = 14
 	}
-	e := &Engine{options: o, memories: newMemories(o.MemoryBytes)}
+	e := &Engine{options: o, memories: newMemories(o.MemoryBytes), accumulator: decoder.NewAccumulator(maxAccumulated)}
 	e.Use(r)
 	var err error
 	if e.seen, err = newSeen(o); err != nil {

@@ -70,13 +70,27 @@ func (w *Worker) Update() {
 // copies any strings that it keeps, so the caller may reuse the event's buffer
 // afterwards.
 func (w *Worker) Process(e *event.Event) event.Verdict {
-	w.scan(e.Log)
-	w.decoders.Decode(e, &w.found)
-	w.accumulator.Complete(e)
+	w.decoders.DecodeLine(e, w.rules.scanner, &w.found)
+	w.scanned = true
+	w.accumulate(e)
 	if w.engine.options.DropFirewall && NodeDrops(e) {
 		return event.Verdict{Dropped: true}
 	}
 	return w.evaluate(e)
+}
+
+// accumulate fills in the fields that the event's decoder carries over from earlier events.
+func (w *Worker) accumulate(e *event.Event) {
+	if e.Decoder == nil || !e.Decoder.Accumulate {
+		return
+	}
+	a := w.accumulator
+	if e.AgentID == event.NodeID {
+		w.engine.accumulatorMu.Lock()
+		defer w.engine.accumulatorMu.Unlock()
+		a = w.engine.accumulator
+	}
+	a.Complete(e)
 }
 
 // Evaluate applies the rules to an event that is decoded already. It scans the log only

@@ -27,7 +27,11 @@ type Event struct {
 	// 29 10:00:01 fw : %ASA-6-302013".
 	HasProgram bool
 
-	hasHost bool // the header has a host name, possibly empty
+	// Reparsed is set by UseHeader. Sender is then the host in the header, "" if none.
+	Reparsed bool
+	Sender   string
+
+	machine string // this machine's name; "" for an agent's event
 
 	Decoder *Decoder // nil if no decoder matched
 	Static  Fields

@@ -1,159 +1,118 @@
 package event
 
-import "strings"
+import (
+	"net/netip"
+	"strings"
+)
 
-// readHeader splits the full text into time stamp, host name, program name and
-// log.
-func (e *Event) readHeader() {
-	text := e.Full
-	e.Log = text
-	if len(text) < shortestStamp {
-		return
+// Header is one way to split a line into a syslog header and a log.
+type Header struct {
+	Stamp, Host, Program, Log string
+
+	HasProgram bool // see Event.HasProgram
+	hasHost    bool // Host is present, possibly empty
+
+	// IsCertain is set if the line can hardly be anything but syslog. It isn't for
+	// "2026-03-03 08:15:02 install sudo:amd64", which only looks like it.
+	IsCertain bool
+
+	messageID, structuredData string // of RFC 5424, as they arrived; "" if nil
+}
+
+// ParseHeader parses the event's text as RFC 5424, as RFC 3164 with any common time stamp,
+// or as the output of journalctl, each with or without <PRI> (docs/syslog.md#headers). It
+// returns false if it finds nothing that Parse hasn't found.
+func (e *Event) ParseHeader(h *Header) bool {
+	if e.offsetsFit() {
+		return false
 	}
-	shown := text
-	if text[1:3] == "ä" { // skip a byte, so that German "Mär 29" lines up with the formats despite its two-byte ä
-		shown = text[1:]
+	*h = Header{}
+	s := scanner{text: e.Full}
+	isSyslog := e.Kind == syslogKind || s.priority() // a syslog port has removed the priority
+	text := s.rest()
+	if h.read5424(text) {
+		return true
 	}
-	for i := range stamps {
-		s := &stamps[i]
-		if len(text) < s.size || !s.form.fits(shown) {
-			continue
-		}
-		e.Stamp = text[s.start:s.end]
-		e.Log = text[min(s.log, len(text)):]
-		if s.header {
-			e.readHost()
-		}
-		return
-	}
+	start := s.at
+	kind := s.stamp()
 	switch {
-	case len(text) >= 26 && asl.fits(text):
-		e.readASL(text[25:])
-	case len(text) >= 32 && squid.fits(text) && (text[21] == ' ' || text[22] == ' '):
-		e.Log = strings.TrimLeft(text[14:], " ")
-		e.Stamp = text[:len(text)-len(e.Log)-1]
-	}
-}
-
-// readHost parses "HOST PROGRAM[PID]: " at the start of e.Log.
-func (e *Event) readHost() {
-	log := strings.TrimPrefix(e.Log, " ")
-	e.Log = log
-	n := wordLength(log)
-	switch {
-	case n == len(log):
-		return
-	case strings.HasPrefix(log[n:], ": "): // Solaris sends no host name
-		e.setProgram(log[:n], log[n+2:])
-	case log[n] == ' ':
-		e.Hostname, e.hasHost = log[:n], true
-		e.readProgram(log[n+1:])
-	}
-}
-
-// readProgram parses "PROGRAM: ", "PROGRAM[PID]: " or "PROGRAM[PID] ". The space after
-// a colon is optional.
-func (e *Event) readProgram(log string) {
-	e.Log = log
-	n := wordLength(log)
-	if n == len(log) {
-		return
-	}
-	switch log[n] {
-	case ':':
-		e.setProgram(log[:n], strings.TrimPrefix(log[n+1:], " "))
-	case '[':
-		rest := log[n+1:]
-		digits := digitsLength(rest)
-		if digits == 0 {
-			return
+	case kind != noStamp && s.accept(" "):
+		h.Stamp = e.Full[start : s.at-1]
+		h.read3164(strings.TrimPrefix(s.rest(), " "), kind)
+	case isSyslog: // Python's SysLogHandler, for one, sends no time stamp
+		if h.read3164(text, noStamp); h.Program == "" || h.Host != "" && !h.IsCertain {
+			*h = Header{Log: text}
 		}
-		if after, ok := strings.CutPrefix(rest[digits:], "]:"); ok {
-			e.setProgram(log[:n], strings.TrimPrefix(after, " "))
-		} else if after, ok := strings.CutPrefix(rest[digits:], "] "); ok {
-			e.setProgram(log[:n], after)
+	default:
+		return false
+	}
+	return h.Log != e.Log || h.Stamp != e.Stamp
+}
+
+// offsetsFit reports whether Parse has found the whole header, as it does for most lines:
+// a program, a time stamp that is neither too long nor cut, and a host that isn't a year.
+func (e *Event) offsetsFit() bool {
+	if !e.HasProgram || strings.IndexByte(e.Stamp[min(len(e.Stamp), timeEnd):], ' ') >= 0 {
+		return false
+	}
+	host, ok := strings.CutPrefix(e.Full[len(e.Stamp):], " ")
+	n := digitsLength(host)
+	return ok && (n == 0 || !strings.HasPrefix(host[n:], " "))
+}
+
+// UseHeader replaces the header that Parse has found with h.
+func (e *Event) UseHeader(h *Header) {
+	e.Stamp, e.Program, e.HasProgram, e.Log = h.Stamp, h.Program, h.HasProgram, h.Log
+	e.Reparsed, e.Sender = true, h.Host
+	if e.machine != "" {
+		if e.Hostname = e.machine; h.Host != "" {
+			e.Hostname = h.Host
 		}
-	case '|':
-		e.readFacility(log, log[n+1:])
 	}
 }
 
-// readFacility parses the AIX header "X|FACILITY:SEVERITY PROGRAM: ". The parameter
-// rest is the part of log after the "|". If the severity isn't followed by "PROGRAM: "
-// or "PROGRAM[PID]: ", the program name and the log come out garbled, exactly as they
-// do in Wazuh.
-func (e *Event) readFacility(log, rest string) {
-	facility := alphanumericLength(rest)
-	if facility == 0 || !isLower(rest[0]) || facility == len(rest) || rest[facility] != ':' {
+// read3164 parses "HOST PROGRAM[PID]: LOG", in which the host may be missing.
+func (h *Header) read3164(text string, kind stampKind) {
+	if host, rest, ok := strings.Cut(text, " "); ok && isHost(host) {
+		h.Host, text = host, rest
+	}
+	if kind == fullStamp && h.readUnit(text) {
 		return
 	}
-	rest = rest[facility+1:]
-	rest, ok := strings.CutPrefix(rest[alphanumericLength(rest):], " ")
+	if h.readProgram(text); h.Program == "" {
+		return
+	}
+	hasPID := strings.HasPrefix(text[min(len(h.Program), len(text)):], "[")
+	h.IsCertain = hasPID || h.Host != "" && (kind >= syslogStamp || h.Program == "kernel")
+}
+
+// isHost reports whether a word can be a host name or an address.
+func isHost(word string) bool {
+	if wordLength(word) == len(word) {
+		return word != ""
+	}
+	if !strings.Contains(word, "::") && strings.Count(word, ":") != 7 {
+		return false // without the cost of ParseAddr's error
+	}
+	_, err := netip.ParseAddr(strings.Trim(word, "[]"))
+	return err == nil
+}
+
+// readUnit parses "UNIT.service[PID]: LOG", which `journalctl -o with-unit` prints. The
+// unit's name, without its instance, stands in for the program's.
+func (h *Header) readUnit(text string) bool {
+	tag, log, _ := strings.Cut(text, " ")
+	unit, _, ok := strings.Cut(tag, ".service[")
 	if !ok {
-		return
+		unit, _, ok = strings.Cut(tag, ".scope[")
 	}
-	n := wordLength(rest)
-	behind := rest[n:]
-	if after, ok := strings.CutPrefix(behind, ": "); ok {
-		e.setProgram(rest[:n], after)
-		return
+	if !ok {
+		return false
 	}
-	if len(behind) < 2 || behind[0] != '[' || !isDigit(behind[1]) {
-		e.setProgram(rest, behind)
-		return
+	unit, _, _ = strings.Cut(unit[strings.LastIndexByte(unit, '/')+1:], "@")
+	if unit == "ssh" { // Debian's name for the unit
+		unit = "sshd"
 	}
-	pid := behind[1:]
-	if after, ok := strings.CutPrefix(pid[digitsLength(pid):], "]: "); ok {
-		e.setProgram(rest[:n], after)
-		return
-	}
-	e.Program, e.HasProgram = rest[:n], true
-	e.Log = log[:len(log)-len(behind)]
-}
-
-// setProgram sets the program name and the log, stripping the Solaris prefix "[ID 123
-// auth.info] ".
-func (e *Event) setProgram(name, log string) {
-	if strings.HasPrefix(log, "[ID ") {
-		if end := strings.IndexByte(log, ']'); end >= 0 {
-			log = log[min(end+2, len(log)):]
-		}
-	}
-	e.Program, e.HasProgram = name, true
-	e.Log = log
-}
-
-// readASL parses the entries "[Sender X] [Message X] [Host X]" of the macOS system log.
-// Only the first Message is used, so a message can't inject another. If there is no
-// Message, the log is cut off after the first Sender or Host value.
-func (e *Event) readASL(text string) {
-	e.Log = text
-	hasMessage, cut := false, false
-	for rest := text; ; {
-		_, entry, ok := strings.Cut(rest, "[")
-		if !ok {
-			return
-		}
-		rest = entry
-		key, value, _ := strings.Cut(entry, " ")
-		isMessage := key == "Message" && !hasMessage && key != entry
-		if !isMessage && key != "Host" && (key != "Sender" || e.HasProgram) {
-			continue
-		}
-		value, after, closed := strings.Cut(value, "]")
-		switch {
-		case isMessage:
-			e.Log, hasMessage, rest = value, true, after
-			continue
-		case !closed:
-			return
-		case !hasMessage && !cut:
-			e.Log, cut = text[:len(text)-len(after)-1], true
-		}
-		if key == "Host" {
-			e.Hostname, e.hasHost = value, true
-			return
-		}
-		e.Program, e.HasProgram, rest = value, true, after
-	}
+	h.Program, h.HasProgram, h.Log, h.IsCertain = unit, true, log, true
+	return true
 }

@@ -15,8 +15,14 @@ var (
 // maxLocation is the maximum length of a location in bytes. Longer ones are truncated.
 const maxLocation = 8450
 
-// Parse fills e from a queue socket message, "Q:LOCATION:TEXT", and parses the syslog
-// header of the text. The text ends at the first zero byte.
+// NodeID is the agent id of this node's own events, and of syslog devices.
+const NodeID = "000"
+
+// syslogKind is the kind of a message from a syslog port.
+const syslogKind = '2'
+
+// Parse fills e from a queue socket message, "Q:LOCATION:TEXT", and splits off the syslog
+// header as Wazuh does; see also ParseHeader. The text ends at the first zero byte.
 //
 // The strings of e point into message. The host is this machine's short name, which is
 // used for local events without a host name.
@@ -36,13 +42,15 @@ func (e *Event) Parse(message string, received time.Time, host string) error {
 	e.Kind = message[0]
 	e.Received = received
 	e.Full = text
-	e.readHeader()
+	var h Header
+	h.readLegacy(text)
+	e.Stamp, e.Program, e.HasProgram, e.Log = h.Stamp, h.Program, h.HasProgram, h.Log
 	if strings.HasPrefix(location, "[") {
 		return e.setAgent(location[1:])
 	}
-	e.AgentID, e.Location = "000", location
-	if !e.hasHost {
-		e.Hostname = host
+	e.AgentID, e.Location, e.Hostname, e.machine = NodeID, location, host, host
+	if h.hasHost {
+		e.Hostname = h.Host
 	}
 	return nil
 }
@@ -66,15 +74,14 @@ func (e *Event) setAgent(source string) error {
 
 // cutLocation splits a message at its first colon that is not escaped.
 func cutLocation(message string) (location, text string, ok bool) {
-	for i := 0; i < len(message); i++ {
-		switch message[i] {
-		case '|':
-			return cutEscaped(message, i)
-		case ':':
-			return message[:i], message[i+1:], true
-		}
+	end := strings.IndexByte(message, ':')
+	if end < 0 {
+		return "", "", false
 	}
-	return "", "", false
+	if i := strings.IndexByte(message[:end], '|'); i >= 0 {
+		return cutEscaped(message, i)
+	}
+	return message[:end], message[end+1:], true
 }
 
 // cutEscaped is the slow path of cutLocation, for a location whose first "|" is at

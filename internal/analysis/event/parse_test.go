@@ -170,16 +170,19 @@ func FuzzParse(f *testing.F) {
 
 func BenchmarkParse(b *testing.B) {
 	for name, message := range map[string]string{
-		"sshd":   "1:[001] (web-01) 10.0.0.5->/var/log/auth.log:Oct  1 12:00:00 web sshd[1]: Failed password for root from 10.1.1.9 port 22 ssh2",
-		"access": `1:/var/log/access.log:10.1.1.9 - - [01/Oct/2026:12:00:00 +0000] "GET / HTTP/1.1" 404 12 "-" "curl"`,
+		"sshd":    "1:[001] (web-01) 10.0.0.5->/var/log/auth.log:Oct  1 12:00:00 web sshd[1]: Failed password for root from 10.1.1.9 port 22 ssh2",
+		"rfc5424": `2:10.0.0.5:1 2026-10-01T12:00:00.123456Z web sshd 1 - [meta sequenceId="7"] Failed password for root from 10.1.1.9 port 22 ssh2`,
+		"access":  `1:/var/log/access.log:10.1.1.9 - - [01/Oct/2026:12:00:00 +0000] "GET / HTTP/1.1" 404 12 "-" "curl"`,
 	} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			var e Event
+			var h Header
 			for b.Loop() {
 				if err := e.Parse(message, time.Time{}, "node"); err != nil {
 					b.Fatal(err)
 				}
+				e.ParseHeader(&h)
 			}
 		})
 	}

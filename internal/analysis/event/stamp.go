@@ -2,124 +2,146 @@ package event
 
 import "strings"
 
-// stamp describes one timestamp format. Its field log is the offset of the text that
-// follows the timestamp.
-type stamp struct {
-	form   form
-	size   int // minimum length of the text
-	log    int
-	header bool // a host and a program name follow the timestamp
-	start  int  // the time stamp is text[start:end]
-	end    int  // may be left 0; the function complete then sets it to log-1
-}
+// stampKind says how strongly a time stamp suggests that a host and a program follow.
+type stampKind uint8
 
-// stamps lists the timestamp formats that Wazuh knows, in the order it tries them. Only
-// the fixed characters of a format are compared, so "XXX 29 99:99:99" matches the
-// first.
-var stamps = complete([]stamp{
-	{form: parseForm("??? ?? ??:??:?? "), size: 17, log: 16, header: true},                 // Dec 29 10:00:01 host
-	{form: parseForm("????-??-?? ??:??:??,"), size: 24, log: 24, header: true},             // 2015-04-16 21:51:02,805 host
-	{form: parseForm("????-??-??T??:??:?????:?? "), size: 33, log: 26, header: true},       // 2007-06-14T15:48:55-04:00 host
-	{form: parseForm("????-??-??T??:??:??.??????:"), size: 33, log: 30, header: true},      // 2022-12-19T15:02:53.288+00:00 host
-	{form: parseForm("????-??-??T??:??:??.?????????:"), size: 33, log: 33, header: true},   // 2009-05-22T09:36:46.214994-07:00 host
-	{form: parseForm("????-??-??T??:??:??."), size: 33, log: 32, header: true},             // any other number of decimals; the fixed offset may cut into the log
-	{form: parseForm("#??? ??? ?? ??:??:?? "), size: 21, log: 21, header: true},            // 2015 Dec 29 10:00:01 host
-	{form: parseForm("#???-??-?? ??:??:??.??????-???? "), size: 33, log: 32, header: true}, // 2021-04-21 10:16:09.404756-0700 host
-	{form: parseForm("#???-??-?? ??:??:??.??????+???? "), size: 33, log: 32, header: true}, // 2021-04-21 10:16:09.404756+0200 host
-	{form: parseForm("??? ??? ?? ??:??:?? ???? ? "), size: 28, log: 25},                    // xferlog: Mon Apr 17 18:27:14 2006 1 64.160.42.130
-	{form: parseForm("??/??-??:??:??.?????? "), size: 24, log: 23, end: 21},                // snort: 01/28-09:13:16.240702  [**]
-	{form: parseForm("??/??/????-??:??:??.?????? "), size: 26, log: 28, end: 26},           // suricata: 01/28/1979-09:13:16.240702  [**]
-	{form: parseForm("[??? ??? ?? ??:??:?? ????]"), size: 27, log: 27, start: 1, end: 25},  // apache: [Fri Feb 11 18:06:35 2004] [warn]
-})
-
-// shortestStamp is the minimum length of a text with a timestamp.
-const shortestStamp = 17
-
-// The macOS system log (asl) and Squid formats need extra parsing to find where the log
-// starts.
-var (
-	asl   = parseForm("[T??? ????.??.?? ??:") // [Time 2006.12.28 15:53:55 UTC] [Facility auth]
-	squid = parseForm("1###??????.??# ")      // 1140804070.368  11623
+const (
+	noStamp     stampKind = iota
+	commonStamp           // programs write it into their own logs, too
+	syslogStamp
+	fullStamp // of `journalctl -o short-full` and `-o with-unit`
 )
 
-func complete(stamps []stamp) []stamp {
-	for i := range stamps {
-		if stamps[i].end == 0 {
-			stamps[i].end = stamps[i].log - 1
-		}
-	}
-	return stamps
+// timeEnd is the length of the longest date and time with spaces that Parse knows.
+const timeEnd = len("2015 Dec 29 10:00:01")
+
+// maxName is the length in bytes of the longest abbreviated month or weekday of any locale.
+const maxName = 12
+
+// scanner reads a text from left to right.
+type scanner struct {
+	text string
+	at   int
 }
 
-// form is a template that fixes the characters at some positions of a text.
-type form struct {
-	length int
-	marks  []mark
-}
+func (s *scanner) rest() string { return s.text[s.at:] }
 
-type mark struct {
-	position int
-	char     byte // '#' for any digit
-}
-
-// parseForm parses a template: '?' matches any character, '#' any digit, and other
-// characters match themselves.
-func parseForm(text string) form {
-	f := form{length: len(text)}
-	for i := range len(text) {
-		if text[i] != '?' {
-			f.marks = append(f.marks, mark{i, text[i]})
-		}
-	}
-	return f
-}
-
-// fits reports whether the start of text matches the template.
-func (f *form) fits(text string) bool {
-	if len(text) < f.length {
+// accept advances if the text continues with pattern, in which '#' is any digit.
+func (s *scanner) accept(pattern string) bool {
+	rest := s.rest()
+	if len(rest) < len(pattern) {
 		return false
 	}
-	for _, m := range f.marks {
-		if c := text[m.position]; c != m.char && (m.char != '#' || !isDigit(c)) {
+	for i := range len(pattern) {
+		if c := pattern[i]; c == '#' && !isDigit(rest[i]) || c != '#' && c != rest[i] {
 			return false
+		}
+	}
+	s.at += len(pattern)
+	return true
+}
+
+// skip advances over the bytes that are in set, and reports whether there were any.
+func (s *scanner) skip(set string) bool {
+	start := s.at
+	for s.at < len(s.text) && strings.IndexByte(set, s.text[s.at]) >= 0 {
+		s.at++
+	}
+	return s.at > start
+}
+
+func (s *scanner) digits() bool {
+	n := digitsLength(s.rest())
+	s.at += n
+	return n > 0
+}
+
+// priority advances over "<PRI>", if it is there.
+func (s *scanner) priority() bool {
+	return strings.HasPrefix(s.rest(), "<") && (s.accept("<##>") || s.accept("<###>") || s.accept("<#>"))
+}
+
+// stamp advances over a time stamp. After noStamp the position is undefined.
+func (s *scanner) stamp() stampKind {
+	kind, ok := syslogStamp, false
+	switch {
+	case s.accept("####-##-##T"): // 2026-03-03T08:15:02.123+01:00
+		ok = s.zonedTime()
+	case s.accept("####-##-## "):
+		kind, ok = commonStamp, s.zonedTime()
+	case s.accept("##########."): // 1772525702.123456
+		kind, ok = commonStamp, s.digits()
+	case s.accept("["): // [   12.345678], and [   12.345678 <    0.000123 >]
+		s.skip(" ")
+		kind, ok = commonStamp, s.digits() && s.accept(".######")
+		s.skip(" <0123456789.*>")
+		ok = ok && s.accept("]")
+	case s.accept("#### "): // 2026 Mar  3 08:15:02
+		ok = s.name() && s.dayAndTime()
+	case !s.name():
+	case s.accept("####-##-## "): // Tue 2026-03-03 08:15:02 CET
+		kind, ok = fullStamp, s.time() && s.accept(" ") && s.skip("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz+-0123456789")
+	default: // Mar  3 08:15:02, perhaps after a weekday
+		s.name()
+		ok = s.dayAndTime()
+	}
+	if !ok {
+		return noStamp
+	}
+	return kind
+}
+
+// name advances over an abbreviated month or weekday and a space, if they are there.
+func (s *scanner) name() bool {
+	rest := s.rest()
+	for n := range min(len(rest), maxName+1) {
+		switch c := rest[n]; {
+		case c == ' ' && n >= 2:
+			s.at += n + 1
+			return true
+		case !isLower(c|0x20) && c < 0x80 && c != '.':
+			return false
+		}
+	}
+	return false
+}
+
+// dayAndTime advances over " 3 08:15:02", with a year before or after the time.
+func (s *scanner) dayAndTime() bool {
+	s.accept(" ")
+	if !s.accept("## ") && !s.accept("# ") {
+		return false
+	}
+	s.accept("#### ")
+	if !s.zonedTime() {
+		return false
+	}
+	for _, word := range [...]string{" UTC ", " GMT ", " 20## "} {
+		if s.accept(word) {
+			s.at--
 		}
 	}
 	return true
 }
 
-func isDigit(c byte) bool { return '0' <= c && c <= '9' }
-func isLower(c byte) bool { return 'a' <= c && c <= 'z' }
-
-func isAlphanumeric(c byte) bool { return isDigit(c) || isLower(c|0x20) }
-
-// inWord marks the characters of host and program names.
-var inWord = func() (table [256]bool) {
-	for c := range table {
-		table[c] = isAlphanumeric(byte(c)) || strings.IndexByte("()-./@_", byte(c)) >= 0
+// time advances over "08:15:02" and any fraction.
+func (s *scanner) time() bool {
+	if !s.accept("##:##:##") {
+		return false
 	}
-	return table
-}()
-
-func wordLength(text string) int {
-	n := 0
-	for n < len(text) && inWord[text[n]] {
-		n++
+	if s.accept(".#") || s.accept(",#") {
+		s.digits()
 	}
-	return n
+	return true
 }
 
-func digitsLength(text string) int {
-	n := 0
-	for n < len(text) && isDigit(text[n]) {
-		n++
+// zonedTime is like time, but also takes "Z", "+01", "+0100" or "+01:00".
+func (s *scanner) zonedTime() bool {
+	if !s.time() {
+		return false
 	}
-	return n
-}
-
-func alphanumericLength(text string) int {
-	n := 0
-	for n < len(text) && isAlphanumeric(text[n]) {
-		n++
+	if !s.accept("Z") && (s.accept("+##") || s.accept("-##")) && !s.accept(":##") {
+		s.accept("##")
 	}
-	return n
+	return true
 }

@@ -159,7 +159,7 @@ func (s *Service) workerFor(message []byte) *worker {
 	if len(s.workers) == 1 {
 		return s.workers[0]
 	}
-	return s.workers[workerOf(agentOf(message), len(s.workers))]
+	return s.workers[workerOf(senderOf(message), len(s.workers))]
 }
 
 // stopTime is the timeout at shutdown for storing the remaining events in the database,

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"log/slog"
@@ -15,8 +16,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// worker analyses the events of a fixed subset of the agents (see workerOf), in the
-// order in which the events arrive.
+// worker analyses the events of a fixed subset of the agents and syslog devices (see
+// workerOf), in the order in which the events arrive.
 type worker struct {
 	service *Service
 	inbox   *inbox
@@ -31,7 +32,7 @@ type worker struct {
 	batch   batch
 }
 
-// workerOf returns the index of the worker that handles an agent.
+// workerOf returns the index of the worker that handles an agent or a device.
 func workerOf[Text string | []byte](agent Text, workers int) int {
 	hash := uint32(0)
 	for i := range len(agent) {
@@ -40,17 +41,26 @@ func workerOf[Text string | []byte](agent Text, workers int) int {
 	return int(hash % uint32(workers))
 }
 
-// agentOf extracts the agent id from a message. It returns "000" (this node) if the
-// message has none.
-func agentOf[Text string | []byte](message Text) Text {
-	if len(message) > 3 && message[2] == '[' {
-		for i := 3; i < len(message); i++ {
-			if message[i] == ']' {
-				return message[3:i]
+// thisNode is the sender of the node's own events.
+var thisNode = []byte(event.NodeID)
+
+// senderOf returns the id of the agent or the address of the syslog device that has sent a
+// message, or else thisNode.
+func senderOf(message []byte) []byte {
+	switch {
+	case len(message) <= 3:
+	case message[2] == '[':
+		if id, _, ok := bytes.Cut(message[3:], []byte("]")); ok {
+			return id
+		}
+	case kinds[message[0]].from == fromSyslog:
+		for i := 2; i < len(message); i++ {
+			if message[i] == ':' && message[i-1] != '|' { // the colons of an IPv6 address are escaped
+				return message[2:i]
 			}
 		}
 	}
-	return Text("000")
+	return thisNode
 }
 
 // run analyses messages until the inbox is closed and empty. After ctx ends, it ignores

@@ -5,7 +5,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -210,5 +213,59 @@ func TestService_StopsWhileDatabaseHangs(t *testing.T) {
 	stop()
 	if got := s.Statistics().Undecoded["syscollector"]; got != messages {
 		t.Errorf("%d messages counted as not stored, want %d", got, messages)
+	}
+}
+
+func TestSenderOf(t *testing.T) {
+	for message, want := range map[string]string{
+		"1:[007] (a) any->/x:text": "007", "2:[007] (a) any->x:text": "007", "1:/x:text": "000", "2:": "000", "1:[007": "000",
+		"2:192.0.2.1:text: x": "192.0.2.1", "2:2001|:db8|:|:7:text": "2001|:db8|:|:7",
+	} {
+		if got := string(senderOf([]byte(message))); got != want {
+			t.Errorf("%q: got %q, want %q", message, got, want)
+		}
+	}
+}
+
+// Devices use several workers, keep their order, and count together.
+func TestService_SpreadsDevices(t *testing.T) {
+	home := newHome(t)
+	const rule = `<group name="g,"><rule id="102" level="9" frequency="10" timeframe="3600"><if_matched_sid>100</if_matched_sid><description>Many</description></rule></group>`
+	if err := os.WriteFile(filepath.Join(home, "ruleset/rules/0002-test.xml"), []byte(rule), 0o640); err != nil {
+		t.Fatal(err)
+	}
+	c := newConfig(home)
+	c.Settings.Options.EventThreads = 4
+	s, stop := start(t, c)
+	const devices, each = 8, 250
+	for i := range devices * each {
+		if err := s.Submit(t.Context(), fmt.Appendf(nil, "2:192.0.2.%d:1 - h app - - - user=%d", i%devices, i/devices)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	stop()
+	next, many := map[string]int{}, 0
+	for _, line := range readLines(t, home, "logs/alerts/alerts.json") {
+		var alert struct {
+			Location   string
+			Rule       struct{ ID string }
+			Data       struct{ Dstuser string }
+			Predecoder struct{ Hostname string }
+		}
+		if err := json.Unmarshal([]byte(line), &alert); err != nil || alert.Data.Dstuser != fmt.Sprint(next[alert.Location]) || alert.Predecoder.Hostname != "h" {
+			t.Fatalf("want event %d: %v: %s", next[alert.Location], err, line)
+		}
+		next[alert.Location]++
+		if alert.Rule.ID == "102" {
+			many++
+		}
+	}
+	if many != devices*each/10 {
+		t.Errorf("the frequency rule fired %d times", many)
+	}
+	for i, w := range s.workers {
+		if w.counter.total.received == 0 {
+			t.Errorf("worker %d got nothing", i)
+		}
 	}
 }

@@ -1,0 +1,105 @@
+package event
+
+import "strings"
+
+// maxDataName bounds the names in structured data. RFC 5424 allows only 32 bytes.
+const maxDataName = 128
+
+// read5424 parses "1 TIME HOST PROGRAM PID MSGID DATA LOG", in which "-" stands for a
+// missing value. Malformed structured data, such as Check Point's, becomes part of the log.
+func (h *Header) read5424(text string) bool {
+	s := scanner{text: text}
+	if !s.accept("1 ") || !s.accept("-") && (!s.accept("####-##-##T") || !s.zonedTime()) || !s.accept(" ") {
+		return false
+	}
+	var words [5]string
+	rest := text[len("1 "):]
+	for i := range words {
+		if words[i], rest, _ = strings.Cut(rest, " "); words[i] == "" {
+			return false
+		}
+		if words[i] == "-" {
+			words[i] = ""
+		}
+	}
+	data := rest[:dataLength(rest)]
+	log, isWellFormed := strings.CutPrefix(rest[len(data):], " ")
+	if data == "" || log != "" && !isWellFormed {
+		if words[0] == "" {
+			return false // "1 - " alone proves nothing
+		}
+		data, log = "", rest
+	}
+	// rsyslog keeps the space after the colon when it converts from RFC 3164.
+	log = strings.TrimPrefix(strings.TrimPrefix(log, "\ufeff"), " ")
+	*h = Header{
+		Stamp: words[0], Host: words[1], Program: words[2], HasProgram: words[2] != "", Log: log, IsCertain: true,
+		messageID: words[4], structuredData: strings.TrimPrefix(data, "-"),
+	}
+	return true
+}
+
+// dataLength returns the length of the structured data at the start of text, or 0.
+func dataLength(text string) int {
+	if strings.HasPrefix(text, "-") {
+		return 1
+	}
+	return walkData(text, func(_, _, _ string) {})
+}
+
+// walkData calls visit for each parameter of `[ID NAME="VALUE"][ID]`, with the value still
+// escaped. It returns the length of these elements, or 0 if one is malformed.
+func walkData(text string, visit func(id, name, value string)) int {
+	s := scanner{text: text}
+	for s.accept("[") {
+		id := s.dataName()
+		for s.skip(" ") && !strings.HasPrefix(s.rest(), "]") {
+			name := s.dataName()
+			if name == "" || !s.accept(`="`) {
+				return 0
+			}
+			start := s.at
+			for ; s.at < len(text) && text[s.at] != '"'; s.at++ {
+				if text[s.at] == '\\' {
+					s.at++
+				}
+			}
+			if s.at >= len(text) {
+				return 0
+			}
+			visit(id, name, text[start:s.at])
+			s.at++
+		}
+		if id == "" || !s.accept("]") {
+			return 0
+		}
+	}
+	return s.at
+}
+
+// dataName advances over the name of an element or a parameter, and returns it.
+func (s *scanner) dataName() string {
+	start := s.at
+	for end := min(len(s.text), start+maxDataName); s.at < end; s.at++ {
+		if c := s.text[s.at]; c <= ' ' || c == '=' || c == ']' || c == '"' {
+			break
+		}
+	}
+	return s.text[start:s.at]
+}
+
+var dataEscapes = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\]`, `]`)
+
+// Parameters calls visit for each parameter of the structured data, in order. The MSGID
+// comes first, with the name "msgid" and an empty id.
+func (h *Header) Parameters(visit func(id, name, value string)) {
+	if h.messageID != "" {
+		visit("", "msgid", h.messageID)
+	}
+	walkData(h.structuredData, func(id, name, value string) {
+		if strings.IndexByte(value, '\\') >= 0 {
+			value = dataEscapes.Replace(value)
+		}
+		visit(id, name, value)
+	})
+}
