@@ -11,6 +11,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lowport"
 )
 
 // identity is the owner of the files that the node writes. An ID of -1 leaves the owner
@@ -37,7 +38,7 @@ func (r *runner) becomeOwner() error {
 		err = syscall.Setgid(gid)
 	}
 	if err == nil {
-		err = syscall.Setuid(uid)
+		err = lowport.Setuid(uid)
 	}
 	if err != nil {
 		return fmt.Errorf("become user %s: %w", home.Account, err)

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/lowport"
 )
 
 // holdsPort reports whether process pid listens on a port. It also returns true if we
@@ -60,6 +61,10 @@ func runAs(uid, gid int, f func()) error {
 				done <- errno
 				return
 			}
+		}
+		if err := lowport.Allow(); err != nil {
+			done <- err
+			return
 		}
 		f()
 		done <- nil

@@ -1,0 +1,8 @@
+//go:build !linux
+
+package lowport
+
+import "syscall"
+
+// Setuid is syscall.Setuid, because only Linux has capabilities.
+func Setuid(uid int) error { return syscall.Setuid(uid) }
