@@ -37,6 +37,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.files()
 		c.sockets()
 		c.enrolment()
+		c.syslogCertificates()
 		c.masters()
 		c.version()
 		c.haproxy()

@@ -30,6 +30,9 @@ const (
 	apiSetting     = "api.port"
 )
 
+// lowPortHint follows the name of a port that the node may not open.
+const lowPortHint = " needs root or CAP_NET_BIND_SERVICE; start the node as root or through its systemd unit, or choose a port above 1023"
+
 // optionalPorts maps the setting of each port that a node can start without to its name.
 var optionalPorts = map[string]string{metricsSetting: "metrics", apiSetting: "the API"}
 
@@ -100,10 +103,25 @@ func (c *startCheck) ports(ctx context.Context) {
 			}
 		case errors.Is(err, syscall.EACCES):
 			if !c.running || c.pid == os.Getpid() { // don't report it for a node in another process, which may have the capability
-				c.add(severity, p.setting, "", name+" needs root or CAP_NET_BIND_SERVICE; start the node with -r or through its systemd unit, or choose a port above 1023")
+				c.add(severity, p.setting, "", name+lowPortHint)
 			}
 		default:
 			c.add(severity, cmp.Or(addressSettings[p.setting], p.setting), "", name+" can't be opened; set an address of this machine: "+err.Error())
+		}
+	}
+}
+
+// syslogCertificates checks the files of the syslog ports with TLS. It skips a default
+// certificate and key that the node takes over when it starts.
+func (c *startCheck) syslogCertificates() {
+	for i := range c.cfg.Remote.Syslog {
+		section := &c.cfg.Remote.Syslog[i]
+		_, err := syslogTLS(c.cfg, section)
+		if errors.Is(err, os.ErrPermission) && section.TLS == (config.RemoteTLS{Enabled: true}) && c.readsPairAsRoot() {
+			continue
+		}
+		if err != nil && c.cfg.ListenerEmbedded() {
+			c.add(config.SeverityError, "remote.syslog", "", "syslog over TLS at "+section.Address()+": "+err.Error())
 		}
 	}
 }

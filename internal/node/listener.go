@@ -3,10 +3,12 @@ package node
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
 	"os"
+	"strings"
 	"syscall"
 
 	"testudo/internal/agents/control"
@@ -19,6 +21,7 @@ import (
 	"testudo/internal/agents/traffic"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -107,12 +110,9 @@ func (n *Node) addSyslog() error {
 	if !n.cfg.ListenerEmbedded() {
 		return nil
 	}
+	gate := n.proxyGate("syslog")
 	for i := range n.cfg.Remote.Syslog {
-		section := &n.cfg.Remote.Syslog[i]
-		port, err := syslogport.New(syslogport.Config{
-			Address: section.Address(), UDP: section.UDP, IPv6: section.IPv6,
-			Allowed: n.cfg.Remote.Allowed, Denied: n.cfg.Remote.Denied, Health: n.board, Log: n.log,
-		})
+		port, err := n.openSyslog(&n.cfg.Remote.Syslog[i], gate)
 		if errors.Is(err, syslogport.ErrNobodyAllowed) {
 			n.log.Error(err.Error())
 			return nil
@@ -124,6 +124,26 @@ func (n *Node) addSyslog() error {
 		n.group.Add("syslog at "+port.Addr().String(), func(ctx context.Context) error { return port.Run(ctx, n.events()) })
 	}
 	return nil
+}
+
+func (n *Node) openSyslog(section *config.RemoteLine, gate *proxy.Gate) (*syslogport.Port, error) {
+	secure, err := syslogTLS(n.cfg, section)
+	if err != nil {
+		return nil, err
+	}
+	return syslogport.New(syslogport.Config{
+		Address: section.Address(), UDP: section.UDP, IPv6: section.IPv6, TLS: secure,
+		Allowed: n.cfg.Remote.Allowed, Denied: n.cfg.Remote.Denied, Proxy: gate, Descriptors: n.budget, Health: n.board, Log: n.log,
+	})
+}
+
+// syslogTLS returns the TLS configuration of a syslog port, or nil for a plain port. The
+// default certificate is that of the enrolment port.
+func syslogTLS(cfg *config.Config, section *config.RemoteLine) (secure *tls.Config, err error) {
+	if t := section.TLS; t.Enabled {
+		secure, err = syslogport.LoadTLS(cfg.Home, cmp.Or(t.Certificate, cfg.Auth.Certificate), cmp.Or(t.Key, t.Certificate, cfg.Auth.CertificateKey), t.ClientCA)
+	}
+	return secure, err
 }
 
 func (n *Node) listenerConfig() listener.Config {
@@ -164,6 +184,9 @@ func (n *Node) agentStore() interface {
 func listenerHint(err error) string {
 	if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, unixsock.ErrInUse) {
 		return "; if that is the wazuh-remoted of the installation, set services.listener to external in " + config.SettingsPath
+	}
+	if bind, ok := errors.AsType[*net.OpError](err); ok && !strings.HasPrefix(bind.Net, "unix") && errors.Is(err, syscall.EACCES) {
+		return "; the port" + lowPortHint
 	}
 	return ""
 }

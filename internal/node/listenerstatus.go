@@ -37,6 +37,7 @@ type PortStatus struct {
 // SyslogStatus describes one syslog port.
 type SyslogStatus struct {
 	Address  string `json:"address"`
+	Protocol string `json:"protocol"` // UDP, TCP or TLS
 	Messages uint64 `json:"messages"`
 	Refused  uint64 `json:"refused"`
 	Lost     uint64 `json:"lost"`
@@ -69,8 +70,9 @@ func (n *Node) listenerStatus() ListenerStatus {
 	}
 	for _, port := range l.syslog {
 		c := port.Statistics()
+		lost, refused := c.Totals()
 		s.Syslog = append(s.Syslog, SyslogStatus{
-			Address: port.Addr().String(), Messages: c.Messages, Refused: c.Refused + c.TooMany, Lost: port.Lost() + c.Drops, stats: c,
+			Address: port.Addr().String(), Protocol: port.Protocol(), Messages: c.Messages, Refused: refused, Lost: lost, stats: c,
 		})
 	}
 	return s
@@ -138,14 +140,15 @@ func measureSyslog(m status.Samples, ports []SyslogStatus) {
 	for i := range ports {
 		s := &ports[i].stats
 		messages += s.Messages
-		refused["address"] += s.Refused
-		refused["too many"] += s.TooMany
-		lost[droppedBySystem] += s.Drops
 		for reason, count := range s.Lost {
-			lost[syslogport.Loss(reason).String()] += count
+			if why := syslogport.Loss(reason); why.IsRefusal() {
+				refused[why.String()] += count
+			} else {
+				lost[why.String()] += count
+			}
 		}
 	}
 	m.Counter("syslog_messages_total", "Syslog messages of devices that went to the analysis.", float64(messages))
-	m.Counters("syslog_messages_lost_total", "Syslog messages of devices that were lost, by reason.", "reason", lost)
-	m.Counters("syslog_refused_total", "Syslog datagrams and connections that were refused, by reason (address, too many).", "reason", refused)
+	m.Counters("syslog_messages_lost_total", "Syslog messages of devices that were lost or cut, by reason.", "reason", lost)
+	m.Counters("syslog_refused_total", "Syslog datagrams and connections that were refused, by reason.", "reason", refused)
 }

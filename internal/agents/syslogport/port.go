@@ -1,27 +1,29 @@
-// Package syslogport receives syslog messages from devices without an agent, over UDP
-// or TCP, and only from allowed addresses (<remote> with
+// Package syslogport receives syslog messages from devices without an agent, over UDP,
+// TCP or TLS, and only from allowed addresses (<remote> with
 // <connection>syslog</connection>).
 package syslogport
 
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"testudo/internal/agents/eventqueue"
 	"testudo/internal/platform/admit"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
 )
 
@@ -37,22 +39,26 @@ type Events interface {
 
 // Config configures a Port.
 type Config struct {
-	Address string // host and port; "" means ":514"
-	UDP     bool   // use UDP instead of TCP
-	IPv6    bool   // listen on IPv6 too
+	Address string      // host and port; "" means ":514"
+	UDP     bool        // use UDP instead of TCP
+	IPv6    bool        // listen on IPv6 too
+	TLS     *tls.Config // from LoadTLS; nil for plain text
 
 	Allowed []netip.Prefix
 	Denied  []netip.Prefix // takes precedence over Allowed
+	Proxy   *proxy.Gate    // finds the device behind a load balancer; may be nil
 
-	Connections int           // maximum number of open TCP connections; default 1024
-	QueueSize   int           // maximum number of queued UDP messages; default 131,072
-	StopTimeout time.Duration // how long Run waits for the analysis engine at shutdown; default 5 s
+	Descriptors *descriptors.Budget // may lower Connections; may be nil
+	Connections int                 // maximum number of open TCP connections; default 1024
+	QueueSize   int                 // maximum number of queued UDP messages; default 131,072
+	StopTimeout time.Duration       // how long Run waits for the analysis engine at shutdown; default 5 s
 
 	Health *status.Board // may be nil
 	Log    *slog.Logger
 }
 
 const (
+	// maxLine is the length in bytes after which a message is cut.
 	maxLine = 65536
 	// maxWaitingBytes limits the total size of queued UDP messages.
 	maxWaitingBytes = 64 << 20
@@ -67,6 +73,8 @@ const (
 // Port is a listening syslog port.
 type Port struct {
 	c      Config
+	name   string       // such as "0.0.0.0:514/UDP"
+	log    *slog.Logger // adds name to each line
 	tcp    net.Listener
 	udp    *net.UDPConn
 	events Events
@@ -74,17 +82,19 @@ type Port struct {
 	life    context.Context // cancelled at shutdown to stop waiting for the analysis engine
 	kill    context.CancelFunc
 	tasks   sync.WaitGroup
-	conns   admit.Conns[net.Conn] // open TCP connections; those that have sent nothing can be evicted
-	mu      sync.Mutex            // guards stopped, and is held while a connection is added
+	conns   admit.Conns[*connection] // open TCP connections; those that have sent nothing can be evicted
+	share   *descriptors.Share       // limits conns
+	mu      sync.Mutex               // guards stopped, and is held while a connection is added
 	stopped bool
+	peeking sync.Mutex // held while a refused connection is still open
 
 	waiting *eventqueue.Queue // UDP messages waiting for the analysis engine
 	losses  status.Losses
-	refused *rate.Limiter
 	failing logging.Recurring
 
-	messages, refusals, tooMany atomic.Uint64
-	lost                        [losses]atomic.Uint64
+	messages atomic.Uint64
+	lost     [losses]atomic.Uint64
+	lines    [losses]logging.Refusals // one for each reason, so that a flood of one hides no other
 }
 
 // New binds the port. It returns ErrNobodyAllowed if c.Allowed is empty.
@@ -107,11 +117,16 @@ func New(c Config) (*Port, error) {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	p := &Port{c: c, waiting: eventqueue.NewQueue(c.QueueSize, maxWaitingBytes), refused: rate.NewLimiter(1, 10)}
+	p := &Port{c: c, waiting: eventqueue.NewQueue(c.QueueSize, maxWaitingBytes)}
 	if err := p.listen(); err != nil {
 		return nil, fmt.Errorf("(1206): Unable to Bind port '%s' due to [%w]", c.Address, err)
 	}
+	p.name = p.Addr().String() + "/" + p.Protocol()
+	p.log = c.Log.With(slog.String("port", p.name))
 	p.losses = status.Losses{Board: c.Health, Name: "syslog-lost-" + p.Addr().String()}
+	if !c.UDP {
+		p.share = c.Descriptors.Claim("syslog "+p.Addr().String(), descriptors.Large, c.Connections)
+	}
 	p.life, p.kill = context.WithCancel(context.Background())
 	for _, a := range c.Allowed {
 		c.Log.Info(fmt.Sprintf("Remote syslog allowed from: '%s'", a))
@@ -146,6 +161,14 @@ func (p *Port) Addr() net.Addr {
 	return p.tcp.Addr()
 }
 
+// Protocol returns "UDP", "TCP" or "TLS".
+func (p *Port) Protocol() string {
+	if p.c.TLS != nil {
+		return "TLS"
+	}
+	return strings.ToUpper(p.Addr().Network())
+}
+
 // Close releases the port. It is only needed if Run is never called.
 func (p *Port) Close() {
 	p.kill()
@@ -163,7 +186,7 @@ func (p *Port) Run(ctx context.Context, e Events) error {
 	p.events = e
 	defer p.Close()
 	port := netip.MustParseAddrPort(p.Addr().String()).Port()
-	p.c.Log.Info(fmt.Sprintf("Started (pid: %d). Listening on port %d/%s (syslog).", os.Getpid(), port, strings.ToUpper(p.Addr().Network())))
+	p.c.Log.Info(fmt.Sprintf("Started (pid: %d). Listening on port %d/%s (syslog).", os.Getpid(), port, p.Protocol()))
 	var stop func()
 	if p.c.UDP {
 		p.tasks.Go(p.read)
@@ -178,8 +201,9 @@ func (p *Port) Run(ctx context.Context, e Events) error {
 	timer := time.AfterFunc(p.c.StopTimeout, p.kill)
 	defer timer.Stop()
 	p.tasks.Wait()
-	if lost := p.Lost(); lost > 0 {
-		p.c.Log.Warn("Syslog messages were lost: too long, or too many at once", slog.Uint64("messages", lost))
+	s := p.Statistics()
+	if lost, _ := s.Totals(); lost > 0 {
+		p.log.Warn("Syslog messages were lost: "+s.describeLosses(), slog.Uint64("messages", lost))
 	}
 	return nil
 }
@@ -193,7 +217,7 @@ func (p *Port) watchHealth(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case now := <-ticks.C:
-			p.updateCondition(now)
+			p.updateHealth(now)
 		}
 	}
 }
@@ -205,55 +229,54 @@ func source(from netip.AddrPort) netip.Addr { return from.Addr().Unmap().WithZon
 // isAllowed reports whether an address may send syslog, and logs a refusal.
 func (p *Port) isAllowed(a netip.Addr) bool {
 	contains := func(n netip.Prefix) bool { return n.Contains(a) }
-	for _, n := range p.c.Denied {
-		if contains(n) {
-			return p.refuse(a)
-		}
+	if slices.ContainsFunc(p.c.Allowed, contains) && !slices.ContainsFunc(p.c.Denied, contains) {
+		return true
 	}
-	for _, n := range p.c.Allowed {
-		if contains(n) {
-			return true
-		}
-	}
-	return p.refuse(a)
-}
-
-func (p *Port) refuse(a netip.Addr) bool {
-	p.refusals.Add(1)
-	if p.refused.Allow() {
-		p.c.Log.Warn(fmt.Sprintf("(1213): Message from '%s' not allowed. Cannot find the ID of the agent.", a))
-	}
+	p.lose(NotAllowed, a)
 	return false
 }
 
-// appendEvent appends the event for a syslog line to dst. It strips the "<PRI>" prefix
-// and anything after a NUL byte.
-func appendEvent(dst []byte, origin string, message []byte) []byte {
+// appendEvent appends the event for a syslog message to dst, which ends with the result of
+// appendOrigin. It strips the "<PRI>" prefix, a trailer, and anything after a NUL byte.
+func (p *Port) appendEvent(dst []byte, from netip.Addr, message []byte) []byte {
 	if len(message) > 0 && message[0] == '<' {
-		if end := bytes.IndexByte(message, '>'); end > 0 {
+		if end := bytes.IndexByte(message, '>'); end > 0 && len(bytes.TrimLeft(message[1:end], "0123456789")) == 0 {
 			message = message[end+1:]
 		}
 	}
-	if end := bytes.IndexByte(message, 0); end >= 0 {
-		message = message[:end]
+	message, rest, _ := bytes.Cut(message, []byte{0})
+	if len(bytes.TrimLeft(rest, "\x00\r\n")) > 0 {
+		p.lose(HasNUL, from)
 	}
-	dst = append(dst, "2:"...)
-	dst = append(dst, origin...)
-	dst = append(dst, ':')
-	return append(dst, message...)
+	return append(dst, bytes.TrimSuffix(bytes.TrimSuffix(message, []byte("\n")), []byte("\r"))...)
 }
 
-// origin formats an address as it appears in events, with colons escaped.
-func origin(a netip.Addr) string { return strings.ReplaceAll(a.String(), ":", "|:") }
+// appendOrigin appends the beginning of an event, "2:ADDRESS:", with the address's colons
+// escaped.
+func appendOrigin(dst []byte, a netip.Addr) []byte {
+	dst = append(dst, "2:"...)
+	if a.Is4() {
+		return append(a.AppendTo(dst), ':')
+	}
+	return append(append(dst, strings.ReplaceAll(a.String(), ":", "|:")...), ':')
+}
+
+// senderOf returns the address that appendOrigin has put into an event.
+func senderOf(event []byte) netip.Addr {
+	end := len("2:")
+	for event[end] != ':' || event[end-1] == '|' {
+		end++
+	}
+	a, _ := netip.ParseAddr(strings.ReplaceAll(string(event[len("2:"):end]), "|", "")) // appendOrigin wrote a valid one
+	return a
+}
 
 // submit passes an event to the analysis engine, blocking until it is accepted or
 // rejected.
 func (p *Port) submit(event []byte) {
-	err := p.events.Submit(p.life, event)
-	if err == nil {
-		p.messages.Add(1)
+	if err := p.events.Submit(p.life, event); err != nil {
+		p.lose(Rejected, senderOf(event), slog.Any("err", err))
 		return
 	}
-	p.lost[Rejected].Add(1)
-	p.failing.Fail(p.c.Log, slog.LevelError, "The analysis is rejecting syslog messages; they are lost", slog.Any("err", err))
+	p.messages.Add(1)
 }

@@ -67,6 +67,12 @@ func start(t *testing.T, c Config, events Events) (p *Port, stop func()) {
 	return p, stop
 }
 
+func lost(p *Port) uint64 {
+	s := p.Statistics()
+	n, _ := s.Totals()
+	return n
+}
+
 func dial(t *testing.T, p *Port, from string) net.Conn {
 	t.Helper()
 	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
@@ -118,6 +124,7 @@ func TestRecording(t *testing.T) {
 			write(t, byTCP, s.Text)
 		case "TCP closed":
 			byTCP.Close()
+			events.expect(t, "2:127.0.0.1:last without newline") // Wazuh drops it
 		case "TCP from a denied address":
 			if b, err := io.ReadAll(dial(t, tcp, "127.0.0.9")); len(b) > 0 || err != nil && !strings.Contains(err.Error(), "reset") {
 				t.Errorf("a denied address got %q, %v", b, err)
@@ -136,9 +143,10 @@ func TestLines_Bounds(t *testing.T) {
 	p, _ := start(t, Config{Connections: 1}, events)
 	conn := dial(t, p, "127.0.0.1")
 	write(t, conn, strings.Repeat("x", 3*maxLine)+"\nshort\n")
+	events.expect(t, "2:127.0.0.1:"+strings.Repeat("x", maxLine))
 	events.expect(t, "2:127.0.0.1:short")
-	if p.Lost() != 1 {
-		t.Errorf("%d lost", p.Lost())
+	if lost(p) != 1 {
+		t.Errorf("%d lost", lost(p))
 	}
 	second := dial(t, p, "127.0.0.1")
 	if b, err := io.ReadAll(second); len(b) > 0 || err != nil {
@@ -172,8 +180,8 @@ func TestRun_HandsOver(t *testing.T) {
 		events.expect(t, "2:127.0.0.1:2")
 		events.expect(t, "2:127.0.0.1:3")
 		stop()
-		if p.Lost() != 0 {
-			t.Errorf("%d lost", p.Lost())
+		if lost(p) != 0 {
+			t.Errorf("%d lost", lost(p))
 		}
 	}
 }
@@ -205,8 +213,8 @@ func TestRun_CountsUnread(t *testing.T) {
 	}
 	write(t, conn, strings.Repeat("text\n", 1000))
 	stop()
-	if p.Lost() != 1001 {
-		t.Errorf("%d lost, want 1001", p.Lost())
+	if lost(p) != 1001 {
+		t.Errorf("%d lost, want 1001", lost(p))
 	}
 }
 
@@ -224,8 +232,17 @@ func TestNew_NobodyAllowed(t *testing.T) {
 	}
 }
 
-func TestEvent_IPv6(t *testing.T) {
-	if got := string(appendEvent(nil, origin(netip.MustParseAddr("::1")), []byte("<1>x"))); got != "2:|:|:1:x" {
-		t.Errorf("got %q", got)
+func TestAppendEvent(t *testing.T) {
+	p, _ := start(t, Config{UDP: true}, make(sink))
+	for _, test := range []struct{ from, message, want string }{
+		{"::1", "<1>x", "2:|:|:1:x"},
+		{"2001:db8::", "x\r\n\x00\x00", "2:2001|:db8|:|::x"},
+		{"192.0.2.1", "<log>x</log>", "2:192.0.2.1:<log>x</log>"},
+	} {
+		from := netip.MustParseAddr(test.from)
+		got := p.appendEvent(appendOrigin(nil, from), from, []byte(test.message))
+		if string(got) != test.want || senderOf(got) != from || lost(p) != 0 {
+			t.Errorf("%q: got %q from %s, %d lost", test.message, got, senderOf(got), lost(p))
+		}
 	}
 }

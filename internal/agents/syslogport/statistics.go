@@ -2,66 +2,120 @@ package syslogport
 
 import (
 	"fmt"
+	"log/slog"
+	"net/netip"
+	"strings"
 	"time"
 
 	"testudo/internal/platform/udpsock"
 )
 
-// Loss says why messages were lost.
+// Loss says why a message was lost or cut, or why a sender was refused.
 type Loss uint8
 
-// Reasons for losing a message. They are the indexes of Statistics.Lost.
+// The reasons. They are the indexes of Statistics.Lost.
 const (
-	TooLong   Loss = iota // the line was longer than 64 KiB
-	QueueFull             // UDP messages arrived faster than the analysis engine accepted them
-	Rejected              // the analysis engine returned an error, or the node stopped
+	TooLong    Loss = iota // cut after 64 KiB
+	QueueFull              // UDP messages arrived faster than the analysis engine accepted them
+	Rejected               // the analysis engine returned an error, or the node stopped
+	Dropped                // by the kernel, because we read too slowly
+	HasNUL                 // cut at a NUL byte, where the analysis would end it
+	Unfinished             // the connection broke within a message
+	BadCount               // the connection lost its framing and was closed
+
+	NotAllowed // the first of the refusals, which count datagrams and connections
+	TooMany
+	Handshake
+	WantsTLS
+	LacksTLS
 	losses
 )
 
-// String returns the reason in lower case.
-func (l Loss) String() string { return [...]string{"too long", "queue full", "rejected"}[l] }
+// reasons holds the label of each Loss, and its log line for a sender. Operators search
+// for the beginning of Wazuh's line 1213.
+var reasons = [losses]struct{ label, line string }{
+	TooLong:    {"too long", "Cut a syslog message from '%s' after 64 KiB. Make the device send shorter messages."},
+	QueueFull:  {"queue full", "Dropped syslog from '%s', because the analysis is behind and the queue is full. Switch the device to TCP."},
+	Rejected:   {"rejected", "Dropped syslog from '%s', because the analysis rejected it."},
+	Dropped:    {"dropped by the system", ""},
+	HasNUL:     {"NUL", "Cut a syslog message from '%s' at a NUL byte. Make the device escape control characters."},
+	Unfinished: {"unfinished", "Dropped an unfinished syslog message from '%s': the connection ended within it."},
+	BadCount:   {"bad count", "Closed a syslog connection from '%s' with a wrong octet count; its unread messages are lost. Make the device count bytes, or end messages with a line feed."},
+	NotAllowed: {"address", "(1213): Message from '%s' not allowed. To accept its syslog, add the address to <allowed-ips> and keep it out of <denied-ips>."},
+	TooMany:    {"too many", "Too many syslog connections; closed one from '%s'. Find the device that opens them."},
+	Handshake:  {"handshake", "Refused syslog from '%s': the TLS handshake failed. The device must trust the node's certificate, and have its own if <tls_client_ca> is set."},
+	WantsTLS:   {"TLS at plain port", "Refused syslog from '%s': the device speaks TLS, but the port doesn't. Send to a port with <protocol>tls</protocol>."},
+	LacksTLS:   {"plain text at TLS port", "Refused syslog from '%s': the device sends plain text to a TLS port. Turn on TLS in the device, or send to a port with <protocol>tcp</protocol>."},
+}
+
+// String returns the reason as the label of a metric.
+func (l Loss) String() string { return reasons[l].label }
+
+// IsRefusal reports whether l counts refused datagrams and connections, not messages.
+func (l Loss) IsRefusal() bool { return l >= NotAllowed }
+
+// lose counts a loss, and logs it unless it has recently logged the same for that sender.
+func (p *Port) lose(why Loss, from netip.Addr, details ...slog.Attr) {
+	p.lost[why].Add(1)
+	p.lines[why].Log(p.log, slog.LevelWarn, fmt.Sprintf(reasons[why].line, from), details...)
+}
 
 // Statistics holds a Port's counters since it was created.
 type Statistics struct {
 	Messages    uint64         // messages accepted by the analysis engine
-	Lost        [losses]uint64 // lost messages, indexed by Loss
-	Drops       uint64         // datagrams that the kernel dropped because we read too slowly
-	Refused     uint64         // datagrams and connections from addresses that aren't allowed
-	TooMany     uint64         // connections closed because the limit Config.Connections was reached
+	Lost        [losses]uint64 // indexed by Loss
 	Connections int            // open TCP connections
 }
 
 // Statistics returns the current counters.
 func (p *Port) Statistics() Statistics {
-	s := Statistics{Messages: p.messages.Load(), Refused: p.refusals.Load(), TooMany: p.tooMany.Load()}
+	s := Statistics{Messages: p.messages.Load(), Connections: p.conns.Len()}
 	for i := range s.Lost {
 		s.Lost[i] = p.lost[i].Load()
 	}
 	if p.udp != nil {
-		s.Drops = udpsock.Drops(p.udp)
+		s.Lost[Dropped] = max(s.Lost[Dropped], udpsock.Drops(p.udp))
 	}
-	s.Connections = p.conns.Len()
 	return s
 }
 
-// Lost returns the number of lost messages, excluding datagrams that the kernel
-// dropped.
-func (p *Port) Lost() (sum uint64) {
-	for i := range p.lost {
-		sum += p.lost[i].Load()
+// Totals returns the number of lost or cut messages, and that of refusals.
+func (s *Statistics) Totals() (lost, refused uint64) {
+	for why, count := range s.Lost {
+		if Loss(why).IsRefusal() {
+			refused += count
+		} else {
+			lost += count
+		}
 	}
-	return sum
+	return lost, refused
 }
 
-// healthInterval is how often the health condition is updated from the counters.
-const healthInterval = time.Minute
+// describeLosses lists the lost or cut messages by reason.
+func (s *Statistics) describeLosses() string {
+	var parts []string
+	for why := range NotAllowed {
+		if s.Lost[why] > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", s.Lost[why], why))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
 
-// updateCondition raises or clears the health condition for lost messages.
-func (p *Port) updateCondition(now time.Time) {
+// healthInterval is how often the kernel's drops are logged and the condition is updated.
+const healthInterval = time.Second
+
+// updateHealth logs new drops of the kernel, and raises or clears the health condition for
+// lost messages.
+func (p *Port) updateHealth(now time.Time) {
 	s := p.Statistics()
-	p.losses.Update(now, p.Lost()+s.Drops, func() (detail, remedy string) {
-		return fmt.Sprintf("Syslog messages lost at %s since the start: %d longer than 64 KiB, %d because the queue was full, %d rejected by the analysis, %d dropped by the kernel.",
-				p.Addr(), s.Lost[TooLong], s.Lost[QueueFull], s.Lost[Rejected], s.Drops),
-			"Switch the devices to TCP, which slows them down instead of dropping messages. For UDP, raise the sysctl net.core.rmem_max."
+	if drops := s.Lost[Dropped]; p.lost[Dropped].Swap(drops) < drops {
+		p.lines[Dropped].Log(p.log, slog.LevelWarn, "The kernel dropped syslog datagrams of unknown senders, because its buffer was full. "+
+			"Raise the sysctl net.core.rmem_max, or switch the devices to TCP.", slog.Uint64("total", drops))
+	}
+	lost, _ := s.Totals()
+	p.losses.Update(now, lost, func() (detail, remedy string) {
+		return fmt.Sprintf("Syslog messages lost or cut at %s since the start: %s.", p.name, s.describeLosses()),
+			"The log names the senders, and says what to do."
 	})
 }

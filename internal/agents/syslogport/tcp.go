@@ -1,69 +1,123 @@
 package syslogport
 
 import (
-	"bufio"
-	"bytes"
 	"errors"
+	"io"
 	"log/slog"
 	"net"
+	"net/netip"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/proxy"
 )
 
 // acceptPause is the delay after an accept error such as "too many open files".
 const acceptPause = 100 * time.Millisecond
 
+// peekTime is how long a refused peer has to send a PROXY header.
+const peekTime = 500 * time.Millisecond
+
+// maxClosing is how many evicted connections may exceed the limit while they close.
+const maxClosing = 16
+
+// errDrained ends a connection that the port has closed. Unlike io.EOF, it doesn't mean
+// that the last message is complete.
+var errDrained = errors.New("closed by this node")
+
+// connection is an accepted TCP connection.
+type connection struct {
+	net.Conn
+	tcp     *net.TCPConn
+	peer    netip.Addr // the device, or its load balancer
+	ahead   []byte     // read from tcp, but not yet returned by Read
+	drained atomic.Bool
+}
+
+// Read implements io.Reader.
+func (c *connection) Read(b []byte) (n int, err error) {
+	if len(c.ahead) > 0 {
+		n = copy(b, c.ahead)
+		c.ahead = c.ahead[n:]
+		return n, nil
+	}
+	if n, err = c.tcp.Read(b); errors.Is(err, io.EOF) && c.drained.Load() {
+		err = errDrained
+	}
+	return n, err
+}
+
 func (p *Port) accept() {
 	for {
-		conn, err := p.tcp.Accept()
+		accepted, err := p.tcp.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
 		if err != nil {
-			p.failing.Fail(p.c.Log, slog.LevelError, "Can't accept syslog connections", slog.Any("err", err))
+			p.failing.Fail(p.log, slog.LevelError, "Can't accept syslog connections", slog.Any("err", err))
 			if !lifecycle.Sleep(p.life, acceptPause) {
 				return
 			}
 			continue
 		}
-		from := source(conn.RemoteAddr().(*net.TCPAddr).AddrPort())
-		if !p.isAllowed(from) || !p.enter(conn) {
+		conn := &connection{Conn: accepted, tcp: accepted.(*net.TCPConn)}
+		conn.peer = source(proxy.Peer(conn.tcp))
+		switch {
+		case !p.c.Proxy.Trusts(conn.peer) && !p.isAllowed(conn.peer):
+			p.refuse(conn)
+		case !p.enter(conn):
 			_ = conn.Close()
-			continue
+		default:
+			p.tasks.Go(func() {
+				defer p.leave(conn)
+				p.serve(conn)
+			})
 		}
-		p.tasks.Go(func() {
-			defer p.leave(conn)
-			p.readLines(conn, origin(from))
-		})
 	}
+}
+
+// refuse closes the connection of a peer that isn't allowed. That may be a load balancer
+// that isn't listed, so the gate first gets a moment to name its PROXY header in the log.
+func (p *Port) refuse(conn *connection) {
+	if !p.peeking.TryLock() {
+		_ = conn.Close()
+		return
+	}
+	p.tasks.Go(func() {
+		defer p.peeking.Unlock()
+		defer conn.Close()
+		_ = conn.SetReadDeadline(time.Now().Add(peekTime))
+		_, _ = p.c.Proxy.Client(conn.tcp) // it logs
+	})
 }
 
 // enter registers a connection. At the limit it evicts the oldest connection that
 // hasn't sent anything, and returns false if there is none.
-func (p *Port) enter(conn net.Conn) bool {
+func (p *Port) enter(conn *connection) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stopped {
 		return false
 	}
-	if p.conns.Add(conn, p.c.Connections) {
+	limit := p.share.Limit()
+	if p.conns.Add(conn, limit) {
 		return true
 	}
-	p.tooMany.Add(1)
-	limit := 2 * p.c.Connections // allow for evicted connections that are still closing
-	if p.conns.Len() < limit {
+	closed := conn
+	if p.conns.Len() < limit+maxClosing {
 		if silent, ok := p.conns.Evict(nil); ok {
-			p.failing.Fail(p.c.Log, slog.LevelWarn, "Too many syslog connections; closed the oldest silent one", slog.Int("limit", p.c.Connections))
 			p.drain(silent) // don't just close it: its first line may have arrived a moment ago
-			return p.conns.Add(conn, limit)
+			closed = silent
 		}
 	}
-	p.failing.Fail(p.c.Log, slog.LevelWarn, "Too many syslog connections; rejecting new ones", slog.Int("limit", p.c.Connections))
-	return false
+	p.lose(TooMany, closed.peer, slog.Int("limit", limit))
+	p.share.Refused(closed.peer.String())
+	return closed != conn && p.conns.Add(conn, limit+maxClosing)
 }
 
-func (p *Port) leave(conn net.Conn) {
+func (p *Port) leave(conn *connection) {
 	_ = conn.Close()
 	p.conns.Remove(conn)
 }
@@ -81,33 +135,46 @@ func (p *Port) closeConns() {
 
 // drain shuts down the read side of a connection. On Linux, reads then return the data
 // already received, followed by EOF. The deadline stops devices that keep sending.
-func (p *Port) drain(conn net.Conn) {
+func (p *Port) drain(conn *connection) {
+	conn.drained.Store(true)
 	_ = conn.SetReadDeadline(time.Now().Add(p.c.StopTimeout + drainTime))
-	_ = conn.(*net.TCPConn).CloseRead()
+	_ = conn.tcp.CloseRead()
 }
 
-// readLines submits each line from conn. It drops an unterminated last line, which may
-// be truncated.
-func (p *Port) readLines(conn net.Conn, origin string) {
-	r := bufio.NewReaderSize(conn, maxLine)
-	_, _ = r.Peek(1) // wait for the first byte; the next read returns any error
-	p.conns.MarkBusy(conn)
-	var out []byte
-	for {
-		line, err := r.ReadSlice('\n')
-		if errors.Is(err, bufio.ErrBufferFull) {
-			p.lost[TooLong].Add(1)
-			for errors.Is(err, bufio.ErrBufferFull) {
-				_, err = r.ReadSlice('\n')
-			}
-			if err == nil {
-				continue
-			}
-		}
-		if err != nil {
+// serve submits each message of a connection.
+func (p *Port) serve(conn *connection) {
+	client, err := p.c.Proxy.Client(conn.tcp)
+	if err != nil {
+		return
+	}
+	first := make([]byte, 1)
+	if _, err := conn.Read(first); err != nil {
+		return // no loss: health checks send nothing
+	}
+	conn.ahead = first
+	from := source(client)
+	if !p.isAllowed(from) {
+		return
+	}
+	var stream io.Reader = conn
+	switch speaksTLS := first[0] == tlsHello; {
+	case speaksTLS && p.c.TLS == nil:
+		p.lose(WantsTLS, from)
+		return
+	case !speaksTLS && p.c.TLS != nil:
+		p.lose(LacksTLS, from)
+		return
+	case speaksTLS:
+		if stream, err = p.handshake(conn); err != nil {
+			p.lose(Handshake, from, slog.String("err", logging.Cut(err.Error())))
 			return
 		}
-		out = appendEvent(out[:0], origin, bytes.TrimSuffix(line, []byte("\n")))
-		p.submit(out)
 	}
+	p.conns.MarkBusy(conn)
+	out := appendOrigin(nil, from)
+	origin := len(out)
+	newFramer(stream, func(why Loss) { p.lose(why, from) }).run(func(message []byte) {
+		out = p.appendEvent(out[:origin], from, message)
+		p.submit(out)
+	})
 }

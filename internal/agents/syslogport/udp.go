@@ -1,11 +1,10 @@
 package syslogport
 
 import (
-	"bytes"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net"
+	"net/netip"
 	"os"
 )
 
@@ -15,28 +14,22 @@ func (p *Port) read() {
 	defer p.waiting.End()
 	buffer := make([]byte, maxLine)
 	var out []byte
-	full := false
 	for {
 		n, from, err := p.udp.ReadFromUDPAddrPort(buffer)
 		if errors.Is(err, net.ErrClosed) || errors.Is(err, os.ErrDeadlineExceeded) {
 			return
 		}
 		if err != nil {
-			p.failing.Fail(p.c.Log, slog.LevelWarn, "Can't read from the syslog port", slog.Any("err", err))
+			p.failing.Fail(p.log, slog.LevelWarn, "Can't read from the syslog port", slog.Any("err", err))
 			continue
 		}
+		from, message, err := p.c.Proxy.Datagram(netip.AddrPortFrom(source(from), from.Port()), buffer[:n])
 		a := source(from)
-		if !p.isAllowed(a) {
+		if err != nil || !p.isAllowed(a) {
 			continue
 		}
-		out = appendEvent(out[:0], origin(a), bytes.TrimSuffix(buffer[:n], []byte("\n")))
-		if p.waiting.Push(out) {
-			continue
-		}
-		p.lost[QueueFull].Add(1)
-		if !full {
-			full = true
-			p.c.Log.Warn(fmt.Sprintf("Message queue is full (%d). Events may be lost.", p.waiting.Len()), slog.String("protocol", "syslog"))
+		if out = p.appendEvent(appendOrigin(out[:0], a), a, message); !p.waiting.Push(out) {
+			p.lose(QueueFull, a)
 		}
 	}
 }

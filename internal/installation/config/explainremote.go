@@ -40,6 +40,12 @@ func (l *RemoteLine) describe() string {
 	if l.IPv6 {
 		words = append(words, "ipv6")
 	}
+	if l.TLS.Enabled {
+		words = append(words, "tls")
+	}
+	if l.TLS.ClientCA != "" {
+		words = append(words, "tls_client_ca "+strconv.Quote(l.TLS.ClientCA))
+	}
 	if l.HigherVersions {
 		words = append(words, "allow_higher_versions")
 	}

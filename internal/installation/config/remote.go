@@ -28,6 +28,13 @@ type RemoteLine struct {
 	CloseCounters  time.Duration // rids_closing_time: how long an agent's unused counter file stays open
 	Overtake       time.Duration // connection_overtake_time: idle time before an agent's connection may be replaced; 0 means never
 	HigherVersions bool          // agents may be newer than their manager
+	TLS            RemoteTLS     // only for syslog
+}
+
+// RemoteTLS configures TLS at a syslog port. The names of the files are "" unless they are set.
+type RemoteTLS struct {
+	Enabled                    bool // <protocol>tls</protocol>; RemoteLine.TCP is set too
+	Certificate, Key, ClientCA string
 }
 
 // Address returns the host and port to listen at; the host is "" for all addresses.
@@ -88,6 +95,7 @@ type MonitorOptions struct {
 const (
 	securePort       = 1514
 	syslogPort       = 514
+	syslogTLSPort    = 6514
 	defaultOvertake  = time.Minute
 	defaultCloseRids = 5 * time.Minute
 	defaultQueueSize = 131072

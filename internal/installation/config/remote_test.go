@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
@@ -122,6 +123,24 @@ func TestRemote_External(t *testing.T) {
 	for _, s := range c.Explain() {
 		if strings.HasPrefix(s.Path, "remote") && !strings.HasSuffix(s.Path, "shared_reload") && !strings.HasSuffix(s.Path, "merge_shared") {
 			t.Errorf("%s is explained, but is not in force", s.Path)
+		}
+	}
+}
+
+func TestRemote_TLS(t *testing.T) {
+	const section = `<remote><connection>syslog</connection><allowed-ips>any</allowed-ips>%s</remote>`
+	c, problems := loadConf(t, daemonConf(fmt.Sprintf(section,
+		`<protocol>TLS</protocol><tls_certificate>a</tls_certificate><tls_key>b</tls_key><tls_client_ca>c</tls_client_ca>`)))
+	if line := c.Remote.Syslog[0]; line.Port != 6514 || !line.TCP || line.TLS != (RemoteTLS{true, "a", "b", "c"}) || problems != "" {
+		t.Errorf("got %+v; %s", line, problems)
+	}
+	for options, want := range map[string]string{
+		`<tls_client_ca>c</tls_client_ca>`:         "error: remote.tls_client_ca: <tls_client_ca> needs",
+		`<protocol>tls</protocol><tls_client_ca/>`: "error: remote.tls_client_ca: <tls_client_ca> is empty",
+		`<protocol>tcp,tls</protocol>`:             "Ignored invalid value 'tls'",
+	} {
+		if _, problems := loadConf(t, daemonConf(fmt.Sprintf(section, options))); !strings.Contains(problems, want) {
+			t.Errorf("%s: got %q, want %q", options, problems, want)
 		}
 	}
 }

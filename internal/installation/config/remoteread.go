@@ -29,6 +29,7 @@ type remoteReader struct {
 	syslog   bool
 	protocol *ossecxml.Element // the last <protocol>
 	queue    *ossecxml.Element
+	tlsFile  *ossecxml.Element // the last option that needs TLS
 }
 
 // remote reads a section <remote>. A section without a valid <connection> is an error.
@@ -45,6 +46,7 @@ func (d *daemonReader) remote(section *ossecxml.Element) {
 		r.option(option)
 	}
 	r.protocols()
+	r.tls()
 	r.queueSize()
 	remote := &d.config.Remote
 	path := "remote.syslog"
@@ -99,6 +101,15 @@ func (r *remoteReader) option(option *ossecxml.Element) {
 		r.protocol = option
 	case "queue_size":
 		r.queue = option
+	case "tls_certificate":
+		r.line.TLS.Certificate, r.tlsFile = text, option
+	case "tls_key":
+		r.line.TLS.Key, r.tlsFile = text, option
+	case "tls_client_ca":
+		r.line.TLS.ClientCA, r.tlsFile = text, option
+		if text == "" {
+			r.refuse(option, "<tls_client_ca> is empty; name a file, or remove the option to accept devices without a certificate.")
+		}
 	case "ipv6":
 		lower := *option // Wazuh accepts this flag in any letter case
 		lower.Text = strings.ToLower(text)
@@ -220,11 +231,13 @@ func (r *remoteReader) protocols() {
 		return
 	}
 	for word := range strings.SplitSeq(r.protocol.Text, ",") {
-		switch word = strings.TrimSpace(word); strings.ToLower(word) {
-		case "tcp":
+		switch word = strings.TrimSpace(word); {
+		case strings.EqualFold(word, "tcp"):
 			r.line.TCP = true
-		case "udp":
+		case strings.EqualFold(word, "udp"):
 			r.line.UDP = true
+		case strings.EqualFold(strings.TrimSpace(r.protocol.Text), "tls") && r.syslog:
+			r.line.TCP, r.line.TLS.Enabled = true, true
 		default:
 			r.ignore(r.protocol, ignoredValue, printable(word), "protocol")
 		}
@@ -236,6 +249,15 @@ func (r *remoteReader) protocols() {
 	case r.line.TCP && r.line.UDP && r.syslog:
 		r.ignore(r.protocol, "(9002): Only secure connection supports TCP and UDP at the same time. Default value (TCP) will be used.")
 		r.line.UDP = false
+	}
+}
+
+// tls applies the default port of TLS, and refuses its options at a port without it.
+func (r *remoteReader) tls() {
+	if r.line.TLS.Enabled {
+		r.line.Port = cmp.Or(r.line.Port, syslogTLSPort)
+	} else if r.tlsFile != nil {
+		r.refuse(r.tlsFile, "<%s> needs <connection>syslog</connection> and <protocol>tls</protocol>.", r.tlsFile.Name)
 	}
 }
 

@@ -40,7 +40,7 @@ var (
 	clusterOptions = strings.Fields("bind_addr disabled hidden key name node_name node_type nodes port")
 	rulesetOptions = strings.Fields("decoder_dir decoder_exclude decoder_include list rule_dir rule_exclude rule_include")
 	remoteOptions  = strings.Fields(`agents allowed-ips connection connection_overtake_time denied-ips ipv6 local_ip
-		port protocol queue_size rids_closing_time`)
+		port protocol queue_size rids_closing_time tls_certificate tls_client_ca tls_key`)
 )
 
 // listOptions may be given many times in one section.

@@ -23,7 +23,8 @@ func (l *Losses) Update(now time.Time, count uint64, describe func() (detail, re
 		l.count, l.grown = count, now
 		detail, remedy := describe()
 		l.Board.Raise(l.Name, Warning, detail, remedy)
-	case now.Sub(l.grown) >= lossWarningTime:
+	case !l.grown.IsZero() && now.Sub(l.grown) >= lossWarningTime:
+		l.grown = time.Time{} // clear it only once: a UDP and a TCP port may share the name
 		l.Board.Clear(l.Name)
 	}
 }

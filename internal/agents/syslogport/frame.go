@@ -1,0 +1,195 @@
+package syslogport
+
+import (
+	"bytes"
+	"errors"
+	"io"
+)
+
+// maxCountDigits bounds an octet count, so that a wrong one can't swallow gigabytes.
+const maxCountDigits = 7
+
+// framing is how a connection separates its messages (RFC 6587, section 3.4).
+type framing uint8
+
+const (
+	undecided framing = iota
+	byLineFeed
+	byNUL
+	byCount
+)
+
+// framer splits a stream into messages. The first message decides the framing.
+type framer struct {
+	from io.Reader
+	lose func(why Loss) // called for each message that is cut or dropped
+
+	framing framing
+	buffer  []byte
+	data    []byte // the part of buffer that has been read but not consumed
+	err     error  // from the last read
+}
+
+func newFramer(from io.Reader, lose func(Loss)) *framer {
+	return &framer{from: from, lose: lose, buffer: make([]byte, maxLine+1)}
+}
+
+// fill reads more data. It returns false if the stream has ended or the buffer is full.
+func (f *framer) fill() bool {
+	have := len(f.data)
+	if f.err != nil || have == len(f.buffer) {
+		return false
+	}
+	if cap(f.data) != cap(f.buffer) { // the data doesn't begin at the buffer's start
+		copy(f.buffer, f.data)
+	}
+	var n int
+	n, f.err = io.ReadAtLeast(f.from, f.buffer[have:], 1)
+	f.data = f.buffer[:have+n]
+	return n > 0
+}
+
+// take consumes n bytes and returns them.
+func (f *framer) take(n int) (taken []byte) {
+	taken, f.data = f.data[:n], f.data[n:]
+	return taken
+}
+
+// run calls deliver with each message, until the stream ends or its framing is lost.
+// deliver must not retain the message.
+func (f *framer) run(deliver func(message []byte)) {
+	for len(f.data) > 0 || f.fill() {
+		if f.framing == undecided {
+			f.framing = f.detect()
+		}
+		if f.framing != byCount || f.data[0] == '<' { // a sender may stop counting (section 3.4.3)
+			f.untilTrailer(deliver)
+		} else if !f.counted(deliver) {
+			return
+		}
+	}
+}
+
+// detect returns the framing of the first message. A count must be followed by "<PRI>",
+// because a line may begin with a number, too. A NUL is the trailer if a message or nothing
+// follows it, and no message has begun after a line feed before it.
+func (f *framer) detect() framing {
+	if _, width := f.count(); width > 0 && f.has(width+1) && f.data[width] == '<' && f.has(width+2) && isDigit(f.data[width+1]) {
+		return byCount
+	}
+	for trailerIndex(f.data) < 0 && f.fill() {
+	}
+	before, after, found := bytes.Cut(f.data, []byte{0})
+	if found && (len(after) == 0 || after[0] == '<') && !bytes.Contains(before, []byte("\n<")) {
+		return byNUL
+	}
+	return byLineFeed
+}
+
+// has reads until there are n bytes, and reports whether there are.
+func (f *framer) has(n int) bool {
+	for len(f.data) < n && f.fill() {
+	}
+	return len(f.data) >= n
+}
+
+// count parses the "COUNT " at the start of the data. width is its length, or 0 if there
+// is none.
+func (f *framer) count() (count, width int) {
+	for i := 0; i <= maxCountDigits && f.has(i+1); i++ {
+		c := f.data[i]
+		if c == ' ' && count > 0 {
+			return count, i + 1
+		}
+		if !isDigit(c) {
+			break
+		}
+		count = count*10 + int(c-'0')
+	}
+	return 0, 0
+}
+
+// counted consumes one message with an octet count. It returns false if the framing is lost.
+func (f *framer) counted(deliver func([]byte)) bool {
+	if c := f.data[0]; c == '\n' || c == '\r' || c == 0 { // some senders add a trailer that they don't count
+		f.take(1)
+		return true
+	}
+	count, width := f.count()
+	if width == 0 && f.err != nil { // the stream has ended within the count
+		f.lose(Unfinished)
+		return false
+	}
+	if width == 0 {
+		f.lose(BadCount)
+		return false
+	}
+	f.take(width)
+	kept := min(count, maxLine)
+	if !f.has(kept) {
+		f.lose(Unfinished)
+		return false
+	}
+	deliver(f.take(kept))
+	if count -= kept; count > 0 {
+		f.lose(TooLong)
+	}
+	for count > 0 && f.has(1) {
+		count -= len(f.take(min(count, len(f.data))))
+	}
+	return true
+}
+
+// untilTrailer consumes one message that ends with a trailer, or with the stream.
+func (f *framer) untilTrailer(deliver func([]byte)) {
+	end := f.findTrailer()
+	switch {
+	case end == 0 && f.data[0] == 0: // padding, or the second half of "\n\x00"
+		f.take(1)
+	case end >= 0:
+		deliver(f.take(end + 1)[:end])
+	case len(f.data) > maxLine:
+		deliver(f.data[:maxLine])
+		f.lose(TooLong)
+		for end < 0 && len(f.data) > 0 {
+			f.data = nil
+			end = f.findTrailer()
+		}
+		f.take(end + 1)
+	case errors.Is(f.err, io.EOF):
+		deliver(f.take(len(f.data)))
+	default: // a truncated message could name the wrong address or user
+		f.data = nil
+		f.lose(Unfinished)
+	}
+}
+
+// findTrailer reads until the data has a trailer, and returns its index. It returns -1 if
+// the stream ends or the buffer is full before that.
+func (f *framer) findTrailer() int {
+	for searched := 0; ; {
+		var i int
+		if f.framing == byNUL {
+			i = bytes.IndexByte(f.data[searched:], 0)
+		} else {
+			i = trailerIndex(f.data[searched:])
+		}
+		if i >= 0 {
+			return searched + i
+		}
+		if searched = len(f.data); !f.fill() {
+			return -1
+		}
+	}
+}
+
+// trailerIndex returns the index of the first line feed or NUL, or -1.
+func trailerIndex(data []byte) int {
+	line, _, found := bytes.Cut(data, []byte("\n"))
+	if i := bytes.IndexByte(line, 0); i >= 0 || !found {
+		return i
+	}
+	return len(line)
+}
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }

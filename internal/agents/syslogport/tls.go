@@ -1,0 +1,52 @@
+package syslogport
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"net"
+	"time"
+
+	"testudo/internal/installation/certificate"
+)
+
+const (
+	handshakeTime = 30 * time.Second
+	// tlsHello is the first byte of a TLS connection. No syslog message begins with it.
+	tlsHello = 0x16
+)
+
+// LoadTLS returns the configuration of a TLS port (RFC 5425). Unless clientCA is "", devices
+// need a certificate that is in that file, or signed by one that is. Relative names are
+// resolved against home.
+func LoadTLS(home, cert, key, clientCA string) (*tls.Config, error) {
+	pair, err := certificate.ReadPair(home, cert, key)
+	if err != nil {
+		return nil, fmt.Errorf("<tls_certificate> and <tls_key>: %w", err)
+	}
+	// Many senders never read. An unread session ticket would make their close a reset,
+	// which discards the last messages.
+	c := &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12, SessionTicketsDisabled: true}
+	if clientCA == "" {
+		return c, nil
+	}
+	authorities, err := certificate.ReadChain(home, clientCA)
+	if err != nil {
+		return nil, fmt.Errorf("<tls_client_ca>: %w", err)
+	}
+	c.ClientAuth, c.ClientCAs = tls.RequireAndVerifyClientCert, x509.NewCertPool()
+	for _, a := range authorities {
+		c.ClientCAs.AddCert(a)
+	}
+	return c, nil
+}
+
+// handshake starts TLS on conn, and returns the decrypted stream.
+func (p *Port) handshake(conn net.Conn) (io.Reader, error) {
+	ctx, cancel := context.WithTimeout(p.life, handshakeTime)
+	defer cancel()
+	secure := tls.Server(conn, p.c.TLS)
+	return secure, secure.HandshakeContext(ctx)
+}
