@@ -129,8 +129,8 @@ func addSection(c *conversion, sections *object, name string, rule sectionRule, 
 	}
 }
 
-// addOption adds an option to its section. A repeated option replaces the earlier value
-// unless it is a list. Empty options are ignored.
+// addOption adds an option to its section. A repeated option becomes a list.
+// Empty options are ignored.
 func addOption(c *conversion, into *object, section string, rule sectionRule, option *ossecxml.Element) {
 	if read := converters[section+"/"+option.Name]; read != nil {
 		read(&c.left, into, option)
@@ -145,7 +145,7 @@ func addOption(c *conversion, into *object, section string, rule sectionRule, op
 	case slices.Contains(rule.lists, option.Name):
 		into.add(option.Name, value)
 	default:
-		into.set(option.Name, value)
+		into.put(option.Name, value)
 	}
 }
 
@@ -153,8 +153,8 @@ func addOption(c *conversion, into *object, section string, rule sectionRule, op
 const everyChild = "*"
 
 // valueOf converts an element to its text, to nil if it is empty, or to an object of
-// its attributes and children. The parameter "list" names the child element that may
-// repeat and is collected in an array.
+// its attributes and children. The parameter "list" names the child element that is
+// collected in an array even if it occurs once.
 func valueOf(e *ossecxml.Element, list string) any {
 	if len(e.Attrs) == 0 && len(e.Children) == 0 {
 		return textOf(e)
@@ -170,7 +170,7 @@ func valueOf(e *ossecxml.Element, list string) any {
 		case child.Name:
 			o.add(child.Name, valueOf(child, ""))
 		default:
-			o.set(child.Name, valueOf(child, ""))
+			o.put(child.Name, valueOf(child, ""))
 		}
 	}
 	return o

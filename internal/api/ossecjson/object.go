@@ -6,7 +6,7 @@ import (
 )
 
 // object is an ordered JSON object under construction. Its values are strings, nil,
-// []any or *object.
+// []any, repeated or *object.
 type object struct {
 	names  []string
 	values map[string]any
@@ -23,6 +23,21 @@ func (o *object) set(name string, value any) {
 		o.names = append(o.names, name)
 	}
 	o.values[name] = value
+}
+
+// repeated holds the values of an option that occurs several times.
+type repeated []any
+
+// put sets a member. If the member exists, it becomes the list of all its values.
+func (o *object) put(name string, value any) {
+	if earlier, there := o.values[name]; there {
+		list, isList := earlier.(repeated)
+		if !isList {
+			list = repeated{earlier}
+		}
+		value = append(list, value)
+	}
+	o.set(name, value)
 }
 
 // add appends values to the named list. It replaces an existing value that isn't a

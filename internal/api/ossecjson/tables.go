@@ -77,7 +77,7 @@ func ruleOf(of release.Release, section string) (rule sectionRule, known bool) {
 // need special handling.
 var converters = map[string]func(b *budget, into *object, option *ossecxml.Element){
 	"cluster/nodes":                   childTexts,
-	"cluster/haproxy_helper":          helper,
+	"cluster/haproxy_helper":          commaLists,
 	"indexer/hosts":                   childTexts,
 	"sca/policies":                    childTexts,
 	"labels/label":                    label,
@@ -114,9 +114,9 @@ func label(_ *budget, into *object, option *ossecxml.Element) {
 func query(_ *budget, into *object, option *ossecxml.Element) {
 	switch {
 	case len(option.Children) > 0, strings.Contains(option.Inner, `\</`):
-		into.set(option.Name, indentation.ReplaceAllString(bracketUnescaper.Replace(option.Inner), ""))
+		into.put(option.Name, indentation.ReplaceAllString(bracketUnescaper.Replace(option.Inner), ""))
 	case option.Text != "":
-		into.set(option.Name, indentation.ReplaceAllString(xmlEscaper.Replace(option.Text), ""))
+		into.put(option.Name, indentation.ReplaceAllString(xmlEscaper.Replace(option.Text), ""))
 	}
 }
 
@@ -174,7 +174,7 @@ func directories(b *budget, into *object, option *ossecxml.Element) {
 }
 
 // commaLists converts an option to an object with one member per child element. A child
-// whose text contains commas becomes a list.
+// whose text contains commas becomes a list, and so do the children of <excluded_nodes>.
 func commaLists(b *budget, into *object, option *ossecxml.Element) {
 	if len(option.Children) == 0 {
 		return
@@ -187,21 +187,17 @@ func commaLists(b *budget, into *object, option *ossecxml.Element) {
 			b.split(text, 1, func(part string) { list = append(list, part) })
 			value = list
 		}
+		if child.Name == "excluded_nodes" && len(child.Children) > 0 {
+			nodes := new(object)
+			nodes.set(child.Name, []any{})
+			childTexts(b, nodes, child)
+			value = nodes.get(child.Name)
+		}
 		if value != nil {
-			o.set(child.Name, value)
+			o.put(child.Name, value)
 		}
 	}
-	into.set(option.Name, o)
-}
-
-// helper converts <haproxy_helper>, whose <excluded_nodes> has commas or child elements.
-func helper(b *budget, into *object, option *ossecxml.Element) {
-	commaLists(b, into, option)
-	nodes := option.Child("excluded_nodes")
-	if o, ok := into.get(option.Name).(*object); ok && nodes != nil && len(nodes.Children) > 0 {
-		o.set(nodes.Name, []any{})
-		childTexts(b, o, nodes)
-	}
+	into.put(option.Name, o)
 }
 
 // provider converts a <provider>, collecting its <os> children in a list.
