@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/rulexml"
+	"testudo/internal/api/ossecjson"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ossecxml"
@@ -30,31 +32,88 @@ func (a *API) checkUpload(ctx context.Context, before, text []byte, roots []*oss
 		return err
 	}
 	rules := &conf.Upload
+	old, oldErr := ossecxml.Parse(bytes.NewReader(before), ossecxml.Limits{Bytes: maxConfBytes})
+	if oldErr != nil && (!rules.Indexer.Allow || !rules.Limits.EPS.Allow) {
+		return fault.Wrap(fault.ProtectedSection, "the stored file can't be parsed for comparison; repair it on the node", oldErr)
+	}
 	if _, installed := release.Installed(a.cfg.Dir); installed && rules.IsRestricted() {
-		if err := ossecxml.CheckUnambiguous(bytes.NewReader(text), ossecxml.Limits{Bytes: maxConfBytes}); err != nil {
-			return fault.New(fault.InvalidXML, "upload_configuration can't be checked, because Wazuh's daemons would read this differently: "+err.Error())
+		if err := a.checkForDaemons(rules, before, text); err != nil {
+			return err
 		}
 	}
-	old, oldErr := ossecxml.Parse(bytes.NewReader(before), ossecxml.Limits{Bytes: maxConfBytes})
-	changes := func(find func([]*ossecxml.Element) []*ossecxml.Element) bool {
-		return oldErr != nil || !slices.Equal(contents(find(effective(old))), contents(find(effective(roots))))
+	if err := a.checkChanges(rules, old, roots); err != nil || rules.VirusTotal.Allow {
+		return err
 	}
-	if a.cfg.Release.Get().ComparesUploads() {
-		err = checkChanges(rules, changes)
-	} else {
-		err = checkPresence(rules, roots)
+	inForce := virusTotalKeys(effective(old))
+	added := slices.DeleteFunc(virusTotalKeys(roots), func(key string) bool { return slices.Contains(inForce, key) })
+	return a.checkVirusTotal(ctx, added, rules.VirusTotal.MinimumQuota)
+}
+
+// checkForDaemons refuses a text that Wazuh's daemons would parse differently. If that is
+// true of the file in force too, it applies the restrictions to their reading instead.
+func (a *API) checkForDaemons(rules *config.APIConfUpload, before, text []byte) error {
+	limits := ossecxml.Limits{Bytes: maxConfBytes}
+	ambiguity := ossecxml.CheckUnambiguous(bytes.NewReader(text), limits)
+	if ambiguity == nil || bytes.Equal(before, text) {
+		return nil
+	}
+	old, oldProblem := rulexml.ParseStrict(before)
+	roots, problem := rulexml.ParseStrict(text)
+	if problem != nil || oldProblem != nil || ossecxml.CheckUnambiguous(bytes.NewReader(before), limits) == nil {
+		return fault.New(fault.InvalidXML, "upload_configuration can't be checked, because Wazuh's daemons would read this differently: "+ambiguity.Error())
+	}
+	return a.checkChanges(rules, ossecjson.FromDaemon(old), ossecjson.FromDaemon(roots))
+}
+
+// checkChanges refuses the changes from old to roots that the restrictions forbid. Unless the
+// release compares uploads, a command may be removed and higher versions turned off.
+func (a *API) checkChanges(rules *config.APIConfUpload, old, roots []*ossecxml.Element) error {
+	old, strict := effective(old), a.cfg.Release.Get().ComparesUploads()
+	differs := func(path ...string) bool {
+		return !slices.Equal(contents(elementsAt(path...)(old)), contents(elementsAt(path...)(effective(roots))))
+	}
+	for _, kind := range []string{"localfile", "wodle"} {
+		commands := func(roots []*ossecxml.Element) []string {
+			return contents(slices.DeleteFunc(elementsAt(kind)(roots), func(e *ossecxml.Element) bool { return !hasForbiddenCommand(rules, e) }))
+		}
+		was, is := commands(old), commands(effective(roots))
+		if hasMore(is, was) || strict && hasMore(was, is) {
+			return fault.New(fault.RemoteCommand, detailIf(strict, kind))
+		}
+	}
+	for _, name := range []string{"auth", "remote"} {
+		path := []string{name, "agents", "allow_higher_versions"}
+		if !rules.Agents.HigherVersions.Allow && differs(path...) && (strict || slices.ContainsFunc(elementsAt(path...)(roots), isYes)) {
+			return fault.New(fault.HigherVersions, detailIf(strict, name+" > allow_higher_versions"))
+		}
 	}
 	switch {
-	case err != nil:
-		return err
-	case !rules.Indexer.Allow && changes(elementsAt("indexer")):
-		return fault.Wrap(fault.ProtectedSection, "indexer", oldErr)
-	case !rules.Limits.EPS.Allow && changes(elementsAt("global", "limits", "eps")):
-		return fault.Wrap(fault.ProtectedSection, "global > limits > eps", oldErr)
-	case !rules.VirusTotal.Allow:
-		return a.checkVirusTotal(ctx, roots, rules.VirusTotal.MinimumQuota)
+	case !rules.Indexer.Allow && differs("indexer"):
+		return fault.New(fault.ProtectedSection, "indexer")
+	case !rules.Limits.EPS.Allow && differs("global", "limits", "eps"):
+		return fault.New(fault.ProtectedSection, "global > limits > eps")
 	}
 	return nil
+}
+
+// detailIf returns the extra message of an error, which earlier releases lack.
+func detailIf(given bool, detail string) any {
+	if given {
+		return detail
+	}
+	return nil
+}
+
+// hasMore reports whether a text occurs more often in a than in b.
+func hasMore(a, b []string) bool {
+	left := map[string]int{}
+	for _, text := range b {
+		left[text]++
+	}
+	return slices.ContainsFunc(a, func(text string) bool {
+		left[text]--
+		return left[text] < 0
+	})
 }
 
 // effective returns the roots whose sections take effect.
@@ -62,50 +121,15 @@ func effective(roots []*ossecxml.Element) []*ossecxml.Element {
 	return slices.DeleteFunc(slices.Clone(roots), func(root *ossecxml.Element) bool { return root.Name != "ossec_config" })
 }
 
-// checkPresence refuses a file that has forbidden commands or allows higher versions.
-func checkPresence(rules *config.APIConfUpload, roots []*ossecxml.Element) error {
-	for _, section := range elementsAt()(roots) {
-		switch {
-		case hasForbiddenCommand(rules, section):
-			return fault.New(fault.RemoteCommand, nil)
-		case (section.Name == "remote" || section.Name == "auth") && !rules.Agents.HigherVersions.Allow && allowsHigherVersions(section):
-			return fault.New(fault.HigherVersions, nil)
-		}
-	}
-	return nil
-}
-
-// checkChanges is like checkPresence, but refuses only a change of these options.
-func checkChanges(rules *config.APIConfUpload, changes func(func([]*ossecxml.Element) []*ossecxml.Element) bool) error {
-	for _, kind := range []struct {
-		name    string
-		allowed bool
-	}{{"localfile", rules.RemoteCommands.LocalFile.Allow}, {"wodle", rules.RemoteCommands.Module.Allow}} {
-		forbidden := func(roots []*ossecxml.Element) []*ossecxml.Element {
-			return slices.DeleteFunc(elementsAt(kind.name)(roots), func(e *ossecxml.Element) bool { return !hasForbiddenCommand(rules, e) })
-		}
-		if !kind.allowed && changes(forbidden) {
-			return fault.New(fault.RemoteCommand, kind.name)
-		}
-	}
-	for _, name := range []string{"auth", "remote"} {
-		if !rules.Agents.HigherVersions.Allow && changes(elementsAt(name, "agents", "allow_higher_versions")) {
-			return fault.New(fault.HigherVersions, name+" > allow_higher_versions")
-		}
-	}
-	return nil
-}
-
-// elementsAt returns a function that finds the elements at a path below the roots. Without
-// a path it finds all sections.
+// elementsAt returns a function that finds the elements at a path below the roots.
 func elementsAt(path ...string) func(roots []*ossecxml.Element) []*ossecxml.Element {
 	return func(found []*ossecxml.Element) []*ossecxml.Element {
-		for depth := range max(len(path), 1) {
+		for _, name := range path {
 			var children []*ossecxml.Element
 			for _, e := range found {
 				children = append(children, e.Children...)
 			}
-			found = slices.DeleteFunc(children, func(e *ossecxml.Element) bool { return path != nil && e.Name != path[depth] })
+			found = slices.DeleteFunc(children, func(e *ossecxml.Element) bool { return e.Name != name })
 		}
 		return found
 	}
@@ -132,10 +156,7 @@ func hasForbiddenCommand(rules *config.APIConfUpload, section *ossecxml.Element)
 	})
 }
 
-func allowsHigherVersions(section *ossecxml.Element) bool {
-	return slices.ContainsFunc(elementsAt("agents", "allow_higher_versions")([]*ossecxml.Element{section}),
-		func(option *ossecxml.Element) bool { return strings.TrimSpace(option.Text) == "yes" })
-}
+func isYes(option *ossecxml.Element) bool { return strings.TrimSpace(option.Text) == "yes" }
 
 // Limits of the questions to VirusTotal for one upload.
 const (
@@ -145,17 +166,22 @@ const (
 	virusTotalQuota = "%s/api/v3/users/%s/overall_quotas"
 )
 
-// checkVirusTotal refuses the keys of VirusTotal integrations that have the hourly quota of
-// a free account.
-func (a *API) checkVirusTotal(ctx context.Context, roots []*ossecxml.Element, public int) error {
+// virusTotalKeys returns the keys of all VirusTotal integrations.
+func virusTotalKeys(roots []*ossecxml.Element) (keys []string) {
+	for _, section := range elementsAt("integration")(roots) {
+		if name, key := section.Child("name"), section.Child("api_key"); name != nil && key != nil && strings.TrimSpace(name.Text) == "virustotal" {
+			keys = append(keys, strings.TrimSpace(key.Text))
+		}
+	}
+	return keys
+}
+
+// checkVirusTotal refuses keys that have the hourly quota of a free account.
+func (a *API) checkVirusTotal(ctx context.Context, keys []string, public int) error {
 	ctx, cancel := context.WithTimeout(ctx, virusTotalTime)
 	defer cancel()
-	for _, section := range elementsAt("integration")(roots) {
-		name, key := section.Child("name"), section.Child("api_key")
-		if name == nil || key == nil || strings.TrimSpace(name.Text) != "virustotal" {
-			continue
-		}
-		quota, err := hourlyQuota(ctx, cmp.Or(a.cfg.VirusTotalURL, virusTotalURL), strings.TrimSpace(key.Text))
+	for _, key := range keys {
+		quota, err := hourlyQuota(ctx, cmp.Or(a.cfg.VirusTotalURL, virusTotalURL), key)
 		if withURL, ok := errors.AsType[*url.Error](err); ok {
 			err = withURL.Err // the URL contains the key
 		}

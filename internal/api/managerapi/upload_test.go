@@ -36,7 +36,12 @@ func TestUpdateConf_LaterRestrictions(t *testing.T) {
 		sections string
 		want     fault.Code
 	}{
-		{release.Baseline, command + indexer, fault.RemoteCommand},
+		{release.Baseline, indexer + command, 0},
+		{release.Baseline, indexer, 0},
+		{release.Baseline, command + command + indexer, fault.RemoteCommand},
+		{release.Baseline, strings.Replace(command, "df", "df<!-- -->; id", 1) + indexer, fault.RemoteCommand},
+		{release.Baseline, strings.Replace(command, ">command<", ">full_command<", 1) + indexer, fault.RemoteCommand},
+		{release.Baseline, command + indexer + "<remote><agents><allow_higher_versions>yes</allow_higher_versions></agents></remote>", fault.HigherVersions},
 		{release.Newest, command + "<indexer>\n  <!-- off --><enabled>no</enabled>\n</indexer>", 0},
 		{release.Newest, strings.Replace(command, "df", "id", 1) + indexer, fault.RemoteCommand},
 		{release.Newest, command + indexer + `<wodle name="command"><command>id</command></wodle>`, fault.RemoteCommand},
@@ -63,6 +68,31 @@ func TestUpdateConf_LaterRestrictions(t *testing.T) {
 			}
 		} else if got := h.failure(outcome); got.Code != test.want || strings.Contains(got.Error(), "key-") {
 			t.Errorf("%s: %v, want error %d", test.sections, got, test.want)
+		}
+	}
+}
+
+func TestUpdateConf_TakesWhatIsInForce(t *testing.T) {
+	stored := conf("w3") + `<ossec_config><localfile><log_format>command</log_format><command>df</command></localfile>
+<wodle name="command"><command>id</command></wodle><indexer><enabled>no</enabled></indexer><!-- odd !><! -->
+<global><limits><eps><maximum>5</maximum></eps></limits></global><auth><agents><allow_higher_versions>yes</allow_higher_versions></agents></auth>
+<integration><name>virustotal</name><api_key>key</api_key></integration></ossec_config>`
+	for _, of := range []release.Release{release.Baseline, release.Newest} {
+		h := newFixture(t)
+		h.uninstallExecutor()
+		h.build(Config{Release: release.NewCurrent(of), VirusTotalURL: "unusable:"})
+		h.write(config.ConfPath, stored)
+		h.write("VERSION.json", `{"version": "`+of.String()+`"}`)
+		h.write(config.APIConfPath, `upload_configuration: {remote_commands: {localfile: {allow: no}, wodle_command: {allow: no}}, limits: {eps: {allow: no}},
+  agents: {allow_higher_versions: {allow: no}}, indexer: {allow: no}, integrations: {virustotal: {public_key: {allow: no}}}}`)
+		for _, text := range []string{stored, strings.Replace(stored, "10m", "20m", 1)} {
+			if outcome := h.update(text); h.items(outcome) != `["w3"]` || h.read(config.ConfPath) != text {
+				t.Errorf("%v: %s", of, outcome.JSON())
+			}
+		}
+		hidden := strings.Replace(stored, "!><!", "!><localfile><command>id</command></localfile><!", 1)
+		if got := h.failure(h.update(hidden)); got.Code != fault.RemoteCommand {
+			t.Errorf("%v: a command that only the daemons see: %v", of, got)
 		}
 	}
 }
