@@ -65,11 +65,9 @@ func (e *env) runClusterd(name string, c clusterdCmd) error {
 	if err != nil {
 		return err
 	}
-	var warnings []config.Problem
-	if begins := c.Foreground || e.daemon != nil; begins && !c.Test && conf == "" {
-		if warnings, err = endTrial(dir); err != nil {
-			return err
-		}
+	warnings, err := recoverHome(dir, (c.Foreground || e.daemon != nil) && !c.Test && conf == "")
+	if err != nil {
+		return err
 	}
 	// As a replacement for wazuh-clusterd, assume by default that Wazuh's other
 	// daemons, such as wazuh-db, still provide their services.

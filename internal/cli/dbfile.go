@@ -90,6 +90,7 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 	if errors.Is(err, agentdb.ErrNewSchema) {
 		mark = ".newer-"
 	}
+	path = sqlitedb.FollowLink(path)
 	aside = path + mark + time.Now().Format("2006-01-02-15:04:05")
 	if err := sqlitedb.Rename(path, aside); err != nil {
 		return "", fmt.Errorf("move the database aside: %w", err)

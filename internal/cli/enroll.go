@@ -14,6 +14,7 @@ import (
 	"testudo/internal/agents/enrolport"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 // enrollCmd asks a server for a key, as an agent does.
@@ -188,7 +189,7 @@ func checkWritable(path string) error {
 
 // writeKeyFile replaces an agent's client.keys.
 func writeKeyFile(path string, key agent.Key) error {
-	root, err := os.OpenRoot(filepath.Dir(path))
+	root, err := confine.Open(filepath.Dir(path))
 	if err != nil {
 		return err
 	}

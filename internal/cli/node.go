@@ -48,16 +48,14 @@ func (c *nodeCmd) Run(e *env) error {
 	if c.Daemon && e.daemon == nil {
 		return e.becomeDaemon()
 	}
-	var warnings []config.Problem
-	if !c.Test && conf == "" {
-		if warnings, err = endTrial(dir); err != nil {
-			return err
-		}
+	warnings, err := recoverHome(dir, !c.Test && conf == "")
+	if err != nil {
+		return err
 	}
 	cfg, problems := config.Load(config.LoadOptions{Home: dir, ConfFile: conf})
 	cfg, problems = node.ReadAgain(e.ctx, cfg, problems)
 	if c.Test {
-		return e.check(cfg, startProblems(e.ctx, cfg, problems, c.Root), c.Verbose, c.JSON)
+		return e.check(cfg, append(warnings, startProblems(e.ctx, cfg, problems, c.Root)...), c.Verbose, c.JSON)
 	}
 	r := &runner{env: e, cfg: cfg, problems: slices.Concat(warnings, problems), debug: c.Debug, stayRoot: c.Root}
 	r.stderr = !c.Quiet && e.daemon == nil

@@ -7,11 +7,26 @@ import (
 	"testudo/internal/api/managerapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/atomicfile"
 )
 
+// recoverHome repairs what a crash has left of the home's files. Call it before reading
+// any of them. Interrupted writes are completed also for a test of the configuration,
+// because start scripts run that first.
+func recoverHome(dir string, starts bool) (warnings []config.Problem, err error) {
+	notes, err := atomicfile.Recover(dir)
+	if err == nil && starts {
+		warnings, err = endTrial(dir)
+	}
+	for _, note := range notes {
+		warnings = append(warnings, config.Problem{Severity: config.SeverityWarning, File: dir, Text: note})
+	}
+	return warnings, err
+}
+
 // endTrial restores the previous ossec.conf if the node crashed while it was validating
-// a new one (docs/protocol/node-functions.md#updating-and-validating). Call it before
-// loading the configuration. It does nothing if a node is running in dir.
+// a new one (docs/protocol/node-functions.md#updating-and-validating). It does
+// nothing if a node is running in dir.
 func endTrial(dir string) (warnings []config.Problem, err error) {
 	if !managerapi.Trial(dir) {
 		return nil, nil

@@ -61,7 +61,8 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 	if err := sqlitedb.MakeDir(filepath.Dir(s.o.Path)); err != nil {
 		return err
 	}
-	work, err := os.MkdirTemp(filepath.Dir(s.o.Path), restoreTempPattern)
+	path := sqlitedb.FollowLink(s.o.Path)
+	work, err := os.MkdirTemp(filepath.Dir(path), restoreTempPattern)
 	if err != nil {
 		return err
 	}
@@ -80,7 +81,7 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 	}
 	old := filepath.Join(work, "old.db")
 	return s.runExclusive(ctx, func(ctx context.Context) error {
-		err := s.reopen(ctx, func() error { return swap(s.o.Path, fresh, old) })
+		err := s.reopen(ctx, func() error { return swap(path, fresh, old) })
 		if err == nil {
 			return s.adoptAfterRestore(ctx)
 		}
@@ -88,7 +89,7 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 			return err // the swap didn't happen, so there is nothing to undo
 		}
 		s.log.Error("Can't open the restored agent database; going back to the previous one.", slog.Any("error", err))
-		return errors.Join(err, s.reopen(ctx, func() error { return replaceFile(old, s.o.Path) }))
+		return errors.Join(err, s.reopen(ctx, func() error { return replaceFile(old, path) }))
 	})
 }
 

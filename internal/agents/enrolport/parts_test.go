@@ -119,7 +119,7 @@ func TestPassword_IsMadeOnce(t *testing.T) {
 	if err != nil || len(first.Reveal()) != 32 {
 		t.Fatal(first.Reveal(), err)
 	}
-	if !strings.Contains(book.String(), "Random password chosen for agent authentication: "+first.Reveal()) {
+	if !strings.Contains(book.String(), PasswordPath) || strings.Contains(book.String(), first.Reveal()) {
 		t.Error(book.String())
 	}
 	info, err := root.Stat(PasswordPath)

@@ -35,8 +35,8 @@ var ErrPassword = errors.New("the first line must be a password of at least two 
 type Owner struct{ UID, GID int }
 
 // Password returns the enrolment password, like ReadPassword. If the file doesn't
-// exist, Password creates it with a random password and logs that password, because the
-// operator needs it to enrol agents (docs/configuration.md#auth-enrolment).
+// exist, Password creates it with a random password and logs the file's name
+// (docs/configuration.md#auth-enrolment).
 func Password(root confine.Dir, own Owner, log *slog.Logger) (agent.Secret, error) {
 	password, err := ReadPassword(root)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -96,7 +96,7 @@ func newPassword(root confine.Dir, own Owner, log *slog.Logger) (agent.Secret, e
 		return agent.Secret{}, fmt.Errorf("make password for enrolment: %w", err)
 	}
 	if log != nil {
-		log.Info("Random password chosen for agent authentication: " + password)
+		log.Info("Random password chosen for agent authentication; read it in " + PasswordPath + ".")
 	}
 	return agent.NewSecret(password), nil
 }

@@ -7,7 +7,6 @@ import (
 	"hash/maphash"
 	"io/fs"
 	"log/slog"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -192,7 +191,7 @@ type Result struct {
 func (b *Builder) Scan(ctx context.Context) (Result, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	shared, err := b.cfg.Home.OpenRoot(sharedDir)
+	shared, err := confine.Sub(b.cfg.Home, sharedDir)
 	if err != nil {
 		return Result{}, fmt.Errorf("scan groups: %w", err)
 	}
@@ -211,7 +210,7 @@ func (b *Builder) Scan(ctx context.Context) (Result, error) {
 // scan holds the state of one call of Scan, during which the Builder is locked.
 type scan struct {
 	*Builder
-	shared   *os.Root
+	shared   confine.Dir
 	now      time.Time
 	result   Result
 	unstable map[string]int // this scan's counts, which become the new Builder.unstable

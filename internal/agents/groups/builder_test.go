@@ -76,8 +76,8 @@ func TestBuilder_RepairsItsFiles(t *testing.T) {
 			t.Errorf("%s: %+v, holds %q", what, r, w.read("etc/shared/default/merged.mg"))
 		}
 	}
-	if w.read("elsewhere") != "keep" {
-		t.Error("written through a link")
+	if w.read("elsewhere") != want {
+		t.Error("not written through the link")
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -66,7 +65,7 @@ func Create(home confine.Dir, name string, owner Owner) (err error) {
 			err = fmt.Errorf("create group %s: %w", name, err)
 		}
 	}()
-	shared, err := home.OpenRoot(sharedDir)
+	shared, err := confine.Sub(home, sharedDir)
 	if err != nil {
 		return err
 	}
@@ -96,7 +95,7 @@ func Create(home confine.Dir, name string, owner Owner) (err error) {
 }
 
 // newConf returns the content of a new group's agent.conf.
-func newConf(shared *os.Root) ([]byte, error) {
+func newConf(shared confine.Dir) ([]byte, error) {
 	info, err := shared.Stat(template)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && info.IsDir() {
 		return []byte(emptyConf), nil
@@ -132,7 +131,7 @@ func makeDir(root confine.Dir, name string, owner Owner) error {
 // List returns the names of all groups in byte order. A group is a directory in
 // etc/shared with a valid group name; symbolic links don't count.
 func List(home confine.Dir) ([]string, error) {
-	shared, err := home.OpenRoot(sharedDir)
+	shared, err := confine.Sub(home, sharedDir)
 	if err != nil {
 		return nil, fmt.Errorf("list groups: %w", err)
 	}
@@ -144,7 +143,7 @@ func List(home confine.Dir) ([]string, error) {
 	return names, nil
 }
 
-func listShared(shared *os.Root) (names []string, err error) {
+func listShared(shared confine.Dir) (names []string, err error) {
 	entries, err := readDir(shared, ".")
 	if err != nil {
 		return nil, err

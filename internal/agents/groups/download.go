@@ -56,7 +56,7 @@ func (s *scan) isDownloaded(group string) bool {
 		return false
 	}
 	name := sharedDir + "/" + group + "/" + mergedName
-	info, err := s.cfg.Home.Lstat(name)
+	info, err := s.cfg.Home.Stat(name)
 	own := s.outputs[name]
 	return err != nil || own == nil || !own.known || own.stamp != stampOf(info)
 }

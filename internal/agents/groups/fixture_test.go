@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 )
 
@@ -28,7 +29,7 @@ var keepOwner = Owner{atomicfile.Keep, atomicfile.Keep}
 type fixture struct {
 	t      testing.TB
 	dir    string
-	root   *os.Root
+	root   confine.Dir
 	source *combinationSource
 	board  *status.Board
 	*Builder
@@ -42,7 +43,7 @@ func newFixture(t testing.TB) *fixture {
 			t.Fatal(err)
 		}
 	}
-	root, err := os.OpenRoot(w.dir)
+	root, err := confine.Open(w.dir)
 	if err != nil {
 		t.Fatal(err)
 	}

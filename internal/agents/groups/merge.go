@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
 )
 
@@ -123,7 +124,7 @@ func comparePaths(a, b string) int {
 
 // open returns a reader that produces merged.mg from the groups' files. Reading fails
 // if a file's size differs from the plan.
-func (p *plan) open(shared *os.Root) *stream {
+func (p *plan) open(shared confine.Dir) *stream {
 	s := &stream{shared: shared}
 	s.todo = append(s.todo, part{head: "#" + p.title + "\n"})
 	for i := range p.members {
@@ -142,7 +143,7 @@ func (p *plan) open(shared *os.Root) *stream {
 // stream is a reader that produces the merged.mg described by a plan. The caller must
 // close it.
 type stream struct {
-	shared    *os.Root
+	shared    confine.Dir
 	todo      []part // remaining parts; the first is being read
 	text      *strings.Reader
 	file      *os.File

@@ -102,7 +102,7 @@ func TestMerge_IncludedFiles(t *testing.T) {
 		got = append(got, m.name)
 	}
 	want := []string{
-		"a/inner/y", "a/z", "a-b", "a.conf", "b.txt", long, "empty", "link-across", "link-inside", "tail~", "umlaut-ü", "x.tmp",
+		"a/inner/y", "a/z", "a-b", "a.conf", "b.txt", long, "empty", "link-across", "link-inside", "link-out", "tail~", "umlaut-ü", "x.tmp",
 	}
 	// A directory sorts by its own name, so "a/z" comes before "a-b".
 	if diff := cmp.Diff(want, got); diff != "" || title != "default" {

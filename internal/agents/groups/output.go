@@ -9,6 +9,7 @@ import (
 	"io/fs"
 
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
 )
 
@@ -64,14 +65,14 @@ func (s *scan) update(name string, key uint64, planned func() *plan) error {
 // statOutput reports whether the file exists, and invalidates o if the file has
 // changed.
 func (s *scan) statOutput(name string, o *output) (present bool, err error) {
-	info, err := s.cfg.Home.Lstat(name)
+	info, err := s.cfg.Home.Stat(name)
 	switch {
-	case errors.Is(err, fs.ErrNotExist):
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, confine.ErrBrokenLink):
 		o.known = false
 		return false, nil
 	case err != nil:
 		return false, err
-	case !info.Mode().IsRegular(): // treat as absent: writing the file later replaces a symlink, or fails on a directory
+	case !info.Mode().IsRegular(): // treat as absent: writing the file later fails on a directory
 		o.known = false
 		return false, nil
 	}
@@ -122,7 +123,7 @@ func (s *scan) write(name string, p *plan, o *output) error {
 	}
 	s.result.Written++
 	s.cfg.Metrics.Inc(mergedFilesTotal)
-	info, err := s.cfg.Home.Lstat(name)
+	info, err := s.cfg.Home.Stat(name)
 	if err != nil {
 		return fmt.Errorf("stat the new file: %w", err)
 	}

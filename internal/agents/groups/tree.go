@@ -101,7 +101,7 @@ func (s seed) digest(words ...any) uint64 {
 
 // walker reads the directory of one group.
 type walker struct {
-	shared    *os.Root // etc/shared
+	shared    confine.Dir // etc/shared
 	group     string
 	root      *os.Root // the group's directory
 	before    map[string]file
@@ -111,7 +111,7 @@ type walker struct {
 
 // readTree lists a group's directory. The argument "before" is the previous listing, or
 // nil; files that haven't changed since then aren't read again.
-func readTree(shared *os.Root, group string, before *tree, until time.Time) (*tree, error) {
+func readTree(shared confine.Dir, group string, before *tree, until time.Time) (*tree, error) {
 	root, err := shared.OpenRoot(group)
 	if err != nil {
 		return nil, err
@@ -159,13 +159,16 @@ func (w *walker) directory(dir string) error {
 }
 
 // file adds one file to the tree. A link is included only if it points to a regular
-// file inside etc/shared.
+// file. Agents must not lose their agent.conf because its disk isn't mounted, so that is
+// an error.
 func (w *walker) file(name string, link bool) error {
 	var info fs.FileInfo
 	var err error
 	if link {
-		if info, err = w.shared.Stat(path.Join(w.group, name)); err != nil {
-			return nil //nolint:nilerr // skip a link that dangles or leaves etc/shared
+		if info, err = w.shared.Stat(path.Join(w.group, name)); errors.Is(err, confine.ErrBrokenLink) && name == agentConf {
+			return err
+		} else if err != nil {
+			return nil //nolint:nilerr // the scan of the synchronised files reports the link
 		}
 	} else if info, err = w.root.Lstat(name); err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 // load reads client.keys when the store is opened, and repairs it after a crash. alone
@@ -71,13 +72,18 @@ func (s *Store) cutTail(text string) (string, error) {
 // cleanTemporary removes the temporary files that a crashed process left.
 func (s *Store) cleanTemporary() {
 	for _, name := range []string{keysPath, timestampsPath} {
-		dir, base := path.Split(name)
-		entries, err := fs.ReadDir(s.root.FS(), path.Clean(dir))
+		at, err := confine.Locate(s.root, name)
+		if err != nil {
+			continue // reading the file reports the link
+		}
+		dir, base := path.Split(at.Name)
+		entries, err := fs.ReadDir(at.Dir.FS(), path.Clean(dir))
 		for _, e := range entries {
 			if atomicfile.IsTemporary(e.Name()) && strings.HasPrefix(e.Name(), "."+base+".") {
-				err = errors.Join(err, s.root.Remove(dir+e.Name()))
+				err = errors.Join(err, at.Dir.Remove(dir+e.Name()))
 			}
 		}
+		at.Close()
 		if err != nil {
 			s.o.Log.Warn("Can't delete the temporary copies of client.keys that a crash left.", slog.Any("error", err))
 		}

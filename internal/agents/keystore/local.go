@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
@@ -235,6 +236,7 @@ func (l *Local) appendOnce(entries []Entry) (before, after fs.FileInfo, err erro
 		return nil, nil, err
 	}
 	defer f.Close()
+	atomicfile.Hold(f)
 	before, err = f.Stat()
 	if err == nil && !before.Mode().IsRegular() {
 		err = errors.New("not a regular file")

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
 
@@ -54,6 +55,9 @@ func openFile(ctx context.Context, dir string, cfg *config.Config) (k *fileKeys,
 		return k, fmt.Errorf("%w, and does not answer at %s yet: %w", err, registrar.SocketPath, ErrNoService)
 	}
 	if err != nil {
+		return k, err
+	}
+	if _, err := atomicfile.Recover(dir); err != nil {
 		return k, err
 	}
 	if k.root, err = confine.Open(dir); err != nil {

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/ossecjson"
 	"testudo/internal/api/query"
+	"testudo/internal/api/redact"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ossecxml"
@@ -44,6 +45,7 @@ func (a *API) agentConf(_ context.Context, c *dapi.Call, args agentConfArgs) (re
 	if err != nil {
 		return nil, err
 	}
+	text = visibleText(c, args.Groups[0], text)
 	if args.Raw {
 		return dataResult(string(text))
 	}
@@ -52,6 +54,14 @@ func (a *API) agentConf(_ context.Context, c *dapi.Call, args agentConfArgs) (re
 		return nil, err
 	}
 	return dataResult(shown)
+}
+
+// visibleText masks the credentials in a group's file, unless the user may change the group.
+func visibleText(c *dapi.Call, group string, text []byte) []byte {
+	if c.MaySeeGroupSecrets(group) {
+		return text
+	}
+	return []byte(redact.XML(string(text)))
 }
 
 // dataResult returns the result {"data": v}.
@@ -100,7 +110,7 @@ func (a *API) groupFile(c *dapi.Call, groups []string, name string) ([]byte, err
 	if _, err := a.cfg.Home.Lstat(file); isNotExist(err) && name == arConfFile {
 		file = path.Join(sharedDir, name)
 	}
-	info, err := a.cfg.Home.Lstat(file)
+	info, err := a.cfg.Home.Stat(file)
 	if err != nil || !info.Mode().IsRegular() {
 		return nil, fault.Wrap(fault.FileAbsent, file, err)
 	}
@@ -148,11 +158,12 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 	if err != nil {
 		return nil, err
 	}
-	if args.Raw || strings.EqualFold(args.Format, "xml") {
-		return dataResult(string(text))
+	raw := args.Raw || strings.EqualFold(args.Format, "xml")
+	if !raw && args.Name == "merged.mg" && len(args.Type) == 0 && a.cfg.Release.Get().HasRawGroupFiles() {
+		return dataResult(splitMerged(string(text))) // dapi masks the parts; masking first would spoil their sizes
 	}
-	if args.Name == "merged.mg" && len(args.Type) == 0 && a.cfg.Release.Get().HasRawGroupFiles() {
-		return dataResult(splitMerged(string(text)))
+	if text = visibleText(c, args.Groups[0], text); raw {
+		return dataResult(string(text))
 	}
 	switch kind {
 	case typeConf:

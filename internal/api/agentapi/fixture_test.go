@@ -18,6 +18,7 @@ import (
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -26,7 +27,7 @@ type fixture struct {
 	*testing.T
 	node    string
 	dir     string
-	root    *os.Root
+	root    confine.Dir
 	store   *agentdb.Store
 	changes *Changes
 	sent    chan string // messages received on the agent queue
@@ -52,7 +53,7 @@ func newFixture(t *testing.T, node string, has func(id int) bool) *fixture {
 			t.Fatal(err)
 		}
 	}
-	root, err := os.OpenRoot(dir)
+	root, err := confine.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"io/fs"
 	"maps"
 	"slices"
 	"strings"
@@ -60,6 +61,11 @@ const hashChunkBytes = 1 << 20
 // if the file is missing or not a regular file.
 func (a *API) fileHash(ctx context.Context, name string, sum sumFunc) (string, error) {
 	info, err := a.cfg.Home.Lstat(name)
+	if err == nil && info.Mode().Type() == fs.ModeSymlink {
+		if info, err = a.cfg.Home.Stat(name); err != nil {
+			return "", nil //nolint:nilerr // a link that leads to no file
+		}
+	}
 	if isNotExist(err) || err == nil && !info.Mode().IsRegular() {
 		return "", nil
 	}

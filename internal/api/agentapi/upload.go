@@ -17,9 +17,11 @@ import (
 	"testudo/internal/analysis/rulexml"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"
+	"testudo/internal/api/redact"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -69,6 +71,10 @@ func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArg
 	if err := checkConf(a.Data); err != nil {
 		return nil, err
 	}
+	stored, _ := x.readRegular(path.Join(sharedDir, group, confFile)) // replaceConf reports an unreadable file
+	if a.Data, err = redact.Restore(a.Data, string(stored), func(text string) string { return text }); err != nil {
+		return nil, fault.New(fault.InvalidMeaning, err.Error())
+	}
 	if err := x.runChecker(ctx, a.Data); err != nil {
 		return nil, err
 	}
@@ -116,7 +122,7 @@ func (x *Changes) replaceConf(group, text string) error {
 	saved := path.Join(backupDir, group)
 	o := atomicfile.Options{Mode: confMode, UID: x.cfg.Owner.UID, GID: x.cfg.Owner.GID, Sync: true}
 	old, err := x.readRegular(name)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, confine.ErrBrokenLink) {
 		return fault.Wrap(fault.BackupFailed, name, err)
 	}
 	if err == nil && string(old) == text {
@@ -134,15 +140,14 @@ func (x *Changes) replaceConf(group, text string) error {
 		if !x.isGroup(group) {
 			return fault.Wrap(fault.GroupAbsent, group, err)
 		}
-		return fault.Wrap(fault.FileUnreadable, name, err)
+		return fault.Wrap(fault.FileUnreadable, atomicfile.Advice(err, name), err)
 	}
 	return nil
 }
 
-// readRegular reads a regular file of at most twice maxConf bytes. It rejects symbolic
-// links.
+// readRegular reads a regular file of at most twice maxConf bytes.
 func (x *Changes) readRegular(name string) ([]byte, error) {
-	info, err := x.cfg.Home.Lstat(name)
+	info, err := x.cfg.Home.Stat(name)
 	if err != nil {
 		return nil, err
 	}

@@ -73,17 +73,14 @@ func TestUpload_Refused(t *testing.T) {
 	}
 }
 
-// An upload neither follows nor replaces a symbolic link.
+// An upload follows a link to a file, but not to a directory.
 func TestUpload_Links(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	w.put("outside", "precious")
 	must(t, os.Symlink("../../../outside", w.path("etc/shared/web/agent.conf")))
 	o := w.ask(uploadCall(t, "<agent_config></agent_config>"))
-	if got := fmt.Sprint(o.Err); !strings.HasPrefix(got, "Error 1019") {
-		t.Errorf("got %s", w.summary(o))
-	}
-	if got := w.read("outside"); got != "precious" {
-		t.Errorf("the file behind the link is now %q", got)
+	if got := w.read("outside"); got != "<agent_config></agent_config>" {
+		t.Errorf("the file behind the link is now %q: %s", got, w.summary(o))
 	}
 	must(t, os.Remove(w.path("etc/shared/web/agent.conf")))
 	must(t, os.RemoveAll(w.path("etc/shared/db")))

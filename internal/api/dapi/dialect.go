@@ -27,11 +27,14 @@ func (f *Function) fits(r *Request) bool {
 	return f.Client == r.ClientArg && (f.Async == r.Async || slices.Contains(becameAsync, f.Key()))
 }
 
-// inPeerDialect returns r as the peer expects it, or error 3094 if the peer can't run it.
+// inPeerDialect returns r as the peer expects it, or an error if the peer can't run it.
 // The result is r itself if nothing has to change.
 func (l *link) inPeerDialect(r *Request) (*Request, *fault.Error) {
 	if l.s.PeerIsTestudo() {
 		return withAsyncOf(release.Baseline, r), nil // earlier Testudo nodes accept only this form
+	}
+	if refusal := l.refuseMasks(r); refusal != nil {
+		return nil, refusal
 	}
 	return translate(l.s.Release(), r)
 }

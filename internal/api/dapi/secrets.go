@@ -1,55 +1,67 @@
 package dapi
 
 import (
-	"regexp"
+	"encoding/json"
 	"slices"
 
+	"testudo/internal/api/redact"
 	"testudo/internal/api/result"
 	"testudo/internal/cluster/session"
+	"testudo/internal/installation/fault"
 )
 
 // This file hides secrets from users who may read a node's configuration but not change it
 // (docs/protocol/node-functions.md#secrets).
 
-// showsConfiguration lists the functions whose answers can hold a secret.
-var showsConfiguration = []string{
-	"wazuh.manager.read_ossec_conf", "wazuh.manager.get_config", "wazuh.cluster.read_config_wrapper", "wazuh.agent.get_agent_config",
-}
-
-// secrets match a secret in JSON: as a member, or as an element of XML in a string. The
-// groups are the text before and after the secret. The XML isn't parsed, because secrets
-// must be hidden in a malformed file and in comments too.
-var secrets = []*regexp.Regexp{
-	regexp.MustCompile(`("(?:authd\.pass|haproxy_password|client_cert_password)":\s*")(?:[^"\\]|\\.)+(")`),
-	regexp.MustCompile(`(?i)(<(?:haproxy_password|client_cert_password)(?:[^>"\\]|\\.)*>)(?:[^<"\\]|\\.|<+[^/\w<"\\])+()`),
-	regexp.MustCompile(`("key":\s*")[0-9A-Za-z]{32}(")`),
-	regexp.MustCompile(`(?i)(<key(?:[^>"\\]|\\.)*>(?:\s|\\[nrt])*)[0-9a-z]{32}\b()`),
-}
-
-func maskSecrets(text []byte) []byte {
-	for _, secret := range secrets {
-		text = secret.ReplaceAll(text, []byte("${1}***${2}"))
+// showsNodeSecrets and showsGroupSecrets list the functions whose answers can hold a secret.
+var (
+	showsNodeSecrets = []string{
+		"wazuh.manager.read_ossec_conf", "wazuh.manager.get_config", "wazuh.cluster.read_config_wrapper", "wazuh.agent.get_agent_config",
+		"wazuh.manager.ossec_log", "wazuh.manager.validation",
 	}
-	return text
+	showsGroupSecrets = []string{"wazuh.agent.get_agent_conf", "wazuh.agent.get_file_conf"}
+)
+
+// MaySeeGroupSecrets reports whether the user may change a group's configuration.
+func (c *Call) MaySeeGroupSecrets(group string) bool {
+	return c.Permissions.Allows("group:update_config", "group:id:"+group)
 }
 
 // hidesSecrets reports whether the answer of the named node to r must be masked.
 func hidesSecrets(r *Request, node string) bool {
-	return slices.Contains(showsConfiguration, r.Function.Key()) && !r.Permissions.Allows("cluster:update_config", "node:id:"+node)
+	if slices.Contains(showsGroupSecrets, r.Function.Key()) {
+		var groups []string
+		c := Call{Permissions: r.Permissions}
+		return json.Unmarshal(r.Args.Get("group_list"), &groups) != nil || len(groups) == 0 || !c.MaySeeGroupSecrets(groups[0])
+	}
+	return slices.Contains(showsNodeSecrets, r.Function.Key()) && !r.Permissions.Allows("cluster:update_config", "node:id:"+node)
+}
+
+// refuseMasks returns an error if r uploads a masked configuration to a Wazuh node, which
+// would store the asterisks.
+func (l *link) refuseMasks(r *Request) *fault.Error {
+	argument := map[string]string{"wazuh.manager.update_ossec_conf": "new_conf", "wazuh.agent.upload_group_file": "file_data"}[r.Function.Key()]
+	var text string
+	if argument == "" || !slices.Contains([]string{l.peer(), masterName}, l.answeringNode(r)) ||
+		json.Unmarshal(r.Args.Get(argument), &text) != nil || !redact.HasMask(text) {
+		return nil
+	}
+	return fault.New(fault.InvalidConfig, "a Wazuh node would store "+redact.Mask+" as a credential; write the credentials instead")
 }
 
 // maskOwn masks the secrets in a result of this node. Without a cluster, the permission
 // to change the configuration is manager:update_config.
 func (e *engine) maskOwn(r *Request, res result.Result) {
-	if !hidesSecrets(r, e.cfg.Node) || e.cfg.Alone && r.Permissions.Allows("manager:update_config", "*:*:*") {
+	managesNode := e.cfg.Alone && r.Permissions.Allows("manager:update_config", "*:*:*")
+	if !hidesSecrets(r, e.cfg.Node) || managesNode && slices.Contains(showsNodeSecrets, r.Function.Key()) {
 		return
 	}
 	switch res := res.(type) {
 	case *result.Plain:
-		res.Body = maskSecrets(res.Body)
+		res.Body = redact.JSON(res.Body)
 	case *result.Affected:
 		for i, item := range res.Items {
-			res.Items[i] = maskSecrets(item)
+			res.Items[i] = redact.JSON(item)
 		}
 	}
 }
@@ -59,5 +71,5 @@ func (l *link) maskPeers(r *Request, answer session.Pieces) session.Pieces {
 	if answer == nil || !hidesSecrets(r, l.answeringNode(r)) {
 		return answer
 	}
-	return session.Pieces{maskSecrets(answer.Join())}
+	return session.Pieces{redact.JSON(answer.Join())}
 }

@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/ossecjson"
+	"testudo/internal/api/redact"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
@@ -32,7 +33,10 @@ func (a *API) readConf(_ context.Context, c *dapi.Call, args confArgs) (result.R
 		if a.hidesKey(c) {
 			text = []byte(a.keyHider(string(text)).Replace(string(text)))
 		}
-		if a.cfg.HideKey { // dapi masks the passwords by the user's permissions
+		if !c.MaySeeClusterKey() && (!a.cfg.Alone || !c.Permissions.Allows("manager:update_config", "*:*:*")) {
+			text = []byte(redact.XML(string(text))) // before parsing, because a syntax error quotes the text
+		}
+		if a.cfg.HideKey {
 			text = passwordOption.ReplaceAll(text, []byte("${1}"+keyMask+"${3}"))
 		}
 		if err == nil && args.Raw {

@@ -1,26 +1,22 @@
 package managerapi
 
 import (
-	"bytes"
 	"regexp"
-	"slices"
 	"strings"
 
 	"testudo/internal/api/dapi"
+	"testudo/internal/api/redact"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/textfile"
 )
 
 // keyMask replaces the cluster key in replies.
-const keyMask = "***"
+const keyMask = redact.Mask
 
-// These regular expressions find the cluster key in ossec.conf. The XML parser isn't
-// used, because the key must also be hidden when a user reads a malformed file.
-var (
-	clusterSection = regexp.MustCompile(`(?is)<cluster[^>]*>.*?(?:</cluster|\z)`)
-	keyOption      = regexp.MustCompile(`(?i)<key[^>]*>\s*([^<\s]{16,})`)
-	maskedOption   = regexp.MustCompile(`(?i)<key>\s*\*\*\*\s*</key>`)
-)
+// keyOption finds the cluster key in ossec.conf. The XML parser isn't used, because the key
+// must also be hidden when a user reads a malformed file.
+var keyOption = regexp.MustCompile(`(?i)<key[^>]*>\s*([^<\s]{16,})`)
 
 // passwordOption finds a password of <haproxy_helper>. The groups are the start tag, the
 // password and the end tag. A password is masked by its place, because it can be any word.
@@ -58,62 +54,31 @@ func (a *API) keyHider(text string) *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 }
 
-// restoreKey puts the cluster key back in place of *** in a configuration that a user
-// has read, edited and uploaded. The parameter "before" is the configuration currently
-// on disk.
-func (a *API) restoreKey(text, before string) string {
-	if !strings.Contains(text, keyMask) {
-		return text
+// restoreSecrets puts the stored credentials back in place of *** in a configuration that
+// a user has read, edited and uploaded. If it can't, it fails with fault.InvalidConfig.
+func (a *API) restoreSecrets(text, before []byte) ([]byte, error) {
+	restored, err := redact.Restore(string(text), string(before), a.keyHider(string(before)).Replace)
+	if err != nil {
+		return nil, fault.New(fault.InvalidConfig, err.Error())
 	}
-	key, isGood := keyOf(before)
-	if !isGood {
-		key = a.cfg.Key.Reveal()
-	}
-	text = clusterSection.ReplaceAllStringFunc(text, func(section string) string {
-		return maskedOption.ReplaceAllLiteralString(section, "<key>"+key+"</key>")
-	})
-	// The key may also have been masked in a comment or in another section. To restore
-	// those, mask each line of the stored file; if an uploaded line equals the result,
-	// replace it with the stored line.
-	hider, stored := a.keyHider(before), map[string]string{}
-	for line := range strings.Lines(before) {
-		line = strings.TrimSpace(line)
-		stored[hider.Replace(line)] = line
-	}
-	var restored strings.Builder
-	for line := range strings.Lines(text) {
-		if masked := strings.TrimSpace(line); stored[masked] != "" {
-			line = strings.Replace(line, masked, stored[masked], 1)
-		}
-		restored.WriteString(line)
-	}
-	return restored.String()
+	return []byte(restored), nil
 }
 
-// restorePasswords is like restoreKey for the passwords of <haproxy_helper>. An option can
-// occur several times, such as in comments, so they are matched by their order. If their
-// number has changed, it fails with fault.InvalidConfig.
-func restorePasswords(text, before []byte) (restored []byte, err error) {
-	byOption := func(conf []byte) map[string][][]byte {
-		found := map[string][][]byte{}
-		for _, match := range passwordOption.FindAllSubmatch(conf, -1) {
-			found[string(match[3])] = append(found[string(match[3])], match[2])
+// messageHider returns a function that masks this node's credentials in an error or a line of
+// a log.
+func (a *API) messageHider() func(string) string {
+	stored, _ := a.confText() // an unreadable file has no credentials that a message could quote
+	saved, _ := readFile(a.path(passwordFile), maxPasswordBytes)
+	password, _ := textfile.FirstLine(saved)
+	return redact.Quoted(string(stored), password, a.cfg.Key.Reveal())
+}
+
+// hideQuoted masks the credentials in the findings of a validation.
+func (a *API) hideQuoted(err error) error {
+	if e, ok := fault.As(err); ok {
+		if extra, isText := e.Extra.(string); isText {
+			e.Extra = a.messageHider()(extra)
 		}
-		return found
 	}
-	stored, uploaded, seen := byOption(before), byOption(text), map[string]int{}
-	restored = passwordOption.ReplaceAllFunc(text, func(element []byte) []byte {
-		match := passwordOption.FindSubmatch(element)
-		option := string(match[3])
-		seen[option]++
-		if string(bytes.TrimSpace(match[2])) != keyMask {
-			return element
-		}
-		if len(stored[option]) != len(uploaded[option]) {
-			err = fault.New(fault.InvalidConfig, "write the password instead of *** in <"+option[len("</"):]+">")
-			return element
-		}
-		return slices.Concat(match[1], stored[option][seen[option]-1], match[3])
-	})
-	return restored, err
+	return err
 }

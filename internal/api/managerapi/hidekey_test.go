@@ -51,8 +51,22 @@ func TestConf_HiddenPasswords(t *testing.T) {
 	if got := h.items(h.update(masked + "\n")); got != `["w3"]` || h.read(config.ConfPath) != stored+"\n" {
 		t.Errorf("%s: %s", got, h.read(config.ConfPath))
 	}
-	ambiguous := strings.Replace(masked, "<haproxy_password>***</haproxy_password>", "", 1)
-	if got := string(h.update(ambiguous).JSON()); !strings.Contains(got, "write the password") || h.read(config.ConfPath) != stored+"\n" {
+	redirected := strings.Replace(masked, "<haproxy_helper>", "<haproxy_helper><haproxy_address>other.example</haproxy_address>", 1)
+	if got := string(h.update(redirected).JSON()); !strings.Contains(got, "write the credential") || h.read(config.ConfPath) != stored+"\n" {
 		t.Errorf("%s: %s", got, h.read(config.ConfPath))
+	}
+}
+
+func TestLogs_HideCredentials(t *testing.T) {
+	h := newFixture(t)
+	h.uninstallExecutor()
+	h.build(Config{})
+	h.write(config.ConfPath, conf("w3")+"<ossec_config><integration><api_key>open-sesame</api_key></integration></ossec_config>")
+	h.write(ownLog, "2026/01/02 03:04:05 INFO: Random password chosen for agent authentication: sesame1\n2026/01/02 03:04:06 ERROR: Bad key open-sesame\n")
+	if got := h.items(h.call("wazuh.manager.ossec_log", `{}`)); strings.Contains(got, "sesame") || strings.Count(got, keyMask) != 2 {
+		t.Errorf("got %s", got)
+	}
+	if got := h.items(h.call("wazuh.manager.ossec_log", `{"q": "description~sesa"}`)); got != "[]" {
+		t.Errorf("a query finds %s", got)
 	}
 }

@@ -51,7 +51,9 @@ func (a *API) logs(ctx context.Context, c *dapi.Call, args logArgs) (result.Resu
 			return err
 		}
 		items := make([]json.RawMessage, len(lines))
+		hide := a.messageHider() // before the query, which could otherwise guess a credential
 		for i, line := range lines {
+			line.Description = hide(line.Description)
 			if items[i], err = line.json(); err != nil {
 				return err
 			}

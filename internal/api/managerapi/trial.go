@@ -29,7 +29,7 @@ const trialFile = "etc/.testudo-ossec.conf"
 // ConfigWrite and the errors of askExecutor.
 func (a *API) tryConf(ctx context.Context, text, before []byte) error {
 	if err := atomicfile.Write(a.cfg.Home, trialFile, encodeTrial(text, before), a.writeOptions(0o600)); err != nil {
-		return fault.Wrap(fault.BackupFailed, nil, err)
+		return fault.Wrap(fault.BackupFailed, atomicfile.Advice(err, nil), err)
 	}
 	err := a.writeConf(text)
 	if err == nil {

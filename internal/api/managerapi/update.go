@@ -29,7 +29,7 @@ func (a *API) updateConf(ctx context.Context, c *dapi.Call, args updateArgs) (re
 			return cancelCause(ctx)
 		}
 		if err := a.replaceConf(ctx, []byte(args.Conf)); err != nil {
-			return a.failNode(c, r, err)
+			return a.failNode(c, r, a.hideQuoted(err))
 		}
 		return r.Add(a.nodeName(c))
 	})
@@ -50,10 +50,9 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 	if err != nil {
 		return fault.Wrap(fault.BackupFailed, nil, err)
 	}
-	if text, err = restorePasswords(text, before); err != nil {
+	if text, err = a.restoreSecrets(text, before); err != nil {
 		return err
 	}
-	text = []byte(a.restoreKey(string(text), string(before)))
 	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: maxConfBytes})
 	if err != nil {
 		return fault.Wrap(fault.InvalidXML, nil, err) // like Wazuh, don't include the parser's message in the reply
@@ -79,7 +78,7 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 
 func (a *API) writeConf(text []byte) error {
 	if err := atomicfile.Write(a.cfg.Home, config.ConfPath, text, a.writeOptions(0)); err != nil {
-		return fault.Wrap(fault.ConfigWrite, nil, err)
+		return fault.Wrap(fault.ConfigWrite, atomicfile.Advice(err, nil), err)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func (a *API) validation(ctx context.Context, c *dapi.Call, _ noArgs) (result.Re
 	}
 	return a.runIfPermitted(c, "read", r, func() error {
 		if err := a.validate(ctx); err != nil {
-			return a.failNode(c, r, err)
+			return a.failNode(c, r, a.hideQuoted(err))
 		}
 		item := result.Object{}
 		if err := errors.Join(item.Set("name", a.nodeName(c)), item.Set("status", "OK")); err != nil {

@@ -127,7 +127,7 @@ func (d *openDirs) close() {
 }
 
 // stampOf returns the metadata that shows whether f has changed. If f is a symbolic
-// link, it may point outside its directory, but not outside the installation directory.
+// link, it may point outside its directory.
 func (d *openDirs) stampOf(f file) (stamp, error) {
 	root, ok := d.open[f.dir]
 	if !ok {

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/confine"
 )
 
 const configuration = `<ossec_config>
@@ -71,7 +72,7 @@ func newFixture(t *testing.T) *fixture {
 	w.write("etc/decoders/local_decoder.xml", `<decoder name="mine"><program_name>mine</program_name></decoder>`)
 	w.write("etc/lists/audit-keys", "w:write\nr:read\n")
 	w.write("etc/lists/amazon/sources", "s3:\n\"ec2:x\":\"a:b\"\nbroken\n")
-	root, err := os.OpenRoot(w.dir)
+	root, err := confine.Open(w.dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -58,7 +58,7 @@ func TestWriting_NamesCannotEscape(t *testing.T) {
 	}
 }
 
-// Symbolic links that leave the installation directory are not followed, and special
+// Links to files are followed, but links to directories outside the home aren't. Special
 // files are not opened.
 func TestRuleset_LinksCannotEscape(t *testing.T) {
 	w := newFixture(t)
@@ -84,8 +84,8 @@ func TestRuleset_LinksCannotEscape(t *testing.T) {
 	}
 	r := w.list("rule.get_rules", `{}`)
 	got := failures(r)
-	if r.Total != 5 || len(got) != 2 || got["etc/rules/linked_rules.xml"] != fault.RuleParse || got["etc/rules/pipe_rules.xml"] != fault.RuleParse {
-		t.Errorf("%d rules, failed %v; want 5, and the link out and the pipe failed", r.Total, got)
+	if r.Total != 6 || len(got) != 1 || got["etc/rules/pipe_rules.xml"] != fault.RuleParse {
+		t.Errorf("%d rules, failed %v; want 6, and the pipe failed", r.Total, got)
 	}
 	w.runSteps([]step{
 		{"rule.upload_rule_file", m{"filename": "x.xml", "content": newRule, "relative_dirname": "etc/rules/web"}, "etc/rules/web/x.xml", fault.RuleFolderAbsent},
@@ -93,8 +93,8 @@ func TestRuleset_LinksCannotEscape(t *testing.T) {
 		{"rule.upload_rule_file", m{"filename": "linked_rules.xml", "content": newRule + "\n", "overwrite": true}, "etc/rules/linked_rules.xml", 0},
 		{"rule.delete_rule_file", m{"filename": "inside_rules.xml"}, "etc/rules/inside_rules.xml", 0},
 	})
-	if b, err := os.ReadFile(filepath.Join(away, "away_rules.xml")); err != nil || string(b) != newRule {
-		t.Errorf("a file outside was written through a link: %q, %v", b, err)
+	if b, err := os.ReadFile(filepath.Join(away, "away_rules.xml")); err != nil || string(b) != newRule+"\n" {
+		t.Errorf("the upload wasn't written through the link: %q, %v", b, err)
 	}
 	if _, gone := w.read("ruleset/rules/0215-policy_rules.xml"); gone {
 		t.Error("a file was deleted through a link")

@@ -49,8 +49,7 @@ type disk struct {
 	now  func() time.Time
 }
 
-// stampOf returns the stamp of a regular file. It follows symbolic links that stay
-// inside the directory.
+// stampOf returns the stamp of a regular file. It follows symbolic links.
 func (d disk) stampOf(name string) (stamp, error) {
 	info, err := d.root.Stat(name)
 	if err != nil {

@@ -155,7 +155,7 @@ func (a *API) storeFile(c *dapi.Call, k *kind, args *uploadArgs) error {
 			o.UID, o.GID = uid, gid
 		}
 	}
-	if err := atomicfile.Write(root, t.relPath, []byte(args.Content), o); err != nil {
+	if err := atomicfile.Write(a.cfg.Home, path.Join(k.userDir, t.relPath), []byte(args.Content), o); err != nil {
 		return t.writeError(err)
 	}
 	c.Wrote(path.Join(k.userDir, t.relPath))
@@ -194,9 +194,9 @@ func (t target) writeError(err error) *fault.Error {
 		why += ": " + number.Error()
 	}
 	if t.kind == listKind {
-		return fault.Wrap(fault.ListCreate, why, err)
+		return fault.Wrap(fault.ListCreate, atomicfile.Advice(err, why), err)
 	}
-	return fault.Wrap(fault.ConfigWrite, why, err)
+	return fault.Wrap(fault.ConfigWrite, atomicfile.Advice(err, why), err)
 }
 
 // leftoverAge is the age at which a temporary file counts as left over from a crash.
@@ -275,7 +275,8 @@ func (a *API) unlink(c *dapi.Call, k *kind, dir, name string) error {
 		}
 	}
 	if err := root.Remove(t.relPath); err != nil {
-		return fault.Wrap(fault.UploadKept, nil, err)
+		err = atomicfile.Explain(a.cfg.Home, path.Join(k.userDir, t.relPath), err)
+		return fault.Wrap(fault.UploadKept, atomicfile.Advice(err, nil), err)
 	}
 	c.Wrote(path.Join(k.userDir, t.relPath))
 	return syncDirectory(root, path.Dir(t.relPath))

@@ -1,7 +1,6 @@
 package survey
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -14,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/api/redact"
 	"testudo/internal/cluster/filestate"
 	"testudo/internal/platform/status"
 )
@@ -201,7 +201,8 @@ func (s *Service) walk(ctx context.Context, node string, prefixes []string, each
 	return nil
 }
 
-// excerpt returns the lines around an error. It shows only XML files, and so never keys.
+// excerpt returns the lines around an error. It shows only XML files, and so never keys,
+// and masks their credentials.
 func (s *Service) excerpt(fault *Fault) (lines []Line) {
 	if fault.Line == 0 || path.Ext(fault.Path) != ".xml" && path.Base(fault.Path) != "agent.conf" {
 		return nil
@@ -211,10 +212,10 @@ func (s *Service) excerpt(fault *Fault) (lines []Line) {
 		return nil
 	}
 	defer file.Close()
-	scanner := bufio.NewScanner(io.LimitReader(file, maxSearched))
-	for n := 1; n <= fault.Line+excerptLines && scanner.Scan(); n++ {
-		if text := scanner.Text(); n >= fault.Line-excerptLines {
-			lines = append(lines, Line{n, cut(text, maxLineLength)})
+	text, _ := io.ReadAll(io.LimitReader(file, maxSearched)) // after an error the excerpt is shorter
+	for i, line := range redact.Lines(string(text)) {
+		if n := i + 1; n >= fault.Line-excerptLines && n <= fault.Line+excerptLines {
+			lines = append(lines, Line{n, cut(strings.TrimRight(line, "\r\n"), maxLineLength)})
 		}
 	}
 	return lines

@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"regexp"
 	"strings"
+
+	"testudo/internal/api/redact"
 )
 
 const (
@@ -53,7 +55,11 @@ func (s *Service) readLog(q logQuery) (logLines, error) {
 			lines = append(lines, cut(strings.TrimSpace(line), maxLogLength))
 		}
 	}
-	return logLines{lines[max(len(lines)-maxLogLines, 0):]}, nil
+	lines = lines[max(len(lines)-maxLogLines, 0):]
+	for i, line := range lines {
+		lines[i] = redact.XML(line)
+	}
+	return logLines{lines}, nil
 }
 
 // readTail returns the end of the log. Its first line may be incomplete.

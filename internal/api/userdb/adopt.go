@@ -12,7 +12,6 @@ import (
 
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/platform/sqlitedb"
 )
 
 // replacedSuffix marks the last version of a file that the ledger has replaced.
@@ -137,7 +136,10 @@ func (s *Store) withdrawPasswords() error {
 	if s.isMissing(PasswordsFile) {
 		return nil
 	}
-	if err := os.Rename(s.path(PasswordsFile), s.path(PasswordsFile+replacedSuffix)); err != nil {
+	if err := s.setAside(PasswordsFile, 0o600); err != nil {
+		return err
+	}
+	if err := s.remove(PasswordsFile); err != nil {
 		return err
 	}
 	s.cfg.Log.Warn("The first passwords on this node may not be those of the cluster's users; if they fail, set one with 'testudo api password USER'.",
@@ -151,13 +153,13 @@ func (s *Store) rewriteSmallFile(name string) error {
 		return nil
 	}
 	if name == SettingsFile && !s.isMissing(name) {
-		if err := os.Rename(s.path(name), s.path(name+replacedSuffix)); err != nil {
+		if err := s.setAside(name, fileMode); err != nil {
 			return err
 		}
 		s.logReplaced(name)
 	}
 	if len(committed.Value) == 0 {
-		return removeIfExists(s.path(name))
+		return s.remove(name)
 	}
 	if err := s.makeDir(); err != nil {
 		return err
@@ -172,13 +174,13 @@ func (s *Store) rewriteDatabase(content *Snapshot, isEmpty bool) error {
 		return err
 	}
 	if !s.isMissing(File) {
-		if err := sqlitedb.Rename(s.path(File), s.path(File+replacedSuffix)); err != nil {
+		if err := s.setAside(File, fileMode); err != nil {
 			return err
 		}
 		s.logReplaced(File)
 	}
 	if isEmpty {
-		return nil
+		return s.remove(File)
 	}
 	if err := s.removeJournals(); err != nil {
 		return err

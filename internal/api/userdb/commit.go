@@ -6,8 +6,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path"
 	"time"
 
@@ -48,11 +46,6 @@ func (s *Store) Sync(ctx context.Context) error {
 		_, err := s.read(ctx)
 		return err
 	})
-}
-
-func (s *Store) isMissing(name string) bool {
-	_, err := os.Lstat(s.path(name))
-	return errors.Is(err, fs.ErrNotExist)
 }
 
 // commit commits changes, if there is a ledger. Without changes it confirms that this node

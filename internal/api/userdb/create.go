@@ -7,13 +7,10 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/confine"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -58,8 +55,8 @@ func (s *Store) create(ctx context.Context, keep func([]Credential) error) ([]Cr
 		return nil, err
 	}
 	defer unlock()
-	if _, err := os.Lstat(s.path(File)); !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
+	if !s.isMissing(File) {
+		return nil, nil
 	}
 	var hashes [len(DefaultUsers)]string
 	credentials := make([]Credential, len(DefaultUsers))
@@ -85,7 +82,7 @@ func (s *Store) create(ctx context.Context, keep func([]Credential) error) ([]Cr
 // new one.
 func (s *Store) removeJournals() error {
 	for _, suffix := range []string{"-journal", "-wal", "-shm"} {
-		if err := removeIfExists(s.path(File + suffix)); err != nil {
+		if err := removeIfExists(sqlitedb.FollowLink(s.path(File)) + suffix); err != nil {
 			return err
 		}
 	}
@@ -116,20 +113,6 @@ func (s *Snapshot) image() ([]byte, error) {
 		return nil, fmt.Errorf("build %s: %w", File, err)
 	}
 	return image, nil
-}
-
-// writeFile atomically and durably replaces a file in Dir.
-func (s *Store) writeFile(name string, data []byte, mode fs.FileMode) error {
-	dir, err := confine.Open(s.path(Dir))
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	options := atomicfile.Options{Mode: mode, UID: s.cfg.UID, GID: s.cfg.GID, Sync: true}
-	if err := atomicfile.Write(dir, filepath.Base(name), data, options); err != nil {
-		return fmt.Errorf("write %s: %w", name, err)
-	}
-	return nil
 }
 
 // makeDir creates Dir and its parents below the home directory.

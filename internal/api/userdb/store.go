@@ -303,7 +303,7 @@ func (s *Store) open(ctx context.Context) error {
 		return nil
 	}
 	s.closeDB()
-	if errors.Is(err, fs.ErrNotExist) && s.cfg.NewPassword != nil && len(s.committed) == 0 {
+	if s.isMissing(File) && s.cfg.NewPassword != nil && len(s.committed) == 0 {
 		_, err = CreateWithFile(ctx, s.cfg)
 	}
 	if err != nil {

@@ -3,11 +3,8 @@ package userdb
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
 	"slices"
 
 	"testudo/internal/platform/sqlitedb"
@@ -43,10 +40,7 @@ func (s *Store) upgrade(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := os.Remove(s.path(oldFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	if err := os.Link(s.path(File), s.path(oldFile)); err != nil {
+	if err := s.copyFile(File, oldFile, fileMode); err != nil {
 		return err
 	}
 	if err := s.writeDatabase(content); err != nil {

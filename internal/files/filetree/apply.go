@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/platform/atomicfile"
 )
 
 // Values of Problem.Class: the three lists of a manifest.Difference.
@@ -42,6 +43,8 @@ type Applied struct {
 // if the flush fails or ctx ends before the first change. After the first change it
 // ignores ctx, because rules and decoders must be replaced together.
 //
+// A file that is a link or a mount is written where it really is; see writeElsewhere.
+//
 // Something else may occupy the path of a new file or directory. Apply removes it if it
 // is a file in d.Extra, a link, a special file, or a directory that contains only files
 // in d.Extra.
@@ -51,7 +54,7 @@ type Applied struct {
 // empty.
 func (s *Stage) Apply(ctx context.Context, d manifest.Difference) (Applied, error) {
 	a := &applier{
-		Tree: s.tree, stage: s, ctx: ctx, extra: d.Extra, handled: make([]bool, len(d.Extra)),
+		Tree: s.tree, stage: s, ctx: ctx, difference: d, extra: d.Extra, handled: make([]bool, len(d.Extra)),
 		itemDirs: map[string]*os.Root{}, emptied: map[string]manifest.Item{},
 	}
 	defer a.close()
@@ -77,6 +80,9 @@ type applier struct {
 	parent     *dirHandle          // the most recently used parent directory, kept open; or nil
 	parentPath string
 	emptied    map[string]manifest.Item // directories from which files were removed
+
+	difference manifest.Difference
+	contested  map[string]bool // see isContested; built on first use
 }
 
 // placement is a staged file and its destination.
@@ -127,7 +133,7 @@ func (a *applier) stopped() error {
 }
 
 func (a *applier) problem(class, path string, err error) {
-	a.done.Problems = append(a.done.Problems, Problem{Path: path, Class: class, Err: err})
+	a.done.Problems = append(a.done.Problems, Problem{Path: path, Class: class, Err: atomicfile.Explain(a.root, path, err)})
 }
 
 // verify returns the entries that may be installed: their path is synchronised and
@@ -199,6 +205,9 @@ func (a *applier) syncStage(missing, shared []placement) error {
 func (a *applier) place(list []placement) error {
 	var across []placement
 	for _, p := range list {
+		if a.writeElsewhere(p) {
+			continue
+		}
 		err := a.install(p)
 		switch {
 		case isErrno(err, unix.EXDEV):
@@ -221,11 +230,7 @@ func (a *applier) install(p placement) error {
 	if err != nil {
 		return err
 	}
-	if p.class == ClassMissing {
-		a.done.Created++
-	} else {
-		a.done.Updated++
-	}
+	a.count(p)
 	// Remember the digest, so that the next scan need not read the file. That is safe
 	// if its metadata is unchanged apart from the ctime, which the rename has altered.
 	var st unix.Stat_t
@@ -237,6 +242,14 @@ func (a *applier) install(p placement) error {
 		}
 	}
 	return nil
+}
+
+func (a *applier) count(p placement) {
+	if p.class == ClassMissing {
+		a.done.Created++
+	} else {
+		a.done.Updated++
+	}
 }
 
 // rename moves the staged file or its temporary copy to the destination, and leaves the

@@ -141,7 +141,6 @@ func TestApply_InTheWay(t *testing.T) {
 		"a file where a directory is to be": {[]string{"etc/rules/x/y/a", "1"}, func(h home) { h.write("etc/rules/x", "2") }},
 		"files and directories crosswise": {[]string{"etc/rules/x/a", "1", "etc/rules/y", "2"},
 			func(h home) { h.write("etc/rules/x", "3", "etc/rules/y/b", "4") }},
-		"a link to a file, for a file":       {[]string{"etc/rules/x", "1"}, func(h home) { h.write("o", "2").link(h.path("o"), "etc/rules/x") }},
 		"a link to a file, for a directory":  {[]string{"etc/rules/x/a", "1"}, func(h home) { h.write("o", "2").link(h.path("o"), "etc/rules/x") }},
 		"a link to a directory, for a file":  {[]string{"etc/rules/x", "1"}, func(h home) { h.write("o/a", "2").link(h.path("o"), "etc/rules/x") }},
 		"a link to a directory, for one":     {[]string{"etc/rules/x/a", "1"}, func(h home) { h.write("o/a", "2").link(h.path("o"), "etc/rules/x") }},
@@ -264,6 +263,33 @@ func TestApply_ABadEntryDoesNotStopTheRest(t *testing.T) {
 	}
 }
 
+func TestApply_WritesThroughLinks(t *testing.T) {
+	p := newPair(t)
+	disk := newHome(t).write("one", "old", "two", "old", "three", "old")
+	p.master.write("etc/rules/chained", "1", "etc/rules/dangling", "2", "etc/rules/twin1", "3", "etc/rules/twin2", "3",
+		"etc/rules/rival1", "4", "etc/rules/rival2", "5", "etc/rules/inside", "6", "etc/rules/unmounted", "7")
+	disk.link("one", "hop")
+	for name, target := range map[string]string{"chained": "hop", "dangling": "new", "twin1": "two", "twin2": "two", "rival1": "three", "rival2": "three", "unmounted": "gone/file"} {
+		p.worker.link(disk.path(target), "etc/rules/"+name)
+	}
+	p.worker.link("absent", "etc/rules/inside")
+	wantProblems(t, p.sync(t).Problems, "etc/rules/unmounted: is a broken link")
+	for name, want := range map[string]string{"one": "1", "new": "2", "two": "3", "three": "old"} {
+		if got := disk.content(name); got != want {
+			t.Errorf("%s holds %q, want %q", name, got, want)
+		}
+	}
+	if d := manifest.Compare(scan(t, p.from).Manifest, scan(t, p.to).Manifest); len(d.Missing) != 1 || len(d.Shared)+len(d.Extra) != 0 {
+		t.Errorf("still different: %+v", d)
+	}
+	if p.to.changedElsewhere() {
+		t.Error("a change is reported without one")
+	}
+	if disk.write("one", "edited"); !p.to.changedElsewhere() {
+		t.Error("the change of a link's target isn't reported")
+	}
+}
+
 // A synchronised directory may itself be a link to another disk. Links inside it are
 // not followed.
 func TestApply_Links(t *testing.T) {
@@ -378,7 +404,7 @@ func TestApply_OneRoundIsEnough(t *testing.T) {
 					h.must(os.Mkdir(path, 0o770))
 					h.must(os.WriteFile(path+"/ar.conf", nil, 0o660))
 				case kind == "link" && h == p.worker:
-					h.must(os.Symlink(h.path(rapid.SampledFrom([]string{"o", "o/file", "o/none"}).Draw(rt, "target")), path))
+					h.must(os.Symlink(h.path("o"), path))
 				}
 			}
 		}

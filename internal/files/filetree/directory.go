@@ -34,7 +34,7 @@ type file struct {
 	// settled is true if the file was old enough when it was hashed that any later
 	// write must change its timestamps (see racyWindows).
 	settled bool
-	// link is true if the entry is a symbolic link.
+	// link is true if the entry is a symbolic link, or may be a mount.
 	link bool
 	// entry is the file's manifest entry, or nil if the file is not in the manifest.
 	entry *manifest.Entry
@@ -85,6 +85,7 @@ type walker struct {
 	pool   *hashPool
 	names  []byte // buffer for readNames
 	stat   unix.Stat_t
+	linked map[string]stamp // becomes Tree.elsewhere
 }
 
 // walkRoot scans the synchronised directory w.item and its subdirectories.
@@ -246,9 +247,8 @@ func (w *walker) ownsFile(d *directory, name string) bool {
 // file for hashing. w.stat must hold the result of lstat for the file.
 func (w *walker) checkFile(dir *sharedFD, d *directory, f *file) {
 	link := w.stat.Mode&unix.S_IFMT == unix.S_IFLNK
-	f.link = link
-	if link {
-		if err := fstatat(dir.fd, f.name, &w.stat, 0); err != nil {
+	if f.link = link || w.mounted[f.name]; f.link {
+		if err := w.statTarget(dir, d.path+"/"+f.name); err != nil {
 			w.report(d, f, fmt.Errorf("following the link: %w", err))
 			return
 		}

@@ -5,8 +5,7 @@
 //
 // Each synchronised directory is described by a [manifest.Item]. The path to that
 // directory may contain symbolic links (see package confine). Below it, links to
-// directories are never followed, so no path can escape. Links to files are followed
-// for reading.
+// directories are never followed, so no path can escape. Links to files are followed.
 package filetree
 
 import (
@@ -100,6 +99,11 @@ type Tree struct {
 	hashBuffers sync.Pool // reusable *hashBuffer values
 	windows     racyWindows
 	beneathOpener
+	// mounted holds the last element of each mount point. A file with such a name may be a
+	// mount, and is treated like a link.
+	mounted map[string]bool
+	// elsewhere holds the stamps of the linked and mounted files at the last scan, by path.
+	elsewhere atomic.Pointer[map[string]stamp]
 
 	scanning sync.Mutex // held by Scan; guards the fields down to cacheBroken
 	roots    []itemRoot
@@ -165,6 +169,10 @@ func Open(home string, o Options) (*Tree, error) {
 			r.nested = r.nested || strings.HasPrefix(other.Dir(), item.Dir()+"/")
 		}
 		t.roots = append(t.roots, r)
+	}
+	t.mounted = map[string]bool{}
+	for point := range confine.Mounts() {
+		t.mounted[lastName(point)] = true
 	}
 	t.known = t.loadCache()
 	return t, nil

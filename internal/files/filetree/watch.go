@@ -19,7 +19,7 @@ import (
 const debounce = 20 * time.Millisecond
 
 // retryLinks is how often Watch checks whether the targets of dangling links have
-// appeared.
+// appeared, and whether linked and mounted files have changed.
 const retryLinks = time.Second
 
 // Watch sends on the given channel, without blocking, when a synchronised file may have
@@ -51,7 +51,7 @@ func (t *Tree) warnOnce(msg string, args ...any) {
 
 // Quiet reports whether all synchronised directories are watched and no change has been
 // seen since the given time. The result is only a hint: the latest events may still be
-// queued, and changes to the targets of links cause no events.
+// queued, and changes to the targets of links are seen only after retryLinks.
 func (t *Tree) Quiet(since time.Time) bool {
 	return t.watched.Load() && t.lastChange.Load().Before(since)
 }
@@ -114,6 +114,8 @@ func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
 		case <-retry.C:
 			if w.linkMended() {
 				w.moved = true
+				start()
+			} else if w.changedElsewhere() {
 				start()
 			}
 		case <-timer.C:

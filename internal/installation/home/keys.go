@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 
+	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
 )
@@ -20,10 +21,18 @@ var ErrKeysTooLarge = fmt.Errorf("client.keys has more than %d bytes", MaxKeysSi
 // most MaxKeysSize bytes, and doesn't block on a named pipe. The error for a missing file
 // is fs.ErrNotExist.
 func OpenKeys(root confine.Dir) (*os.File, fs.FileInfo, error) {
-	f, info, err := openfile.Regular(root.OpenFile, KeysPath)
-	if err == nil && info.Size() > MaxKeysSize {
-		f.Close()
-		return nil, nil, ErrKeysTooLarge
+	f, _, err := openfile.Regular(root.OpenFile, KeysPath)
+	if err != nil {
+		return nil, nil, err
 	}
-	return f, info, err
+	atomicfile.Hold(f) // a mounted file is overwritten in place
+	info, err := f.Stat()
+	if err == nil && info.Size() > MaxKeysSize {
+		err = ErrKeysTooLarge
+	}
+	if err != nil {
+		f.Close()
+		return nil, nil, err
+	}
+	return f, info, nil
 }

@@ -1,6 +1,7 @@
 // Package atomicfile replaces a file atomically: it writes a temporary file in the same
 // directory and renames it. All names are relative to a confine.Dir and can't escape
-// it.
+// it. A file that is a link or a mount is written where it really is
+// (docs/home.md#linked-and-mounted-files).
 package atomicfile
 
 import (
@@ -13,6 +14,7 @@ import (
 	"os"
 	"path"
 	"strings"
+	"syscall"
 
 	"testudo/internal/platform/confine"
 )
@@ -29,9 +31,10 @@ type Options struct {
 	Sync     bool        // sync the file and its directory before returning
 }
 
-// Write replaces or creates the file name in root. If name is a link, Write replaces
-// the link and not its target. If writing fails, the old file is unchanged and no
-// temporary file remains.
+// Write replaces or creates the file name in root. If name is a link that confine.Locate
+// follows, Write replaces the target. It overwrites a file in place that is mounted, or
+// linked from a directory that isn't writable. If writing fails, the old file is unchanged
+// and no temporary file remains.
 func Write(root confine.Dir, name string, data []byte, o Options) error {
 	_, err := WriteFrom(root, name, bytes.NewReader(data), o)
 	return err
@@ -40,7 +43,12 @@ func Write(root confine.Dir, name string, data []byte, o Options) error {
 // WriteFrom is like Write but reads the content from r. It returns the number of bytes
 // written. An error from r leaves the old file unchanged.
 func WriteFrom(root confine.Dir, name string, r io.Reader, o Options) (int64, error) {
-	old, err := root.Lstat(name)
+	at, err := confine.Locate(root, name)
+	if err != nil {
+		return 0, fmt.Errorf("write file %s: %w", name, err)
+	}
+	defer at.Close()
+	old, err := at.Dir.Lstat(at.Name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		old = nil
@@ -49,24 +57,54 @@ func WriteFrom(root confine.Dir, name string, r io.Reader, o Options) (int64, er
 	case old.IsDir():
 		return 0, fmt.Errorf("write file: %w", &fs.PathError{Op: "replace", Path: name, Err: errors.New("is a directory")})
 	}
-	file, temporary, err := create(root, name)
+	n, err := replace(at, r, old, o)
+	if fixed, ok := errors.AsType[*fixedError](err); ok {
+		n, err = int64(len(fixed.content)), overwrite(root, name, at, fixed.content)
+	}
 	if err != nil {
-		return 0, fmt.Errorf("write file %s: %w", name, withoutTempName(err, temporary))
+		return 0, fmt.Errorf("write file %s: %w", name, explain(at, err))
+	}
+	return n, nil
+}
+
+// fixedError says that a file can't be replaced by renaming. It holds the new content.
+type fixedError struct {
+	error
+	content []byte
+}
+
+// replace writes a temporary file and renames it. old is the file that it replaces, or nil.
+func replace(at confine.Place, r io.Reader, old fs.FileInfo, o Options) (int64, error) {
+	isFixed := func(err error) bool {
+		return old != nil && (errors.Is(err, syscall.EBUSY) ||
+			(errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS)) && at.IsElsewhere())
+	}
+	asFixed := func(content []byte, err error) error {
+		if err != nil {
+			return err
+		}
+		return &fixedError{syscall.EBUSY, content}
+	}
+	file, temporary, err := create(at.Dir, at.Name)
+	if isFixed(err) {
+		return 0, asFixed(io.ReadAll(r))
+	} else if err != nil {
+		return 0, withoutTempName(err, temporary)
 	}
 	n, err := fill(file, r, old, o)
 	if err == nil {
-		err = root.Rename(temporary, name)
+		if err = at.Dir.Rename(temporary, at.Name); isFixed(err) {
+			err = asFixed(at.Dir.ReadFile(temporary))
+		}
 	}
 	if err != nil {
-		if removeErr := root.Remove(temporary); removeErr != nil {
+		if removeErr := at.Dir.Remove(temporary); removeErr != nil {
 			err = errors.Join(err, removeErr)
 		}
-		return 0, fmt.Errorf("write file %s: %w", name, withoutTempName(err, temporary))
+		return 0, withoutTempName(err, temporary)
 	}
 	if o.Sync {
-		if err := syncDirectory(root, path.Dir(name)); err != nil {
-			return n, fmt.Errorf("write file %s: %w", name, err)
-		}
+		return n, syncDirectory(at.Dir, path.Dir(at.Name))
 	}
 	return n, nil
 }

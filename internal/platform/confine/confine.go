@@ -2,14 +2,19 @@
 // lets an operator move parts of that tree to another disk.
 //
 // The first two elements of a path, such as "queue" or "etc/shared", may be symbolic
-// links to anywhere. Deeper elements, which peers and users may choose, can't lead
-// outside the tree.
+// links to anywhere. So may the last element, if it leads to a regular file. The
+// directories between them, which peers and users may choose, can't lead outside the
+// tree. Nothing that a peer sends becomes a link.
 package confine
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 )
+
+// ErrBrokenLink is wrapped in the error for a link that leaves the tree and has no target.
+var ErrBrokenLink = errors.New("broken link")
 
 // Dir gives access to the files below one directory and rejects paths that lead outside
 // it. Its methods are a subset of those of *os.Root, which implements Dir.

@@ -33,7 +33,7 @@ func moved(t *testing.T, names ...string) Dir {
 }
 
 func TestDir_FollowsLinksOfTwoLevels(t *testing.T) {
-	for _, links := range []string{"", "a", "a/b", "a a/b", "a/file", "a a/file"} {
+	for _, links := range []string{"", "a", "a/b", "a a/b", "a/file", "a a/file", "a/b/c/file", "a/b a/b/c/file"} {
 		t.Run(links, func(t *testing.T) {
 			d := moved(t, strings.Fields(links)...)
 			must(t, d.MkdirAll("a/b", 0o700), d.MkdirAll("a/b/new/deep", 0o700), d.Mkdir("a/b/dir", 0o700),
@@ -58,7 +58,6 @@ func TestDir_RefusesOtherEscapes(t *testing.T) {
 	for _, test := range []struct{ links, name string }{
 		{"a/b/c", "a/b/c/file"},
 		{"a a/b a/b/c", "a/b/c/file"},
-		{"a/b a/b/c/file", "a/b/c/file"},
 		{"a", "a/../target/file"},
 		{"a/b", "a/b/.."},
 		{"", ".."},

@@ -1,14 +1,11 @@
 package confine
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 )
 
 // linkDepth is the number of leading path elements that may be symbolic links to
@@ -20,6 +17,7 @@ const linkDepth = 2
 type linked struct {
 	root      *os.Root
 	path      string // absolute path of root
+	depth     int    // linkDepth, or 0 for the result of Sub
 	errEscape error  // the error that os.Root returns for a path that leads outside it
 }
 
@@ -35,7 +33,7 @@ func Open(dir string) (Dir, error) {
 		return nil, err
 	}
 	_, escape := root.Lstat("..") // obtain os.Root's "path escapes" error, which package os doesn't export
-	return &linked{root: root, path: path, errEscape: errors.Unwrap(escape)}, nil
+	return &linked{root: root, path: path, depth: linkDepth, errEscape: errors.Unwrap(escape)}, nil
 }
 
 // get runs op on name within d. If name leads outside d through a symbolic link in its
@@ -45,20 +43,24 @@ func get[T any](d *linked, name string, op func(*os.Root, string) (T, error)) (T
 	if !errors.Is(err, d.errEscape) || !fs.ValidPath(name) {
 		return result, err
 	}
-	link, rest := d.path, name
-	for depth := 0; depth < linkDepth && rest != "" && errors.Is(err, d.errEscape); depth++ {
+	link, rest := "", name
+	for depth := 0; depth < d.depth && rest != "" && errors.Is(err, d.errEscape); depth++ {
 		var element string
 		element, rest, _ = strings.Cut(rest, "/")
 		link = filepath.Join(link, element)
-		info, statErr := os.Lstat(link)
+		info, statErr := os.Lstat(filepath.Join(d.path, link))
 		if statErr != nil || info.Mode().Type() != fs.ModeSymlink {
 			continue
 		}
-		root, within, linkErr := openTarget(link, info, rest)
+		root, within, linkErr := d.openTarget(link, rest)
 		if linkErr != nil {
 			return result, linkErr
 		}
-		result, err = op(root, within)
+		if _, missing := root.Lstat(within); rest == "" && missing != nil {
+			err = d.broken(link, missing)
+		} else {
+			result, err = op(root, within)
+		}
 		root.Close()
 	}
 	if p, ok := errors.AsType[*fs.PathError](err); ok {
@@ -73,37 +75,36 @@ func (d *linked) do(name string, op func(*os.Root, string) error) error {
 	return err
 }
 
-// openTarget resolves a symbolic link. rest is the part of the path that follows the
-// link, and is empty for the link's target itself. openTarget returns an open root and
-// the path to use within it.
-func openTarget(link string, info fs.FileInfo, rest string) (root *os.Root, within string, err error) {
-	target, err := filepath.EvalSymlinks(link)
+// follow is like get, but name may also be a link to a file anywhere. If op writes, root
+// checks the owners of links within the tree too.
+func follow[T any](d *linked, name string, writes bool, op func(*os.Root, string) (T, error)) (result T, err error) {
+	if !writes || os.Geteuid() != 0 {
+		if result, err = get(d, name, op); !errors.Is(err, d.errEscape) && !errors.Is(err, ErrBrokenLink) {
+			return result, err
+		}
+	}
+	at, err := Locate(d, name)
 	if err != nil {
-		// The error is not wrapped, because an unmounted disk must not look like
-		// fs.ErrNotExist.
-		return nil, "", fmt.Errorf("%s is a broken link (%s); mount its disk or correct the link", link, err.Error())
+		return result, err
 	}
-	targetInfo, err := os.Stat(target)
-	if err != nil {
-		return nil, "", err
+	defer at.Close()
+	if !at.IsLink {
+		return get(d, name, op)
 	}
-	// When running as root, don't follow a link that an unprivileged user owns if its
-	// target belongs to someone else. The user could be using the link to gain access
-	// to the target.
-	if os.Geteuid() == 0 && owner(info) != 0 && owner(info) != owner(targetInfo) {
-		return nil, "", fmt.Errorf("%w: the link %s and its target have different owners; if you made the link, run: chown -h root %[2]s",
-			fs.ErrPermission, link)
+	if result, err = op(at.Dir.(*os.Root), at.Name); errors.Is(err, fs.ErrNotExist) {
+		err = d.broken(name, err)
 	}
-	if !targetInfo.IsDir() && rest == "" {
-		target, rest = filepath.Split(target)
-	}
-	root, err = os.OpenRoot(target)
-	return root, cmp.Or(rest, "."), err
+	return result, err
 }
 
-func owner(info fs.FileInfo) uint32 {
-	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-		return stat.Uid
+// Sub opens the directory name in d. Only the files in it may be links to other places.
+func Sub(d Dir, name string) (Dir, error) {
+	root, err := d.OpenRoot(name)
+	if err != nil {
+		return nil, err
 	}
-	return 0
+	if above, ok := d.(*linked); ok {
+		return &linked{root: root, path: filepath.Join(above.path, name), errEscape: above.errEscape}, nil
+	}
+	return root, nil
 }

@@ -13,20 +13,26 @@ func (d *linked) Name() string { return d.root.Name() }
 func (d *linked) Close() error { return d.root.Close() }
 func (d *linked) FS() fs.FS    { return fileSystem{d} }
 
-func (d *linked) Open(name string) (*os.File, error)     { return get(d, name, (*os.Root).Open) }
+func (d *linked) Open(name string) (*os.File, error)     { return follow(d, name, false, (*os.Root).Open) }
 func (d *linked) OpenRoot(name string) (*os.Root, error) { return get(d, name, (*os.Root).OpenRoot) }
-func (d *linked) ReadFile(name string) ([]byte, error)   { return get(d, name, (*os.Root).ReadFile) }
-func (d *linked) Stat(name string) (fs.FileInfo, error)  { return get(d, name, (*os.Root).Stat) }
+func (d *linked) ReadFile(name string) ([]byte, error) {
+	return follow(d, name, false, (*os.Root).ReadFile)
+}
+func (d *linked) Stat(name string) (fs.FileInfo, error) {
+	return follow(d, name, false, (*os.Root).Stat)
+}
 func (d *linked) Lstat(name string) (fs.FileInfo, error) { return get(d, name, (*os.Root).Lstat) }
 func (d *linked) Remove(name string) error               { return d.do(name, (*os.Root).Remove) }
 func (d *linked) RemoveAll(name string) error            { return d.do(name, (*os.Root).RemoveAll) }
 
 func (d *linked) OpenFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
-	return get(d, name, func(r *os.Root, name string) (*os.File, error) { return r.OpenFile(name, flag, perm) })
+	writes := flag&(os.O_WRONLY|os.O_RDWR|os.O_CREATE) != 0
+	return follow(d, name, writes, func(r *os.Root, name string) (*os.File, error) { return r.OpenFile(name, flag, perm) })
 }
 
 func (d *linked) WriteFile(name string, data []byte, perm fs.FileMode) error {
-	return d.do(name, func(r *os.Root, name string) error { return r.WriteFile(name, data, perm) })
+	_, err := follow(d, name, true, func(r *os.Root, name string) (any, error) { return nil, r.WriteFile(name, data, perm) })
+	return err
 }
 
 func (d *linked) Mkdir(name string, perm fs.FileMode) error {
@@ -75,9 +81,9 @@ func (d *linked) Rename(from, to string) error {
 type fileSystem struct{ dir *linked }
 
 func (f fileSystem) Open(name string) (fs.File, error) {
-	return get(f.dir, name, func(r *os.Root, name string) (fs.File, error) { return r.FS().Open(name) })
+	return follow(f.dir, name, false, func(r *os.Root, name string) (fs.File, error) { return r.FS().Open(name) })
 }
 
 func (f fileSystem) Stat(name string) (fs.FileInfo, error) {
-	return get(f.dir, name, func(r *os.Root, name string) (fs.FileInfo, error) { return fs.Stat(r.FS(), name) })
+	return follow(f.dir, name, false, func(r *os.Root, name string) (fs.FileInfo, error) { return fs.Stat(r.FS(), name) })
 }

@@ -62,7 +62,7 @@ type fileSet struct {
 }
 
 func statFiles(path string) *fileSet {
-	target := followLink(path)
+	target := FollowLink(path)
 	var s fileSet
 	for i, name := range []string{path, target + "-wal", target + "-shm"} {
 		s.states[i] = fileState{path: name}.stat()
@@ -76,8 +76,8 @@ func (s *fileSet) close() {
 	}
 }
 
-// followLink returns the target of path if it is a symbolic link, else path.
-func followLink(path string) string {
+// FollowLink returns the target of path if it is a symbolic link, else path.
+func FollowLink(path string) string {
 	if info, err := os.Lstat(path); err == nil && info.Mode()&fs.ModeSymlink != 0 {
 		if target, err := filepath.EvalSymlinks(path); err == nil {
 			return target

@@ -187,7 +187,7 @@ func (db *DB) repair(p *protector, c *Conn) (*Conn, error) {
 	files := p.files.Load()
 	first := slices.IndexFunc(changes[:], func(h tampering) bool { return h != intact })
 	event := fmt.Sprintf("The database file %s was %s while in use", files.states[first].path, changes[first])
-	r := rebuild{db: db, p: p, changes: changes, path: followLink(db.o.Path), lossy: p.lossy}
+	r := rebuild{db: db, p: p, changes: changes, path: FollowLink(db.o.Path), lossy: p.lossy}
 	fresh, err := r.run(context.Background(), c)
 	if err != nil {
 		const remedy = "Don't stop the node: it holds the only copy. Make the directory writable and free some space; the node retries automatically."

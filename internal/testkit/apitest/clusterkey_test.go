@@ -30,3 +30,36 @@ func TestClusterKey_IsShownOnlyToThoseWhoMayChangeIt(t *testing.T) {
 		}
 	}
 }
+
+func TestCredentials_AreHiddenFromReadersAndSurviveAnUpload(t *testing.T) {
+	master := apitest.Start(t, apitest.Options{Alone: true}).Master()
+	admin, reader := master.Admin(), master.Client()
+	admin.Must("POST", "/security/users", `{"username": "reader", "password": "Reader-1234"}`)
+	admin.Must("POST", "/security/users/100/roles?role_ids=2", "") // readonly
+	reader.Login("reader", "Reader-1234")
+	const shared = "<agent_config><localfile><command>curl https://a:sesame@example.com</command></localfile><github><api_token>sesame</api_token></github></agent_config>"
+	conf := master.Read("etc/ossec.conf") + "<ossec_config><integration><name>slack</name><hook_url>https://example.com/sesame</hook_url></integration></ossec_config>"
+	master.Write("etc/ossec.conf", conf)
+	master.Write("etc/shared/default/agent.conf", shared)
+	for _, target := range []string{
+		"/manager/configuration", "/manager/configuration?raw=true", "/manager/configuration?section=integration&field=hook_url",
+		"/groups/default/configuration", "/groups/default/files/agent.conf/xml", "/groups/default/files/agent.conf/json",
+	} {
+		if got := admin.Get(target); !strings.Contains(string(got.Body), "sesame") {
+			t.Errorf("%s: the administrator gets %s", target, got.Body)
+		}
+		if got := reader.Get(target); strings.Contains(string(got.Body), "sesame") || !strings.Contains(string(got.Body), "***") {
+			t.Errorf("%s: the reader gets %s", target, got.Body)
+		}
+	}
+	for target, source := range map[string]string{
+		"/manager/configuration": "/manager/configuration?raw=true", "/groups/default/configuration": "/groups/default/files/agent.conf/xml",
+	} {
+		upload := admin.NewRequest("PUT", target, string(reader.Get(source).Body)+"\n")
+		upload.Header.Set("Content-Type", map[bool]string{true: "application/xml", false: "application/octet-stream"}[strings.Contains(target, "groups")])
+		t.Logf("%s: %s", target, admin.Send(upload).Body)
+	}
+	if got := master.Read("etc/ossec.conf") + master.Read("etc/shared/default/agent.conf"); got != conf+"\n"+shared+"\n" {
+		t.Errorf("stored %s", got)
+	}
+}

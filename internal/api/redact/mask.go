@@ -1,0 +1,168 @@
+// Package redact hides the credentials in ossec.conf and agent.conf, and puts them back
+// into an uploaded text (docs/protocol/node-functions.md#secrets). It doesn't need
+// well-formed XML, because broken files and comments hold credentials too.
+package redact
+
+import (
+	"bytes"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strings"
+
+	"testudo/internal/platform/jsontext"
+)
+
+// Mask replaces a credential.
+const Mask = "***"
+
+// secretName matches the options whose whole value is a credential, or may hold one.
+var secretName = regexp.MustCompile(`^(?:hook_url|options|arguments|secret_value|authd\.pass|(?:api|access|secret|application|account|shared)_key|` +
+	`(?:\w+_)?(?:password|secret|token))$`)
+
+var clusterKey = regexp.MustCompile(`^[0-9A-Za-z]{32}$`)
+
+// isSecret reports whether the value of an option is a credential. Only the value tells the
+// cluster's <key> from the path of a TLS key.
+func isSecret(name, value string) bool {
+	if name == "key" {
+		return value == Mask || clusterKey.MatchString(value)
+	}
+	return name != "use_password" && secretName.MatchString(name)
+}
+
+// inline matches credentials inside other text, such as a URL, a command or a line of a log.
+// The one group is the credential. A pattern runs only on text that has one of its words.
+var inline = []struct {
+	words   string
+	pattern *regexp.Regexp
+}{
+	{"://", regexp.MustCompile(`://[^\s/:@]*:([^\s/]+)@`)},
+	{"password= passwd= secret= token= key= sig=",
+		regexp.MustCompile(`(?i)(?:password|passwd|secret|token|(?:api|access|secret)[_-]?key|[?&;]sig)=("[^"\n]+"|'[^'\n]+'|[^\s&"'<]+)`)},
+	{"--", regexp.MustCompile(`(?i)\s--(?:[\w-]*(?:password|secret|token)|(?:api|access|secret|account)[_-]?key) +("[^"\n]+"|'[^'\n]+'|[^\s<-][^\s<]*)`)},
+	{"authorization: key:", regexp.MustCompile(`(?i)(?:authorization: *\w+ +|api-?key: *)([^\s"'<]+)`)}, //nolint:misspell // the header's name
+	{"curl", regexp.MustCompile(`\bcurl\b[^\n]*?\s(?:-u|--user) *["']?[^\s:]+:([^\s"'<]+)`)},
+	{"hook", regexp.MustCompile(`https://(?:hooks\.slack\.com|discord\.com/api/webhooks|[\w.-]+\.webhook\.office\.com)/([^\s"'<]+)`)},
+	{"chosen", regexp.MustCompile(`Random password chosen for agent authentication: *([^\s"]+)`)},
+}
+
+// Text masks the credentials that can be recognised in plain text.
+func Text(text string) string {
+	lower := strings.ToLower(text)
+	for _, kind := range inline {
+		for word := range strings.SplitSeq(kind.words, " ") {
+			if strings.Contains(lower, word) {
+				text = maskGroup(kind.pattern, text)
+				break
+			}
+		}
+	}
+	return text
+}
+
+func maskGroup(pattern *regexp.Regexp, text string) string {
+	var masked strings.Builder
+	done := 0
+	for _, at := range pattern.FindAllStringSubmatchIndex(text, -1) {
+		masked.WriteString(text[done:at[2]] + Mask)
+		done = at[3]
+	}
+	return masked.String() + text[done:]
+}
+
+// XML masks the credentials in a configuration, or in any other text.
+func XML(text string) string {
+	if strings.Contains(text, "\x00") { // UTF-16, which a reader could decode
+		narrow := strings.ReplaceAll(text, "\x00", "")
+		if masked := XML(narrow); masked != narrow {
+			return masked
+		}
+		return text
+	}
+	var masked strings.Builder
+	for _, t := range split(text) {
+		masked.WriteString(t.masked())
+	}
+	return masked.String()
+}
+
+// Lines is like XML, but keeps each line at its number.
+func Lines(text string) []string {
+	var masked strings.Builder
+	for _, t := range split(strings.ReplaceAll(text, "\x00", "")) {
+		shown := t.masked()
+		masked.WriteString(shown + strings.Repeat("\n", strings.Count(t.text, "\n")-strings.Count(shown, "\n")))
+	}
+	return slices.Collect(strings.Lines(masked.String()))
+}
+
+// minQuoted is the length from which Quoted looks for a credential. Shorter ones are likely
+// to be ordinary words too.
+const minQuoted = 8
+
+// Quoted returns a function that masks a message, such as an error or a line of a log. It
+// also finds the credentials of the configuration conf, and the others, by their value.
+func Quoted(conf string, others ...string) func(message string) string {
+	for _, t := range split(conf) {
+		if t.kind == secretToken {
+			others = append(others, t.text)
+		}
+	}
+	slices.SortFunc(others, func(a, b string) int { return len(b) - len(a) })
+	var pairs []string
+	for _, secret := range others {
+		if len(secret) >= minQuoted {
+			pairs = append(pairs, secret, Mask)
+		}
+	}
+	known := strings.NewReplacer(pairs...)
+	return func(message string) string { return XML(known.Replace(message)) }
+}
+
+// JSON masks the credentials in a JSON text: all strings below a member with the name of a
+// secret option, and in other strings those that XML finds. It keeps all other bytes.
+func JSON(data []byte) []byte {
+	masked := make([]byte, 0, len(data))
+	names := []string{""} // for each open object or array, the member that is being read
+	for len(data) > 0 {
+		n := 1
+		switch last := len(names) - 1; data[0] {
+		case '{', '[':
+			names = append(names, "")
+		case '}', ']':
+			names = names[:max(last, 1)]
+		case '"':
+			for n < len(data) && data[n] != '"' {
+				if n++; data[n-1] == '\\' {
+					n++
+				}
+			}
+			n = min(n+1, len(data))
+			var text string
+			if json.Unmarshal(data[:n], &text) != nil {
+				break
+			}
+			if bytes.HasPrefix(bytes.TrimLeft(data[n:], " \t\r\n"), []byte(":")) {
+				names[last] = text
+			} else if hidden := maskMember(names, text); hidden != text {
+				quoted, _ := jsontext.Marshal(hidden) // a string can always be encoded
+				masked, data = append(masked, quoted...), data[n:]
+				continue
+			}
+		}
+		masked, data = append(masked, data[:n]...), data[n:]
+	}
+	return masked
+}
+
+// secretDepth is how far a value can lie below its option: in a list of objects.
+const secretDepth = 3
+
+func maskMember(names []string, text string) string {
+	near := names[max(len(names)-secretDepth, 0):]
+	if text != "" && slices.ContainsFunc(near, func(name string) bool { return isSecret(name, strings.TrimSpace(text)) }) {
+		return Mask
+	}
+	return XML(text)
+}

@@ -1,0 +1,276 @@
+package redact
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// harmless lists the options that don't decide where the credentials beside them are sent.
+var harmless = strings.Fields(`
+	level rule_id group event_location alert_format max_log timeout retries frequency state alias
+	disabled enabled interval run_on_start day wday time only_future_events only_logs_after remove_from_bucket
+	regions path path_suffix discard_regex tag request container time_delay curl_max_size
+	haproxy_backend haproxy_resolver excluded_nodes agent_chunk_size agent_reconnection_time
+	agent_reconnection_stability_time imbalance_tolerance remove_disconnected_node_after`)
+
+// Limits of the structure that Restore follows.
+const (
+	maxDepth     = 64
+	sectionDepth = 2 // a section lies in a root element
+)
+
+// element is an element or a comment, as far as a lenient reading can tell.
+type element struct {
+	name, tag string
+	parent    *element
+	depth     int  // without comments
+	commented bool // is a comment or lies in one
+	text      strings.Builder
+	children  []*element
+	isOdd     bool // has text that another parser could take for markup
+	values    []*value
+}
+
+// value is a token whose masked text has a Mask. It belongs to an entry, such as an
+// <integration>, an <api_auth> or a <bucket>.
+type value struct {
+	index        int // among the tokens
+	line         int
+	option       string
+	text, masked string
+	commented    bool
+	isCredential bool // false if the asterisks may be ordinary text
+}
+
+// HasMask reports whether a text has a Mask in the place of a credential.
+func HasMask(text string) bool {
+	return strings.Contains(text, Mask) && slices.ContainsFunc(split(text), token.isMask)
+}
+
+func (t token) isMask() bool {
+	if t.kind == secretToken {
+		return t.text == Mask
+	}
+	const probe = "x*x" // a credential for every pattern
+	probed := strings.ReplaceAll(t.text, Mask, probe)
+	return strings.Contains(t.text, Mask) && strings.Count(Text(probed), probe) < strings.Count(probed, probe)
+}
+
+// Restore replaces each Mask in an uploaded configuration by the credential that it hides in
+// the stored one. hide masks further secrets, as it did when the user read the text.
+//
+// A credential returns only into an entry with the same options, apart from harmless ones.
+// If there is no such entry, or several could be meant, the error names the line.
+func Restore(uploaded, stored string, hide func(string) string) (string, error) {
+	if !strings.Contains(uploaded, Mask) {
+		return uploaded, nil
+	}
+	tokens := split(uploaded)
+	sent := entriesOf(tokens, func(t token) string { return t.text })
+	kept := entriesOf(split(stored), func(t token) string { return hide(t.masked()) })
+	for _, e := range kept {
+		if e.name == "cluster" && e.depth != sectionDepth { // the upload may mend a stored file with a missing tag
+			e.parent = new(element).add("ossec_config", "<ossec_config>")
+		}
+	}
+	sentBy, keptBy := index(sent), index(kept)
+	for _, e := range sent {
+		var own []*value
+		if origin := originOf(e, sentBy, keptBy); origin != nil {
+			own = origin.values
+		}
+		sentValues, keptValues := byOption(e.values), byOption(own)
+		for _, v := range e.values {
+			key := valueKey{v.option, v.masked, v.commented}
+			same, candidates := sentValues[key], keptValues[key]
+			if key.commented = !key.commented; len(candidates) == 0 && v.isCredential && len(sentValues[key]) == 0 {
+				candidates = keptValues[key] // the user has added or removed a comment around it
+			}
+			if len(candidates) == len(same) {
+				tokens[v.index].text = strings.Replace(v.text, v.masked, strings.TrimSpace(candidates[slices.Index(same, v)].text), 1)
+			} else if v.isCredential {
+				return "", fmt.Errorf("line %d: write the credential instead of %s in <%.64s>; its entry is new, has a changed destination, or can't be told from another",
+					v.line, Mask, v.option)
+			}
+		}
+	}
+	var restored strings.Builder
+	for _, t := range tokens {
+		restored.WriteString(t.text)
+	}
+	return restored.String(), nil
+}
+
+type valueKey struct {
+	option, masked string
+	commented      bool
+}
+
+func byOption(values []*value) map[valueKey][]*value {
+	found := map[valueKey][]*value{}
+	for _, v := range values {
+		key := valueKey{v.option, v.masked, v.commented}
+		found[key] = append(found[key], v)
+	}
+	return found
+}
+
+// entriesOf returns the entries that have masked values. mask gives a token's text as a
+// reader sees it.
+func entriesOf(tokens []token, mask func(token) string) (entries []*element) {
+	document := new(element)
+	at, line := document, 1
+	for i, t := range tokens {
+		masked := mask(t)
+		switch {
+		case t.kind == endToken && at.closedBy(t.name) != nil:
+			at = at.closedBy(t.name).parent
+		case (t.kind == startToken || t.kind == emptyToken) && at.depth < maxDepth && (t.name != comment || !at.commented):
+			if child := at.add(t.name, masked); t.kind == startToken {
+				at = child
+			}
+		case t.kind == secretToken:
+			at.text.WriteString(masked)
+		default:
+			at.addText(masked)
+		}
+		if strings.Contains(masked, Mask) {
+			entry := at.entry(document)
+			if len(entry.values) == 0 {
+				entries = append(entries, entry)
+			}
+			entry.values = append(entry.values, &value{i, line, at.name, t.text, strings.TrimSpace(masked), at.commented, t.isMask()})
+		}
+		line += strings.Count(t.text, "\n")
+	}
+	return entries
+}
+
+func (e *element) add(name, tag string) *element {
+	child := &element{name: name, tag: tag, parent: e, depth: e.depth, commented: e.commented || name == comment}
+	if name != comment {
+		child.depth++
+	}
+	e.children = append(e.children, child)
+	return child
+}
+
+func (e *element) addText(text string) {
+	isOdd := !e.commented && (strings.Contains(text, "<") || strings.HasSuffix(text, `\`)) || strings.Contains(text, "!>") ||
+		e.name == comment && e.text.Len() == 0 && strings.HasPrefix(strings.TrimPrefix(text, "-"), ">")
+	for above := e; isOdd && above != nil; above = above.parent {
+		above.isOdd = true
+	}
+	e.text.WriteString(text)
+}
+
+// closedBy returns the open element that an end tag closes, or nil. A tag in a comment
+// closes nothing outside it.
+func (e *element) closedBy(name string) *element {
+	for ; e.parent != nil; e = e.parent {
+		if e.name == name {
+			return e
+		} else if e.name == comment {
+			break
+		}
+	}
+	return nil
+}
+
+// entry returns the entry to which the text of e belongs. Outside sections that is the
+// document.
+func (e *element) entry(document *element) *element {
+	if e.parent != nil {
+		e = e.parent
+	}
+	if e.name == comment {
+		e = e.parent
+	}
+	if e.depth < sectionDepth {
+		return document
+	}
+	return e
+}
+
+// likeness identifies the entries that are alike in one of four ways: see likenesses.
+type likeness struct {
+	way    int
+	digest [sha256.Size]byte
+}
+
+// likenesses returns the keys of an entry, from the strictest. The first two cover all
+// options, and the last two only the destination. The first of each pair also tells a
+// commented entry from one in force.
+func (e *element) likenesses() (keys [4]likeness) {
+	path := ""
+	for above := e; above != nil; above = above.parent {
+		if above.name != comment {
+			path = above.tag + path
+		}
+	}
+	all, destination := e.describe(false), e.describe(true)
+	if e.parent == nil {
+		all, destination = "", ""
+	} else if e.name == "cluster" { // its key is never sent
+		destination = ""
+	}
+	state := fmt.Sprint(e.commented)
+	for way, text := range []string{state + all, all, state + destination, destination} {
+		keys[way] = likeness{way, sha256.Sum256([]byte(path + text))}
+	}
+	return keys
+}
+
+// describe returns a text that is equal for elements with the same content, whatever their
+// comments, their layout and the order of different options.
+func (e *element) describe(onlyDestination bool) string {
+	if e.parent == nil {
+		return ""
+	}
+	children := slices.DeleteFunc(slices.Clone(e.children), func(c *element) bool {
+		isOther := slices.Contains(harmless, c.name) || isSecret(c.name, Mask) && !slices.Contains([]string{"hook_url", "options", "arguments"}, c.name)
+		return !c.isOdd && (c.name == comment || onlyDestination && isOther)
+	})
+	slices.SortStableFunc(children, func(a, b *element) int { return strings.Compare(a.name, b.name) })
+	digest := sha256.New()
+	fmt.Fprintf(digest, "%q%q", e.tag, strings.TrimSpace(e.text.String()))
+	for _, c := range children {
+		digest.Write([]byte(c.describe(false)))
+	}
+	return string(digest.Sum(nil))
+}
+
+// alike lists the entries of one text by their keys.
+type alike struct {
+	keys    map[*element][4]likeness
+	entries map[likeness][]*element
+}
+
+func index(entries []*element) alike {
+	a := alike{map[*element][4]likeness{}, map[likeness][]*element{}}
+	for _, e := range entries {
+		a.keys[e] = e.likenesses()
+		for _, key := range a.keys[e] {
+			a.entries[key] = append(a.entries[key], e)
+		}
+	}
+	return a
+}
+
+// originOf returns the stored entry that an uploaded one stands for, or nil. Entries that
+// differ only in their credentials keep their order.
+func originOf(e *element, sent, kept alike) *element {
+	for way, key := range sent.keys[e] {
+		same, candidates := sent.entries[key], kept.entries[key]
+		if len(candidates) == 0 {
+			continue
+		}
+		if len(candidates) == len(same) && (way < 2 || len(same) == 1) {
+			return candidates[slices.Index(same, e)]
+		}
+		break
+	}
+	return nil
+}

@@ -1,0 +1,87 @@
+package userdb
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/sqlitedb"
+)
+
+// This file changes the files in Dir. A file that is a link or a mount must stay in its
+// place, so it is copied instead of renamed, and emptied instead of deleted.
+
+// writeFile atomically and durably replaces a file in Dir.
+func (s *Store) writeFile(name string, data []byte, mode fs.FileMode) error {
+	home, err := confine.Open(s.cfg.Home)
+	if err != nil {
+		return err
+	}
+	defer home.Close()
+	if _, err := home.Stat(Dir); err != nil { // Dir is a link that leads out of the home
+		if home, err = confine.Open(s.path(Dir)); err != nil {
+			return err
+		}
+		defer home.Close()
+		name = path.Base(name)
+	}
+	return atomicfile.Write(home, name, data, atomicfile.Options{Mode: mode, UID: s.cfg.UID, GID: s.cfg.GID, Sync: true})
+}
+
+// isElsewhere reports whether a file is a link or a mount.
+func (s *Store) isElsewhere(name string) bool {
+	dir, err := confine.Open(s.path(Dir))
+	if err != nil {
+		return false
+	}
+	defer dir.Close()
+	at, err := confine.Locate(dir, path.Base(name))
+	defer at.Close()
+	return err != nil || at.IsElsewhere()
+}
+
+func (s *Store) isMissing(name string) bool {
+	if _, err := os.Lstat(s.path(name)); errors.Is(err, fs.ErrNotExist) {
+		return true
+	}
+	info, err := os.Stat(s.path(name))
+	return err == nil && info.Size() == 0 && s.isElsewhere(name)
+}
+
+func (s *Store) remove(name string) error {
+	switch {
+	case s.isMissing(name):
+		return nil
+	case s.isElsewhere(name):
+		return s.writeFile(name, nil, 0)
+	}
+	return os.Remove(s.path(name))
+}
+
+// setAside keeps a file under its name with replacedSuffix. The caller then writes or
+// removes it.
+func (s *Store) setAside(name string, mode fs.FileMode) error {
+	if !s.isElsewhere(name) {
+		return sqlitedb.Rename(s.path(name), s.path(name+replacedSuffix))
+	}
+	if err := s.copyFile(name, name+replacedSuffix, mode); !errors.Is(err, confine.ErrBrokenLink) {
+		return err
+	}
+	return nil
+}
+
+func (s *Store) copyFile(from, to string, mode fs.FileMode) error {
+	dir, err := confine.Open(s.path(Dir))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	data, err := dir.ReadFile(path.Base(from))
+	if err != nil {
+		return err
+	}
+	return s.writeFile(to, data, mode)
+}

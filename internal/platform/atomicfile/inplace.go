@@ -1,0 +1,193 @@
+package atomicfile
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"syscall"
+	"time"
+
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/openfile"
+)
+
+// A journal holds the old and the new content of a file while that is overwritten in place.
+// It is journalHeader with the file's name and the old size, followed by both contents.
+const (
+	journalDir    = "queue/db"
+	journalPrefix = "testudo-rewrite-"
+	journalHeader = "testudo-rewrite 1 %q %d\n"
+)
+
+// Limits of waiting for the lock on a file that is overwritten in place.
+const (
+	lockTimeout = 10 * time.Second
+	lockRetry   = 2 * time.Millisecond
+)
+
+// journalsIn returns the directory for journals. It is the top if root isn't a home.
+func journalsIn(root confine.Dir) string {
+	if _, err := root.Stat(journalDir); err != nil {
+		return "."
+	}
+	return journalDir
+}
+
+// overwrite replaces the content of the file at a place where renaming is impossible. It
+// first saves a journal, from which Recover completes the write after a crash.
+func overwrite(root confine.Dir, name string, at confine.Place, data []byte) error {
+	file, info, old, err := openLocked(at)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	journal := path.Join(journalsIn(root), fmt.Sprintf("%s%.8x", journalPrefix, sha256.Sum256([]byte(name))))
+	content := io.MultiReader(bytes.NewReader(fmt.Appendf(nil, journalHeader, name, len(old))), bytes.NewReader(old), bytes.NewReader(data))
+	// The journal gets the file's owner, so that the node can read one that root has left.
+	o := Options{Mode: info.Mode()&0o040 | 0o600, UID: Keep, GID: Keep, Sync: true}
+	if _, err := replace(confine.Place{Dir: root, Name: journal}, content, info, o); err != nil {
+		return fmt.Errorf("save a copy in %s first: %w", path.Dir(journal), err)
+	}
+	if err = setContent(file, data); err != nil && setContent(file, old) != nil {
+		return err // keep the journal: it has the only whole copy
+	}
+	return errors.Join(err, removeJournal(root, journal))
+}
+
+// openLocked opens a regular file for overwriting, locks it and reads it.
+func openLocked(at confine.Place) (file *os.File, info fs.FileInfo, content []byte, err error) {
+	file, _, err = openfile.Regular(func(name string, _ int, _ fs.FileMode) (*os.File, error) {
+		return at.Dir.OpenFile(name, os.O_RDWR|syscall.O_NONBLOCK, 0)
+	}, at.Name)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	lock(file, syscall.LOCK_EX)
+	if info, err = file.Stat(); err == nil {
+		content, err = io.ReadAll(file)
+	}
+	if err != nil {
+		file.Close()
+		return nil, nil, nil, err
+	}
+	return file, info, content, nil
+}
+
+// Hold waits until Write isn't overwriting the open file in place, and delays such a write
+// until the file is closed. Readers call it if a mix of two versions would do harm.
+func Hold(file *os.File) { lock(file, syscall.LOCK_SH) }
+
+// lock locks a file until it is closed. It goes on without the lock if the file system has
+// none, or if another program keeps it for lockTimeout.
+func lock(file *os.File, how int) {
+	for began := time.Now(); time.Since(began) < lockTimeout; time.Sleep(lockRetry) {
+		if !errors.Is(syscall.Flock(int(file.Fd()), how|syscall.LOCK_NB), syscall.EWOULDBLOCK) {
+			return
+		}
+	}
+}
+
+// setContent doesn't empty the file first, because readers would take that for a loss.
+func setContent(file *os.File, data []byte) error {
+	if _, err := file.WriteAt(data, 0); err != nil {
+		return err
+	}
+	return errors.Join(file.Truncate(int64(len(data))), file.Sync())
+}
+
+func removeJournal(root confine.Dir, journal string) error {
+	if err := root.Remove(journal); err != nil {
+		return err
+	}
+	return syncDirectory(root, path.Dir(journal))
+}
+
+// Recover completes the writes in place that a crash has interrupted in the home dir, and
+// returns a sentence about each. A file that was edited after the crash stays as it is.
+// Recover may run beside a writer.
+func Recover(dir string) (notes []string, err error) {
+	root, err := confine.Open(dir)
+	if err != nil {
+		return nil, nil //nolint:nilerr // the caller reports a missing home
+	}
+	defer root.Close()
+	journals, _ := fs.Glob(root.FS(), path.Join(journalsIn(root), journalPrefix+"????????????????")) // the pattern is valid
+	for _, journal := range journals {
+		note, err := recoverFrom(root, journal)
+		if err != nil {
+			return notes, fmt.Errorf("complete an interrupted write: %w; repair the file from its copies in %s, and delete that", err, path.Join(dir, journal))
+		}
+		if note != "" {
+			notes = append(notes, note)
+		}
+	}
+	return notes, nil
+}
+
+func recoverFrom(root confine.Dir, journal string) (note string, err error) {
+	saved, savedInfo, err := openfile.Regular(root.OpenFile, journal)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil // a running writer has finished
+	} else if err != nil {
+		return "", err
+	}
+	defer saved.Close()
+	var name string
+	var size int
+	if _, err := fmt.Fscanf(saved, journalHeader, &name, &size); err != nil {
+		return "", fmt.Errorf("unknown format: %w", err)
+	}
+	both, err := io.ReadAll(saved)
+	if err != nil || size < 0 || size > len(both) {
+		return "", errors.Join(err, io.ErrUnexpectedEOF)
+	}
+	at, err := confine.Locate(root, name)
+	if err != nil {
+		return "", err
+	}
+	defer at.Close()
+	file, info, now, err := openLocked(at)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	switch old, data := both[:size], both[size:]; {
+	case !openfile.HasName(saved, path.Join(root.Name(), journal)):
+		return "", nil // a running writer has finished
+	case bytes.Equal(now, old) || bytes.Equal(now, data):
+	case !isMix(now, old, data):
+		note = fmt.Sprintf("A crash interrupted a write of %q, and the file has changed since. Check it; both earlier versions are in %s.kept.", name, journal)
+		return note, root.Rename(journal, journal+".kept")
+	case os.Geteuid() == 0 && !mayWrite(savedInfo, info):
+		return "", fmt.Errorf("%w: the owner of the copy may not write %q", fs.ErrPermission, name)
+	default:
+		if err := setContent(file, data); err != nil {
+			return "", err
+		}
+		note = fmt.Sprintf("A crash interrupted a write of %q; completed it.", name)
+	}
+	return note, removeJournal(root, journal)
+}
+
+// isMix reports whether an interrupted setContent can have left now. After a power failure
+// any block may be old, new or zero.
+func isMix(now, old, data []byte) bool {
+	for i, b := range now {
+		if b != 0 && (i >= len(old) || b != old[i]) && (i >= len(data) || b != data[i]) {
+			return false
+		}
+	}
+	return len(now) >= min(len(old), len(data))
+}
+
+// mayWrite reports whether the owner of a journal could write the file without root's help.
+func mayWrite(journal, file fs.FileInfo) bool {
+	j, f := journal.Sys().(*syscall.Stat_t), file.Sys().(*syscall.Stat_t)
+	return journal.Mode()&0o022 == 0 &&
+		(j.Uid == 0 || j.Uid == f.Uid || j.Gid == f.Gid && file.Mode()&0o020 != 0 || file.Mode()&0o002 != 0)
+}

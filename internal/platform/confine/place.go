@@ -1,0 +1,153 @@
+package confine
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// maxLinks limits the links in one path, as the kernel does.
+const maxLinks = 40
+
+// Place is where a file really is. The file need not exist.
+type Place struct {
+	Dir    Dir
+	Name   string // relative to Dir
+	IsLink bool   // a link has led here
+}
+
+// Locate returns the place of the file name in d. It follows a link to a regular file, or
+// to a missing file in an existing directory. It follows no link in a bare *os.Root. The
+// caller must close the Place.
+func Locate(d Dir, name string) (Place, error) {
+	itself := Place{Dir: d, Name: name}
+	home, follows := d.(*linked)
+	if !follows || !fs.ValidPath(name) {
+		return itself, nil
+	}
+	if info, err := d.Lstat(name); err != nil || info.Mode().Type() != fs.ModeSymlink {
+		return itself, nil //nolint:nilerr // the caller's own operation reports the error
+	}
+	if info, err := os.Stat(filepath.Join(home.path, name)); err == nil && !info.Mode().IsRegular() {
+		return itself, nil
+	}
+	root, within, err := home.openTarget(name, "")
+	return Place{Dir: root, Name: within, IsLink: err == nil}, err
+}
+
+// Path returns the absolute path of the file, without links in its directories.
+func (p Place) Path() string {
+	path := filepath.Join(p.Dir.Name(), p.Name)
+	if d, ok := p.Dir.(*linked); ok {
+		path = filepath.Join(d.path, p.Name)
+	}
+	if dir, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
+		return filepath.Join(dir, filepath.Base(path))
+	}
+	return path
+}
+
+// Close releases the directory that a link has led to.
+func (p Place) Close() {
+	if p.IsLink {
+		p.Dir.Close()
+	}
+}
+
+// openTarget resolves the symbolic link name. rest is the part of the path that follows
+// the link, and is empty for the link's target itself. openTarget returns an open root and
+// the path to use within it. Only a target in an existing directory may be missing.
+func (d *linked) openTarget(name, rest string) (root *os.Root, within string, err error) {
+	target, owners, err := resolve(d.path, name)
+	if err != nil {
+		return nil, "", d.broken(name, err)
+	}
+	dir, base := target, "."
+	if info, err := os.Stat(target); rest == "" && (err != nil || !info.IsDir()) {
+		dir, base = filepath.Split(target)
+		rest = base
+	} else if rest == "" {
+		rest = "."
+	}
+	if root, err = os.OpenRoot(dir + "/."); errors.Is(err, fs.ErrNotExist) {
+		return nil, "", d.broken(name, err)
+	} else if err != nil {
+		return nil, "", err
+	}
+	// Ask the open directory, so that nobody can swap the target after the check.
+	info, err := root.Lstat(base)
+	if errors.Is(err, fs.ErrNotExist) {
+		info, err = root.Lstat(".")
+	}
+	if err == nil {
+		err = checkOwners(owners, info)
+	}
+	if err != nil {
+		root.Close()
+		return nil, "", err
+	}
+	return root, rest, nil
+}
+
+// broken returns the error for a link without a target. It doesn't wrap the cause, because
+// an unmounted disk must not look like fs.ErrNotExist.
+func (d *linked) broken(name string, cause error) error {
+	return fmt.Errorf("%s is a %w (%s); mount its disk or correct the link", filepath.Join(d.path, name), ErrBrokenLink, cause.Error())
+}
+
+// checkOwners keeps root from following a link that an unprivileged user owns if the target
+// belongs to someone else. The user could be using the link to gain access to the target.
+func checkOwners(links map[string]uint32, target fs.FileInfo) error {
+	for link, uid := range links {
+		if os.Geteuid() == 0 && uid != 0 && uid != owner(target) {
+			return fmt.Errorf("%w: the link %s and its target have different owners; if you made the link, run: chown -h root %[2]s",
+				fs.ErrPermission, link)
+		}
+	}
+	return nil
+}
+
+// resolve returns the path of name below dir without any links, and the owner of each link
+// on the way. The last element may be missing.
+func resolve(dir, name string) (path string, owners map[string]uint32, err error) {
+	if path, err = filepath.EvalSymlinks(dir); err != nil {
+		return "", nil, err
+	}
+	owners = map[string]uint32{}
+	for left, links := strings.Split(name, "/"), 0; len(left) > 0; {
+		next := filepath.Join(path, left[0])
+		left = left[1:]
+		info, err := os.Lstat(next)
+		if err != nil && (len(left) > 0 || !errors.Is(err, fs.ErrNotExist)) {
+			return "", nil, err
+		}
+		if err != nil || info.Mode().Type() != fs.ModeSymlink {
+			path = next
+			continue
+		}
+		target, err := os.Readlink(next)
+		if err != nil {
+			return "", nil, err
+		}
+		if links++; links > maxLinks {
+			return "", nil, syscall.ELOOP
+		}
+		if filepath.IsAbs(target) {
+			path = "/"
+		}
+		owners[next], left = owner(info), slices.Concat(strings.Split(target, "/"), left)
+	}
+	return path, owners, nil
+}
+
+func owner(info fs.FileInfo) uint32 {
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+		return stat.Uid
+	}
+	return 0
+}
