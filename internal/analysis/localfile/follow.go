@@ -101,6 +101,8 @@ func (f *follower) round(now time.Time) (more bool) {
 
 // poll reads the new lines of one file, and reports whether there are more.
 func (f *follower) poll(t *tail) (more bool) {
+	saved := t.Saved
+	defer func() { f.isDirty = f.isDirty || t.Saved != saved }()
 	info, err := f.stat(t)
 	if err == nil && !t.isDone && (info.Size() != t.size || !info.ModTime().Equal(t.Modified)) {
 		more, err = f.drain(t, info)
@@ -120,8 +122,8 @@ func (f *follower) poll(t *tail) (more bool) {
 	case !t.Rotated:
 		t.Seen = f.now
 	}
-	if !more && t.sendWaiting(f.s, f.now) {
-		f.isDirty = true
+	if !more {
+		t.sendWaiting(f.s, f.now)
 	}
 	return more
 }
@@ -142,7 +144,7 @@ func (f *follower) drain(t *tail, info fs.FileInfo) (more bool, err error) {
 	for i := 0; i < readsPerRound && more && err == nil; i++ {
 		more, err = t.read(f.s, f.buffer)
 	}
-	if f.isDirty = true; err != nil {
+	if err != nil {
 		return false, err
 	}
 	if t.active, t.Modified = time.Now(), info.ModTime(); !more {

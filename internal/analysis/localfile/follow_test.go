@@ -143,6 +143,23 @@ func TestRotation_SeveralTimesWhileDown(t *testing.T) {
 	}
 }
 
+func TestCopy_WhileLinesArrive(t *testing.T) {
+	for _, location := range []string{"a.log", "a.log*"} {
+		for copied, unread := range map[string][]string{"e\n": nil, "e\ntwo\nthree\n": {"three"}} {
+			r := following(t, location)
+			r.write("a.log.1", "old\non")
+			r.expect()
+			r.write("a.log.1", copied)
+			r.write("a.log", "two\n")
+			r.expect("1:a.log:two")
+			r.must(os.Truncate(r.path("a.log"), 0))
+			r.write("a.log", "new\n")
+			r.expectLines(append(unread, "new")...)
+			r.expect()
+		}
+	}
+}
+
 func TestTruncation_WithoutCopy(t *testing.T) {
 	r := following(t, "a.log")
 	r.write("a.log", "half")

@@ -1,6 +1,7 @@
 package localfile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,27 +77,28 @@ func (j *journal) run(ctx context.Context, s *sender) {
 			}
 		}
 	})
-	for s.err == nil {
+	for {
 		obstacles := journalObstacles()
-		// Some releases of journalctl follow only the current boot, so catch up first.
-		var err error
 		if len(obstacles) == 0 {
-			err = j.read(ctx, s)
-		}
-		if len(obstacles) == 0 && err == nil {
-			j.reported.update(j.c, "journald-unreadable", nil)
-			err = errors.Join(errors.New("it has ended"), j.read(ctx, s, "--follow"))
+			obstacles = []obstacle{{detail: fmt.Sprintf("Can't read the journal with journalctl: %q.", j.follow(ctx, s)),
+				remedy: "Run journalctl as the node's account to see why. On a machine without a journal, name its log files in <localfile>."}}
 		}
 		if ctx.Err() != nil || s.err != nil {
 			return
 		}
-		if err != nil {
-			obstacles = []obstacle{{detail: fmt.Sprintf("Can't read the journal with journalctl: %q.", err),
-				remedy: "Run journalctl as the node's account to see why. On a machine without a journal, name its log files in <localfile>."}}
-		}
 		j.reported.update(j.c, "journald-unreadable", obstacles)
 		lifecycle.Sleep(ctx, journalRetry)
 	}
+}
+
+// follow sends entries until journalctl ends, and returns why it has.
+func (j *journal) follow(ctx context.Context, s *sender) error {
+	// Some releases of journalctl follow only the current boot, so catch up first.
+	if err := j.read(ctx, s); err != nil {
+		return err
+	}
+	j.reported.update(j.c, "journald-unreadable", nil)
+	return cmp.Or(j.read(ctx, s, "--follow"), errors.New("it has ended"))
 }
 
 // read runs journalctl from the current position, and sends its entries.
@@ -129,10 +131,10 @@ func (j *journal) read(ctx context.Context, s *sender, args ...string) error {
 			}
 		}
 	}, journalProgram, args...)
-	if err != nil || strings.Contains(complaint, "No journal files were") || strings.Contains(complaint, "not seeing messages") {
-		return errors.Join(errors.New(complaint), err)
+	if err != nil && complaint != "" || strings.Contains(complaint, "No journal files were") || strings.Contains(complaint, "not seeing messages") {
+		return errors.New(complaint)
 	}
-	return nil
+	return err
 }
 
 // send passes an entry to the first section whose filters accept it, as a line of syslog.

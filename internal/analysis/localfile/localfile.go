@@ -130,7 +130,7 @@ type flaw struct {
 var (
 	tooLong    = flaw{"too_long", true, "An event is longer than 64 KiB; the rest of it isn't analysed."}
 	splitGroup = flaw{"split", false, "The lines of one event are longer than 64 KiB together, and are analysed as several events."}
-	hasNUL     = flaw{"nul", false, "A log has NUL bytes. They are skipped before a line, and become spaces inside one."}
+	hasNUL     = flaw{"nul", false, "A log has NUL bytes. They are skipped around a line, and become spaces inside one."}
 	notJSON    = flaw{"not_json", false, "A line isn't a JSON object, and is analysed as plain text. Check <log_format>."}
 	unfinished = flaw{"unfinished", false, "A file's last line has no line end. It is analysed as it is, and again if it grows."}
 	isBinary   = flaw{"binary", true, "A file isn't text, and is skipped because of <ignore_binaries>."}

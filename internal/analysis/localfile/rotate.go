@@ -1,6 +1,7 @@
 package localfile
 
 import (
+	"bytes"
 	"compress/gzip"
 	"errors"
 	"fmt"
@@ -38,13 +39,24 @@ func (f *follower) stat(t *tail) (fs.FileInfo, error) {
 func (f *follower) truncated(t *tail) {
 	name, wasRotated := t.Name, t.Rotated
 	f.close(t)
-	f.relocate(t, true)
+	// Lines that arrive between the copy and the truncation take t past the end of the copy.
+	// Then relocate doesn't recognise the copy, but nothing in it is unread.
+	if t.at.Offset > 0 && t.readAt.After(t.Seen) {
+		t.Seen = t.readAt.Add(clockTick)
+	}
+	if f.relocate(t, true) == nil && t.copy.name != "" {
+		if info, err := os.Stat(t.copy.name); err == nil {
+			f.skipToEnd(f.add(t.section, t.Path, found{t.copy.name, info}), info.Size())
+		}
+	}
 	if t.isDone {
 		t.sendWaiting(f.s, f.now)
 	}
 	if info, err := os.Stat(name); err == nil && !wasRotated {
 		f.s.announce("File size reduced (inode remained)", t.Path)
-		f.add(t.section, t.Path, found{name, info})
+		if fresh := f.add(t.section, t.Path, found{name, info}); fresh != nil {
+			fresh.Seen = time.Now().Add(clockTick) // relocate has dealt with all copies so far
+		}
 	}
 }
 
@@ -162,14 +174,30 @@ func (f *follower) adoptMissed(t *tail) {
 	}
 }
 
-// originalOf returns the tail of whose file t's is a rotated copy, or nil.
-func (f *follower) originalOf(t *tail) *tail {
-	for _, other := range f.Files {
-		if other.at.Offset > 0 && !other.at.Unchecked && isRotated(t.Name, other.Name) && f.reopen(t) == nil && other.at.isIn(t.file) {
-			return other
+// isCopy reports whether a new file is the copy that rotates a followed one. That file's
+// tail moves to the copy after the truncation.
+func (f *follower) isCopy(file found) bool {
+	for _, t := range f.Files {
+		if t.isDone || t.at.Offset == 0 || !isRotated(file.name, t.Name) {
+			continue
+		}
+		if bytes.HasPrefix(headOf(t.Name), headOf(file.name)) || f.has(file, t) {
+			t.copy = file
+			return true
 		}
 	}
-	return nil
+	return false
+}
+
+// headOf returns the first bytes of a file.
+func headOf(name string) []byte {
+	file, _, err := openfile.Regular(os.OpenFile, name)
+	if err != nil {
+		return []byte(name) // unlike any other file
+	}
+	defer file.Close()
+	head, _ := io.ReadAll(io.LimitReader(file, sumBytes))
+	return head
 }
 
 // unpack returns file itself, unless gzip has compressed it. Then it closes the file and

@@ -136,7 +136,7 @@ func (f *follower) scan(sections []*section) {
 				if t = f.adopt(s, file); t == nil {
 					continue
 				}
-				if byID[t.ID] = t; earlier != nil && earlier.Rotated && f.s != nil {
+				if byID[t.ID] = t; earlier != nil && f.s != nil {
 					f.s.announce("File rotated (inode changed)", file.name)
 				}
 			case f.s != nil && !named[t] && (t.Rotated || t.Path != file.name || t.section != s):
@@ -170,26 +170,33 @@ func (f *follower) noteHidden(s *section, obstacles []obstacle) {
 	f.Hidden[s.Location], f.isDirty = hidden, f.isDirty || !isKnown || len(hidden) != len(before)
 }
 
-// adopt starts to follow a file that a section names. It returns nil if there are too many.
+// adopt starts to follow a file that a section names. It returns nil for a copy, and if
+// there are too many.
 func (f *follower) adopt(s *section, file found) *tail {
-	t := f.add(s, file.name, found{realName(file.name), file.info})
-	if t == nil {
-		return nil
-	}
 	hidden, isKnown := f.Hidden[s.Location]
 	wasThere := !isKnown || slices.ContainsFunc(hidden, func(path string) bool { return strings.HasPrefix(file.name, path) })
 	isOld := s.Age > 0 && f.now.Sub(file.info.ModTime()) > s.Age
-	if isOld || wasThere && (!s.ReadsPast || f.hasRun) {
-		if size := file.info.Size(); f.reopen(t) == nil {
-			t.seek(size)
-		} else {
-			t.at = position{Offset: size, Unchecked: true}
-		}
-	} else if original := f.originalOf(t); original != nil {
-		t.at = original.Saved
+	stored := found{realName(file.name), file.info}
+	if !wasThere && f.isCopy(stored) {
+		return nil
 	}
-	t.Saved = t.at
+	t := f.add(s, file.name, stored)
+	if isOld || wasThere && (!s.ReadsPast || f.hasRun) {
+		f.skipToEnd(t, file.info.Size())
+	}
 	return t
+}
+
+// skipToEnd moves a new tail, which may be nil, to the end of its file.
+func (f *follower) skipToEnd(t *tail, size int64) {
+	switch {
+	case t == nil:
+	case f.reopen(t) == nil:
+		t.seek(size)
+	default:
+		t.at = position{Offset: size, Unchecked: true}
+		t.Saved = t.at
+	}
 }
 
 // add appends a tail at the start of a file, whose events have path as their location. It

@@ -95,9 +95,9 @@ type sender struct {
 	message []byte
 }
 
-// send submits an event unless it is empty or the section filters it out.
+// send submits an event unless it is blank or the section filters it out.
 func (s *sender) send(from *section, o *outlet, text string) {
-	if s.err != nil || text == "" || !from.accepts(text) {
+	if s.err != nil || strings.TrimSpace(text) == "" || !from.accepts(text) {
 		return
 	}
 	if from.Format == config.FormatJSON && len(text) <= maxMessage {
@@ -140,5 +140,5 @@ func (s *sender) withoutNUL(o *outlet, text string) string {
 		return text
 	}
 	s.c.note(o, hasNUL)
-	return strings.ReplaceAll(text, "\x00", " ")
+	return strings.ReplaceAll(strings.TrimRight(text, "\x00"), "\x00", " ")
 }

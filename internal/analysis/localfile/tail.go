@@ -68,6 +68,8 @@ type tail struct {
 	partial string    // the last line, while it has no line end
 	size    int64     // of the file when it was last read to its end; -1 if it must be read
 	active  time.Time // when the file last changed, by the node's clock
+	readAt  time.Time // when the file was last read
+	copy    found     // a copy that is being made of the file, if the location names that too
 
 	isBacklog bool // the unread part is from before the node's start
 	isPacked  bool // file is an unpacked copy of a compressed file
@@ -159,7 +161,7 @@ func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
 	case t.form == nil || start == 0:
 		t.form = detectForm(t.file)
 	}
-	if t.form.isBinary && t.section.IgnoreBinaries {
+	if t.readAt = time.Now(); t.form.isBinary && t.section.IgnoreBinaries {
 		s.c.note(t.out, isBinary)
 		return false, nil
 	}
@@ -214,9 +216,9 @@ func (t *tail) split(s *sender, text string, isFull bool) (used int) {
 }
 
 // sendWaiting sends the lines that have waited long enough for the rest of their event, or
-// all of them if the tail is done. It reports whether Saved has changed.
-func (t *tail) sendWaiting(s *sender, now time.Time) bool {
-	idle, saved := now.Sub(t.active), t.Saved
+// all of them if the tail is done.
+func (t *tail) sendWaiting(s *sender, now time.Time) {
+	idle := now.Sub(t.active)
 	if limit := t.section.groupTime(); t.group.lines > 0 && (t.isDone || limit > 0 && idle >= limit) {
 		t.sendGroup(s)
 	}
@@ -231,5 +233,4 @@ func (t *tail) sendWaiting(s *sender, now time.Time) bool {
 	if t.group.lines == 0 && s.err == nil {
 		t.Saved = t.at
 	}
-	return t.Saved != saved
 }

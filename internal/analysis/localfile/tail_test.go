@@ -27,11 +27,11 @@ func TestFormats(t *testing.T) {
 		want                        []string
 		flaw                        flaw
 	}{
-		{name: "Windows", format: "syslog", text: "\ufeffa\r\n\r\nb\r\n", want: []string{"a", "b"}},
+		{name: "Windows", format: "syslog", text: "\ufeffa\r\n\r\n \t\r\nb\r\n", want: []string{"a", "b"}},
 		{name: "lone CR", format: "syslog", text: "a\rb\r", want: []string{"a", "b"}},
 		{name: "UTF-16LE", format: "iis", text: utf16(unicode.LittleEndian, "\ufeffa\u0a41\u0100\r\nü\r\n"), want: []string{"a\u0a41\u0100", "ü"}},
 		{name: "UTF-16BE without a mark", format: "syslog", text: utf16(unicode.BigEndian, "abc\nd\n"), want: []string{"abc", "d"}},
-		{name: "NUL", format: "syslog", text: "first line\na\x00b\n", want: []string{"first line", "a b"}, flaw: hasNUL},
+		{name: "NUL", format: "syslog", text: "first line\na\x00b\x00\n", want: []string{"first line", "a b"}, flaw: hasNUL},
 		{name: "overlong", format: "syslog", text: strings.Repeat(x, 20) + "\nb\n", want: []string{cut, "b"}, flaw: tooLong},
 		{name: "no line end", format: "syslog", text: "a\nb", want: []string{"a", "b"}, flaw: unfinished},
 		{name: "binary", format: "syslog", options: "<ignore_binaries>yes</ignore_binaries>", text: "\xff\xd8\xffa\nb\n", flaw: isBinary},
