@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -136,6 +137,12 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
+func cpuTime() time.Duration {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
 // BenchmarkFile measures one line from the file to the call of Submit.
 func BenchmarkFile(b *testing.B) {
 	for format, line := range map[string]string{
@@ -151,7 +158,9 @@ func BenchmarkFile(b *testing.B) {
 			r.must(os.WriteFile(r.path("a.log"), []byte(strings.Repeat(line, b.N)), 0o640))
 			b.ReportAllocs()
 			b.ResetTimer()
+			before := cpuTime()
 			r.read(0)
+			b.ReportMetric(float64(cpuTime()-before)/float64(b.N), "cpu-ns/op")
 			if read := r.c.files.Files[0].at.Offset; read != int64(b.N*len(line)) {
 				b.Fatalf("read %d bytes", read)
 			}
