@@ -24,7 +24,10 @@ func CheckUnused(dir string) error {
 		return err
 	}
 	auth := config.Default(dir).Auth
-	known := map[string]bool{auth.Certificate: true, auth.CertificateKey: true, PasswordPath: true, release.FirstPath: true}
+	known := map[string]bool{
+		auth.Certificate: true, auth.CertificateKey: true, PasswordPath: true, release.FirstPath: true,
+		ExampleDecoders: true, ExampleRules: true,
+	}
 	for _, f := range files {
 		known[f.path] = f.path != config.ConfPath
 	}

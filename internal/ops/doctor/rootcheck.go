@@ -60,6 +60,6 @@ func (x *exam) rootcheck(ctx context.Context) {
 	})
 	if count > 0 {
 		x.warn("Add them to the group default too, or copy its .txt files into their group.",
-			"The groups of %d agents, such as %q, have none of rootcheck's lists, so rootcheck misses known malware there.", count, first)
+			"Rootcheck misses known malware on agents whose groups have none of its lists: %d, such as %q.", count, first)
 	}
 }
