@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"regexp"
 )
 
 // maxCountDigits bounds an octet count, so that a wrong one can't swallow gigabytes.
@@ -70,11 +71,10 @@ func (f *framer) run(deliver func(message []byte)) {
 	}
 }
 
-// detect returns the framing of the first message. A count must be followed by "<PRI>",
-// because a line may begin with a number, too. A NUL is the trailer if a message or nothing
-// follows it, and no message has begun after a line feed before it.
+// detect returns the framing of the first message. A NUL is the trailer if a message or
+// nothing follows it, and no message has begun after a line feed before it.
 func (f *framer) detect() framing {
-	if _, width := f.count(); width > 0 && f.has(width+1) && f.data[width] == '<' && f.has(width+2) && isDigit(f.data[width+1]) {
+	if f.beginsWithCount() {
 		return byCount
 	}
 	for trailerIndex(f.data) < 0 && f.fill() {
@@ -84,6 +84,28 @@ func (f *framer) detect() framing {
 		return byNUL
 	}
 	return byLineFeed
+}
+
+var (
+	stampStart = regexp.MustCompile(`^(\w{3} [ \d]?\d \d\d:|\d{4}-\d\d-\d\dT)`)
+	countStart = regexp.MustCompile(`^(\d+ |\d*$)`)
+)
+
+// beginsWithCount tells a count from a number at the start of a line. "<PRI>" follows a
+// count. rsyslog's templates for files leave that out; then a time stamp must follow, and
+// the count must lead past no line feed, to the next count or to the end of the data.
+func (f *framer) beginsWithCount() bool {
+	count, width := f.count()
+	if width == 0 || !f.has(width+1) {
+		return false
+	}
+	if f.data[width] == '<' {
+		return f.has(width+2) && isDigit(f.data[width+1])
+	}
+	end := width + count
+	for len(f.data) < end && trailerIndex(f.data) < 0 && f.fill() {
+	}
+	return len(f.data) >= end && trailerIndex(f.data[:end-1]) < 0 && stampStart.Match(f.data[width:end]) && countStart.Match(f.data[end:])
 }
 
 // has reads until there are n bytes, and reports whether there are.

@@ -27,6 +27,8 @@ func TestFramer(t *testing.T) {
 		"no last trailer":         {"<1>a\n<1>b", []string{"<1>a", "<1>b"}},
 		"lines with numbers":      {"5 hello\n3 <1>\n", []string{"5 hello", "3 <1>"}},
 		"a number and a tag":      {"7 <html>\nb\n", []string{"7 <html>", "b"}},
+		"numbered lines":          {"99 Mar  3 08:15:02 a\n2 Mar  3 08:15:02 b\n", []string{"99 Mar  3 08:15:02 a", "2 Mar  3 08:15:02 b"}},
+		"counts without priority": {counted("Mar  3 08:15:02 a\n") + counted("b"), []string{"Mar  3 08:15:02 a\n", "b"}},
 		"only a number":           {"42", []string{"42"}},
 		"NUL":                     {"<1>a\x00<1>b\nc\x00\x00<1>d", []string{"<1>a", "<1>b\nc", "<1>d"}},
 		"line feed and NUL":       {"a\nb\n\x00c\n\x00", []string{"a", "b", "c"}},
@@ -57,9 +59,10 @@ func TestFramer(t *testing.T) {
 // The trailer of a first message with line feeds is found if the message arrives at once.
 func TestFramer_FirstMessage(t *testing.T) {
 	for stream, want := range map[string][]string{
-		"<1>a\n b\x00<1>c\x00": {"<1>a\n b", "<1>c"},
-		"<1>a\n<1>b\x00":       {"<1>a", "<1>b"},
-		"<1>a\x00b\n<1>c\n":    {"<1>a", "b", "<1>c"},
+		"<1>a\n b\x00<1>c\x00":     {"<1>a\n b", "<1>c"},
+		"17 Mar  3 08:15:02 a b\n": {"17 Mar  3 08:15:02 a b"},
+		"<1>a\n<1>b\x00":           {"<1>a", "<1>b"},
+		"<1>a\x00b\n<1>c\n":        {"<1>a", "b", "<1>c"},
 	} {
 		if got := split(strings.NewReader(stream)); !slices.Equal(got, want) {
 			t.Errorf("%q: got %q, want %q", stream, got, want)

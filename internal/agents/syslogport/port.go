@@ -128,8 +128,10 @@ func New(c Config) (*Port, error) {
 		p.share = c.Descriptors.Claim("syslog "+p.Addr().String(), descriptors.Large, c.Connections)
 	}
 	p.life, p.kill = context.WithCancel(context.Background())
-	for _, a := range c.Allowed {
-		c.Log.Info(fmt.Sprintf("Remote syslog allowed from: '%s'", a))
+	for i, a := range c.Allowed {
+		if !slices.Contains(c.Allowed[:i], a) { // each section may repeat it
+			c.Log.Info(fmt.Sprintf("Remote syslog allowed from: '%s'", a))
+		}
 	}
 	return p, nil
 }
