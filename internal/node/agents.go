@@ -114,6 +114,7 @@ func (n *Node) addAgents(ctx context.Context, o Options) error {
 	n.group.Add("agent database socket", func(ctx context.Context) error { return socket.Serve(ctx, listener) })
 	n.agents.http = wdbhttp.NewServer(store, wdbhttp.Options{
 		Path: filepath.Join(n.cfg.Home, wdbhttp.Socket), UID: o.UID, GID: o.GID, Release: n.releases.stored, Log: n.log, Health: n.board,
+		Descriptors: n.budget,
 	})
 	n.group.Add("agent database HTTP socket", n.agents.http.Run)
 	n.group.Add("agent database backups", store.RunBackups)
@@ -140,7 +141,7 @@ func (n *Node) openDatabase(ctx context.Context) (err error) {
 	n.agents.inventory, err = inventory.Open(inventory.Options{
 		Dir: filepath.Join(cfg.Home, databaseDir), Writable: cfg.Testudo.AgentDB.SQLWrites, MaxIdle: cfg.Database.OpenFiles,
 		Timeout: cfg.Testudo.AgentDB.QueryTime, Log: n.log, Health: n.board, Backups: filepath.Join(cfg.Home, databaseBackups),
-		FileBytes: int64(cfg.Testudo.AgentDB.FileBytes), Release: n.releases.stored, Registered: n.agents.store.Has,
+		FileBytes: int64(cfg.Testudo.AgentDB.FileBytes), Release: n.releases.stored, Registered: n.agents.store.Has, Descriptors: n.budget,
 		Register: func(ctx context.Context, id agent.ID) { n.agents.reconciler.AddIfKeyed(ctx, id, n.agents.store.Has) },
 	})
 	if err != nil {
@@ -176,7 +177,7 @@ func (n *Node) databaseSocket(o Options) (*wdb.Server, *unixsock.Listener, error
 		Path: filepath.Join(n.cfg.Home, databaseSocket), UID: o.UID, GID: o.GID,
 		Connections: set.Connections, MessageBytes: int(set.MessageBytes), MessageTime: set.MessageTime, QueryTime: set.QueryTime,
 		SQLWrites: set.SQLWrites, Mitre: filepath.Join(n.cfg.Home, mitreFile), Tasks: filepath.Join(n.cfg.Home, taskDatabase),
-		Release: n.releases.stored, Backup: n.cfg.Backup, Internal: n.cfg.Database, Log: n.log, Metrics: n.metrics,
+		Release: n.releases.stored, Backup: n.cfg.Backup, Internal: n.cfg.Database, Log: n.log, Metrics: n.metrics, Descriptors: n.budget,
 	})
 	listener, err := server.Listen()
 	return server, listener, err

@@ -70,7 +70,7 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 	settings.Release = n.homeRelease()
 	c := service.Config{
 		Home: n.cfg.Home, Settings: &settings, NodeName: n.cfg.Cluster.NodeName,
-		UID: o.UID, GID: o.GID, Health: n.board, Metrics: n.metrics, Log: n.log,
+		UID: o.UID, GID: o.GID, Health: n.board, Metrics: n.metrics, Log: n.log, Descriptors: n.budget,
 		Database: n.agents.queries, Labels: n.labels(), Techniques: n.techniques(ctx),
 		Modules: modules.Worker, Responses: n.addResponses(o, log),
 		Watch: n.analysis.rules.Watch, Replacing: n.tree.IsApplying, ConfFile: n.cfg.ConfFile,

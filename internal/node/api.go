@@ -40,7 +40,7 @@ func (n *Node) addAPI(o Options) error {
 		Path: filepath.Join(n.cfg.Home, localSocket), UID: o.UID, GID: o.GID,
 		Connections: set.Connections, Requests: set.Requests, MessageBytes: int64(set.MessageBytes),
 		MessageTime: set.MessageTime, Idle: set.IdleTime, ReplyTime: n.cfg.Intervals.Communication.TimeoutRequest,
-		Log: o.Log, Metrics: n.metrics,
+		Log: o.Log, Metrics: n.metrics, Descriptors: n.budget,
 	}, n.localCommands(n.roles.latest()))
 	listener, err := server.Listen()
 	if err != nil {

@@ -40,7 +40,7 @@ func (n *Node) addEnrolment(ctx context.Context, o Options) (err error) {
 	e := &n.enrol
 	e.socket, err = registrar.Listen(registrar.SocketConfig{
 		Path: filepath.Join(n.cfg.Home, registrar.SocketPath), UID: o.UID, GID: o.GID,
-		Answer: n.roles.answerEnrolment, ReadTime: n.cfg.Auth.ReadTime(), Log: n.log,
+		Answer: n.roles.answerEnrolment, ReadTime: n.cfg.Auth.ReadTime(), Log: n.log, Descriptors: n.budget,
 	})
 	if err != nil {
 		return fmt.Errorf("serve enrolment on the local socket: %w%s", err, n.enrolHint(err))
@@ -98,6 +98,7 @@ func enrolPortSettings(cfg *config.Config) enrolport.Config {
 // password.
 func (n *Node) portConfig(o Options) (enrolport.Config, error) {
 	c := enrolPortSettings(n.cfg)
+	c.Descriptors, c.Proxy = n.budget, n.proxyGate("enrolment")
 	c.Line.Release, c.Line.TooNew = n.releases.presented, n.newerAgents().Note
 	c.Registrar, c.Log, c.Metrics = &n.roles, n.log, n.metrics
 	if !c.Line.WantPassword {

@@ -79,7 +79,7 @@ func (n *Node) addListener(o Options) (err error) {
 		Home: n.cfg.Home, UID: o.UID, GID: o.GID, Line: l.listener, Agents: requests, Counts: &l.counts, Orphaned: l.handler.Orphaned,
 		Queue: l.handler.Queue, Release: n.releases.presented,
 		Groups:   newAgentGroups{roles: &n.roles, own: groups},
-		Settings: n.cfg.Remote, Silence: n.cfg.Agents, Shared: n.cfg.Shared, Log: n.log,
+		Settings: n.cfg.Remote, Silence: n.cfg.Agents, Shared: n.cfg.Shared, Log: n.log, Descriptors: n.budget,
 	}
 	if l.server, err = remote.Listen(serve); err != nil {
 		return fmt.Errorf("serve agents: %w%s", err, listenerHint(err))
@@ -156,7 +156,7 @@ func (n *Node) listenerConfig() listener.Config {
 		KeepAlive: net.KeepAliveConfig{
 			Enable: true, Idle: options.KeepAliveIdle, Interval: options.KeepAliveEvery, Count: options.KeepAliveProbes,
 		},
-		Health: n.board, Log: n.log,
+		Descriptors: n.budget, Proxy: n.proxyGate("agents"), Health: n.board, Log: n.log,
 	}
 	if secure.Overtake == 0 {
 		c.OvertakeAfter = -1 // a new connection never replaces an existing one

@@ -38,7 +38,7 @@ func (n *Node) addExecSocket(o Options) {
 		return
 	}
 	n.api.execSocket = listener
-	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.DefaultLimits(), n.log)
+	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{Descriptors: n.budget}, n.log)
 	n.group.Add("socket of wazuh-execd", func(ctx context.Context) error {
 		return server.Serve(ctx, listener, n.api.manager.AnswerAsExecutor)
 	})

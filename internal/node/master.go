@@ -238,7 +238,7 @@ func (n *Node) masterCluster(ctx context.Context, r *role, lease ledger.Lease, e
 			StrangersPerAddress: set.Limits.StrangersPerAddress,
 		},
 		CheckEvery: own.CheckWorkerLastKeepAlive, MaxSilence: own.MaxAllowedTimeWithoutKeepAlive,
-		ProbeTimeout: set.Limits.ProbeTimeout, Log: n.log, Metrics: n.metrics,
+		ProbeTimeout: set.Limits.ProbeTimeout, Log: n.log, Metrics: n.metrics, Descriptors: n.budget,
 	}, exchanges...)
 	n.trackLostNodes(ctx, m.member)
 	if m.listener == nil {

@@ -11,6 +11,8 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/installation/certificate"
+	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
 )
 
@@ -73,6 +75,9 @@ type Config struct {
 	Registrar Registrar
 	Log       *slog.Logger     // may be nil
 	Metrics   *status.Registry // may be nil
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
+	Proxy       *proxy.Gate         // finds the client behind a load balancer; may be nil
 }
 
 func (c Config) withDefaults() Config {

@@ -9,10 +9,12 @@ import (
 	"net/netip"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"testudo/internal/agents/enrolment"
+	"testudo/internal/platform/proxy"
 )
 
 const (
@@ -33,10 +35,15 @@ const (
 // down.
 var errInterrupted = errors.New("the connection was evicted or the server is stopping")
 
+// errReported ends a connection whose refusal has been counted and logged.
+var errReported = errors.New("the connection was refused")
+
 // conn is an accepted connection.
 type conn struct {
 	net  *net.TCPConn
-	peer netip.AddrPort
+	peer netip.AddrPort // the client, also behind a load balancer
+
+	heard atomic.Bool // the client has sent something
 
 	accepted time.Time
 	answered time.Time // when the answer was sent; zero until then
@@ -140,10 +147,22 @@ func (s *Server) handshake(c *conn) (*tls.Conn, error) {
 	if err := c.setDeadline(time.Now().Add(s.cfg.HandshakeTime)); err != nil {
 		return nil, err
 	}
+	isProxied := s.cfg.Proxy.Trusts(c.peer.Addr())
+	client, err := s.cfg.Proxy.Client(c.net)
+	if errors.Is(err, proxy.ErrRefused) {
+		return nil, errReported
+	} else if err != nil {
+		return nil, errNothing
+	}
+	c.peer = withoutZone(client)
 	first := make([]byte, 1)
 	if _, err := io.ReadFull(c.net, first); err != nil {
 		return nil, errNothing
 	}
+	if isProxied && !s.allow(c) {
+		return nil, errReported
+	}
+	c.heard.Store(true)
 	if first[0] != recordHandshake {
 		return nil, errNoTLS
 	}
@@ -291,7 +310,7 @@ func (s *Server) arrived(c *conn, wire *peekedConn) bool {
 // noRequest counts a connection that ended without a request, and logs TLS failures.
 func (s *Server) noRequest(c *conn, err error) {
 	switch {
-	case c.isInterrupted():
+	case c.isInterrupted(), errors.Is(err, errReported):
 	case errors.Is(err, errNothing), errors.Is(err, errInterrupted), isTimeout(err), errors.Is(err, io.EOF),
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		s.stats.silent.Add(1)

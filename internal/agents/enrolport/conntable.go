@@ -3,34 +3,53 @@ package enrolport
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"testudo/internal/platform/admit"
+	"testudo/internal/platform/descriptors"
 )
 
 // connTable holds the open connections. A connection is idle while it waits for its
 // peer, and may then be evicted for a new one.
 type connTable struct {
 	admit.Conns[*conn]
-	limit    int
+	share    *descriptors.Share
 	entering sync.Mutex // locked by enter, so that a concurrent call can't take the slot it has just freed
 	stopping atomic.Bool
 }
 
+// If descriptors are short, a crowd of real agents can fill the table. A new connection
+// then waits until another one ends, or has been idle for one of these times.
+const (
+	silentGrace = 250 * time.Millisecond // for a client that has sent nothing
+	idleGrace   = time.Second
+	roomPoll    = 2 * time.Millisecond
+)
+
 // enter adds c as an idle connection. If the table is full, it first evicts the
 // connection that has been idle longest. ok is false if the table is full and no
 // connection is idle.
-func (r *connTable) enter(c *conn) (evicted, ok bool) {
+func (r *connTable) enter(c *conn) (evicted *conn, ok bool) {
 	r.entering.Lock()
 	defer r.entering.Unlock()
-	if r.Add(c, r.limit) {
-		return false, true
+	for start := time.Now(); !r.Add(c, r.share.Limit()); {
+		now := time.Now()
+		mayWait := r.share.IsShort() && now.Sub(start) < idleGrace
+		idlest, found := r.Evict(func(other *conn, since time.Time) bool {
+			return !mayWait || now.Sub(since) >= idleGrace || now.Sub(since) >= silentGrace && !other.heard.Load()
+		})
+		switch {
+		case found:
+			r.Remove(idlest)
+			idlest.interrupt()
+			evicted = idlest
+		case mayWait:
+			time.Sleep(roomPoll)
+		default:
+			return nil, false
+		}
 	}
-	idlest, evicted := r.Evict(nil)
-	if evicted {
-		r.Remove(idlest)
-		idlest.interrupt()
-	}
-	return evicted, r.Add(c, r.limit)
+	return evicted, true
 }
 
 // markIdle restarts the idle time of c. It is called when data has arrived, and when

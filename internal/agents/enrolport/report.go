@@ -11,6 +11,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"testudo/internal/agents/enrolment"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
 )
 
@@ -75,8 +76,10 @@ func (r *reporter) tooOften(peer netip.AddrPort) {
 	r.recurring.Fail(r.log, slog.LevelWarn, "Too many enrolment connections from one address; refusing some.", slog.String("address", peer.Addr().String()))
 }
 
-func (r *reporter) full(limit int) {
-	r.recurring.Fail(r.log, slog.LevelWarn, "Too many agents are enrolling at once; closing the longest idle connections.", slog.Int("limit", limit))
+func (r *reporter) full(share *descriptors.Share, closed netip.AddrPort) {
+	share.Refused(closed.Addr().String())
+	r.recurring.Fail(r.log, slog.LevelWarn, "Too many agents are enrolling at once; closing the longest idle connections.",
+		slog.Int("limit", share.Limit()), slog.String("address", closed.Addr().String()))
 }
 
 func (r *reporter) connected(peer netip.AddrPort) {

@@ -11,6 +11,9 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/proxy"
 )
 
 // Server serves the enrolment port.
@@ -80,7 +83,8 @@ func Listen(ctx context.Context, cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("enrolment port: %w", err)
 	}
 	s.credentials.Store(first)
-	s.conns.limit, s.conns.OnLen = cfg.Connections, func(open int) { cfg.Metrics.Set(connectionsOpen, float64(open)) }
+	s.conns.share = cfg.Descriptors.Claim("enrolment", descriptors.Medium, cfg.Connections)
+	s.conns.OnLen = func(open int) { cfg.Metrics.Set(connectionsOpen, float64(open)) }
 	s.rates = newRates(cfg.Rate, cfg.Burst)
 	if err := s.listen(ctx); err != nil {
 		s.Close()
@@ -197,32 +201,43 @@ func isTemporary(err error) bool {
 // admit applies the rate limit and the connection limit. If it refuses the connection,
 // it closes it and returns nil.
 func (s *Server) admit(nc *net.TCPConn) *conn {
-	peer := nc.RemoteAddr().(*net.TCPAddr).AddrPort()
-	peer = netip.AddrPortFrom(peer.Addr().Unmap().WithZone(""), peer.Port())
-	if !s.rates.allow(peer.Addr(), time.Now()) {
-		s.stats.tooOften.Add(1)
-		s.cfg.Metrics.Inc(refusedTotal, "too often")
-		s.report.tooOften(peer)
-		s.drop(nc)
+	peer := withoutZone(proxy.Peer(nc))
+	c := &conn{net: nc, peer: peer}
+	if !s.cfg.Proxy.Trusts(peer.Addr()) && !s.allow(c) { // handshake checks the client of a load balancer
 		return nil
 	}
-	c := &conn{net: nc, peer: peer}
 	evicted, ok := s.conns.enter(c)
-	if evicted {
+	if evicted != nil {
 		s.stats.evicted.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "evicted")
-		s.report.full(s.cfg.Connections)
+		s.report.full(s.conns.share, proxy.Peer(evicted.net))
 	}
 	if !ok {
 		s.stats.evicted.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "too many")
-		s.report.full(s.cfg.Connections)
+		s.report.full(s.conns.share, peer)
 		s.drop(nc)
 		return nil
 	}
 	s.stats.accepted.Add(1)
 	s.report.connected(peer)
 	return c
+}
+
+func withoutZone(a netip.AddrPort) netip.AddrPort {
+	return netip.AddrPortFrom(a.Addr().WithZone(""), a.Port())
+}
+
+// allow applies the rate limit. If it refuses the connection, it closes it.
+func (s *Server) allow(c *conn) bool {
+	if s.rates.allow(c.peer.Addr(), time.Now()) {
+		return true
+	}
+	s.stats.tooOften.Add(1)
+	s.cfg.Metrics.Inc(refusedTotal, "too often")
+	s.report.tooOften(c.peer)
+	s.drop(c.net)
+	return false
 }
 
 // drop resets a connection, so that the kernel keeps no state for it.

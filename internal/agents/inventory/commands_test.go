@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/descriptors"
 )
 
 // postHotfixes posts the hotfixes named from to to-1.
@@ -130,10 +131,11 @@ func TestPost_StaysBelowTheDescriptorLimit(t *testing.T) {
 }
 
 func TestOpenLimit(t *testing.T) {
-	var descriptors syscall.Rlimit
-	must(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &descriptors))
-	for maxIdle, want := range map[int]uint64{1: 1, 63: 63, 64: 512, 2000: 2000} {
-		if got := openLimit(Options{MaxIdle: maxIdle}); uint64(got) != min(want, descriptors.Cur/descriptorShare) {
+	if got := openLimit(Options{MaxIdle: 64, Descriptors: descriptors.New(1024, nil, nil)}); got != 37 {
+		t.Errorf("with 1,024 descriptors: %d", got)
+	}
+	for maxIdle, want := range map[int]int{1: 1, 63: 63, 64: 512, 2000: 2000} {
+		if got := openLimit(Options{MaxIdle: maxIdle}); got != want {
 			t.Errorf("MaxIdle %d: %d", maxIdle, got)
 		}
 	}

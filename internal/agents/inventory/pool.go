@@ -3,7 +3,7 @@ package inventory
 import (
 	"context"
 
-	"golang.org/x/sys/unix"
+	"testudo/internal/platform/descriptors"
 )
 
 const (
@@ -11,9 +11,8 @@ const (
 	// policy results at the same time. An open file takes about 200 KiB.
 	defaultMaxOpen = 512
 
-	// descriptorShare is the divisor of the process's limit on open files. A database
-	// uses up to three descriptors, and most must remain for the agents' connections.
-	descriptorShare = 8
+	// descriptorsPerFile counts a database, its log and the log's index.
+	descriptorsPerFile = 3
 
 	// cachePerFile is the average size of the pages that an open transaction may keep in
 	// memory. The allocator rounds a page up to twice its size.
@@ -30,11 +29,8 @@ func openLimit(o Options) int {
 	default:
 		limit = max(o.MaxIdle, defaultMaxOpen)
 	}
-	var descriptors unix.Rlimit
-	if unix.Getrlimit(unix.RLIMIT_NOFILE, &descriptors) == nil {
-		limit = int(min(uint64(limit), descriptors.Cur/descriptorShare))
-	}
-	return max(limit, 1)
+	share := o.Descriptors.Claim("agents' databases", descriptors.Large, limit*descriptorsPerFile)
+	return max(share.Limit()/descriptorsPerFile, 1)
 }
 
 // cacheFullLocked reports whether the open transactions keep too many pages in memory.

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/agents/agenttable"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
@@ -46,8 +47,9 @@ type Options struct {
 	// MaxIdle is how many files stay open although their agents send nothing; 0 means 64.
 	MaxIdle int
 	// MaxOpen limits all open files. By default it is MaxIdle if that is below 64, and
-	// otherwise at least 512. It is lowered to fit the process's limit on open files.
-	MaxOpen int
+	// otherwise at least 512. It is lowered to fit a share of Descriptors, which may be nil.
+	MaxOpen     int
+	Descriptors *descriptors.Budget
 	// QueueBytes limits the memory of uncommitted commands; 0 means 64 MiB.
 	QueueBytes int
 	// MaxResults limits the cached results of policy checks; 0 means about four million.

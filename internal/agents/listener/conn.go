@@ -50,7 +50,7 @@ type conn struct {
 	tcp    *net.TCPConn
 	raw    syscall.RawConn
 	number uint64
-	remote netip.AddrPort
+	remote netip.AddrPort // the agent's, also behind a load balancer; final once heard is set
 
 	// The fields in this group belong to the reading goroutine.
 	sender       sender
@@ -63,6 +63,7 @@ type conn struct {
 	lastStallAck time.Time         // when ackIfStalled last sent an ack
 
 	agent        atomic.Pointer[agentState] // set by the first authenticated message
+	heard        atomic.Bool                // the peer has sent something
 	throttled    atomic.Bool                // events wait in backlog because the analysis engine can't keep up
 	replaced     atomic.Bool                // the agent has a newer connection; remaining events are still delivered
 	pendingEntry *list.Element              // element of pendingConns.list, guarded by its mutex
@@ -167,6 +168,11 @@ func frameSize(b []byte) int {
 func (c *conn) serve() {
 	defer close(c.done)
 	defer c.closeNow()
+	var err error
+	if c.remote, err = c.l.c.Proxy.Client(c.tcp); err != nil {
+		return
+	}
+	c.heard.Store(true)
 	for c.backlog.Size() == 0 || c.drainBacklog() {
 		if c.replaced.Load() && c.l.serving.Load() {
 			c.replace() // already replaced: calling it again only extends the read deadline

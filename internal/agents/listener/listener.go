@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
 )
 
@@ -99,6 +101,9 @@ type Config struct {
 	// UnknownKey, if set, is called for each message without a matching key, with a
 	// query such as "id:007" or "ip:192.0.2.1". It must not block.
 	UnknownKey func(query string)
+
+	Descriptors *descriptors.Budget // limits the TCP connections; may be nil
+	Proxy       *proxy.Gate         // finds the client behind a load balancer; may be nil
 
 	Health *status.Board // may be nil
 	Log    *slog.Logger

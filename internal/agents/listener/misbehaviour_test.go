@@ -300,7 +300,7 @@ func TestPending_UnreadMessage(t *testing.T) {
 		c, _ := new(Listener).wrap(tcp, 1)
 		return c, client
 	}
-	s, now := newPendingConns(1), time.Now()
+	s, now := newPendingConns(1, Config{}.Descriptors.Agents()), time.Now()
 	first, client := accepted()
 	second, _ := accepted()
 	s.tryEnter(first, now)

@@ -4,19 +4,29 @@ import (
 	"container/list"
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/wakeup"
 )
 
-// evictionGrace is how long a new connection is safe from eviction. A busy node may
-// need that long to read its start-up message.
-const evictionGrace = 2 * time.Second
+const (
+	// evictionGrace is how long a new connection is safe from eviction. A busy node may
+	// need that long to read its start-up message.
+	evictionGrace = 2 * time.Second
+	// silentGrace takes its place if descriptors are short and the peer has sent nothing.
+	silentGrace = 250 * time.Millisecond
+)
 
-// pendingConns limits the connections that haven't authenticated yet. There is no limit
-// per address, because a whole site may share one.
+// pendingConns limits the connections that haven't authenticated yet, and keeps all
+// connections within the port's descriptors. There is no limit per address, because a
+// whole site may share one.
 type pendingConns struct {
 	limit int
+	share *descriptors.Share
+	open  atomic.Int64 // connections that have entered and not ended, authenticated or not
 
 	mu    sync.Mutex
 	list  *list.List // elements are pendingConn, oldest first
@@ -28,17 +38,18 @@ type pendingConn struct {
 	since time.Time
 }
 
-func newPendingConns(limit int) *pendingConns {
-	return &pendingConns{limit: limit, list: list.New(), freed: make(chan struct{}, 1)}
+func newPendingConns(limit int, share *descriptors.Share) *pendingConns {
+	return &pendingConns{limit: limit, share: share, list: list.New(), freed: make(chan struct{}, 1)}
 }
 
 // enter adds a connection. At the limit it waits for a free slot, evicting the oldest
-// connection once its evictionGrace is over. It returns false if ctx ends first.
+// connection once its evictionGrace is over. It returns false if ctx ends first, or if
+// authenticated agents hold all descriptors.
 func (s *pendingConns) enter(ctx context.Context, c *conn) bool {
 	for {
 		wait := s.tryEnter(c, time.Now())
 		if wait <= 0 {
-			return true
+			return wait != noRoom
 		}
 		timer := time.NewTimer(wait)
 		select {
@@ -56,15 +67,26 @@ func (s *pendingConns) enter(ctx context.Context, c *conn) bool {
 // has data that we haven't read yet.
 const busyPause = 10 * time.Millisecond
 
-// tryEnter adds a connection and returns 0, or returns how long to wait before
+// noRoom is the result of tryEnter if waiting wouldn't help.
+const noRoom time.Duration = -1
+
+// tryEnter adds a connection and returns 0, or returns noRoom or how long to wait before
 // retrying.
 func (s *pendingConns) tryEnter(c *conn, now time.Time) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.list.Len() >= s.limit {
+	isShort := int(s.open.Load()) >= s.share.Limit()
+	if isShort && s.list.Len() == 0 {
+		s.share.Refused(c.remote.Addr().String())
+		return noRoom
+	}
+	if isShort || s.list.Len() >= s.limit {
 		oldest := s.list.Front()
-		first := oldest.Value.(pendingConn)
-		if wait := first.since.Add(evictionGrace).Sub(now); wait > 0 {
+		first, grace := oldest.Value.(pendingConn), evictionGrace
+		if isShort && !first.conn.heard.Load() {
+			grace = silentGrace
+		}
+		if wait := first.since.Add(grace).Sub(now); wait > 0 {
 			return wait
 		}
 		if first.conn.unread() > 0 {
@@ -74,7 +96,11 @@ func (s *pendingConns) tryEnter(c *conn, now time.Time) time.Duration {
 		s.list.Remove(oldest)
 		first.conn.pendingEntry = nil
 		first.conn.closeNow()
+		if isShort {
+			s.share.Refused(proxy.Peer(first.conn.tcp).Addr().String())
+		}
 	}
+	s.open.Add(1)
 	c.pendingEntry = s.list.PushBack(pendingConn{c, now})
 	return 0
 }

@@ -19,6 +19,7 @@ import (
 
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/proxy"
 )
 
 // Listener serves a node's port for agents.
@@ -81,7 +82,7 @@ func New(c Config) (*Listener, error) {
 		return nil, err
 	}
 	l := &Listener{
-		c: c, log: c.Log, keys: newKeyTable(c.Home, c.Log), counters: counters, pending: newPendingConns(c.MaxPending),
+		c: c, log: c.Log, keys: newKeyTable(c.Home, c.Log), counters: counters, pending: newPendingConns(c.MaxPending, c.Descriptors.Agents()),
 		conns: map[*conn]struct{}{}, refusals: refusals,
 	}
 	l.life, l.kill = context.WithCancel(context.Background())
@@ -259,8 +260,7 @@ func (l *Listener) wrap(tcp *net.TCPConn, number uint64) (*conn, bool) {
 	if err != nil {
 		return nil, false
 	}
-	remote := tcp.RemoteAddr().(*net.TCPAddr).AddrPort()
-	c := &conn{l: l, tcp: tcp, raw: raw, number: number, done: make(chan struct{}), remote: netip.AddrPortFrom(remote.Addr().Unmap(), remote.Port())}
+	c := &conn{l: l, tcp: tcp, raw: raw, number: number, done: make(chan struct{}), remote: proxy.Peer(tcp)}
 	c.readFunc, c.writeFunc = c.read, c.tryWrite
 	return c, true
 }
@@ -273,6 +273,7 @@ func (l *Listener) serve(c *conn) {
 	l.count.connections.Add(1)
 	defer l.count.connections.Add(-1)
 	c.serve()
+	l.pending.open.Add(-1)
 	l.pending.leave(c)
 	l.mu.Lock()
 	delete(l.conns, c)

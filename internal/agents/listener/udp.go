@@ -53,28 +53,33 @@ func (d *udpServer) read() {
 	}
 }
 
+// handleMessage handles a datagram. Answers go to from, which may be a load balancer.
 func (d *udpServer) handleMessage(wire []byte, from netip.AddrPort) {
 	defer d.l.recoverPanic(from)
+	client, wire, err := d.l.c.Proxy.Datagram(from, wire)
+	if err != nil {
+		return
+	}
 	if bytes.HasPrefix(wire, []byte(envelope.Ping)) {
 		d.l.count.pings.Add(1)
 		_ = d.l.writeUDP([]byte(envelope.Pong), from)
 		return
 	}
 	var s sender
-	m, err := d.l.authenticate(&d.text, &s, from.Addr(), wire)
+	m, err := d.l.authenticate(&d.text, &s, client.Addr(), wire)
 	if err == nil {
 		err = d.l.admit(&s, nil, from, time.Now(), m)
 	}
 	if err != nil {
 		d.l.requestKey(err)
-		d.l.refuse(err, from, 0)
+		d.l.refuse(err, client, 0)
 		return
 	}
 	if text, ok := m.IsControl(); ok {
 		d.l.control(&s, nil, from, text)
 		return
 	}
-	if event := d.l.formatEvent(&s, from, m.Text); event != nil {
+	if event := d.l.formatEvent(&s, client, m.Text); event != nil {
 		d.push(*event)
 		eventBuffers.Put(event)
 	}

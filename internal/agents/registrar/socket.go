@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrolment"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/unixsock"
 )
@@ -26,6 +27,8 @@ type SocketConfig struct {
 	ReadTime    time.Duration // time for a client to send its request; default 1 s
 	Connections int           // maximum number of open connections; default 1024
 	Log         *slog.Logger
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 }
 
 // Socket is the server of the local socket.
@@ -47,7 +50,7 @@ func Listen(cfg SocketConfig) (*Socket, error) {
 	}
 	limits := unixsock.Limits{
 		Message: enrolment.MaxMessage, Connections: cfg.Connections, Silent: cfg.ReadTime,
-		Idle: cfg.ReadTime, Read: cfg.ReadTime,
+		Idle: cfg.ReadTime, Read: cfg.ReadTime, Descriptors: cfg.Descriptors,
 	}
 	return &Socket{
 		cfg: cfg, ln: ln,

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/unixsock"
 )
@@ -75,6 +76,8 @@ type Config struct {
 	Shared   config.SharedOptions
 
 	Log *slog.Logger
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 }
 
 // Server serves the package's three sockets.
@@ -154,6 +157,7 @@ const (
 func (s *Server) Run(ctx context.Context) error {
 	limits := unixsock.Limits{
 		Message: maxMessage, Reply: maxAnswer, Connections: maxClients, Silent: readTime, Idle: readTime, Read: readTime, Grace: time.Second,
+		Descriptors: s.c.Descriptors,
 	}
 	server := unixsock.NewServer(unixsock.LengthPrefix(), limits, s.log)
 	var tasks sync.WaitGroup

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/release"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -47,6 +48,8 @@ type Options struct {
 
 	Log     *slog.Logger
 	Metrics *status.Registry
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 }
 
 func (o Options) withDefaults() Options {
@@ -101,7 +104,7 @@ func NewServer(store *agentdb.Store, inv *inventory.Store, o Options) *Server {
 	}
 	s.socket = unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{
 		Message: o.MessageBytes, Reply: replyBytes, Connections: o.Connections,
-		Read: o.MessageTime, Write: o.MessageTime,
+		Read: o.MessageTime, Write: o.MessageTime, Descriptors: o.Descriptors, Share: descriptors.Medium,
 	}, o.Log)
 	s.socket.Watch(func(open int) { s.o.Metrics.Set(connectionsOpen, float64(open)) })
 	s.actors = s.table()

@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"path"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"testudo/internal/agents/agentdb"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/admit"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -46,6 +48,8 @@ type Options struct {
 
 	Log    *slog.Logger
 	Health *status.Board
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 }
 
 // Server serves the HTTP socket of one agent database.
@@ -54,8 +58,9 @@ type Server struct {
 	store    *agentdb.Store
 	listener atomic.Pointer[unixsock.Listener]
 	conns    admit.Conns[net.Conn]
-	open     sync.WaitGroup // one for each connection
-	running  chan struct{}  // semaphore
+	share    *descriptors.Share // set by Run
+	open     sync.WaitGroup     // one for each connection
+	running  chan struct{}      // semaphore
 	failures logging.Refusals
 }
 
@@ -83,6 +88,7 @@ func (s *Server) Run(ctx context.Context) error {
 		return nil
 	}
 	s.listener.Store(ln)
+	s.share = s.o.Descriptors.Claim(path.Base(Socket), descriptors.Small, s.o.Connections)
 	server := &http.Server{
 		Handler: s.routes(), ConnState: s.track, BaseContext: func(net.Listener) context.Context { return ctx },
 		ReadHeaderTimeout: idleTime, IdleTimeout: idleTime, ReadTimeout: s.o.RequestTime, WriteTimeout: s.o.RequestTime,
@@ -133,7 +139,8 @@ func (s *Server) track(c net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:
 		s.open.Add(1)
-		for !s.conns.Add(c, s.o.Connections) {
+		for !s.conns.Add(c, s.share.Limit()) {
+			s.share.Refused(descriptors.Local)
 			idle, ok := s.conns.Evict(nil)
 			if !ok {
 				_ = c.Close()

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/analysis/alert"
 	"testudo/internal/analysis/engine"
 	"testudo/internal/analysis/ruleset"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -36,6 +37,8 @@ type Config struct {
 	Engine engine.Options // the node's options; sessions override Home so that they write no files
 	Host   string         // short name of this machine
 	Log    *slog.Logger
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 }
 
 // Settings holds the parts of ossec.conf that a session uses.
@@ -77,7 +80,7 @@ func (s *Server) Serve(ctx context.Context, listener *unixsock.Listener) error {
 		s.sessions.endAll()
 	}()
 	limits := unixsock.DefaultLimits()
-	limits.Reply = maxReply
+	limits.Reply, limits.Descriptors = maxReply, s.c.Descriptors
 	limits.Message = 16 * maxRequest // accept oversized requests, in order to reply with an error
 	server := unixsock.NewServer(unixsock.LengthPrefix(), limits, s.c.Log)
 	return server.Serve(ctx, listener, func(ctx context.Context, conn *unixsock.Conn, request []byte) []byte {

@@ -27,6 +27,7 @@ import (
 	"testudo/internal/analysis/response"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -78,6 +79,8 @@ type Config struct {
 	// session. If Reload is nil, sessions use Settings.
 	ConfFile string
 	Reload   func() (*config.Analysis, error)
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 }
 
 // Database answers requests in the wazuh-db protocol.

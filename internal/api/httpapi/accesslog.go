@@ -99,7 +99,7 @@ func (l *accessLog) request(c *call, took time.Duration) {
 		l.text(logging.LevelDebug2, "Receiving headers "+string(appendHeaders(nil, c.r.Header)))
 	}
 	user := logging.Cut(cmp.Or(c.who.User, c.claimed, "unknown_user"))
-	address, uri := c.conn.address.String(), logging.Cut(c.r.Method+" "+c.r.URL.Path)
+	address, uri := c.address.String(), logging.Cut(c.r.Method+" "+c.r.URL.Path)
 	query, body := appendQuery(nil, c.r.URL.RawQuery), appendBody(nil, c, l.level < slog.LevelInfo)
 	seconds := strconv.FormatFloat(took.Seconds(), 'f', 3, 64)
 	l.write(c.level, "request", func(b []byte) []byte {

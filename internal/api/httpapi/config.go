@@ -13,6 +13,8 @@ import (
 	"testudo/internal/api/operation"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
 )
 
@@ -45,6 +47,9 @@ type Config struct {
 	Board   *status.Board
 	Metrics *status.Registry
 	Log     *slog.Logger
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
+	Proxy       *proxy.Gate         // finds the client behind a load balancer; may be nil
 }
 
 // Limits are the bounds that api.yaml doesn't set (docs/api.md#limits).

@@ -3,31 +3,27 @@ package httpapi
 import (
 	"context"
 	"crypto/tls"
+	"io"
 	"net"
 	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"testudo/internal/platform/admit"
+	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
 )
 
-const (
-	// descriptorShare is the divisor of the process's limit on open files. Most
-	// descriptors must remain for agents and databases.
-	descriptorShare = 2
-	// fairShare is the number of connections that an address may have before its
-	// connections are the first to be evicted.
-	fairShare = 16
-)
+// fairShare is the number of connections that an address may have before its connections
+// are the first to be evicted.
+const fairShare = 16
 
 // connections is the table of open connections. A connection is busy only while it runs an
 // operation, so refused and unfinished requests can't hold a place.
 type connections struct {
-	limit   int
+	share   *descriptors.Share
 	table   admit.Conns[*connection]
 	metrics *status.Registry
 
@@ -35,12 +31,8 @@ type connections struct {
 	byPeer map[netip.Addr]int
 }
 
-func newConnections(limit int, metrics *status.Registry) *connections {
-	var files unix.Rlimit
-	if unix.Getrlimit(unix.RLIMIT_NOFILE, &files) == nil {
-		limit = int(min(uint64(limit), files.Cur/descriptorShare))
-	}
-	t := &connections{limit: limit, metrics: metrics, byPeer: map[netip.Addr]int{}}
+func newConnections(share *descriptors.Share, metrics *status.Registry) *connections {
+	t := &connections{share: share, metrics: metrics, byPeer: map[netip.Addr]int{}}
 	t.table.OnLen = func(n int) { metrics.Set(openConnections, float64(n)) }
 	return t
 }
@@ -50,7 +42,8 @@ func newConnections(limit int, metrics *status.Registry) *connections {
 func (t *connections) add(raw net.Conn) *connection {
 	from, _ := netip.ParseAddrPort(raw.RemoteAddr().String()) // always valid for TCP
 	c := &connection{Conn: raw, table: t, address: from.Addr().Unmap().WithZone("")}
-	for !t.table.Add(c, t.limit) {
+	for !t.table.Add(c, t.share.Limit()) {
+		t.share.Refused(c.address.String())
 		victim, ok := t.evict()
 		if !ok {
 			t.metrics.Inc(droppedConnections, "refused")
@@ -59,7 +52,9 @@ func (t *connections) add(raw net.Conn) *connection {
 		t.metrics.Inc(droppedConnections, "evicted")
 		_ = victim.Close() // it isn't used again
 	}
-	t.count(c, 1)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.countLocked(c, 1)
 	return c
 }
 
@@ -72,7 +67,9 @@ func (t *connections) evict() (*connection, bool) {
 		func(c *connection, _ time.Time) bool {
 			return !c.trusted.Load() && t.byPeer[peerOf(c.address)] > fairShare
 		},
-		func(c *connection, _ time.Time) bool { return t.byPeer[peerOf(c.address)] > max(t.limit/2, fairShare) },
+		func(c *connection, _ time.Time) bool {
+			return t.byPeer[peerOf(c.address)] > max(t.share.Limit()/2, fairShare)
+		},
 		func(c *connection, _ time.Time) bool { return !c.trusted.Load() },
 		nil,
 	} {
@@ -83,10 +80,19 @@ func (t *connections) evict() (*connection, bool) {
 	return nil, false
 }
 
-func (t *connections) count(c *connection, delta int) {
-	peer := peerOf(c.address)
+// move gives c the address of the client behind a load balancer.
+func (t *connections) move(c *connection, to netip.Addr) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if !c.closed {
+		t.countLocked(c, -1)
+		c.address = to
+		t.countLocked(c, 1)
+	}
+}
+
+func (t *connections) countLocked(c *connection, delta int) {
+	peer := peerOf(c.address)
 	if t.byPeer[peer] += delta; t.byPeer[peer] == 0 {
 		delete(t.byPeer, peer)
 	}
@@ -111,10 +117,11 @@ func peerOf(address netip.Addr) netip.Addr {
 type connection struct {
 	net.Conn
 	table   *connections
-	address netip.Addr
+	gate    *proxy.Gate  // nil after the first Read
+	address netip.Addr   // the client's; the first Read may change it, under table.mu
+	closed  bool         // guarded by table.mu
 	trusted atomic.Bool  // a request on it had valid credentials
 	running atomic.Int32 // all of its running requests
-	closing sync.Once
 
 	mu         sync.Mutex
 	operations int // running ones
@@ -137,6 +144,27 @@ func (c *connection) end() {
 	}
 }
 
+// Read consumes a PROXY header before the first data. It runs on the connection's own
+// goroutine, under the deadline for a handshake.
+func (c *connection) Read(p []byte) (int, error) {
+	if gate := c.gate; gate != nil {
+		c.gate = nil
+		client, err := gate.Client(c.Conn.(*net.TCPConn))
+		if err != nil {
+			return 0, io.EOF // the gate has logged a refusal
+		}
+		c.table.move(c, client.Addr().WithZone(""))
+	}
+	return c.Conn.Read(p)
+}
+
+// RemoteAddr returns the client's address, for the log lines of net/http.
+func (c *connection) RemoteAddr() net.Addr {
+	c.table.mu.Lock()
+	defer c.table.mu.Unlock()
+	return &net.TCPAddr{IP: c.address.AsSlice()}
+}
+
 // Write closes the connection if it fails. Otherwise TLS would wait five more seconds to
 // say goodbye to a client that doesn't read, while the handler still holds its answer.
 func (c *connection) Write(p []byte) (int, error) {
@@ -149,10 +177,14 @@ func (c *connection) Write(p []byte) (int, error) {
 
 // Close closes the connection and frees its place.
 func (c *connection) Close() error {
-	c.closing.Do(func() {
-		c.table.table.Remove(c)
-		c.table.count(c, -1)
-	})
+	t := c.table
+	t.table.Remove(c)
+	t.mu.Lock()
+	if !c.closed {
+		c.closed = true
+		t.countLocked(c, -1)
+	}
+	t.mu.Unlock()
 	return c.Conn.Close()
 }
 
@@ -160,6 +192,7 @@ func (c *connection) Close() error {
 type admitting struct {
 	net.Listener
 	conns *connections
+	gate  *proxy.Gate
 }
 
 // Accept returns the next connection that gets a place in the table.
@@ -170,6 +203,7 @@ func (l *admitting) Accept() (net.Conn, error) {
 			return nil, err // not wrapped: net/http looks at its type
 		}
 		if c := l.conns.add(raw); c != nil {
+			c.gate = l.gate
 			return c, nil
 		}
 		_ = raw.Close() // nothing was written

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"math"
 	"net/http"
+	"net/netip"
 	"regexp"
 	"runtime/debug"
 	"strconv"
@@ -29,6 +30,8 @@ type call struct {
 	conn  *connection
 	start time.Time
 
+	address netip.Addr // the client's, also behind a load balancer
+
 	source *pacedBody // nil if the request has no body
 	body   []byte
 	free   func() // stops counting body; nil if it isn't counted
@@ -47,6 +50,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	defer s.handlers.RUnlock()
 	c := &call{r: r, w: newWriter(w, &s.cfg.Limits), conn: connectionOf(r.Context()), start: time.Now()}
+	c.address = s.cfg.Proxy.Forwarded(c.conn.address, r.Header.Values("X-Forwarded-For"))
 	all, own := s.running.Add(1), c.conn.running.Add(1)
 	defer s.finish(c)
 	if own > 1 && all > s.maxRunning(c.conn) {
@@ -83,6 +87,7 @@ func (s *Server) maxRunning(conn *connection) int64 {
 func (s *Server) delegate(c *call, h http.Handler) {
 	c.level = slog.LevelDebug
 	r := c.r.WithContext(c.r.Context()) // a copy: net/http needs the original's body
+	r.RemoteAddr = netip.AddrPortFrom(c.address, 0).String()
 	if c.source != nil {
 		r.Body = http.MaxBytesReader(c.w, c.source, largestForm)
 	}
@@ -159,7 +164,7 @@ func (s *Server) checkToken(c *call) error {
 	if token = strings.TrimSpace(token); token == "" || !strings.EqualFold(scheme, "Bearer") {
 		return errNoToken
 	}
-	who, err := s.cfg.Auth.CheckToken(c.r.Context(), token, c.conn.address)
+	who, err := s.cfg.Auth.CheckToken(c.r.Context(), token, c.address)
 	if err == nil {
 		c.accept(who)
 	}
@@ -171,7 +176,7 @@ func (s *Server) checkToken(c *call) error {
 func (s *Server) checkPassword(c *call) *operation.Answer {
 	user, password, _ := c.r.BasicAuth()
 	c.claimed = fromLatin1(user)
-	who, err := s.cfg.Auth.CheckPassword(c.r.Context(), c.claimed, fromLatin1(password), c.conn.address)
+	who, err := s.cfg.Auth.CheckPassword(c.r.Context(), c.claimed, fromLatin1(password), c.address)
 	switch {
 	case errors.Is(err, auth.ErrCredentials):
 		return operation.Refusal(http.StatusUnauthorized, "Invalid credentials")
@@ -206,7 +211,7 @@ func (s *Server) checkLimits(c *call) *operation.Answer {
 	var excess int
 	var wait time.Duration
 	if c.who.User == "" {
-		excess, wait = s.rates.strangers.take(peerOf(c.conn.address))
+		excess, wait = s.rates.strangers.take(peerOf(c.address))
 	} else {
 		excess, wait = s.rates.users.take(c.who.User)
 	}
@@ -219,8 +224,8 @@ func (s *Server) checkLimits(c *call) *operation.Answer {
 			return c.tooMany(fault.New(fault.TooManyEvents, detail), excess, wait)
 		}
 	}
-	if c.who.User == "" && s.cfg.Auth.Blocked(c.conn.address) { // a guesser may share an operator's address
-		s.access.message(slog.LevelWarn, "IP blocked due to exceeded number of logins attempts: "+c.conn.address.String())
+	if c.who.User == "" && s.cfg.Auth.Blocked(c.address) { // a guesser may share an operator's address
+		s.access.message(slog.LevelWarn, "IP blocked due to exceeded number of logins attempts: "+c.address.String())
 		return operation.Problem(fault.New(fault.LoginsBlocked, nil))
 	}
 	if c.r.ContentLength > s.maxBody() {
@@ -245,7 +250,7 @@ func (c *call) tooMany(err error, excess int, wait time.Duration) *operation.Ans
 // audited records a refusal in the audit log and returns it.
 func (s *Server) audited(c *call, refusal *operation.Answer) *operation.Answer {
 	s.cfg.Audit.Record(audit.Entry{
-		User: c.who.User, Address: c.conn.address, Action: c.r.Method + " " + c.r.URL.Path, Status: refusal.Status, Code: refusal.Code,
+		User: c.who.User, Address: c.address, Action: c.r.Method + " " + c.r.URL.Path, Status: refusal.Status, Code: refusal.Code,
 	})
 	return refusal
 }

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/api/apiui"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/admit"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -61,7 +62,8 @@ func New(ctx context.Context, cfg Config) (*Server, error) {
 	}
 	s := &Server{
 		cfg: cfg, ui: apiui.Handler(), cors: newCORS(cfg.Settings.CORS), access: access,
-		conns: newConnections(cfg.Limits.Connections, cfg.Metrics), rates: newRates(cfg.Settings.Access.Requests, cfg.Limits.Clients),
+		conns: newConnections(cfg.Descriptors.Claim("API", descriptors.Medium, cfg.Limits.Connections), cfg.Metrics),
+		rates: newRates(cfg.Settings.Access.Requests, cfg.Limits.Clients),
 	}
 	if cfg.Settings.HTTPS.Enabled {
 		s.tls = &tlsFiles{cfg: &s.cfg}
@@ -113,7 +115,7 @@ func (s *Server) openPort(ctx context.Context, port config.APIPort) (listener ne
 	} else if err != nil {
 		return nil, "Change host or port in " + config.APIConfPath + " and restart the node.", err
 	}
-	listener = &admitting{Listener: listener, conns: s.conns}
+	listener = &admitting{Listener: listener, conns: s.conns, gate: s.cfg.Proxy}
 	if s.tls != nil {
 		listener = tls.NewListener(listener, &tls.Config{MinVersion: tls.VersionTLS12, GetConfigForClient: s.tls.configFor})
 	}

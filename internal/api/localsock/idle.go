@@ -4,14 +4,16 @@ import (
 	"log/slog"
 	"time"
 
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
 )
 
 // makeRoom closes the connection that has been idle longest, so that idle clients can't
 // lock others out. It reports whether it found one to close.
 func (s *Server) makeRoom() bool {
+	s.share.Refused(descriptors.Local)
 	c := s.longestIdle(time.Now())
-	limit := slog.Int("limit", s.o.Connections)
+	limit := slog.Int("limit", s.share.Limit())
 	if c == nil {
 		s.full.Fail(s.log, slog.LevelWarn, "Too many local connections; refusing new ones.", limit)
 		return false

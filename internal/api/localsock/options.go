@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/cluster/session"
 	"testudo/internal/cluster/wire"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/status"
 )
 
@@ -26,6 +27,8 @@ type Options struct {
 
 	Log     *slog.Logger
 	Metrics *status.Registry
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 }
 
 func (o Options) withDefaults() Options {

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -16,6 +17,7 @@ import (
 
 	"testudo/internal/cluster/session"
 	"testudo/internal/cluster/wire"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/runners"
 	"testudo/internal/platform/unixsock"
@@ -37,6 +39,7 @@ type Server struct {
 	routes   atomic.Pointer[map[string]route]
 	refusals logging.Refusals
 	full     logging.Recurring
+	share    *descriptors.Share
 	ctx      context.Context // set by Serve; cancelled at shutdown
 
 	requests atomic.Int64
@@ -71,6 +74,7 @@ func NewServer(o Options, c Commands) *Server {
 	s := &Server{
 		o: o, root: o.Log, log: o.Log.With(logging.Tag("Local Server")), limits: o.limits(),
 		ctx: context.Background(), conns: make(map[uint32]*conn),
+		share: o.Descriptors.Claim(filepath.Base(o.Path), descriptors.Medium, o.Connections),
 	}
 	s.SetCommands(c)
 	return s
@@ -160,7 +164,7 @@ func (s *Server) admit(nc net.Conn) *conn {
 func (s *Server) enter(c *conn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.conns) >= s.o.Connections {
+	if len(s.conns) >= s.share.Limit() {
 		return false
 	}
 	for {

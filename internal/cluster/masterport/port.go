@@ -23,6 +23,7 @@ import (
 
 	"testudo/internal/cluster/member"
 	"testudo/internal/cluster/wire"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -53,6 +54,8 @@ type Config struct {
 
 	Log     *slog.Logger
 	Metrics *status.Registry
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 }
 
 // Port shares one listener between masters, workers and probes. It is safe for concurrent
@@ -64,6 +67,8 @@ type Port struct {
 	masters   *semaphore.Weighted
 	relayed   *semaphore.Weighted
 	refusals  logging.Refusals
+
+	strangerShare, relayShare *descriptors.Share // a relayed connection takes two descriptors
 
 	mu        sync.Mutex
 	stopped   bool
@@ -92,13 +97,17 @@ func New(cfg Config) (*Port, error) {
 	if err != nil {
 		return nil, err
 	}
+	strangerShare := cfg.Descriptors.Claim("cluster port", descriptors.Medium, maxStrangers)
+	relayShare := cfg.Descriptors.Claim("relayed workers", descriptors.Medium, 2*maxRelayed)
 	return &Port{
-		cfg:       cfg,
-		tls:       settings,
-		masters:   semaphore.NewWeighted(maxMasters),
-		relayed:   semaphore.NewWeighted(maxRelayed),
-		protocols: make(map[string]*listener),
-		current:   newRoute(0, "", nil),
+		strangerShare: strangerShare,
+		relayShare:    relayShare,
+		cfg:           cfg,
+		tls:           settings,
+		masters:       semaphore.NewWeighted(maxMasters),
+		relayed:       semaphore.NewWeighted(int64(relayShare.Limit() / 2)),
+		protocols:     make(map[string]*listener),
+		current:       newRoute(0, "", nil),
 	}, nil
 }
 

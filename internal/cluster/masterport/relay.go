@@ -23,7 +23,8 @@ const relayAccepted = 1
 // ctx bounds only the time until the master takes the connection.
 func (p *Port) relay(ctx context.Context, r *route, v *visitor, worker net.Conn) error {
 	if !p.relayed.TryAcquire(1) {
-		return fmt.Errorf("it relays %d connections already", maxRelayed)
+		p.relayShare.Refused(v.host)
+		return fmt.Errorf("it relays %d connections already", p.relayShare.Limit()/2)
 	}
 	defer p.relayed.Release(1)
 	master, err := p.dialRelay(ctx, r.address, worker.RemoteAddr().String())

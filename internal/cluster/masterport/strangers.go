@@ -29,7 +29,8 @@ func (p *Port) admit(ctx context.Context, conn net.Conn) *visitor {
 	}
 	v.ctx, v.cancel = context.WithCancel(ctx)
 	v.detach = context.AfterFunc(v.ctx, func() { _ = conn.Close() })
-	if evicted := p.strangers.add(v); evicted != nil {
+	if evicted := p.strangers.add(v, p.strangerShare.Limit()); evicted != nil {
+		p.strangerShare.Refused(evicted.host)
 		evicted.cancel()
 		p.refuse(evicted, "evicted", slog.LevelWarn, "Closed a waiting connection: too many connections are silent or wait for a master")
 	}
@@ -54,14 +55,14 @@ type strangers struct {
 	serial uint64
 }
 
-// add adds v. If that exceeds maxStrangers, it removes and returns another visitor.
-func (s *strangers) add(v *visitor) (evicted *visitor) {
+// add adds v. If that exceeds limit, it removes and returns another visitor.
+func (s *strangers) add(v *visitor, limit int) (evicted *visitor) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byHost == nil {
 		s.byHost = make(map[string][]*visitor)
 	}
-	if s.count == maxStrangers {
+	if s.count == limit {
 		var most []*visitor
 		for _, list := range s.byHost {
 			if len(list) > len(most) || len(list) == len(most) && list[0].serial < most[0].serial {

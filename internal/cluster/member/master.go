@@ -17,6 +17,7 @@ import (
 	"testudo/internal/cluster/wire"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/release"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -43,6 +44,8 @@ type MasterConfig struct {
 
 	Log     *slog.Logger
 	Metrics *status.Registry
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 }
 
 // Master admits workers and keeps the registry of those connected.
@@ -50,6 +53,7 @@ type Master struct {
 	cfg       MasterConfig
 	exchanges []Exchange
 	admission admission
+	share     *descriptors.Share
 	strangers logging.Refusals
 	untested  sync.Once // of warnOfUntested
 	members   registry
@@ -75,7 +79,10 @@ func NewMaster(cfg MasterConfig, exchanges ...Exchange) *Master {
 			followers[name] = true
 		}
 	}
+	share := cfg.Descriptors.Claim("workers", descriptors.Medium, cfg.Limits.Connections)
+	cfg.Limits.Connections = share.Limit()
 	return &Master{
+		share:     share,
 		rise:      rise{followers: followers},
 		cfg:       cfg,
 		exchanges: exchanges,
@@ -156,6 +163,9 @@ func (m *Master) admit(conn net.Conn) *visitor {
 		v, limit := m.admission.enter(conn.RemoteAddr(), hangUp)
 		if v != nil {
 			return v
+		}
+		if limit == limitConnections {
+			m.share.Refused(hostOf(conn.RemoteAddr()))
 		}
 		evicted := m.admission.evict(conn.RemoteAddr(), limit)
 		if evicted == nil {

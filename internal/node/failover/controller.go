@@ -19,6 +19,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/status"
 )
 
@@ -46,6 +47,8 @@ type Config struct {
 	Log     *slog.Logger
 	Metrics *status.Registry
 	Board   *status.Board
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 }
 
 // Controller runs one role after the other, and answers the operator's commands.

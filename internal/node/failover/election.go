@@ -13,6 +13,7 @@ import (
 	"testudo/internal/cluster/masterport"
 	"testudo/internal/cluster/member"
 	"testudo/internal/cluster/replica"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -29,6 +30,7 @@ type election struct {
 type portConfig struct {
 	bind, keyPath string
 	helloTimeout  time.Duration // 0 for the default
+	descriptors   *descriptors.Budget
 }
 
 // openElection opens the port and the replica. It sets cfg.Net. changed, unless it is nil,
@@ -47,7 +49,7 @@ func openElection(ctx context.Context, port portConfig, cfg replica.Config, chan
 	e := &election{listener: listener, tasks: lifecycle.New(cfg.Log)}
 	e.port, err = masterport.New(masterport.Config{
 		Listener: listener, Key: key, Cluster: cfg.Cluster, Name: cfg.Name, HelloTimeout: port.helloTimeout,
-		Log: cfg.Log, Metrics: cfg.Metrics,
+		Log: cfg.Log, Metrics: cfg.Metrics, Descriptors: port.descriptors,
 	})
 	if err == nil {
 		cfg.Net = e.port

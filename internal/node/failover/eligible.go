@@ -90,7 +90,7 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 			c.cfg.Log.Warn("Created " + home.MastersKeyPath + ". Copy it to the other master-eligible nodes, or replace it with theirs.")
 		}
 	}
-	port := portConfig{bind: bind, keyPath: c.path(home.MastersKeyPath), helloTimeout: cfg.Testudo.Limits.HelloTimeout}
+	port := portConfig{bind: bind, keyPath: c.path(home.MastersKeyPath), helloTimeout: cfg.Testudo.Limits.HelloTimeout, descriptors: c.cfg.Descriptors}
 	e, err := openElection(ctx, port, replica.Config{
 		Dir: c.path(home.MastersDir), Cluster: cfg.Cluster.Name, Name: c.name(), Address: address,
 		Seeds: addresses(slices.Concat(listed(cfg), others)), MayFound: mayFound, Timeout: cfg.Testudo.Limits.ElectionTimeout,

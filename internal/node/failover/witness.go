@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/replica"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/status"
 )
 
@@ -28,7 +29,8 @@ type WitnessConfig struct {
 // RunWitness votes in the election until ctx ends. A witness that was removed keeps asking
 // to join, which succeeds once an operator has added it again.
 func RunWitness(ctx context.Context, cfg WitnessConfig) error {
-	e, err := openElection(ctx, portConfig{bind: cfg.Listen, keyPath: cfg.KeyFile}, replica.Config{
+	budget := descriptors.New(descriptors.Limit(), nil, cfg.Log)
+	e, err := openElection(ctx, portConfig{bind: cfg.Listen, keyPath: cfg.KeyFile, descriptors: budget}, replica.Config{
 		Dir: cfg.Dir, Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Witness: true, Seeds: cfg.Join, Timeout: cfg.Timeout,
 		Log: cfg.Log, Metrics: cfg.Metrics, Board: cfg.Board,
 	}, nil)

@@ -40,6 +40,9 @@ const (
 	// minShare lets a server work under any limit.
 	minShare = 2
 
+	// Local stands for the host of a connection to a Unix socket.
+	Local = "a local program"
+
 	// Condition is raised while connections are refused for lack of descriptors.
 	Condition = "descriptors-short"
 	remedy    = "Raise the limit of open files (LimitNOFILE in the service, or 'ulimit -n' before starting), and restart the node."
@@ -120,12 +123,15 @@ func (b *Budget) Agents() *Share {
 // Limit returns how many descriptors the server may use.
 func (s *Share) Limit() int { return int(s.limit.Load()) }
 
+// IsShort reports whether the server got fewer descriptors than it wanted.
+func (s *Share) IsShort() bool { return s.Limit() < s.wanted }
+
 // Refused reports that the server was at its limit, and has refused or closed a connection
 // from the given host. If more descriptors would have helped, Refused counts it, logs it and
 // raises the condition.
 func (s *Share) Refused(host string) {
 	b := s.budget
-	if s.Limit() >= s.wanted {
+	if !s.IsShort() {
 		return
 	}
 	s.refused.Add(1)

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxConns bounds the open connections. Further clients wait in the listen backlog.
-	maxConns = 64
+	// MaxConns is the default of Server.Conns.
+	MaxConns = 64
 	// shutdownGrace is how long a stopping server waits for requests in progress.
 	shutdownGrace = 2 * time.Second
 )
@@ -26,6 +26,7 @@ type Server struct {
 	Board    *Board      // source of the conditions in /healthz and /readyz
 	Ready    func() bool // nil means always ready
 	Election func() any  // describes the election of the leader in /healthz and /readyz; it may return nil
+	Conns    int         // limit of open connections; further clients wait in the listen backlog
 	Log      *slog.Logger
 }
 
@@ -54,7 +55,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	}
 	s.log().Info("Serving metrics.", slog.String("address", l.Addr().String()))
 	ended := make(chan error, 1)
-	go func() { ended <- server.Serve(newLimitListener(l, maxConns)) }()
+	go func() { ended <- server.Serve(newLimitListener(l, cmp.Or(s.Conns, MaxConns))) }()
 	select {
 	case err := <-ended:
 		return fmt.Errorf("serve metrics: %w", err)

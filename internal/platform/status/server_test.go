@@ -195,10 +195,10 @@ func TestServer_ConnectionsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dial, stop := serve(t, new(Server))
 		var conns []net.Conn
-		for range maxConns + 1 {
+		for range MaxConns + 1 {
 			conns = append(conns, dial())
 		}
-		last := conns[maxConns]
+		last := conns[MaxConns]
 		_, _ = io.WriteString(last, "GET / HTTP/1.0\r\nHost: localhost\r\n\r\n")
 		_ = last.SetReadDeadline(time.Now().Add(time.Second))
 		if n, _ := last.Read(make([]byte, 1)); n > 0 {

@@ -3,6 +3,8 @@ package unixsock
 import (
 	"log/slog"
 	"time"
+
+	"testudo/internal/platform/descriptors"
 )
 
 // evictTimeout is how long makeRoom waits for an evicted connection to close. Closing
@@ -12,9 +14,10 @@ const evictTimeout = 100 * time.Millisecond
 // makeRoom closes the connection that has been idle longest, so that idle connections
 // can't lock out new clients. It reports whether there is now room for another
 // connection.
-func (s *Server) makeRoom(socket string) bool {
+func (s *Server) makeRoom(socket string, share *descriptors.Share) bool {
+	share.Refused(descriptors.Local)
 	c := s.evictIdle(time.Now())
-	about := []slog.Attr{slog.String("socket", socket), slog.Int("limit", s.limits.Connections)}
+	about := []slog.Attr{slog.String("socket", socket), slog.Int("limit", share.Limit())}
 	if c == nil {
 		s.stats.refused.Add(1)
 		s.full.Fail(s.log, slog.LevelWarn, "Too many connections; refusing new ones.", about...)

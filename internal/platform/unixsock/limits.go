@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"time"
+
+	"testudo/internal/platform/descriptors"
 )
 
 var (
@@ -39,6 +41,9 @@ type Limits struct {
 	Read        time.Duration // timeout from the first byte of a message to its last
 	Write       time.Duration // timeout for sending a message
 	Grace       time.Duration // time that running requests get to finish at shutdown
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
+	Share       descriptors.Size    // the socket's share of Descriptors
 }
 
 // DefaultLimits returns limits for messages of up to 64 KiB.
@@ -52,6 +57,7 @@ func DefaultLimits() Limits {
 		Read:        10 * time.Second,
 		Write:       10 * time.Second,
 		Grace:       5 * time.Second,
+		Share:       descriptors.Small,
 	}
 }
 
@@ -65,5 +71,6 @@ func (l Limits) withDefaults() Limits {
 	l.Read = cmp.Or(l.Read, d.Read)
 	l.Write = cmp.Or(l.Write, d.Write)
 	l.Grace = cmp.Or(l.Grace, d.Grace)
+	l.Share = cmp.Or(l.Share, d.Share)
 	return l
 }

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -105,10 +106,11 @@ func (s *Server) Serve(ctx context.Context, ln *Listener, handler Handler) error
 // It closes connections for which there is no room.
 func (s *Server) accept(ctx context.Context, ln *Listener, each func(*Conn)) error {
 	var number uint64
-	limit := s.limits.Connections
+	share := s.limits.Descriptors.Claim(filepath.Base(ln.Path()), s.limits.Share, s.limits.Connections)
+	limit := share.Limit()
 	return ln.Each(ctx, s.log, func(nc *net.UnixConn) {
 		c := newConn(nc, number+1)
-		added := s.conns.Add(c, limit) || s.makeRoom(ln.Path()) && s.conns.Add(c, limit)
+		added := s.conns.Add(c, limit) || s.makeRoom(ln.Path(), share) && s.conns.Add(c, limit)
 		if !added {
 			nc.Close()
 			return
