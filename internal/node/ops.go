@@ -46,6 +46,7 @@ func optionalTime(t time.Time) *time.Time {
 func (n *Node) addOps(ctx context.Context) {
 	n.group.Add("gauges", n.updateGauges)
 	n.group.Add("descriptors", n.budget.Run)
+	n.group.Add("health of the stores", n.failover.WatchStores)
 	n.group.Add("survey", n.api.survey.Run)
 	n.publish()
 	address := n.cfg.Testudo.Metrics.Address

@@ -1,6 +1,7 @@
 package agentdb
 
 import (
+	"errors"
 	"log/slog"
 	"time"
 
@@ -29,23 +30,26 @@ type diskFull struct {
 }
 
 // checkDiskFull raises a health condition if the transaction or one of its operations
-// failed on a full disk. Repeated failures are logged only once, but every caller still
-// gets its error.
+// failed on a full disk, or if the transaction couldn't begin. Repeated failures are logged
+// only once, but every caller still gets its error.
 func (s *Store) checkDiskFull(ran []*op, err error) {
 	for _, o := range ran {
 		if err == nil && sqlitedb.IsFull(o.err) {
 			err = o.err
 		}
 	}
-	if !sqlitedb.IsFull(err) {
+	remedy := "Free space on the disk that holds queue/db; the node recovers automatically."
+	if _, panicked := errors.AsType[*panicError](err); err == nil || panicked || len(ran) > 0 && !sqlitedb.IsFull(err) {
 		return
+	}
+	if !sqlitedb.IsFull(err) {
+		remedy = "Check that queue/db/global.db is writable, and that no other program locks it."
 	}
 	s.diskFull.last = time.Now()
 	text := sqlitedb.Text(err)
 	s.diskFull.failing.Fail(s.log, slog.LevelError, "The agent database cannot be written.",
 		slog.String("path", s.o.Path), slog.String("error", text))
-	s.o.Health.Raise(condUnwritable, status.Critical, "The agent database cannot be written: "+text+".",
-		"Free space on the disk that holds queue/db; the node recovers automatically.")
+	s.o.Health.Raise(condUnwritable, status.Critical, "The agent database cannot be written: "+text+".", remedy)
 	s.diskFull.arm()
 }
 

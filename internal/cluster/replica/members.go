@@ -162,7 +162,7 @@ func (l *leadership) adjustMembers(ctx context.Context) {
 			continue
 		}
 		waiting, cancel := context.WithTimeout(ctx, time.Second)
-		if l.awaitCaughtUp(waiting, s) == nil {
+		if l.awaitCaughtUp(waiting, s, false) == nil {
 			caughtUp = append(caughtUp, s)
 		}
 		cancel()
@@ -274,7 +274,7 @@ func (l *leadership) checkMember(ctx context.Context, name string) error {
 	}
 	waiting, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	if err := l.awaitCaughtUp(waiting, s); err != nil {
+	if err := l.awaitCaughtUp(waiting, s, false); err != nil {
 		return err
 	}
 	l.adjustMembers(ctx)

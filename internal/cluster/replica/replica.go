@@ -41,7 +41,8 @@ type Replica struct {
 	stopped    chan struct{} // closed when Run returns
 	hasRun     atomic.Bool
 	disbanded  atomic.Bool
-	refreshing sync.Mutex // orders the calls of refresh
+	ailing     atomic.Bool // see SetStoresFailing
+	refreshing sync.Mutex  // orders the calls of refresh
 
 	// These belong to the goroutine of Run.
 	reason     string // why the next instance calls an election
