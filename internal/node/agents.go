@@ -141,7 +141,8 @@ func (n *Node) openDatabase(ctx context.Context) (err error) {
 	n.agents.inventory, err = inventory.Open(inventory.Options{
 		Dir: filepath.Join(cfg.Home, databaseDir), Writable: cfg.Testudo.AgentDB.SQLWrites, MaxIdle: cfg.Database.OpenFiles,
 		Timeout: cfg.Testudo.AgentDB.QueryTime, Log: n.log, Health: n.board, Backups: filepath.Join(cfg.Home, databaseBackups),
-		FileBytes: int64(cfg.Testudo.AgentDB.FileBytes), Release: n.releases.stored, Registered: n.agents.store.Has, Descriptors: n.budget,
+		FileBytes: int64(cfg.Testudo.AgentDB.FileBytes), Release: n.releases.stored, Registered: n.agents.store.Has,
+		Descriptors: n.budget, Metrics: n.metrics,
 		Register: func(ctx context.Context, id agent.ID) { n.agents.reconciler.AddIfKeyed(ctx, id, n.agents.store.Has) },
 	})
 	if err != nil {

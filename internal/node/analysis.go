@@ -53,7 +53,7 @@ type events interface {
 // send it events. Tasks stop in reverse order, so it must be added before them.
 func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 	if !n.cfg.AnalysisEmbedded() {
-		n.analysis.socket = eventsocket.New(filepath.Join(n.cfg.Home, eventQueue), n.log)
+		n.analysis.socket = eventsocket.New(filepath.Join(n.cfg.Home, eventQueue), n.log, n.metrics)
 		return nil
 	}
 	var err error

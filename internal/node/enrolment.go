@@ -40,7 +40,7 @@ func (n *Node) addEnrolment(ctx context.Context, o Options) (err error) {
 	e := &n.enrol
 	e.socket, err = registrar.Listen(registrar.SocketConfig{
 		Path: filepath.Join(n.cfg.Home, registrar.SocketPath), UID: o.UID, GID: o.GID,
-		Answer: n.roles.answerEnrolment, ReadTime: n.cfg.Auth.ReadTime(), Log: n.log, Descriptors: n.budget,
+		Answer: n.roles.answerEnrolment, ReadTime: n.cfg.Auth.ReadTime(), Log: n.log, Descriptors: n.budget, Metrics: n.metrics,
 	})
 	if err != nil {
 		return fmt.Errorf("serve enrolment on the local socket: %w%s", err, n.enrolHint(err))

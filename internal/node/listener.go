@@ -55,7 +55,7 @@ func (n *Node) addListener(o Options) (err error) {
 	options := &n.cfg.Remote.Options
 	requests := request.New(request.Config{
 		MaxOpen: options.Requests, WaitTime: options.RequestTime, ResponseTime: options.ResponseTime,
-		RepeatTime: options.RepeatTime(), Attempts: options.Attempts, Counts: &l.counts, Log: n.log,
+		RepeatTime: options.RepeatTime(), Attempts: options.Attempts, Counts: &l.counts, Log: n.log, Metrics: n.metrics,
 	})
 	files := push.New(push.Config{Home: n.home, Counts: &l.counts, Log: n.log})
 	l.files = files
@@ -70,7 +70,7 @@ func (n *Node) addListener(o Options) (err error) {
 	l.handler = control.New(control.Config{
 		Store: n.agentStore(), Files: files, Groups: newAgentGroups{roles: &n.roles, own: groups, mayAsk: true}, Events: n.events(), Counts: &l.counts, Answer: requests.Answer,
 		Node: n.cfg.Cluster.NodeName, Host: cmp.Or(o.Host, host), Release: n.releases.presented, IsWorker: n.isWorker,
-		AllowHigher: n.cfg.Remote.Secure.HigherVersions, TooNew: n.newerAgents().Note, Log: n.log,
+		AllowHigher: n.cfg.Remote.Secure.HigherVersions, TooNew: n.newerAgents().Note, Log: n.log, Metrics: n.metrics,
 	})
 	requests.Attach(l.listener)
 	files.Attach(l.listener)
@@ -79,7 +79,7 @@ func (n *Node) addListener(o Options) (err error) {
 		Home: n.cfg.Home, UID: o.UID, GID: o.GID, Line: l.listener, Agents: requests, Counts: &l.counts, Orphaned: l.handler.Orphaned,
 		Queue: l.handler.Queue, Release: n.releases.presented,
 		Groups:   newAgentGroups{roles: &n.roles, own: groups},
-		Settings: n.cfg.Remote, Silence: n.cfg.Agents, Shared: n.cfg.Shared, Log: n.log, Descriptors: n.budget,
+		Settings: n.cfg.Remote, Silence: n.cfg.Agents, Shared: n.cfg.Shared, Log: n.log, Descriptors: n.budget, Metrics: n.metrics,
 	}
 	if l.server, err = remote.Listen(serve); err != nil {
 		return fmt.Errorf("serve agents: %w%s", err, listenerHint(err))
@@ -156,7 +156,7 @@ func (n *Node) listenerConfig() listener.Config {
 		KeepAlive: net.KeepAliveConfig{
 			Enable: true, Idle: options.KeepAliveIdle, Interval: options.KeepAliveEvery, Count: options.KeepAliveProbes,
 		},
-		Descriptors: n.budget, Proxy: n.proxyGate("agents"), Health: n.board, Log: n.log,
+		Descriptors: n.budget, Proxy: n.proxyGate("agents"), Health: n.board, Metrics: n.metrics, Log: n.log,
 	}
 	if secure.Overtake == 0 {
 		c.OvertakeAfter = -1 // a new connection never replaces an existing one

@@ -18,7 +18,7 @@ func (n *Node) managerFunctions() *managerapi.API {
 		Dir: n.cfg.Home, Home: n.home, Release: n.releases.presented, Stored: n.releases.stored,
 		Alone: !n.cfg.Cluster.Present || n.cfg.Cluster.Disabled, Embedded: Daemons(n.cfg), Starting: n.starting,
 		StandIns: n.standIns, Key: n.cfg.Cluster.Key, HideKey: !n.cfg.Testudo.Local.ShowKey, Check: n.checkConf, Section: n.ownSection,
-		UID: atomicfile.Keep, GID: atomicfile.Keep,
+		UID: atomicfile.Keep, GID: atomicfile.Keep, Log: n.log, Metrics: n.metrics,
 	}
 	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
 		cfg.UID, cfg.GID = uid, gid
@@ -38,7 +38,7 @@ func (n *Node) addExecSocket(o Options) {
 		return
 	}
 	n.api.execSocket = listener
-	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{Descriptors: n.budget}, n.log)
+	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{Descriptors: n.budget, Metrics: n.metrics}, n.log)
 	n.group.Add("socket of wazuh-execd", func(ctx context.Context) error {
 		return server.Serve(ctx, listener, n.api.manager.AnswerAsExecutor)
 	})

@@ -27,6 +27,7 @@ import (
 	"testudo/internal/cluster/replica"
 	"testudo/internal/cluster/session"
 	"testudo/internal/node/haproxy"
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
 )
@@ -50,7 +51,7 @@ func NewRegistry(name, role string) *status.Registry {
 	r := status.NewRegistry("testudo")
 	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, dapi.Metrics, auth.Metrics, localsock.Metrics, journal.Metrics, daily.Metrics, agentless.Metrics,
 		agentdb.Metrics, wdb.Metrics, census.Metrics, reconcile.Metrics, groups.Metrics, registrar.Metrics, enrolport.Metrics, httpapi.Metrics,
-		replica.Metrics, masterport.Metrics, haproxy.Metrics, localfile.Metrics, proxy.Metrics)
+		replica.Metrics, masterport.Metrics, haproxy.Metrics, localfile.Metrics, proxy.Metrics, dropped.Metrics)
 	r.Set(nodeInfo, 1, name, role)
 	return r
 }

@@ -117,7 +117,7 @@ func (n *Node) addDaemonSocket(service config.Service, o Options, answer func(re
 	}
 	n.notify.listeners = append(n.notify.listeners, listener)
 	n.notify.sockets = append(n.notify.sockets, upkeep.Socket{Named: listener, Daemon: service.Daemon()})
-	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{Descriptors: n.budget}, n.log)
+	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{Descriptors: n.budget, Metrics: n.metrics}, n.log)
 	n.group.Add("socket "+path, func(ctx context.Context) error {
 		return server.Serve(ctx, listener, func(_ context.Context, conn *unixsock.Conn, request []byte) []byte {
 			conn.Hangup() // one request per connection

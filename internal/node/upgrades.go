@@ -42,7 +42,7 @@ func (n *Node) addUpgrades(o Options) {
 		AskAgent: n.askAgent, AskTasks: n.roles.askTaskManager, Downloads: o.Downloads, Log: n.log.With(logging.Task("Upgrades")),
 	})
 	n.upgrader = u
-	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{Reply: 1 << 20, Descriptors: n.budget}, n.log)
+	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{Reply: 1 << 20, Descriptors: n.budget, Metrics: n.metrics}, n.log)
 	n.group.Add("upgrades of agents", u.Run)
 	n.group.Add("socket "+upgrade.Socket, func(ctx context.Context) error {
 		return server.Serve(ctx, listener, func(ctx context.Context, conn *unixsock.Conn, message []byte) []byte {

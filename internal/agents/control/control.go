@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"log/slog"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,8 +22,10 @@ import (
 	"testudo/internal/agents/traffic"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // Line sends messages to agents. listener.Listener implements it.
@@ -103,16 +106,17 @@ type Config struct {
 	// not block.
 	TooNew func(name, version string)
 
-	Log *slog.Logger
+	Log     *slog.Logger
+	Metrics *status.Registry // may be nil
 }
 
 // Handler handles control messages. It implements listener.Handler.
 type Handler struct {
-	c          Config
-	line       Line
-	log        *slog.Logger
-	limitedLog *slog.Logger // rate-limited logger, for log messages that agents can trigger
-	seed       maphash.Seed
+	c       Config
+	line    Line
+	log     *slog.Logger
+	seed    maphash.Seed
+	dropped *dropped.Log
 
 	mu     sync.Mutex
 	agents map[agent.ID]*trackedAgent
@@ -125,11 +129,9 @@ type Handler struct {
 
 	inserted, replaced, processed atomic.Uint64 // see traffic.ControlQueue
 
-	orphaned   atomic.Uint64
-	lostEvents atomic.Uint64
-	outage     logging.Recurring
-	panics     logging.Recurring
-	ungrouped  logging.Recurring
+	orphaned  atomic.Uint64
+	outage    logging.Recurring
+	ungrouped logging.Recurring
 }
 
 // maxStopped limits the number of queued "Agent stopped" events.
@@ -147,7 +149,7 @@ func New(c Config) *Handler {
 		c: c, log: c.Log.With(logging.Task("Agents")), seed: maphash.MakeSeed(),
 		agents: make(map[agent.ID]*trackedAgent), stopped: make(chan string, maxStopped),
 	}
-	h.limitedLog = logging.Limited(h.log)
+	h.dropped = dropped.New(h.log, c.Metrics)
 	h.queue.init()
 	return h
 }
@@ -186,7 +188,7 @@ const (
 func (h *Handler) Control(from listener.Peer, text []byte) {
 	id, err := agent.ParseID(from.ID)
 	if err != nil || id == agent.Manager {
-		h.limitedLog.Warn("Ignoring messages from an agent with an invalid id; fix its line in client.keys", slog.String("agent", from.ID))
+		h.dropped.NoteEach(slog.LevelWarn, "invalid agent id", "agent "+from.ID, "Ignoring messages from an agent with an invalid id; fix its line in client.keys", slog.String("agent", from.ID))
 		return
 	}
 	switch kind, rest := classify(text); kind {
@@ -208,7 +210,7 @@ func (h *Handler) Control(from listener.Peer, text []byte) {
 		h.reply(id, from, ackMessage)
 		h.enqueue(id, from, change{kind: kind, text: rest})
 	default:
-		h.limitedLog.Warn(fmt.Sprintf("Invalid message from agent: '%s' (%s)", from.Name, from.ID))
+		h.dropped.NoteEach(slog.LevelWarn, "malformed control message", "agent "+from.ID, fmt.Sprintf("Invalid message from agent: '%s' (%s)", from.Name, from.ID))
 	}
 }
 
@@ -259,8 +261,14 @@ func (h *Handler) reportStop(from listener.Peer) {
 	select {
 	case h.stopped <- event:
 	default:
-		h.lostEvents.Add(1)
+		h.noteLostStop(event)
 	}
+}
+
+// noteLostStop reports an "Agent stopped" event that the analysis doesn't get.
+func (h *Handler) noteLostStop(event string) {
+	id, _, _ := strings.Cut(strings.TrimPrefix(event, "1:["), "]")
+	h.dropped.Note(slog.LevelWarn, "stop event lost", "agent "+id, "Events about stopped agents were lost because the analysis was behind")
 }
 
 // stopTimeout limits how long Run flushes pending changes after its context ends.
@@ -288,9 +296,6 @@ func (h *Handler) Run(ctx context.Context) error {
 	writing.Wait()
 	close(written)
 	helping.Wait()
-	if lost := h.lostEvents.Load(); lost > 0 {
-		h.log.Warn("Events about stopped agents were lost because the analysis was behind", slog.Uint64("events", lost))
-	}
 	return nil
 }
 
@@ -320,7 +325,7 @@ func (h *Handler) sendStops(ctx context.Context, ending <-chan struct{}) {
 		select {
 		case event := <-h.stopped:
 			if h.c.Events.Submit(ctx, []byte(event)) != nil {
-				h.lostEvents.Add(1)
+				h.noteLostStop(event)
 			}
 		case <-ending:
 			if len(h.stopped) == 0 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -17,6 +18,7 @@ import (
 	"testudo/internal/agents/listener"
 	"testudo/internal/agents/traffic"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/dropped"
 )
 
 func peer(id int) listener.Peer {
@@ -337,11 +339,13 @@ func TestBounds(t *testing.T) {
 	if got := len(line.take()); got != 2*agents {
 		t.Errorf("%d answers, want %d", got, 2*agents)
 	}
+	var log strings.Builder
+	h.dropped = dropped.New(slog.New(slog.NewTextHandler(&log, nil)), nil)
 	for range maxStopped + 5 {
 		h.Control(peer(1), []byte(shutdownText))
 	}
-	if lost := h.lostEvents.Load(); lost != 5 {
-		t.Errorf("%d events lost, want 5", lost)
+	if len(h.stopped) != maxStopped || !strings.Contains(log.String(), `sender="agent 001" reason="stop event lost"`) {
+		t.Errorf("%d events wait; log: %s", len(h.stopped), &log)
 	}
 	if n := len(h.agents[1].waiting); n != 2 {
 		t.Errorf("%d changes of an agent wait, want 2", n)

@@ -75,7 +75,7 @@ const maxMissing = 60
 func (h *Handler) apply(ctx context.Context, m *trackedAgent, peer listener.Peer, changes []change) (left []change, err error) {
 	defer func() {
 		if v := recover(); v != nil { // a bug loses only this agent's pending changes
-			h.panics.Fail(h.log, slog.LevelError, "Panic while writing the state of an agent; the update is lost. Please report this bug.",
+			h.dropped.Note(slog.LevelError, "panic", "agent "+peer.ID, "Panic while writing the state of an agent; the update is lost. Please report this bug.",
 				slog.String("agent", m.id.String()), slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 		}
 	}()
@@ -85,7 +85,10 @@ func (h *Handler) apply(ctx context.Context, m *trackedAgent, peer listener.Peer
 		// overwrite the newer state that the other node has written.
 		all := len(changes)
 		changes = slices.DeleteFunc(changes, func(c change) bool { return c.kind != traffic.Shutdown })
-		h.orphaned.Add(uint64(all - len(changes)))
+		for range all - len(changes) {
+			h.orphaned.Add(1)
+			h.dropped.Note(slog.LevelInfo, "outdated control message", "agent "+peer.ID, "Ignored a control message from an agent's previous connection.")
+		}
 	}
 	for i := range changes {
 		if c := &changes[i]; c.text != nil {
@@ -106,7 +109,8 @@ func (h *Handler) apply(ctx context.Context, m *trackedAgent, peer listener.Peer
 			return changes[i:], err
 		}
 		if err != nil && !m.row.refused {
-			h.limitedLog.Warn(fmt.Sprintf("Unable to save last keepalive and set connection status as active for agent: %v", m.id), slog.Any("err", err))
+			h.dropped.NoteEach(slog.LevelWarn, "keep-alive refused", "agent "+peer.ID,
+				fmt.Sprintf("Unable to save last keepalive and set connection status as active for agent: %v", m.id), slog.Any("err", err))
 		}
 		m.row.refused = err != nil
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
+	"log/slog"
 	"net"
 	"net/netip"
 	"runtime/debug"
@@ -133,6 +134,9 @@ func (s *Server) serve(ctx context.Context, c *conn) {
 		return
 	}
 	s.stats.requests.Add(1)
+	if len(line) == enrolment.MaxLine && extentOf(line) != complete {
+		s.report.note(slog.LevelWarn, "too long", c.peer, "A request for a new agent is too long, and was cut.")
+	}
 	result := s.answer(ctx, c, secured, line)
 	if c.answered.IsZero() {
 		c.answered = time.Now()
@@ -315,6 +319,9 @@ func (s *Server) noRequest(c *conn, err error) {
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		s.stats.silent.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "silent")
+		if c.heard.Load() { // not a check of the port
+			s.report.note(slog.LevelInfo, "incomplete", c.peer, "A connection to the enrolment port ended without a request; an agent will try again.")
+		}
 	default: // includes agents that reject our certificate after a TLS 1.3 handshake
 		s.stats.noTLS.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "no tls")

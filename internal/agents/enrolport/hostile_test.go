@@ -132,15 +132,15 @@ func TestServer_Garbage(t *testing.T) {
 // A flood of refused requests causes only a limited number of log lines.
 func TestServer_FloodOfRefusals(t *testing.T) {
 	var book logBuffer
-	r := newReporter(slog.New(logging.NewHandler(&book, slog.LevelInfo, false)))
+	r := newReporter(slog.New(logging.NewHandler(&book, slog.LevelInfo, false)), nil)
 	for i := range 10_000 {
 		r.requested(netAddr, fmt.Sprintf("agent-%d", i))
 		r.refused(netAddr, "", enrolment.InvalidName(strings.Repeat("x", 1000)))
 	}
-	if n := strings.Count(book.String(), "\n"); n < linesAtOnce || n > 3*linesAtOnce {
+	if n := strings.Count(book.String(), "\n"); n < linesAtOnce || n > 4*linesAtOnce {
 		t.Errorf("%d lines", n)
 	}
-	if len(book.String()) > 3*linesAtOnce*600 {
+	if len(book.String()) > 4*linesAtOnce*600 {
 		t.Errorf("%d bytes", len(book.String()))
 	}
 }

@@ -1,7 +1,6 @@
 package enrolport
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"net/netip"
@@ -12,10 +11,12 @@ import (
 
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
-// Rate limit for log lines that clients can cause. Further lines are only counted, and
+// Rate limit for log lines about requests. Further lines are only counted, and
 // the count is logged every ten minutes.
 const (
 	linesPerSecond = 10
@@ -27,23 +28,23 @@ type reporter struct {
 	log       *slog.Logger
 	recurring logging.Recurring
 	requests  *rate.Limiter // limits the lines about received requests
-	troubles  *rate.Limiter // limits the log lines about refused and failed requests
+	dropped   *dropped.Log
 }
 
-func newReporter(log *slog.Logger) *reporter {
-	return &reporter{
-		log:      log.With(logging.Task("Enrolment")),
-		requests: rate.NewLimiter(linesPerSecond, linesAtOnce), troubles: rate.NewLimiter(linesPerSecond, linesAtOnce),
-	}
+func newReporter(log *slog.Logger, metrics *status.Registry) *reporter {
+	log = log.With(logging.Task("Enrolment"))
+	return &reporter{log: log, requests: rate.NewLimiter(linesPerSecond, linesAtOnce), dropped: dropped.New(log, metrics)}
 }
 
-// trouble logs a problem with one request, unless the rate limit is exceeded.
-func (r *reporter) trouble(level slog.Level, msg string, attrs ...slog.Attr) {
-	if r.troubles.Allow() {
-		r.log.LogAttrs(context.Background(), level, msg, attrs...)
-		return
-	}
-	r.recurring.Fail(r.log, slog.LevelWarn, "Too many enrolment failures to log each one.")
+// note reports a connection that ends without a whole request.
+func (r *reporter) note(level slog.Level, reason string, peer netip.AddrPort, line string, attrs ...slog.Attr) {
+	address := peer.Addr().String()
+	r.dropped.Note(level, "enrolment "+reason, address, line, append(attrs, slog.String("address", address))...)
+}
+
+// trouble reports a request that has led to no usable key.
+func (r *reporter) trouble(level slog.Level, reason string, peer netip.AddrPort, line string, attrs ...slog.Attr) {
+	r.dropped.NoteEach(level, "enrolment "+reason, peer.Addr().String(), line, attrs...)
 }
 
 func (r *reporter) opened(addresses []string, password bool) {
@@ -73,13 +74,12 @@ func (r *reporter) cannotAccept(err error) {
 }
 
 func (r *reporter) tooOften(peer netip.AddrPort) {
-	r.recurring.Fail(r.log, slog.LevelWarn, "Too many enrolment connections from one address; refusing some.", slog.String("address", peer.Addr().String()))
+	r.note(slog.LevelWarn, "too often", peer, "Too many enrolment connections from one address; refusing some.")
 }
 
 func (r *reporter) full(share *descriptors.Share, closed netip.AddrPort) {
 	share.Refused(closed.Addr().String())
-	r.recurring.Fail(r.log, slog.LevelWarn, "Too many agents are enrolling at once; closing the longest idle connections.",
-		slog.Int("limit", share.Limit()), slog.String("address", closed.Addr().String()))
+	r.note(slog.LevelWarn, "port full", closed, "Too many agents are enrolling at once; closing the longest idle connections.", slog.Int("limit", share.Limit()))
 }
 
 func (r *reporter) connected(peer netip.AddrPort) {
@@ -95,8 +95,7 @@ func (r *reporter) requested(peer netip.AddrPort, name string) {
 }
 
 func (r *reporter) noTLS(peer netip.AddrPort, err error) {
-	r.recurring.Fail(r.log, slog.LevelWarn, "TLS handshake failed at the enrolment port.",
-		slog.String("address", peer.Addr().String()), slog.Any("err", err))
+	r.note(slog.LevelWarn, "without TLS", peer, "TLS handshake failed at the enrolment port.", slog.Any("err", err))
 }
 
 // maxReasonLen limits the logged reason of a refusal, in bytes. The reason can quote
@@ -108,21 +107,21 @@ func (r *reporter) refused(peer netip.AddrPort, name string, why *enrolment.Refu
 	if name != "" {
 		attrs = append(attrs, slog.String("name", name))
 	}
-	r.trouble(slog.LevelWarn, "Refused a request for a new agent.", attrs...)
+	r.trouble(slog.LevelWarn, "refused", peer, "Refused a request for a new agent.", attrs...)
 }
 
 func (r *reporter) failed(peer netip.AddrPort, name string, err error) {
-	r.trouble(slog.LevelError, "A registration failed.", slog.String("name", name),
+	r.trouble(slog.LevelError, "failed", peer, "A registration failed.", slog.String("name", name),
 		slog.String("address", peer.Addr().String()), slog.Any("err", err))
 }
 
 func (r *reporter) lost(peer netip.AddrPort, name string, err error) {
-	r.trouble(slog.LevelWarn, "An agent disconnected before it received its key; undoing the registration.", slog.String("name", name),
+	r.trouble(slog.LevelWarn, "undone", peer, "An agent disconnected before it received its key; undoing the registration.", slog.String("name", name),
 		slog.String("address", peer.Addr().String()), slog.Any("err", err))
 }
 
 func (r *reporter) unknown(peer netip.AddrPort, name string) {
-	r.trouble(slog.LevelWarn, "Can't confirm that an agent received its key; the key stays valid, and the agent may enrol again.",
+	r.trouble(slog.LevelWarn, "unconfirmed", peer, "Can't confirm that an agent received its key; the key stays valid, and the agent may enrol again.",
 		slog.String("name", name), slog.String("address", peer.Addr().String()))
 }
 

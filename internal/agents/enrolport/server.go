@@ -75,7 +75,7 @@ func (s *Server) Addresses() []string {
 // Close. Listen fails if the certificate, the cipher list or an address is unusable.
 func Listen(ctx context.Context, cfg Config) (*Server, error) {
 	cfg = cfg.withDefaults()
-	s := &Server{cfg: cfg, report: newReporter(cfg.Log)}
+	s := &Server{cfg: cfg, report: newReporter(cfg.Log, cfg.Metrics)}
 	s.files = s.filesToWatch()
 	first := &credentials{password: cfg.Line.Password}
 	var err error

@@ -3,6 +3,7 @@
 package eventsocket
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,8 +15,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/nonblock"
+	"testudo/internal/platform/status"
 )
 
 const (
@@ -28,8 +31,9 @@ const (
 
 // Socket is a client of the engine's socket. It is safe for concurrent use.
 type Socket struct {
-	path string
-	log  *slog.Logger
+	path    string
+	log     *slog.Logger
+	dropped *dropped.Log
 
 	sendSlot chan struct{} // semaphore: only one goroutine at a time waits for the engine
 
@@ -45,8 +49,8 @@ type Socket struct {
 }
 
 // New returns a client for the socket at path. It connects on the first Submit.
-func New(path string, log *slog.Logger) *Socket {
-	s := &Socket{path: path, log: log, sendSlot: make(chan struct{}, 1)}
+func New(path string, log *slog.Logger, metrics *status.Registry) *Socket {
+	s := &Socket{path: path, log: log, dropped: dropped.New(log, metrics), sendSlot: make(chan struct{}, 1)}
 	s.tryWrite = s.try
 	return s
 }
@@ -62,6 +66,16 @@ func (s *Socket) Close() error {
 // Submit sends an event, blocking while the engine is overloaded or unreachable. If ctx
 // ends first, it returns ctx.Err() without sending the event.
 func (s *Socket) Submit(ctx context.Context, event []byte) error {
+	err := s.submit(ctx, event)
+	if err == nil && len(event) > maxText {
+		location, _, _ := bytes.Cut(event[2:], []byte(":"))
+		sender, _, _ := bytes.Cut(location, []byte("->"))
+		s.dropped.Note(slog.LevelWarn, "event too long", string(sender), "An event is too long for the external analysis, and was cut.", slog.Int("bytes", len(event)))
+	}
+	return err
+}
+
+func (s *Socket) submit(ctx context.Context, event []byte) error {
 	if s.sendAtOnce(event) {
 		return nil
 	}

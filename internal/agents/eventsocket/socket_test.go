@@ -58,7 +58,7 @@ func (l *logBuffer) Write(b []byte) (int, error) {
 func TestSubmit_WaitsForTheEngine(t *testing.T) {
 	path := filepath.Join(shortdir.New(t), "queue")
 	var text logBuffer
-	s := New(path, slog.New(slog.NewTextHandler(&text, nil)))
+	s := New(path, slog.New(slog.NewTextHandler(&text, nil)), nil)
 	defer s.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
@@ -93,7 +93,7 @@ func TestSubmit_WaitsForTheEngine(t *testing.T) {
 func TestSubmit_EngineIsBehind(t *testing.T) {
 	path := filepath.Join(shortdir.New(t), "queue")
 	engine := serve(t, path)
-	s := New(path, slog.New(slog.DiscardHandler))
+	s := New(path, slog.New(slog.DiscardHandler), nil)
 	defer s.Close()
 	sent := 0
 	for {
@@ -130,7 +130,7 @@ func TestSubmit_EngineIsBehind(t *testing.T) {
 func TestSubmit_LongEvent(t *testing.T) {
 	path := filepath.Join(shortdir.New(t), "queue")
 	engine := serve(t, path)
-	s := New(path, slog.New(slog.DiscardHandler))
+	s := New(path, slog.New(slog.DiscardHandler), nil)
 	defer s.Close()
 	event := strings.Repeat("x", maxText+1)
 	if err := s.Submit(t.Context(), []byte(event)); err != nil {
@@ -145,7 +145,7 @@ func BenchmarkSubmit(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	s := New(path, slog.New(slog.DiscardHandler))
+	s := New(path, slog.New(slog.DiscardHandler), nil)
 	var reading sync.WaitGroup
 	reading.Go(func() {
 		buffer := make([]byte, 1000)
@@ -170,7 +170,7 @@ func BenchmarkSubmit(b *testing.B) {
 func TestSubmit_KeepsTheOrderOfEachSender(t *testing.T) {
 	path := filepath.Join(shortdir.New(t), "queue")
 	engine := serve(t, path)
-	s := New(path, slog.New(slog.DiscardHandler))
+	s := New(path, slog.New(slog.DiscardHandler), nil)
 	t.Cleanup(func() { s.Close() })
 	const senders, each = 8, 250
 	for sender := range byte(senders) {

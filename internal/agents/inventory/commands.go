@@ -32,7 +32,7 @@ func (s *Store) Post(ctx context.Context, id agent.ID, text string) error {
 		err = s.post(ctx, id, text)
 	}
 	if errors.Is(err, ErrNoAgent) {
-		s.countUnknown(1)
+		s.countUnknown(id, 1)
 	}
 	return err
 }
@@ -100,7 +100,7 @@ func (s *Store) Query(ctx context.Context, id agent.ID, text string) (reply stri
 		f, err = s.lock(ctx, id, forEvent)
 	}
 	if errors.Is(err, ErrNoAgent) {
-		s.countUnknown(1)
+		s.countUnknown(id, 1)
 	}
 	if err != nil {
 		return "", err

@@ -135,7 +135,7 @@ func TestOpenLimit(t *testing.T) {
 		t.Errorf("with 1,024 descriptors: %d", got)
 	}
 	for maxIdle, want := range map[int]int{1: 1, 63: 63, 64: 512, 2000: 2000} {
-		if got := openLimit(Options{MaxIdle: maxIdle}); got != want {
+		if got := openLimit(Options{MaxIdle: maxIdle, Descriptors: descriptors.New(1<<20, nil, nil)}); got != want {
 			t.Errorf("MaxIdle %d: %d", maxIdle, got)
 		}
 	}

@@ -2,6 +2,7 @@ package inventory
 
 import (
 	"context"
+	"log/slog"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/wakeup"
@@ -68,8 +69,12 @@ func (s *Store) Admit(ctx context.Context, id agent.ID) bool {
 	return s.registered(id)
 }
 
-// countUnknown counts n commands that were dropped because their agent isn't registered.
-func (s *Store) countUnknown(n int) {
+// countUnknown reports n commands that were dropped because their agent isn't registered.
+func (s *Store) countUnknown(id agent.ID, n int) {
+	if n == 0 {
+		return
+	}
+	s.dropped.Note(slog.LevelInfo, "data of unknown agent", "agent "+id.String(), "Dropped data of an agent that has been removed, or isn't in the database yet.")
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counts.Unknown += uint64(n)

@@ -1,6 +1,7 @@
 package inventory
 
 import (
+	"cmp"
 	"context"
 
 	"testudo/internal/platform/descriptors"
@@ -29,7 +30,8 @@ func openLimit(o Options) int {
 	default:
 		limit = max(o.MaxIdle, defaultMaxOpen)
 	}
-	share := o.Descriptors.Claim("agents' databases", descriptors.Large, limit*descriptorsPerFile)
+	budget := cmp.Or(o.Descriptors, descriptors.New(descriptors.Limit(), nil, nil))
+	share := budget.Claim("agents' databases", descriptors.Large, limit*descriptorsPerFile)
 	return max(share.Limit()/descriptorsPerFile, 1)
 }
 

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
@@ -32,13 +33,14 @@ const (
 
 // Options configures a Store.
 type Options struct {
-	Dir      string        // directory of the databases: HOME/queue/db
-	Writable bool          // whether Store.SQL may write
-	Timeout  time.Duration // timeout of Store.SQL; 0 means 30 s
-	SlowTime time.Duration // how long Store.SQL may keep the agent's events waiting; 0 means 2 s
-	Log      *slog.Logger  // nil disables logging
-	Health   *status.Board // receives reports of files that can't be written; may be nil
-	Backups  string        // directory for the backups taken before an upgrade; defaults to Dir
+	Dir      string           // directory of the databases: HOME/queue/db
+	Writable bool             // whether Store.SQL may write
+	Timeout  time.Duration    // timeout of Store.SQL; 0 means 30 s
+	SlowTime time.Duration    // how long Store.SQL may keep the agent's events waiting; 0 means 2 s
+	Log      *slog.Logger     // nil disables logging
+	Health   *status.Board    // receives reports of files that can't be written; may be nil
+	Metrics  *status.Registry // may be nil
+	Backups  string           // directory for the backups taken before an upgrade; defaults to Dir
 
 	// Release decides the schema version of new files. Older files are upgraded to that
 	// version at their next use. nil means release.Baseline.
@@ -47,7 +49,7 @@ type Options struct {
 	// MaxIdle is how many files stay open although their agents send nothing; 0 means 64.
 	MaxIdle int
 	// MaxOpen limits all open files. By default it is MaxIdle if that is below 64, and
-	// otherwise at least 512. It is lowered to fit a share of Descriptors, which may be nil.
+	// otherwise at least 512. It is lowered to fit a share of Descriptors; nil means the process's limit.
 	MaxOpen     int
 	Descriptors *descriptors.Budget
 	// QueueBytes limits the memory of uncommitted commands; 0 means 64 MiB.
@@ -79,10 +81,10 @@ type Store struct {
 
 	diskSpace func(dir string) (free, total int64) // tests replace it
 
-	refusals, failures, losses logging.Recurring
-	reindexFailures, fullFiles logging.Recurring
-	upgradeFailures            logging.Recurring
-	lackingTables              sync.Once
+	dropped                   *dropped.Log
+	failures, reindexFailures logging.Recurring
+	upgradeFailures           logging.Recurring
+	lackingTables             sync.Once
 
 	mu          sync.Mutex
 	files       map[agent.ID]*file // the agents that have a database or queued commands
@@ -145,7 +147,8 @@ func Open(o Options) (*Store, error) {
 		return nil, fmt.Errorf("open inventory: %w", err)
 	}
 	s := &Store{
-		o: o.withDefaults(), wake: make(chan struct{}, 1), diskSpace: diskSpace,
+		dropped: dropped.New(o.Log, o.Metrics),
+		o:       o.withDefaults(), wake: make(chan struct{}, 1), diskSpace: diskSpace,
 		files: files, open: map[*file]struct{}{}, pending: map[*file]struct{}{},
 	}
 	if err := removeUnfinishedBackups(s.o.Backups); err != nil {

@@ -46,7 +46,7 @@ func (s *Store) attempt(ctx context.Context, f *file, work func() error) error {
 // longer exists.
 func (s *Store) write(f *file) error {
 	if !s.Admit(s.closing, f.id) { // the row is also missing just after a restore
-		s.countUnknown(s.drop(f))
+		s.countUnknown(f.id, s.drop(f))
 		return nil
 	}
 	ctx := context.Background()
@@ -139,7 +139,7 @@ func (s *Store) begin(ctx context.Context, f *file) (err error) {
 func (s *Store) run(f *file, c command) (reply string, err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			s.refusals.Fail(s.o.Log, slog.LevelError, "Internal error in a command on the database of an agent.",
+			s.dropped.Note(slog.LevelError, "panic", "agent "+f.id.String(), "Internal error in a command on the database of an agent.",
 				slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 			reply, err = "err Internal error", nil
 		}

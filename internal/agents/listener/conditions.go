@@ -3,6 +3,7 @@ package listener
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"syscall"
 	"time"
 
@@ -29,7 +30,7 @@ const (
 
 // healthCounters holds the counter values at the previous health check.
 type healthCounters struct {
-	acceptFailures, refused uint64
+	acceptFailures, refused, drops uint64
 }
 
 // watchHealth updates the health conditions on every tick until stop is closed.
@@ -52,7 +53,10 @@ func (l *Listener) watchHealth(ticks <-chan time.Time, stop <-chan struct{}) {
 // changed since the previous check. last holds the counters from that check; the result
 // holds the current ones.
 func (l *Listener) updateConditions(last healthCounters, s *Statistics) healthCounters {
-	next := healthCounters{acceptFailures: s.AcceptFailures, refused: s.Refused[UnknownAgent] + s.Refused[WrongKey]}
+	next := healthCounters{acceptFailures: s.AcceptFailures, refused: s.Refused[UnknownAgent] + s.Refused[WrongKey], drops: s.Drops}
+	if next.drops > last.drops {
+		l.log.Warn("The kernel dropped datagrams of agents, whose senders are unknown. "+lossRemedy(s), slog.Uint64("datagrams", next.drops-last.drops))
+	}
 	if next.acceptFailures == last.acceptFailures {
 		l.c.Health.Clear(cannotAccept)
 	}

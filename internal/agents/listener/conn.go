@@ -183,6 +183,7 @@ func (c *conn) serve() {
 		}
 		if err != nil || c.received.closed {
 			c.release()
+			c.noteUnfinished()
 			break
 		}
 		ok := c.handleFrames(data)
@@ -195,6 +196,17 @@ func (c *conn) serve() {
 	c.countUnread()
 	c.closeNow()
 	for c.backlog.Size() > 0 && c.drainBacklog() {
+	}
+}
+
+// noteUnfinished reports the data that is lost when the connection ends.
+func (c *conn) noteUnfinished() {
+	if lost := len(c.partial) + c.unread(); lost > 0 {
+		sender := c.remote.Addr().String()
+		if a := c.agent.Load(); a != nil {
+			sender = "agent " + a.id
+		}
+		c.l.dropped.Note(slog.LevelWarn, "incomplete message", sender, "A connection ended within a message, which is lost.", slog.Int("bytes", lost))
 	}
 }
 

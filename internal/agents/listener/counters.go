@@ -94,7 +94,7 @@ func (n *counters) accept(s *sender, m envelope.Message) error {
 		if !m.HasCounter || !m.Counter.After(a.counter) {
 			n.refusals.Warn(fmt.Sprintf("Duplicate error:  global: %d, local: %d, saved global: %d, saved local: %d",
 				m.Counter.Global, m.Counter.Local, a.counter.Global, a.counter.Local), slog.String("agent", a.id))
-			return refusal{reason: Repeated, level: slog.LevelError, text: fmt.Sprintf("(1407): Duplicated counter for '%s'.", s.registration.name)}
+			return refusal{reason: Repeated, agent: a.id, level: slog.LevelError, text: fmt.Sprintf("(1407): Duplicated counter for '%s'.", s.registration.name)}
 		}
 		a.counter = m.Counter
 		n.mu.Lock()

@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"testudo/internal/platform/logging"
 )
 
 // eventBuffers pools the buffers in which events are passed to the analysis engine.
@@ -14,18 +16,20 @@ var eventBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // formatEvent inserts the agent's id, name and address into an event: "1:LOCATION:TEXT"
 // becomes "1:[007] (web-01) any->LOCATION:TEXT". It returns nil for a malformed event,
-// and for one whose location starts with "keepalive".
+// and for the empty sign of life that old agents send from the location "keepalive".
 func (l *Listener) formatEvent(s *sender, from netip.AddrPort, text []byte) *[]byte {
 	l.count.events.Add(1)
-	if end := bytes.IndexByte(text, 0); end >= 0 {
-		text = text[:end]
+	text, lost, _ := bytes.Cut(text, []byte{0})
+	if len(lost) > 0 && len(bytes.Trim(lost, "\x00\r\n")) > 0 {
+		l.dropped.Note(slog.LevelWarn, "zero byte", "agent "+s.agent.id,
+			"An event has a zero byte; the text after it is lost. If the log is in UTF-16, convert it.", slog.String("message", logging.Cut(string(text))))
 	}
 	if len(text) < 2 || text[1] != ':' {
 		l.countLost(BadEvent, 1)
-		l.refusals[Malformed].Error("(1106): String not correctly formatted.", slog.String("from", from.String()))
+		l.dropped.NoteEach(slog.LevelError, "malformed event", "agent "+s.agent.id, "(1106): String not correctly formatted.", slog.String("from", from.String()))
 		return nil
 	}
-	if bytes.HasPrefix(text[2:], []byte("keepalive")) {
+	if bytes.HasPrefix(text[2:], []byte("keepalive:")) {
 		return nil
 	}
 	s.agent.events.Add(1)
@@ -102,7 +106,7 @@ func (c *conn) isFull() bool {
 func (c *conn) submit(event []byte) {
 	for c.isFull() {
 		if !c.drainBacklog() {
-			c.l.countLost(Stopped, 1)
+			c.l.noteStopped(event, 1)
 			return
 		}
 	}
@@ -131,7 +135,7 @@ func (c *conn) awaitPrevious() bool {
 func (c *conn) drainBacklog() bool {
 	for c.backlog.Size() > 0 {
 		if c.l.life.Err() != nil {
-			c.l.countLost(Stopped, c.backlog.Clear())
+			c.l.noteStopped(bytes.Clone(c.backlog.First()), c.backlog.Clear())
 			return false
 		}
 		if !c.awaitPrevious() || !c.l.submit(c.backlog.First()) {
@@ -173,9 +177,21 @@ func (l *Listener) submit(event []byte) bool {
 	}
 	if err != nil {
 		l.countLost(Rejected, 1)
-		l.failing.Fail(l.log, slog.LevelError, "The analysis is rejecting events; they are lost", slog.Any("err", err))
+		l.dropped.Note(slog.LevelError, "event rejected", senderOf(event), "The analysis is rejecting events; they are lost", slog.Any("err", err))
 	}
 	return true
+}
+
+// senderOf names the agent of an event from formatEvent.
+func senderOf(event []byte) string {
+	id, _, _ := bytes.Cut(event[len("1:["):], []byte("]"))
+	return "agent " + string(id)
+}
+
+// noteStopped reports events that are lost because the node stops. first is one of them.
+func (l *Listener) noteStopped(first []byte, events int) {
+	l.countLost(Stopped, events)
+	l.dropped.Note(slog.LevelWarn, "node stopping", senderOf(first), "The node is stopping while the analysis is behind; events are lost.", slog.Int("events", events))
 }
 
 // countLost adds events to the loss counter for the given reason.

@@ -105,8 +105,9 @@ type Config struct {
 	Descriptors *descriptors.Budget // limits the TCP connections; may be nil
 	Proxy       *proxy.Gate         // finds the client behind a load balancer; may be nil
 
-	Health *status.Board // may be nil
-	Log    *slog.Logger
+	Health  *status.Board    // may be nil
+	Metrics *status.Registry // may be nil
+	Log     *slog.Logger
 }
 
 // Statistics holds a Listener's counters since it was created.

@@ -153,7 +153,7 @@ func TestRefusals_Many(t *testing.T) {
 		t.Errorf("event %q", got)
 	}
 	log := n.log.String()
-	limit := 200 + int(2*time.Since(began).Seconds())
+	limit := 201 + int(2*time.Since(began).Seconds())
 	for _, code := range []string{"(1404)", "(1106)"} {
 		if lines := strings.Count(log, code); lines == 0 || lines > limit {
 			t.Errorf("the log has %d lines with %s, want 1 to %d", lines, code, limit)

@@ -44,7 +44,7 @@ func open(text *[]byte, key *envelope.Key, sealed []byte) (envelope.Message, err
 func (l *Listener) recoverPanic(from netip.AddrPort) {
 	if v := recover(); v != nil {
 		l.count.refused[Malformed].Add(1)
-		l.failing.Fail(l.log, slog.LevelError, "Panic while handling a message from an agent; the message is lost. Please report this bug.",
+		l.dropped.Note(slog.LevelError, "panic", from.Addr().String(), "Panic while handling a message from an agent; the message is lost. Please report this bug.",
 			slog.String("from", from.String()), slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 	}
 }
@@ -76,7 +76,7 @@ func (l *Listener) authenticate(text *[]byte, s *sender, from netip.Addr, wire [
 	}
 	if err != nil {
 		r := s.refusal(err, id, from)
-		r.undecrypted = true
+		r.undecrypted, r.agent = true, s.registration.id
 		return m, r
 	}
 	return m, nil
@@ -150,7 +150,7 @@ func (l *Listener) lookUp(s *sender, id []byte, from netip.Addr) error {
 func (l *Listener) admit(s *sender, c *conn, from netip.AddrPort, now time.Time, m envelope.Message) error {
 	_, isControl := m.IsControl()
 	if !l.claim(s.agent, c, from, now, isControl) {
-		return refusal{reason: InUse, level: slog.LevelWarn, text: fmt.Sprintf("Agent key already in use: agent ID '%s'", s.agent.id)}
+		return refusal{reason: InUse, agent: s.agent.id, level: slog.LevelWarn, text: fmt.Sprintf("Agent key already in use: agent ID '%s'", s.agent.id)}
 	}
 	if err := l.counters.accept(s, m); err != nil {
 		return err
@@ -164,6 +164,7 @@ func (l *Listener) admit(s *sender, c *conn, from netip.AddrPort, now time.Time,
 func (l *Listener) control(s *sender, c *conn, from netip.AddrPort, text []byte) {
 	if c != nil && c.replaced.Load() {
 		l.count.orphaned.Add(1)
+		l.dropped.Note(slog.LevelInfo, "outdated control message", "agent "+s.agent.id, "Ignored a control message from an agent's previous connection.")
 		return
 	}
 	l.count.control.Add(1)

@@ -1,13 +1,10 @@
 package listener
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/netip"
-
-	"testudo/internal/platform/logging"
 )
 
 // refusal is the error for a refused message.
@@ -15,6 +12,7 @@ type refusal struct {
 	reason Reason
 	level  slog.Level
 	text   string // the log line
+	agent  string // the id of a registered agent that the message names; "" if none
 	query  string // "id:…" or "ip:…" to pass to Config.UnknownKey; "" to skip the call
 	// undecrypted is set if decryption failed. Over TCP, a second log line then names
 	// the connection.
@@ -46,17 +44,6 @@ func (r Reason) String() string {
 	return [...]string{"malformed", "unknown agent", "wrong address", "wrong key", "repeated", "in use"}[r]
 }
 
-// refusalLogs has a rate-limited logger for each Reason, so that a port scanner's garbage
-// doesn't hide the line about an agent with a wrong key.
-type refusalLogs [reasons]*slog.Logger
-
-func newRefusalLogs(log *slog.Logger) (logs refusalLogs) {
-	for reason := range logs {
-		logs[reason] = logging.Limited(log)
-	}
-	return logs
-}
-
 // requestKey calls Config.UnknownKey if err is about a missing or wrong key.
 func (l *Listener) requestKey(err error) {
 	if r, isRefusal := errors.AsType[refusal](err); isRefusal && r.query != "" && l.c.UnknownKey != nil {
@@ -76,9 +63,12 @@ func (l *Listener) refuse(err error, from netip.AddrPort, connection uint64) {
 	if !known {
 		return
 	}
-	log := l.refusals[r.reason]
-	log.Log(context.Background(), r.level, r.text, slog.String("from", from.String()))
+	sender := from.Addr().String()
+	if r.agent != "" { // many agents may share an address
+		sender = "agent " + r.agent + " at " + sender
+	}
+	l.dropped.NoteEach(r.level, r.reason.String(), sender, r.text, slog.String("from", from.String()))
 	if r.undecrypted && connection > 0 {
-		log.Warn(fmt.Sprintf("Decrypt the message fail, socket %d", connection))
+		l.undecrypted.Warn(fmt.Sprintf("Decrypt the message fail, socket %d", connection))
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/proxy"
@@ -44,10 +45,11 @@ type Listener struct {
 	mu    sync.Mutex
 	conns map[*conn]struct{}
 
-	count    counts
-	refusals refusalLogs
-	failing  logging.Recurring
-	serving  atomic.Bool
+	count       counts
+	dropped     *dropped.Log
+	undecrypted *slog.Logger // rate-limited
+	failing     logging.Recurring
+	serving     atomic.Bool
 
 	keyRefusal atomic.Pointer[string] // why a message was last refused for an unknown or wrong key
 }
@@ -76,14 +78,13 @@ func New(c Config) (*Listener, error) {
 		return nil, errors.New("listen for agents: neither TCP nor UDP is set")
 	}
 	c = c.withDefaults()
-	refusals := newRefusalLogs(c.Log)
-	counters, err := newCounters(c, refusals[Repeated])
+	counters, err := newCounters(c, logging.Limited(c.Log))
 	if err != nil {
 		return nil, err
 	}
 	l := &Listener{
 		c: c, log: c.Log, keys: newKeyTable(c.Home, c.Log), counters: counters, pending: newPendingConns(c.MaxPending, c.Descriptors.Agents()),
-		conns: map[*conn]struct{}{}, refusals: refusals,
+		conns: map[*conn]struct{}{}, dropped: dropped.New(c.Log, c.Metrics), undecrypted: logging.Limited(c.Log),
 	}
 	l.life, l.kill = context.WithCancel(context.Background())
 	l.window.Store(l.newWindow())

@@ -27,7 +27,6 @@ type udpServer struct {
 	conn    *net.UDPConn
 	waiting *eventqueue.Queue
 	text    []byte // reusable buffer for decrypted messages
-	full    bool   // we have already logged that the queue is full
 }
 
 func newUDPServer(l *Listener, conn *net.UDPConn) *udpServer {
@@ -90,10 +89,8 @@ func (d *udpServer) push(event []byte) {
 		return
 	}
 	d.l.countLost(QueueFull, 1)
-	if !d.full {
-		d.full = true
-		d.l.log.Warn(fmt.Sprintf("Message queue is full (%d). Events may be lost.", d.waiting.Len()), slog.String("protocol", "udp"))
-	}
+	d.l.dropped.Note(slog.LevelWarn, "queue full", senderOf(event),
+		fmt.Sprintf("Message queue is full (%d). Events may be lost.", d.waiting.Len()), slog.String("protocol", "udp"))
 }
 
 // submit passes queued events to the analysis engine until the socket is closed and the
@@ -106,7 +103,7 @@ func (d *udpServer) submit() {
 		}
 		for !d.l.submit(event) {
 			if d.l.life.Err() != nil {
-				d.l.countLost(Stopped, 1+d.waiting.Clear())
+				d.l.noteStopped(event, 1) // the others in the queue follow, each with its sender
 				break
 			}
 		}

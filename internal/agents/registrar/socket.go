@@ -9,6 +9,7 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -29,6 +30,7 @@ type SocketConfig struct {
 	Log         *slog.Logger
 
 	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
+	Metrics     *status.Registry    // may be nil
 }
 
 // Socket is the server of the local socket.
@@ -50,7 +52,7 @@ func Listen(cfg SocketConfig) (*Socket, error) {
 	}
 	limits := unixsock.Limits{
 		Message: enrolment.MaxMessage, Connections: cfg.Connections, Silent: cfg.ReadTime,
-		Idle: cfg.ReadTime, Read: cfg.ReadTime, Descriptors: cfg.Descriptors,
+		Idle: cfg.ReadTime, Read: cfg.ReadTime, Descriptors: cfg.Descriptors, Metrics: cfg.Metrics,
 	}
 	return &Socket{
 		cfg: cfg, ln: ln,

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -49,7 +50,7 @@ func parseResponse(datagram []byte) (r response, ok bool) {
 func (s *Server) respond(datagram []byte) {
 	r, ok := parseResponse(datagram)
 	if !ok {
-		s.log.Error("(1310): Invalid active response (execd) message '" + logging.Quote(string(datagram)) + "'.")
+		s.dropped.NoteEach(slog.LevelError, "malformed response", "a program at queue/alerts/ar", "(1310): Invalid active response (execd) message '"+logging.Quote(string(datagram))+"'.")
 		return
 	}
 	if !r.toAll {
@@ -74,7 +75,7 @@ func (s *Server) send(id string, message []byte, kind traffic.Kind) {
 	err := s.c.Line.Send(id, message)
 	switch {
 	case errors.Is(err, listener.ErrUnknownAgent):
-		s.log.Error(fmt.Sprintf("(1320): Agent '%s' not found.", logging.Quote(id)))
+		s.dropped.NoteEach(slog.LevelError, "response for unknown agent", "the analysis, to agent "+id, fmt.Sprintf("(1320): Agent '%s' not found.", logging.Quote(id)))
 	case errors.Is(err, listener.ErrQueueFull) && s.retries.add(l):
 	default:
 		s.recordResult(id, kind, err)
@@ -88,10 +89,12 @@ const (
 )
 
 // dumpPolicy handles a datagram "007:sca-dump…" by asking the agent to resend its
-// results for a configuration assessment (SCA) policy. It ignores other datagrams.
+// results for a configuration assessment (SCA) policy.
 func (s *Server) dumpPolicy(datagram []byte) {
 	id, text, ok := strings.Cut(string(bytes.TrimRight(datagram, "\x00")), ":")
 	if ok && strings.HasPrefix(text, policyMark) {
 		s.send(id, []byte("#!-"+text), traffic.PolicyDump)
+		return
 	}
+	s.dropped.Note(slog.LevelWarn, "malformed policy request", "a program at queue/alerts/cfgarq", "Ignored a malformed request for policy results.")
 }

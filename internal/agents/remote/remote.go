@@ -19,7 +19,9 @@ import (
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -78,6 +80,7 @@ type Config struct {
 	Log *slog.Logger
 
 	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
+	Metrics     *status.Registry    // may be nil
 }
 
 // Server serves the package's three sockets.
@@ -92,6 +95,7 @@ type Server struct {
 	commands  *unixsock.Listener
 	responses *unixsock.Datagrams
 	policies  *unixsock.Datagrams
+	dropped   *dropped.Log
 }
 
 // Listen creates the sockets. It fails if another program is serving one of them.
@@ -111,6 +115,7 @@ func Listen(c Config) (_ *Server, err error) {
 	if s.home, err = confine.Open(c.Home); err != nil {
 		return nil, err
 	}
+	s.dropped = dropped.New(s.log, c.Metrics)
 	if s.commands, err = unixsock.Listen(filepath.Join(c.Home, CommandSocket), socketMode, c.UID, c.GID); err != nil {
 		return nil, err
 	}
@@ -157,7 +162,7 @@ const (
 func (s *Server) Run(ctx context.Context) error {
 	limits := unixsock.Limits{
 		Message: maxMessage, Reply: maxAnswer, Connections: maxClients, Silent: readTime, Idle: readTime, Read: readTime, Grace: time.Second,
-		Descriptors: s.c.Descriptors,
+		Descriptors: s.c.Descriptors, Metrics: s.c.Metrics,
 	}
 	server := unixsock.NewServer(unixsock.LengthPrefix(), limits, s.log)
 	var tasks sync.WaitGroup

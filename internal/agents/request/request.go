@@ -17,8 +17,10 @@ import (
 	"testudo/internal/agents/listener"
 	"testudo/internal/agents/traffic"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // Errors of Ask. Their texts are Wazuh's, and are sent to clients of the local socket.
@@ -52,20 +54,21 @@ type Config struct {
 	Attempts     int           // attempts over UDP (remoted.max_attempts); default 4
 	Counts       *traffic.Counts
 	Log          *slog.Logger
+	Metrics      *status.Registry // may be nil
 }
 
 // Client sends requests to agents and pairs each answer with its request. It is safe
 // for concurrent use.
 type Client struct {
-	c          Config
-	line       Line
-	log        *slog.Logger
-	limitedLog *slog.Logger // rate-limited logger, for log messages that agents can trigger
-	slots      chan struct{}
+	c     Config
+	line  Line
+	log   *slog.Logger
+	slots chan struct{}
 
-	mu   sync.Mutex
-	next uint32
-	open map[string]*call // requests in progress, indexed by their counter in hex
+	mu      sync.Mutex
+	next    uint32
+	open    map[string]*call // requests in progress, indexed by their counter in hex
+	dropped *dropped.Log
 }
 
 // call is a request in progress.
@@ -91,7 +94,7 @@ func New(c Config) *Client {
 	}
 	log := c.Log.With(logging.Task("Requests"))
 	return &Client{
-		c: c, log: log, limitedLog: logging.Limited(log), slots: make(chan struct{}, c.MaxOpen),
+		c: c, log: log, dropped: dropped.New(log, c.Metrics), slots: make(chan struct{}, c.MaxOpen),
 		next: rand.Uint32(), //nolint:gosec // agents that answer are authenticated
 		open: make(map[string]*call),
 	}
@@ -225,7 +228,7 @@ func (q *call) wait(ctx context.Context, d time.Duration, late error) ([]byte, e
 func (d *Client) Answer(from listener.Peer, text []byte) {
 	counter, rest, ok := bytes.Cut(text, []byte(" "))
 	if !ok {
-		d.limitedLog.Error("Request control format error.", slog.String("agent", from.ID))
+		d.dropped.NoteEach(slog.LevelError, "malformed control message", "agent "+from.ID, "Request control format error.", slog.String("agent", from.ID))
 		return
 	}
 	d.mu.Lock()
@@ -243,6 +246,7 @@ func (d *Client) Answer(from listener.Peer, text []byte) {
 		}
 	}
 	if q == nil || q.agent != from.ID {
+		d.dropped.Note(slog.LevelInfo, "late answer", "agent "+from.ID, "Ignored an answer of an agent, because no request waits for it any more.")
 		return
 	}
 	select {

@@ -69,7 +69,7 @@ func (s *Server) Post(ctx context.Context, request string) error {
 	c, ok := s.parseTableCommand(request)
 	if !ok {
 		answer, err := s.Query(ctx, request)
-		logRefusal(&s.refusals, s.o.Log, request, answer)
+		noteRefusal(s.dropped, request, answer)
 		return err
 	}
 	s.agents.count(c.verb)

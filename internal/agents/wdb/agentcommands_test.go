@@ -109,7 +109,8 @@ func TestRemote_ReturnsRefusalsAsReplies(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if got := log.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "dbsync a b c") {
+	if got := log.String(); strings.Count(got, "level=WARN") != 1 || !strings.Contains(got, `sender="agent 008" reason="data of unknown agent"`) ||
+		!strings.Contains(got, "dbsync a b c") {
 		t.Errorf("log: %q", got)
 	}
 	if got := w.committedHotfixes(); got != `[{"h":"KB2"}]` {

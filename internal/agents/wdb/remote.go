@@ -6,22 +6,21 @@ import (
 	"log/slog"
 	"strings"
 
-	"testudo/internal/platform/logging"
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/status"
 )
 
 // Remote passes the analysis service's requests to an external wazuh-db. Its methods
 // behave like those of [Server]: a refusal is a reply, not an error.
 type Remote struct {
-	client   *Client
-	log      *slog.Logger
-	metrics  *status.Registry
-	refusals logging.Recurring
+	client  *Client
+	metrics *status.Registry
+	dropped *dropped.Log
 }
 
 // NewRemote returns a Remote that sends its requests through client.
 func NewRemote(client *Client, log *slog.Logger, metrics *status.Registry) *Remote {
-	return &Remote{client: client, log: log, metrics: metrics}
+	return &Remote{client: client, metrics: metrics, dropped: dropped.New(log, metrics)}
 }
 
 // Query returns the reply to a request, such as "ok [...]" or "err TEXT". The error
@@ -42,15 +41,20 @@ func (r *Remote) Query(ctx context.Context, request string) (answer string, err 
 // Post is like Query, but logs a refusal and discards the reply.
 func (r *Remote) Post(ctx context.Context, request string) error {
 	answer, err := r.Query(ctx, request)
-	logRefusal(&r.refusals, r.log, request, answer)
+	noteRefusal(r.dropped, request, answer)
 	return err
 }
 
-// logRefusal logs an "err" reply to a posted request. It ignores "Agent not found",
-// because an agent's last messages may arrive after its removal.
-func logRefusal(r *logging.Recurring, log *slog.Logger, request, answer string) {
-	if strings.HasPrefix(answer, "err") && answer != agentNotFound {
-		r.Fail(log, slog.LevelWarn, "The database refused data that an agent sent.",
-			slog.String("request", request[:min(len(request), 200)]), slog.String("reply", answer))
+// noteRefusal reports an "err" reply to a posted request.
+func noteRefusal(log *dropped.Log, request, answer string) {
+	if !strings.HasPrefix(answer, "err") {
+		return
 	}
+	level, reason := slog.LevelWarn, "data refused"
+	if answer == agentNotFound { // an agent's last messages may arrive after its removal
+		level, reason = slog.LevelInfo, "data of unknown agent"
+	}
+	id, _, _ := strings.Cut(strings.TrimPrefix(request, "agent "), " ")
+	log.Note(level, reason, "agent "+id, "The database refused data that an agent sent.",
+		slog.String("request", request[:min(len(request), 200)]), slog.String("reply", answer))
 }

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -91,7 +92,7 @@ type Server struct {
 
 	groupsCut    logging.Recurring
 	taskFailures logging.Recurring
-	refusals     logging.Recurring
+	dropped      *dropped.Log
 }
 
 // NewServer returns a server for a node's databases. If inv is nil, requests for the
@@ -99,12 +100,12 @@ type Server struct {
 func NewServer(store *agentdb.Store, inv *inventory.Store, o Options) *Server {
 	o = o.withDefaults()
 	s := &Server{
-		o: o, store: store, inv: inv, tasks: taskdb.New(o.Tasks), started: time.Now(),
+		o: o, store: store, inv: inv, tasks: taskdb.New(o.Tasks), started: time.Now(), dropped: dropped.New(o.Log, o.Metrics),
 		requests: newLimiter(o.Requests, o.QueryTime), queries: newLimiter(o.Queries, 0), agentQueries: newLimiter(o.AgentQueries, 0),
 	}
 	s.socket = unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{
 		Message: o.MessageBytes, Reply: replyBytes, Connections: o.Connections,
-		Read: o.MessageTime, Write: o.MessageTime, Descriptors: o.Descriptors, Share: descriptors.Medium,
+		Read: o.MessageTime, Write: o.MessageTime, Descriptors: o.Descriptors, Share: descriptors.Medium, Metrics: o.Metrics,
 	}, o.Log)
 	s.socket.Watch(func(open int) { s.o.Metrics.Set(connectionsOpen, float64(open)) })
 	s.actors = s.table()

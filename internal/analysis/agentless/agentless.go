@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -54,6 +55,7 @@ type job struct {
 	due       time.Time
 	isTested  bool
 	failing   logging.Recurring
+	dropped   *dropped.Log
 }
 
 // Run runs the checks until ctx ends, one at a time.
@@ -62,7 +64,10 @@ func Run(ctx context.Context, o Options) error {
 	first := time.Now().Add(startDelay)
 	for i, check := range o.Checks {
 		for _, host := range check.Hosts {
-			jobs = append(jobs, &job{Options: &o, check: check, host: host, due: first, condition: fmt.Sprintf("agentless-failed:%d %s", i+1, host.Name)})
+			jobs = append(jobs, &job{
+				Options: &o, check: check, host: host, due: first, condition: fmt.Sprintf("agentless-failed:%d %s", i+1, host.Name),
+				dropped: dropped.New(o.Log, o.Metrics),
+			})
 		}
 	}
 	for len(jobs) > 0 && ctx.Err() == nil {

@@ -16,6 +16,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/status"
 )
 
@@ -54,6 +55,7 @@ func newDevice(t *testing.T, script string) *device {
 			return nil
 		},
 	}}
+	d.dropped = dropped.New(d.Log, nil)
 	return d
 }
 
@@ -71,7 +73,8 @@ func TestCheck_Output(t *testing.T) {
 		"passwords": {
 			script: `printf 'hunter2\nINFO: sent hunter2\nERROR: s3|cret|s3 is wrong\n'`, logged: "sent ***", err: "*** is wrong",
 		},
-		"long line":                {script: `printf 'LOG: %03000d\n' 0`, events: []string{"1" + from + strings.Repeat("0", maxLine-5)}},
+		"long line":                {script: `printf 'LOG: %03000d\n' 0`, events: []string{"1" + from + strings.Repeat("0", 3000)}},
+		"cut line":                 {script: `printf 'LOG: a\rb\n'`, events: []string{"1" + from + "a"}, logged: `sender=me@box reason="agentless line cut"`},
 		"exit status alone":        {script: "exit 3", err: "exit status 3"},
 		"exit status after events": {script: "echo 'LOG: a'; exit 3", events: []string{"1" + from + "a"}},
 		"killed within a line":     {script: `printf 'LOG: a\nLOG: b'; kill -9 $$`, events: []string{"1" + from + "a"}, err: "signal: killed"},

@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"iter"
+	"log/slog"
 	"slices"
 	"strings"
 
@@ -36,13 +37,18 @@ type result struct {
 // it returns as the error.
 func (j *job) interpret(ctx context.Context, output []byte) (r result, err error) {
 	secrets, infos := j.passwords(), 0
-	for line := range lines(output) {
+	for line, isCut := range lines(output) {
+		if isCut {
+			j.noteCut("agentless line cut", "A line of a script has a carriage return or a zero byte; the text after it is lost.")
+		}
 		switch word, text := cutKeyword(line); {
 		case word == "ERROR":
 			return r, errors.New(logging.Cut(forward.Redact(text, secrets)))
 		case word == "INFO":
 			if infos++; infos <= maxInfo {
 				j.Log.Info(j.prefix() + logging.Cut(forward.Redact(text, secrets)))
+			} else {
+				j.noteCut("agentless lines not logged", "A script prints too many INFO lines; only the first 50 are logged.")
 			}
 		case word == "FWD":
 			r.events++
@@ -70,15 +76,26 @@ func cutKeyword(line string) (word, text string) {
 	return "", line
 }
 
-// lines returns the lines of output, each up to its first carriage return or zero byte.
-func lines(output []byte) iter.Seq[string] {
-	return func(yield func(string) bool) {
+func (j *job) noteCut(reason, line string) {
+	j.dropped.Note(slog.LevelWarn, reason, j.host.Name, line, slog.String("script", j.check.Script))
+}
+
+// lines returns the lines of output, each up to its first carriage return or zero byte, and
+// whether an event has lost text that way. It breaks long lines, unless they are events.
+func lines(output []byte) iter.Seq2[string, bool] {
+	const ends = "\r\n\x00"
+	return func(yield func(string, bool) bool) {
 		for whole := range bytes.Lines(output) {
-			for line := range slices.Chunk(whole, maxLine) {
-				if end := bytes.IndexAny(line, "\r\n\x00"); end >= 0 {
-					line = line[:end]
+			size, isEvent := maxLine, bytes.HasPrefix(whole, []byte("LOG: ")) || bytes.HasPrefix(whole, []byte("FWD: "))
+			if isEvent {
+				size = len(whole)
+			}
+			for line := range slices.Chunk(whole, size) {
+				isCut := false
+				if end := bytes.IndexAny(line, ends); end >= 0 {
+					line, isCut = line[:end], isEvent && len(bytes.Trim(line[end:], ends)) > 0
 				}
-				if !yield(string(line)) {
+				if !yield(string(line), isCut) {
 					return
 				}
 			}

@@ -26,6 +26,8 @@ type Parser struct {
 	pos   int
 	depth int
 	plain []byte // buffer for unescaping strings
+
+	cutString bool
 }
 
 // byteOrderMark is skipped at the start of the input.
@@ -34,10 +36,17 @@ const byteOrderMark = "\xef\xbb\xbf"
 // Reset prepares p for new input, reusing its buffers.
 func (p *Parser) Reset(text string) {
 	p.text, p.pos, p.depth, p.Printed = text, 0, 0, p.Printed[:0]
+	p.cutString = false
 	if strings.HasPrefix(text, byteOrderMark) {
 		p.pos = len(byteOrderMark)
 	}
 }
+
+// IsTooDeep reports, after a failure, whether the parser is at the limit of nesting.
+func (p *Parser) IsTooDeep() bool { return p.depth == maxNesting }
+
+// HasCutString reports whether a string has lost the text after an escaped NUL character.
+func (p *Parser) HasCutString() bool { return p.cutString }
 
 // AtEnd reports whether all input has been read.
 func (p *Parser) AtEnd() bool { return p.pos == len(p.text) }
@@ -209,7 +218,8 @@ func (p *Parser) quoted() (string, bool) {
 			return "", false
 		}
 	}
-	plain, _, _ := bytes.Cut(p.plain, []byte{0})
+	plain, lost, _ := bytes.Cut(p.plain, []byte{0})
+	p.cutString = p.cutString || len(bytes.Trim(lost, "\x00")) > 0
 	return string(plain), true
 }
 

@@ -43,7 +43,7 @@ func (d *decoding) readAlert() {
 		return
 	}
 	location := e.Location + "|" + place
-	e.Location = location[:min(maxForwardedLocation, len(location))]
+	e.Location = e.Shorten(location, maxForwardedLocation, event.CutLocation)
 	e.Hostname = e.Location
 	for strings.HasPrefix(rest, " ") && !strings.HasPrefix(rest, "  ") {
 		field, after, hasEnd := strings.Cut(rest[1:], ";")
@@ -58,7 +58,7 @@ func (d *decoding) readAlert() {
 		rest = after
 	}
 	rest = strings.TrimLeft(rest, " ")
-	e.Full = rest[:min(maxForwardedText, len(rest))]
+	e.Full = e.Shorten(rest, maxForwardedText, event.CutValue)
 	e.Log = e.Full
 	e.ForwardedRule = rule
 }

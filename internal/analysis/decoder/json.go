@@ -41,9 +41,20 @@ func (d *decoding) readJSON() {
 	static, dynamic := d.event.Static, len(d.event.Dynamic)
 	d.json.Reset(input)
 	r := jsonReader{decoding: d, Parser: &d.json}
-	if !r.value(d.paths.start()) {
-		d.event.Static, d.event.Dynamic = static, d.event.Dynamic[:dynamic]
+	isObject, cut := r.Peek() == '{', d.event.Cut
+	if r.value(d.paths.start()) {
+		if r.HasCutString() {
+			d.event.Cut |= event.CutValue
+		}
+		return
 	}
+	switch {
+	case r.IsTooDeep():
+		cut |= event.CutDeepJSON
+	case isObject:
+		cut |= event.CutBadJSON
+	}
+	d.event.Static, d.event.Dynamic, d.event.Cut = static, d.event.Dynamic[:dynamic], cut
 }
 
 // jsonReader turns a JSON text into fields while it parses it.
@@ -115,6 +126,7 @@ func (r *jsonReader) joined() bool {
 		return kind != 0
 	})
 	if len(r.Printed)-start > maxCSV {
+		r.event.Cut |= event.CutValue
 		r.Printed = r.Printed[:start]
 	}
 	return ok

@@ -105,7 +105,7 @@ func (d *decoding) readSymantec() {
 		case "60=":
 			d.setFirst(event.URL, value, 1024)
 		case "2=", "3=": // the id is always the nine bytes that start at the key
-			d.setFirst(event.ID, rest, 9)
+			d.setFirst(event.ID, rest[:min(9, len(rest))], 9)
 			rest = rest[min(9, len(rest)):]
 		}
 		_, rest, ok = strings.Cut(rest, ",")
@@ -114,6 +114,6 @@ func (d *decoding) readSymantec() {
 
 func (d *decoding) setFirst(field event.Field, value string, limit int) {
 	if !d.event.Static.Has(field) {
-		d.set(field, value[:min(limit, len(value))])
+		d.set(field, d.event.Shorten(value, limit, event.CutValue))
 	}
 }

@@ -231,5 +231,7 @@ func (d *decoding) input(o offset) string {
 func (d *decoding) addDynamic(name, value string) {
 	if e := d.event; len(e.Dynamic) < d.decoders.maxFields {
 		e.Dynamic = append(e.Dynamic, event.Named{Name: name, Value: value})
+	} else {
+		e.Cut |= event.CutFields
 	}
 }

@@ -39,6 +39,8 @@ type Event struct {
 
 	FirstSeen bool // set by a built-in decoder: the event is new, for rules with <if_fts>
 
+	Cut Cut // the parts that parsing and decoding have lost
+
 	ForwardedRule int // rule id if the event is an alert that another manager forwarded; else 0
 
 	// GaveUp names the decoders and rules with a pattern whose search reached its limit on

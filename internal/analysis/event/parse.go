@@ -28,9 +28,7 @@ const syslogKind = '2'
 // used for local events without a host name.
 func (e *Event) Parse(message string, received time.Time, host string) error {
 	e.Reset()
-	if end := strings.IndexByte(message, 0); end >= 0 {
-		message = message[:end]
-	}
+	message = e.beforeZero(message)
 	if len(message) < 4 {
 		return ErrShort
 	}
@@ -38,7 +36,7 @@ func (e *Event) Parse(message string, received time.Time, host string) error {
 	if !ok {
 		return ErrFormat
 	}
-	location = location[:min(len(location), maxLocation)]
+	location = e.Shorten(location, maxLocation, CutLocation)
 	e.Kind = message[0]
 	e.Received = received
 	e.Full = text

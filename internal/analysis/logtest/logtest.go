@@ -17,6 +17,7 @@ import (
 	"testudo/internal/analysis/engine"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -39,6 +40,7 @@ type Config struct {
 	Log    *slog.Logger
 
 	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
+	Metrics     *status.Registry    // may be nil
 }
 
 // Settings holds the parts of ossec.conf that a session uses.
@@ -80,7 +82,7 @@ func (s *Server) Serve(ctx context.Context, listener *unixsock.Listener) error {
 		s.sessions.endAll()
 	}()
 	limits := unixsock.DefaultLimits()
-	limits.Reply, limits.Descriptors = maxReply, s.c.Descriptors
+	limits.Reply, limits.Descriptors, limits.Metrics = maxReply, s.c.Descriptors, s.c.Metrics
 	limits.Message = 16 * maxRequest // accept oversized requests, in order to reply with an error
 	server := unixsock.NewServer(unixsock.LengthPrefix(), limits, s.c.Log)
 	return server.Serve(ctx, listener, func(ctx context.Context, conn *unixsock.Conn, request []byte) []byte {

@@ -38,7 +38,7 @@ const maxAsked = 75
 // serveControl answers requests on the control socket until ctx ends.
 func (s *Service) serveControl(ctx context.Context) error {
 	limits := unixsock.DefaultLimits()
-	limits.Descriptors = s.c.Descriptors
+	limits.Descriptors, limits.Metrics = s.c.Descriptors, s.c.Metrics
 	limits.Reply = 64 << 20 // large enough for all rules of a big ruleset
 	server := unixsock.NewServer(unixsock.LengthPrefix(), limits, s.log)
 	return server.Serve(ctx, s.control, func(ctx context.Context, conn *unixsock.Conn, request []byte) []byte {

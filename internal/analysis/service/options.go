@@ -69,7 +69,7 @@ func (s *Service) serveTests(ctx context.Context) error {
 	server := logtest.New(logtest.Config{
 		Home: s.c.Home, Threads: test.Threads, MaxSessions: test.MaxSessions, Timeout: test.SessionTimeout,
 		Settings: s.testSettings, Position: s.output.Journal().Position,
-		Alert: s.alertOptions(), Engine: s.engineOptions(), Host: s.shortHost, Log: s.log, Descriptors: s.c.Descriptors,
+		Alert: s.alertOptions(), Engine: s.engineOptions(), Host: s.shortHost, Log: s.log, Descriptors: s.c.Descriptors, Metrics: s.c.Metrics,
 	})
 	return server.Serve(ctx, s.tests)
 }

@@ -51,9 +51,9 @@ func newReceiver(conn *net.UnixConn) (*receiver, error) {
 	r := &receiver{conn: raw}
 	r.read = r.readOnce
 	for i := range r.buffers {
-		r.buffers[i] = make([]byte, maxMessage)
+		r.buffers[i] = make([]byte, maxMessage+1)
 		r.vectors[i].Base = &r.buffers[i][0]
-		r.vectors[i].SetLen(maxMessage)
+		r.vectors[i].SetLen(maxMessage + 1)
 		r.headers[i].header.Iov = &r.vectors[i]
 		r.headers[i].header.Iovlen = 1
 	}

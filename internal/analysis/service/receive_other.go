@@ -20,7 +20,7 @@ type receiver struct {
 }
 
 func newReceiver(conn *net.UnixConn) (*receiver, error) {
-	return &receiver{conn: conn, buffer: make([]byte, maxMessage)}, nil
+	return &receiver{conn: conn, buffer: make([]byte, maxMessage+1)}, nil
 }
 
 // receive returns messages that are valid until the next call. If wait is false and the

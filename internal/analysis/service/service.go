@@ -28,6 +28,7 @@ import (
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -100,8 +101,7 @@ type Service struct {
 	workers   []*worker
 	cluster   clusterCounter
 	limit     *limiter
-	refusals  logging.Recurring
-	undecoded logging.Recurring
+	dropped   *dropped.Log
 	gaveUpLog logging.Recurring
 	gaveUp    atomic.Uint64 // see Statistics.GaveUp
 
@@ -129,6 +129,7 @@ func New(c Config) (*Service, error) {
 		s.log = slog.New(slog.DiscardHandler)
 	}
 	s.log = s.log.With(logging.Tag("Analysis"))
+	s.dropped = dropped.New(s.log, c.Metrics)
 	var err error
 	if s.host, err = os.Hostname(); err != nil {
 		return nil, fmt.Errorf("get the host name: %w", err)

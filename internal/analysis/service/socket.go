@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"time"
 )
 
-// maxMessage is the maximum size of a datagram in bytes.
+// maxMessage is the maximum size of a datagram in bytes. A receiver reads one byte more,
+// which reveals a longer one.
 const maxMessage = 64 << 10
 
 // fewDatagrams is the smallest socket queue length that performs well. With a shorter
@@ -79,6 +81,10 @@ func (s *Service) readQueue(ctx context.Context, socket *net.UnixConn) error {
 func (s *Service) receive(ctx context.Context, messages [][]byte, busy bool) error {
 	now, help := time.Now(), s.limit == nil && !busy
 	for _, m := range messages {
+		if len(m) > maxMessage && m[maxMessage] != 0 {
+			s.noteDropped(slog.LevelWarn, "event too long", "An event at queue/sockets/queue is longer than 64 KiB, and was cut.", string(m[:1<<10]))
+		}
+		m = m[:min(len(m), maxMessage)]
 		// Ignore cancellation: messages that have arrived are analysed even during
 		// shutdown.
 		if err := s.workerFor(m).inbox.put(context.WithoutCancel(ctx), m, now); err != nil {

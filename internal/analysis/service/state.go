@@ -69,7 +69,7 @@ func (s *Service) state() []byte {
 	count("Other events decoded", "other_events_decoded", all-modules)
 	count("Events processed (Rule matching)", "events_processed", total.processed)
 	count("Events received", "events_received", total.received)
-	count("Events dropped", "events_dropped", dropped(&journal))
+	count("Events dropped", "events_dropped", lostRecords(&journal))
 	count("Alerts written to disk", "alerts_written", journal.Alerts)
 	count("Firewall alerts written to disk", "firewall_written", journal.Firewall)
 	count("FTS alerts written to disk", "fts_written", 0)

@@ -126,7 +126,7 @@ func (s *Service) stats() any {
 	journal := s.output.Journal().Stats()
 	// We don't know which component a dropped event came from. Report them all under
 	// logcollector's "others", since most events are plain log lines.
-	m.Events.Breakdown.Dropped = newBreakdown(&[componentCount]uint64{fromOthers: dropped(&journal)}, false)
+	m.Events.Breakdown.Dropped = newBreakdown(&[componentCount]uint64{fromOthers: lostRecords(&journal)}, false)
 	m.Events.Written = written{
 		Alerts: journal.Alerts, Archives: journal.Archives, Firewall: journal.Firewall, FTS: new(uint64), Stats: new(uint64),
 	}
@@ -144,10 +144,10 @@ func (s *Service) stats() any {
 	}{s.started.Unix(), time.Now().Unix(), daemonName, m}
 }
 
-// dropped returns the number of lost events. Events are lost only when a log file stays
+// lostRecords returns the number of lost events. Events are lost only when a log file stays
 // unwritable for too long. An event that is missing from several files should count
 // once, so the result is the maximum over the files, not the sum.
-func dropped(s *journal.Stats) uint64 {
+func lostRecords(s *journal.Stats) uint64 {
 	return max(s.DroppedAlerts, s.DroppedArchives, s.DroppedFirewall)
 }
 

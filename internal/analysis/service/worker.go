@@ -3,7 +3,6 @@ package service
 import (
 	"bytes"
 	"context"
-	"errors"
 	"log/slog"
 	"runtime/debug"
 	"sync"
@@ -13,7 +12,6 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/output"
-	"testudo/internal/platform/logging"
 )
 
 // worker analyses the events of a fixed subset of the agents and syslog devices (see
@@ -120,8 +118,11 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 		if v := recover(); v != nil { // a panic is a bug, but it should cost only this one event
 			w.output.Cut()
 			w.counter.refuse(len(message))
-			w.service.refusals.Fail(w.service.log, slog.LevelError, "Analysing an event caused a panic; the event is skipped.",
-				slog.Any("panic", v), slog.String("message", logging.Cut(message)), slog.String("stack", string(debug.Stack())))
+			w.service.noteDropped(slog.LevelError, "panic", "Analysing an event caused a panic; the event is skipped.", message,
+				slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
+		}
+		if w.event.Cut != 0 {
+			w.service.noteCuts(&w.event, message)
 		}
 	}()
 	e := &w.event
@@ -135,11 +136,13 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 	switch {
 	case !kinds[e.Kind].isModule:
 		v = w.engine.Process(e)
-		o.processed = !v.Dropped
+		if o.processed = !v.Dropped; v.Dropped {
+			w.service.noteFirewall(message)
+		}
 	case w.modules != nil:
 		toRules, err := w.modules.Decode(ctx, e)
 		if o.failed = err != nil; o.failed {
-			w.service.logUndecoded(e, o.from, err)
+			w.service.noteUndecoded(e, o.from, err)
 		}
 		if !toRules {
 			w.service.output.CountConsumed(e.Kind)
@@ -167,20 +170,4 @@ func (s *Service) outcome(e *event.Event, v *event.Verdict, o *outcome) {
 	o.alert = s.output.Renderer().IsAlert(v.Rule)
 	o.archived = a.TextArchives || a.JSONArchives
 	o.writtenFirewall = a.Options.LogFirewall && e.IsFirewall() && e.HasFirewallFields()
-}
-
-// logUndecoded logs a module's message that is malformed or couldn't be stored.
-func (s *Service) logUndecoded(e *event.Event, from component, err error) {
-	s.undecoded.Fail(s.log, slog.LevelError, "Can't process a "+moduleNames[from]+" message.",
-		slog.String("agent", logging.Cut(e.AgentID)), slog.String("err", logging.Cut(err.Error())))
-}
-
-// refuse logs a malformed message with Wazuh's error numbers, which operators search
-// for.
-func (s *Service) refuse(err error, message string) {
-	text := "(1106): String not correctly formatted."
-	if errors.Is(err, event.ErrShort) {
-		text = "(1222): Invalid msg"
-	}
-	s.refusals.Fail(s.log, slog.LevelError, text, slog.String("message", logging.Cut(message)))
 }

@@ -172,7 +172,7 @@ func TestIdleConnectionIsClosed(t *testing.T) {
 func TestManyClients(t *testing.T) {
 	const clients = 1100
 	f := start(t, plainHTTP+"access: {max_request_per_minute: 0}", nil)
-	if f.conns.limit < 2*clients {
+	if descriptors.Limit() < 4*clients {
 		t.Skip("the limit of open files is too low")
 	}
 	conns := make([]net.Conn, clients)

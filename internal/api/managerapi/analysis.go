@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"net"
 	"path"
 	"time"
@@ -134,8 +135,12 @@ func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (re
 	if !c.Permissions.Allows(eventIngest, noResource+":*") {
 		return nil, rbac.Denied(noResource)
 	}
+	note := func(reason string) {
+		a.dropped.Note(slog.LevelWarn, reason, "API user "+c.User, "An event from POST /events didn't reach the analysis; the answer says so.")
+	}
 	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: a.path(eventSocket), Net: "unixgram"})
 	if err != nil {
+		note("API event not sent")
 		return nil, fault.Wrap(fault.QueueUnreachable, eventSocket, err)
 	}
 	defer conn.Close()
@@ -152,8 +157,10 @@ func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (re
 	for _, event := range args.Events {
 		if len(eventHeader)+len(event) > maxEventBytes {
 			r.Fail(tooLarge, fault.TextID(event))
+			note("API event too long")
 		} else if _, err := conn.Write([]byte(eventHeader + event)); err != nil {
 			r.Fail(unsent, fault.TextID(event))
+			note("API event not sent")
 		} else if err := r.Add(event); err != nil {
 			return nil, err
 		}

@@ -3,6 +3,7 @@ package managerapi
 import (
 	"cmp"
 	"context"
+	"log/slog"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -15,6 +16,8 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/status"
 )
 
 const (
@@ -61,6 +64,9 @@ type Config struct {
 	// SocketTimeout limits one exchange with a daemon. The default is 30 s.
 	SocketTimeout time.Duration
 	Now           func() time.Time // defaults to time.Now
+
+	Log     *slog.Logger     // may be nil
+	Metrics *status.Registry // may be nil
 }
 
 // API implements the functions for one node.
@@ -74,6 +80,7 @@ type API struct {
 
 	// writing is a lock, held while ossec.conf is replaced and validated.
 	writing chan struct{}
+	dropped *dropped.Log
 }
 
 // New returns an API for the node that cfg describes.
@@ -82,7 +89,10 @@ func New(cfg Config) *API {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	return &API{cfg: cfg, daemons: Daemons{Dir: cfg.Dir, Embedded: cfg.Embedded, Starting: cfg.Starting, StandIns: cfg.StandIns}, writing: make(chan struct{}, 1)}
+	return &API{
+		cfg: cfg, daemons: Daemons{Dir: cfg.Dir, Embedded: cfg.Embedded, Starting: cfg.Starting, StandIns: cfg.StandIns},
+		writing: make(chan struct{}, 1), dropped: dropped.New(cfg.Log, cfg.Metrics),
+	}
 }
 
 // Functions returns the functions to register with the distributed API.

@@ -3,6 +3,7 @@ package logging
 import (
 	"context"
 	"log/slog"
+	"strings"
 	"sync"
 	"time"
 )
@@ -32,20 +33,26 @@ type refusal struct {
 // Log logs line unless it was logged in the last ten minutes. Details that vary belong
 // in attrs.
 func (r *Refusals) Log(log *slog.Logger, level slog.Level, line string, attrs ...slog.Attr) {
-	line, repeated, write := r.note(line, time.Now())
+	r.LogByKey(log, level, line, line, attrs...)
+}
+
+// LogByKey is like Log, but tells lines apart by a key. It reports whether it has logged.
+func (r *Refusals) LogByKey(log *slog.Logger, level slog.Level, key, line string, attrs ...slog.Attr) bool {
+	line, repeated, write := r.note(key, line, time.Now())
 	if !write {
-		return
+		return false
 	}
 	if repeated > 1 {
 		attrs = append(attrs[:len(attrs):len(attrs)], slog.Int("repeated", repeated))
 	}
 	log.LogAttrs(context.Background(), level, line, attrs...)
+	return true
 }
 
-func (r *Refusals) note(line string, now time.Time) (shown string, repeated int, write bool) {
+func (r *Refusals) note(key, line string, now time.Time) (shown string, repeated int, write bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	known := r.lines[line]
+	known := r.lines[key]
 	if known == nil && len(r.lines) >= maxRefusals {
 		r.forgetLocked(now)
 	}
@@ -56,7 +63,7 @@ func (r *Refusals) note(line string, now time.Time) (shown string, repeated int,
 			r.lines = make(map[string]*refusal)
 		}
 		known = new(refusal)
-		r.lines[line] = known
+		r.lines[strings.Clone(key)] = known // key may be a part of a large buffer
 	default:
 		known, line = &r.overflow, "Too many different peer errors to log them all. One of them: "+line
 	}

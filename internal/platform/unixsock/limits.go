@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/status"
 )
 
 var (
@@ -44,6 +45,7 @@ type Limits struct {
 
 	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 	Share       descriptors.Size    // the socket's share of Descriptors
+	Metrics     *status.Registry    // counts dropped messages; may be nil
 }
 
 // DefaultLimits returns limits for messages of up to 64 KiB.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/admit"
+	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/logging"
 )
 
@@ -30,6 +31,8 @@ type Server struct {
 	log     *slog.Logger
 	stats   counters
 	full    logging.Recurring
+	dropped *dropped.Log
+	socket  string             // the file's name; set by Serve
 	conns   admit.Conns[*Conn] // open connections; they count as idle between two messages
 }
 
@@ -55,7 +58,7 @@ func NewServer(framing Framing, limits Limits, log *slog.Logger) *Server {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	return &Server{framing: framing, limits: limits.withDefaults(), log: log}
+	return &Server{framing: framing, limits: limits.withDefaults(), log: log, dropped: dropped.New(log, limits.Metrics)}
 }
 
 // Watch registers f to receive the number of open connections whenever it changes. Call
@@ -106,7 +109,8 @@ func (s *Server) Serve(ctx context.Context, ln *Listener, handler Handler) error
 // It closes connections for which there is no room.
 func (s *Server) accept(ctx context.Context, ln *Listener, each func(*Conn)) error {
 	var number uint64
-	share := s.limits.Descriptors.Claim(filepath.Base(ln.Path()), s.limits.Share, s.limits.Connections)
+	s.socket = filepath.Base(ln.Path())
+	share := s.limits.Descriptors.Claim(s.socket, s.limits.Share, s.limits.Connections)
 	limit := share.Limit()
 	return ln.Each(ctx, s.log, func(nc *net.UnixConn) {
 		c := newConn(nc, number+1)
@@ -185,7 +189,7 @@ func (s *Server) send(out *sender, reply []byte) error {
 	return out.send(reply)
 }
 
-// count records why a connection ended, in the statistics and the debug log.
+// count records why a connection ended, in the statistics and the log.
 func (s *Server) count(c *Conn, err error) {
 	c.mu.Lock()
 	stopping := c.stopping
@@ -193,7 +197,7 @@ func (s *Server) count(c *Conn, err error) {
 	if stopping {
 		return
 	}
-	var what string
+	var reason, what string
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, ErrClosed), errors.Is(err, net.ErrClosed),
 		errors.Is(err, syscall.EPIPE), errors.Is(err, syscall.ECONNRESET):
@@ -203,15 +207,16 @@ func (s *Server) count(c *Conn, err error) {
 		return
 	case errors.Is(err, ErrTooLong):
 		s.stats.tooLong.Add(1)
-		what = "Closed a local connection: message too long."
+		reason, what = "local message too long", "Closed a local connection: message too long."
 	case errors.Is(err, ErrCut):
 		s.stats.cut.Add(1)
-		return
+		reason, what = "local message incomplete", "A local connection ended within a message."
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		s.stats.slow.Add(1)
-		what = "Closed a local connection: too slow."
+		reason, what = "local program too slow", "Closed a local connection: too slow."
 	default:
-		what = "A local connection failed."
+		reason, what = "local connection failed", "A local connection failed."
 	}
-	s.log.Debug(what, "connection", c.number, "err", err)
+	who, _ := c.Peer() // zero where the system doesn't tell
+	s.dropped.Note(slog.LevelWarn, reason, fmt.Sprintf("user %d at %s", who.UID, s.socket), what, slog.Int("pid", int(who.PID)), slog.Any("err", err))
 }

@@ -31,7 +31,7 @@ func New(env module.Env) *Decoder {
 // be reached, the finding counts as new, so that its alert isn't lost.
 func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
 	request := "agent " + e.AgentID + " rootcheck save " + strconv.FormatInt(e.Received.Unix(), 10) + " " + e.Log
-	answer, err := d.db.Query(ctx, request[:min(len(request), maxRequest)])
+	answer, err := d.db.Query(ctx, e.Shorten(request, maxRequest, event.CutValue))
 	e.Decoder, e.FirstSeen = &d.info, answer == "ok 2" || err != nil
 	if title, ok := titleOf(e.Log); ok {
 		e.Dynamic = append(e.Dynamic, event.Named{Name: "title", Value: title})

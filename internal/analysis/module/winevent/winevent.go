@@ -50,6 +50,9 @@ func (d *Decoder) Decode(_ context.Context, e *event.Event) (toRules bool, err e
 	if len(roots) > 0 {
 		d.win.read(roots[0])
 	}
+	if len(d.win.eventData) >= maxEventData {
+		e.Cut |= event.CutFields
+	}
 	if message := root.Get("Message"); message.Exists() {
 		d.win.system.add("message", messageText(message))
 	}

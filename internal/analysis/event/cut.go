@@ -1,0 +1,37 @@
+package event
+
+import "strings"
+
+// Cut is a set of ways in which an event has lost a part on its way to the rules.
+type Cut uint8
+
+// The members of a Cut.
+const (
+	CutAtZero   Cut = 1 << iota // text followed a zero byte
+	CutLocation                 // the location was too long
+	CutFields                   // the event had more fields than decoder_order_size allows
+	CutValue                    // a decoder has shortened or left out a value
+	CutDeepJSON                 // the JSON was nested too deeply to yield fields
+	CutBadJSON                  // the JSON was invalid, and so yielded no fields
+)
+
+// beforeZero returns text up to its first zero byte, and records if that loses anything.
+func (e *Event) beforeZero(text string) string {
+	end := strings.IndexByte(text, 0)
+	if end < 0 {
+		return text
+	}
+	if strings.Trim(text[end:], "\x00\r\n") != "" {
+		e.Cut |= CutAtZero
+	}
+	return text[:end]
+}
+
+// Shorten returns at most limit bytes of a value, and records if that loses anything.
+func (e *Event) Shorten(value string, limit int, why Cut) string {
+	if len(value) <= limit {
+		return value
+	}
+	e.Cut |= why
+	return value[:limit]
+}

@@ -1,0 +1,63 @@
+// Package dropped counts and logs the inputs that a node drops or cuts, each with its sender
+// and reason (docs/monitoring.md#dropped-inputs).
+package dropped
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"sync"
+
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+var (
+	// Metrics holds the metrics of this package.
+	Metrics = new(status.MetricSet)
+
+	total = Metrics.Counter("inputs_dropped_total", "Inputs that were dropped or cut, by reason.", status.By("reason").Max(128))
+)
+
+// Log limits its lines for each reason and sender separately, so that one sender's flood
+// hides neither another sender nor another reason. It is safe for concurrent use.
+type Log struct {
+	log     *slog.Logger
+	metrics *status.Registry
+	reasons sync.Map // of *limits; reasons are constants of the program
+}
+
+type limits struct {
+	senders logging.Refusals
+	repeats *slog.Logger
+}
+
+// New returns a Log. Both arguments may be nil.
+func New(log *slog.Logger, metrics *status.Registry) *Log {
+	return &Log{log: cmp.Or(log, slog.New(slog.DiscardHandler)), metrics: metrics}
+}
+
+// Note counts an input. It logs line for the first input of this reason and sender, and
+// then every ten minutes with a count. The reason must not come from a peer.
+func (l *Log) Note(level slog.Level, reason, sender, line string, attrs ...slog.Attr) {
+	l.note(false, level, reason, sender, line, attrs)
+}
+
+// NoteEach is like Note, but also logs the repeats, within the rate of [logging.Limited].
+// It is for lines whose text varies, or that operators count.
+func (l *Log) NoteEach(level slog.Level, reason, sender, line string, attrs ...slog.Attr) {
+	l.note(true, level, reason, sender, line, attrs)
+}
+
+func (l *Log) note(each bool, level slog.Level, reason, sender, line string, attrs []slog.Attr) {
+	l.metrics.Inc(total, reason)
+	entry, known := l.reasons.Load(reason)
+	if !known {
+		entry, _ = l.reasons.LoadOrStore(reason, &limits{repeats: logging.Limited(l.log)})
+	}
+	limit, sender := entry.(*limits), logging.Cut(sender)
+	attrs = append(attrs[:len(attrs):len(attrs)], slog.String("sender", sender), slog.String("reason", reason))
+	if !limit.senders.LogByKey(l.log, level, sender, line, attrs...) && each {
+		limit.repeats.LogAttrs(context.Background(), level, line, attrs...)
+	}
+}
