@@ -282,12 +282,6 @@ func TestApply_WritesThroughLinks(t *testing.T) {
 	if d := manifest.Compare(scan(t, p.from).Manifest, scan(t, p.to).Manifest); len(d.Missing) != 1 || len(d.Shared)+len(d.Extra) != 0 {
 		t.Errorf("still different: %+v", d)
 	}
-	if p.to.changedElsewhere() {
-		t.Error("a change is reported without one")
-	}
-	if disk.write("one", "edited"); !p.to.changedElsewhere() {
-		t.Error("the change of a link's target isn't reported")
-	}
 }
 
 // A synchronised directory may itself be a link to another disk. Links inside it are

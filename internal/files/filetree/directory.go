@@ -85,7 +85,6 @@ type walker struct {
 	pool   *hashPool
 	names  []byte // buffer for readNames
 	stat   unix.Stat_t
-	linked map[string]stamp // becomes Tree.elsewhere
 }
 
 // walkRoot scans the synchronised directory w.item and its subdirectories.

@@ -17,39 +17,43 @@ import (
 // This file handles synchronised files that are links or mounts. A rename can't replace
 // their content, and their changes cause no event in their directory.
 
-// statTarget puts the metadata of a linked or mounted file into w.stat, and records it for
-// changedElsewhere.
+// statTarget puts the metadata of a linked or mounted file into w.stat.
 func (w *walker) statTarget(dir *sharedFD, path string) error {
-	w.linked[path] = stamp{}
-	if err := fstatat(dir.fd, lastName(path), &w.stat, 0); err != nil {
+	if err := fstatat(dir.fd, lastName(path), &w.stat, 0); err != nil || os.Geteuid() != 0 {
 		return err
-	}
-	w.linked[path] = stampOf(&w.stat)
-	if os.Geteuid() != 0 {
-		return nil
 	}
 	at, err := confine.Locate(w.root, path) // root doesn't trust every link
 	at.Close()
 	return err
 }
 
-// changedElsewhere reports whether a linked or mounted file has changed since the last scan.
-func (t *Tree) changedElsewhere() bool {
-	known := t.elsewhere.Load()
-	if known == nil {
-		return false
+// pollIfElsewhere makes changedElsewhere check a synchronised file that is a link or a mount.
+func (w *watch) pollIfElsewhere(path string, kind fs.FileMode) {
+	if kind != fs.ModeSymlink && !w.mounted[lastName(path)] {
+		return
 	}
-	for path, was := range *known {
-		var st unix.Stat_t
-		var now stamp
-		if fstatat(int(t.dir.Fd()), path, &st, 0) == nil {
-			now = stampOf(&st)
-		}
-		if now != was {
-			return true
+	if _, err := w.opts.Items.Match(path); err == nil {
+		w.polled[path] = w.stampOfTarget(path)
+	}
+}
+
+// changedElsewhere reports whether a linked or mounted file has changed since the last call.
+func (w *watch) changedElsewhere() (changed bool) {
+	for path, was := range w.polled {
+		if now := w.stampOfTarget(path); now != was {
+			w.polled[path], changed = now, true
 		}
 	}
-	return false
+	return changed
+}
+
+// stampOfTarget returns the zero stamp for a missing file.
+func (t *Tree) stampOfTarget(path string) stamp {
+	var st unix.Stat_t
+	if fstatat(int(t.dir.Fd()), path, &st, 0) != nil {
+		return stamp{}
+	}
+	return stampOf(&st)
 }
 
 // writeElsewhere installs a staged file whose destination is a link or a mount, and records

@@ -62,7 +62,7 @@ func (t *Tree) Scan(ctx context.Context) (*Scan, error) {
 	defer t.scanning.Unlock()
 	out := &Scan{}
 	pool := newHashPool(ctx, t)
-	w := &walker{Tree: t, out: out, pool: pool, names: make([]byte, 32<<10), linked: map[string]stamp{}}
+	w := &walker{Tree: t, out: out, pool: pool, names: make([]byte, 32<<10)}
 	var err error
 	for i := range t.roots {
 		w.item, w.nested = t.roots[i].item, t.roots[i].nested
@@ -75,7 +75,6 @@ func (t *Tree) Scan(ctx context.Context) (*Scan, error) {
 		return nil, fmt.Errorf("scanning the synchronised directories: %w", err)
 	}
 	w.collectHashes()
-	t.elsewhere.Store(&w.linked)
 	if t.dirty {
 		if err := t.rebuild(); err != nil {
 			return nil, err

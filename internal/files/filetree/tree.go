@@ -102,8 +102,6 @@ type Tree struct {
 	// mounted holds the last element of each mount point. A file with such a name may be a
 	// mount, and is treated like a link.
 	mounted map[string]bool
-	// elsewhere holds the stamps of the linked and mounted files at the last scan, by path.
-	elsewhere atomic.Pointer[map[string]stamp]
 
 	scanning sync.Mutex // held by Scan; guards the fields down to cacheBroken
 	roots    []itemRoot

@@ -66,6 +66,7 @@ type watch struct {
 
 	dirs     map[string]struct{} // directories that are watched
 	dangling []string            // links to synchronised directories whose targets are missing
+	polled   map[string]stamp    // linked and mounted files, whose changes cause no events
 	moved    bool                // a watched directory was renamed or replaced
 
 	failed         map[string]struct{} // directories that can't be watched, at most maxFailed
@@ -77,7 +78,7 @@ func (t *Tree) newWatch() (*watch, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &watch{Tree: t, notify: notify, dirs: map[string]struct{}{}, failed: map[string]struct{}{}}, nil
+	return &watch{Tree: t, notify: notify, dirs: map[string]struct{}{}, failed: map[string]struct{}{}, polled: map[string]stamp{}}, nil
 }
 
 func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
@@ -144,6 +145,7 @@ func (w *watch) relevant(event fsnotify.Event) bool {
 		return w.readableNow(rel)
 	}
 	if event.Has(fsnotify.Remove) || event.Has(fsnotify.Rename) {
+		delete(w.polled, rel)
 		w.clearFailure(rel) // a removed directory needs no watch
 		_, watched := w.dirs[rel]
 		delete(w.dirs, rel)
@@ -156,6 +158,8 @@ func (w *watch) relevant(event fsnotify.Event) bool {
 		}
 		if info, err := os.Lstat(event.Name); err == nil && info.IsDir() {
 			return w.addBelow(rel)
+		} else if err == nil {
+			w.pollIfElsewhere(rel, info.Mode().Type())
 		}
 	}
 	_, err = w.opts.Items.Match(rel)

@@ -66,6 +66,20 @@ func watching(h home, tree *Tree) (notified, quiet func() bool) {
 	return nil, nil
 }
 
+func TestWatch_ReportsTargetsOfLinks(t *testing.T) {
+	h, disk := newHome(t), newHome(t).write("keys", "1", "rule", "2")
+	h.link(disk.path("keys"), "etc/client.keys")
+	notified, quiet := watching(h, h.open())
+	h.link(disk.path("rule"), "etc/rules/later")
+	notified()
+	for _, name := range []string{"keys", "rule"} {
+		quiet()
+		if disk.write(name, "edited"); !notified() {
+			t.Errorf("the change of %s was not reported", name)
+		}
+	}
+}
+
 func TestWatch_ReportsChanges(t *testing.T) {
 	h := newHome(t).write("etc/shared/g/a", "1", "etc/rules/dir/b", "2", "etc/client.keys", "3", "etc/rules/dir2/c/d", "4")
 	notified, quiet := watching(h, h.open())

@@ -40,10 +40,16 @@ func (w *watch) linkMended() bool {
 func (w *watch) addRoots() {
 	failed := !w.complete()
 	clear(w.failed)
+	clear(w.polled)
 	w.failedOverflow, w.dangling = false, nil
 	for _, item := range w.opts.Items.List {
-		if w.addPath(item.Dir()) && item.Recursive {
+		if exists := w.addPath(item.Dir()); exists && item.Recursive {
 			w.addBelow(item.Dir())
+		} else if exists {
+			entries, _ := os.ReadDir(filepath.Join(w.home, item.Dir())) // a scan reports the error
+			for _, e := range entries {
+				w.pollIfElsewhere(item.Dir()+"/"+e.Name(), e.Type())
+			}
 		}
 	}
 	if w.complete() {
@@ -98,6 +104,8 @@ func (w *watch) addBelow(rel string) bool {
 		sub := rel + "/" + e.Name()
 		if e.IsDir() && len(sub) <= manifest.MaxPath && strings.Count(sub, "/") < maxDepth {
 			w.addBelow(sub)
+		} else if !e.IsDir() {
+			w.pollIfElsewhere(sub, e.Type())
 		}
 	}
 	return true
