@@ -15,6 +15,8 @@ import (
 	"testudo/internal/agents/nodedb"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -75,7 +77,17 @@ func backupFile(ctx context.Context, dir string) (path string, err error) {
 // current database is unusable, restoreFile renames it first and returns its new path
 // as aside.
 func restoreFile(ctx context.Context, dir, name string, save bool) (aside string, err error) {
-	path := filepath.Join(dir, nodedb.FilePath)
+	root, err := confine.Open(dir)
+	if err != nil {
+		return "", err
+	}
+	defer root.Close()
+	at, err := confine.Locate(root, nodedb.FilePath)
+	if err != nil {
+		return "", err
+	}
+	defer at.Close()
+	path := at.Path()
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		save = false // no database to save
 	}
@@ -90,12 +102,21 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 	if errors.Is(err, agentdb.ErrNewSchema) {
 		mark = ".newer-"
 	}
-	path = sqlitedb.FollowLink(path)
 	aside = path + mark + time.Now().Format("2006-01-02-15:04:05")
 	if err := sqlitedb.Rename(path, aside); err != nil {
 		return "", fmt.Errorf("move the database aside: %w", err)
 	}
-	if err := withFile(ctx, dir, restore); err != nil {
+	if err = nil; at.IsLink { // a link without a target doesn't open
+		o := atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep}
+		if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
+			o.UID, o.GID = uid, gid
+		}
+		err = atomicfile.Write(at.Dir, at.Name, nil, o)
+	}
+	if err == nil {
+		err = withFile(ctx, dir, restore)
+	}
+	if err != nil {
 		return "", errors.Join(err, sqlitedb.Rename(aside, path))
 	}
 	return aside, nil

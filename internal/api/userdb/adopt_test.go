@@ -146,6 +146,27 @@ func TestAdopt_SetsOtherUsersAside(t *testing.T) {
 	}
 }
 
+func TestAdopt_KeepsLinks(t *testing.T) {
+	var l ledgertest.Ledger
+	want := update(t, successor(t, &l), addUser("alice"))
+	node, volume := newStore(t), t.TempDir()
+	update(t, node, addUser("stranger"))
+	writeText(t, node, SettingsFile, "rbac_mode: black")
+	targets := map[string]string{File: volume + "/users", SettingsFile: volume + "/settings"}
+	for name, target := range targets {
+		must(t, errors.Join(os.Rename(node.path(name), target), os.Symlink(target, node.path(name))))
+	}
+	s, _ := elect(t, &l, node)
+	if got := read(t, s); !maps.Equal(got.records(), want.records()) || got.Settings != want.Settings {
+		t.Errorf("the node has kept something of its own: users %v, settings %v", got.IDs(Users), got.Settings)
+	}
+	for name, target := range targets {
+		if got, err := os.Readlink(s.path(name)); got != target || len(content(t, s.path(name+replacedSuffix))) == 0 {
+			t.Errorf("%s is no link any more, or has no backup: %v", name, err)
+		}
+	}
+}
+
 func TestAdopt_RefusesToImportDamage(t *testing.T) {
 	for _, name := range []string{File, SettingsFile} {
 		node, lease := newStore(t), new(ledgertest.Ledger).Elect()
