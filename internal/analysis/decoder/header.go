@@ -8,6 +8,10 @@ import (
 	"testudo/internal/analysis/match"
 )
 
+// SyslogPrefix begins the names of the fields from structured data, which an event of any
+// decoder can have.
+const SyslogPrefix = "syslog."
+
 // maxNames is the size of a worker's cache of names for structured data.
 const maxNames = 1024
 
@@ -71,7 +75,7 @@ func (w *Worker) fieldName(id, name string) string {
 		if len(w.names) >= maxNames {
 			clear(w.names)
 		}
-		field = "syslog." + strings.TrimPrefix(id+"."+name, ".")
+		field = SyslogPrefix + strings.TrimPrefix(id+"."+name, ".")
 		w.names[[2]string{strings.Clone(id), strings.Clone(name)}] = field
 	}
 	return field

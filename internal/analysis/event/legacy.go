@@ -13,8 +13,12 @@ func (h *Header) readLegacy(text string) {
 	if text[1:3] == "ä" { // skip a byte, so that German "Mär 29" lines up with the formats despite its two-byte ä
 		shown = text[1:]
 	}
-	for i := range stamps {
-		s := &stamps[i]
+	candidates := stamps
+	if shown[2] != '/' && shown[3] != ' ' && shown[4] != ' ' && shown[4] != '-' { // each format has one of these
+		candidates = nil
+	}
+	for i := range candidates {
+		s := &candidates[i]
 		if len(text) < s.size || !s.form.fits(shown) {
 			continue
 		}

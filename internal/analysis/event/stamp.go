@@ -64,7 +64,8 @@ func (s *scanner) priority() bool {
 // stamp advances over a time stamp. After noStamp the position is undefined.
 func (s *scanner) stamp() stampKind {
 	kind, ok := syslogStamp, false
-	switch {
+	switch n := digitsLength(s.rest()); {
+	case n != 0 && n != len("2026") && n != len("1772525702"):
 	case s.accept("####-##-##T"): // 2026-03-03T08:15:02.123+01:00
 		ok = s.zonedTime()
 	case s.accept("####-##-## "):

@@ -70,7 +70,7 @@ func (f *family) lacks(s rule.Subject, name string) bool {
 	case f == nil || f.hasPlugin:
 		return false
 	case s >= rule.FirstDynamic:
-		return !f.dynamic[name]
+		return !f.dynamic[name] && !strings.HasPrefix(name, decoders.SyslogPrefix)
 	case s == rule.User || s == rule.SrcUser:
 		return !f.static[rule.Subject(event.SrcUser)] && !f.static[rule.Subject(event.DstUser)]
 	}

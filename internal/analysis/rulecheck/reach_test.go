@@ -46,6 +46,11 @@ func TestCheck_UnreachableRules(t *testing.T) {
 			intent:   "log = GET /\nrule = 20",
 		},
 		{
+			name: missingField, about: "structured data without its prefix",
+			rules:  `<rule id="20" level="3"><if_sid>10</if_sid><field name="«→syslog.»origin.ip">a</field></rule>`,
+			intent: `log = 1 - h - - - [origin ip="a"] app user=root ip=192.0.2.1 site=a denied` + "\nrule = 20",
+		},
+		{
 			name: missingField, about: "typing error",
 			rules:  `<rule id="20" level="3"><if_sid>10</if_sid><field name="«sight→Site»">a</field></rule>`,
 			intent: denied + "rule = 20",
