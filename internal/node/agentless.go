@@ -17,7 +17,7 @@ func (n *Node) addAgentless(o Options) {
 	if len(set.Unusable) > 0 {
 		n.board.Raise("agentless-unusable", status.Warning, "A device isn't checked: "+set.Unusable[0].String(), "Correct ossec.conf and restart the node.")
 	}
-	if len(set.Checks) == 0 {
+	if len(set.Checks) == 0 || !n.cfg.Runs(config.AgentlessService) {
 		return
 	}
 	options := agentless.Options{

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/agents/eventsocket"
@@ -41,6 +42,8 @@ type analysis struct {
 	responses *response.Responder // nil when external
 	sightings *sightings.Worker   // sends events to the master for cluster-wide correlation; may be nil
 	sharing   sync.RWMutex        // keeps an event from entering sightings after a new master has drained it
+
+	reloaded atomic.Pointer[config.Config] // the latest valid result of reloadAnalysis; nil before the first
 }
 
 // events is the input of the analysis service. It accepts messages of the form
@@ -74,7 +77,7 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 		Database: n.agents.queries, Labels: n.labels(), Techniques: n.techniques(ctx),
 		Modules: modules.Worker, Responses: n.addResponses(o, log),
 		Watch: n.analysis.rules.Watch, Replacing: n.tree.IsApplying, ConfFile: n.cfg.ConfFile,
-		Reload: n.reloadAnalysis, MemoryBytes: int64(n.cfg.Testudo.Correlation.MemoryBytes),
+		Reload: n.reloadAnalysis, Loaded: n.warnOfUnused(), MemoryBytes: int64(n.cfg.Testudo.Correlation.MemoryBytes),
 	}
 	if n.countsOverCluster() {
 		c.Share, c.CountsCluster = n.shareSighting, true
@@ -93,6 +96,9 @@ func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 func (n *Node) reloadAnalysis() (*config.Analysis, error) {
 	cfg, problems := config.Load(loadOptions(n.cfg))
 	cfg.Analysis.Release = n.homeRelease()
+	if !config.HasErrors(problems) {
+		n.analysis.reloaded.Store(cfg)
+	}
 	return &cfg.Analysis, config.Error(problems)
 }
 

@@ -51,6 +51,9 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 			c.ports(ctx)
 		}
 	}
+	if processes := config.FindProcesses(cfg.Home); !processes.Unsettled {
+		c.problems = append(c.problems, unattended(ctx, c.cfg, processes, true)...)
+	}
 	uid, gid, hasAccount := home.Identity()
 	if c.dropsRoot = hasAccount && os.Geteuid() == 0 && !stayRoot; !c.dropsRoot {
 		asNode()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,7 +19,7 @@ import (
 // switched off.
 func checkEnrolment(t *testing.T, c *config.Config) []config.Problem {
 	c.Cluster.Role, c.Testudo.Metrics.Address, c.Testudo.Services.Analysis = config.Worker, "", config.External
-	return Check(t.Context(), c, true)
+	return slices.DeleteFunc(Check(t.Context(), c, true), func(p config.Problem) bool { return p.Path == "services.analysis" })
 }
 
 func TestCheckEnrolment(t *testing.T) {

@@ -116,7 +116,7 @@ func (c *startCheck) ruleset() {
 	if !c.cfg.AnalysisEmbedded() {
 		return
 	}
-	_, problems, err := ruleset.Load(c.cfg.Home, service.RulesetSettings(&c.cfg.Analysis))
+	rules, problems, err := ruleset.Load(c.cfg.Home, service.RulesetSettings(&c.cfg.Analysis))
 	for _, p := range problems {
 		severity := config.SeverityError
 		if p.Warning || p.File == "" && c.isClusterOnly() {
@@ -130,5 +130,8 @@ func (c *startCheck) ruleset() {
 	}
 	if err != nil && len(problems) == 0 {
 		c.add(config.SeverityError, "ruleset", "", err.Error())
+	}
+	if err == nil {
+		c.problems = append(c.problems, unusedWith(rules, c.cfg, c.cfg)...)
 	}
 }

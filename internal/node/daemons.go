@@ -2,14 +2,12 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"testudo/internal/api/managerapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/release"
-	"testudo/internal/platform/status"
 )
 
 // Daemons returns the Wazuh daemons that a node with this configuration replaces,
@@ -53,14 +51,7 @@ func (n *Node) homeRelease() *release.Current {
 // node writes the pid file of the service's daemon, so Wazuh's control script doesn't
 // start that daemon and the API shows it as running.
 func (n *Node) provide(service config.Service, run func(ctx context.Context) error) {
-	daemon := service.Daemon()
-	if (managerapi.Daemons{Dir: n.cfg.Home}).State(daemon) == managerapi.Running { // our own pid files don't exist yet
-		detail := fmt.Sprintf("This node does the work of %s, but that daemon was running when the node started, so the work may be done twice.", daemon)
-		remedy := fmt.Sprintf("Stop the daemon, or set %s to external in %s. Then restart the node.", service.Setting(), config.SettingsPath)
-		n.board.Raise("twice-"+daemon, status.Warning, detail, remedy)
-		n.log.Warn(detail + " " + remedy)
-	}
-	n.provided = append(n.provided, daemon)
+	n.provided = append(n.provided, service.Daemon())
 	n.group.Add(service.Setting(), run)
 }
 

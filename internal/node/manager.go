@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/managerapi"
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/unixsock"
@@ -48,5 +49,9 @@ func (n *Node) addExecSocket(o Options) {
 // function.
 func (n *Node) readiness() dapi.Readiness {
 	daemons := managerapi.Daemons{Dir: n.cfg.Home, Embedded: Daemons(n.cfg), StandIns: n.standIns}
-	return dapi.Readiness{Daemons: daemons, Installed: daemons.Installed, Embedded: daemons.Embedded, Release: n.releases.presented}
+	embedded := daemons.Embedded
+	if n.cfg.Runs(config.UpgradeService) { // the API needs wazuh-modulesd for nothing else
+		embedded = append(Daemons(n.cfg), home.ModulesDaemon)
+	}
+	return dapi.Readiness{Daemons: daemons, Installed: daemons.Installed, Embedded: embedded, Release: n.releases.presented}
 }

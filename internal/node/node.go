@@ -181,7 +181,10 @@ func (n *Node) addServices(ctx context.Context, o Options) error {
 	}
 	n.addHTTP(ctx, o)
 	n.addOps(ctx)
-	return n.addUpkeep(o)
+	if err := n.addUpkeep(o); err != nil {
+		return err
+	}
+	return n.addDaemonWatch(ctx)
 }
 
 // Run runs the node until ctx ends or one of its tasks fails.

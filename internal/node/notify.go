@@ -99,7 +99,12 @@ func (n *Node) destinations(o Options) (byService [len(notifyServices)][]forward
 		}
 		outputs = append(outputs, d)
 	}
-	return [...][]forward.Destination{mails, integrations, outputs}, nil
+	for i, destinations := range [...][]forward.Destination{mails, integrations, outputs} {
+		if n.cfg.Runs(notifyServices[i]) { // not so if the node has stepped aside
+			byService[i] = destinations
+		}
+	}
+	return byService, nil
 }
 
 // addConfigSocket serves the socket at which the API asks a service for its settings.

@@ -51,17 +51,25 @@ func (n *Node) sockets() (all []upkeep.Socket) {
 	if n.analysis.service != nil {
 		add("services.analysis", home.AnalysisDaemon, n.analysis.service.Sockets()...)
 	}
-	return append(all, n.notify.sockets...)
+	all = append(all, n.notify.sockets...)
+	for i := range all {
+		if s, ok := config.ServiceOf(all[i].Daemon); ok && n.givesWay(s) && n.cfg.IsInstalled(s) {
+			all[i].Service, all[i].Yields = s.Setting(), true
+		}
+	}
+	return all
 }
 
-// stepAside sets a service to "external" if another process has taken over its socket,
+// stepAside sets a service to "external" if another process has taken it over,
 // and raises a warning for each such service.
 func (n *Node) stepAside(taken []*upkeep.TakenError) {
 	set := &n.cfg.Testudo.Services
 	settings := map[string]*string{
 		home.DatabaseDaemon: &set.AgentDB, home.EnrolmentDaemon: &set.Enrolment,
 		home.ListenerDaemon: &set.Listener, home.AnalysisDaemon: &set.Analysis,
-		home.ExecDaemon: &set.Choice[config.ExecService], home.ModulesDaemon: &set.Choice[config.UpgradeService],
+	}
+	for s := range set.Choice {
+		settings[config.Service(s).Daemon()] = &set.Choice[s]
 	}
 	for _, t := range taken {
 		*settings[t.Daemon] = config.External

@@ -113,6 +113,9 @@ func (a *arrays) render() []groupArray {
 	return rendered
 }
 
+// Groups returns the member "groups" of a rule's alerts, which lacks the compliance groups.
+func Groups(rule *event.Rule) []string { return splitGroups(rule.Groups).values["groups"] }
+
 // splitGroups sorts a rule's comma-separated groups into arrays: "groups", and one for
 // each compliance standard.
 func splitGroups(text string) *arrays {

@@ -78,10 +78,7 @@ func Open(o Options, rules statistics.Rules) (*Output, error) {
 		}
 	}
 	if o.StatsLevel > 0 {
-		out.excessive = &event.Rule{
-			ID: excessiveID, Level: o.StatsLevel, Groups: "stats,",
-			Description: "Excessive number of events (above normal).",
-		}
+		out.excessive = ExcessiveRule(o.StatsLevel)
 	}
 	var err error
 	o.Statistics.Averages = o.StatsLevel > 0
@@ -166,4 +163,9 @@ func (o *Output) Close(ctx context.Context) error {
 		return fmt.Errorf("close log files: %w", err)
 	}
 	return nil
+}
+
+// ExcessiveRule returns the rule of the alert for an unusually busy hour.
+func ExcessiveRule(level int) *event.Rule {
+	return &event.Rule{ID: excessiveID, Level: level, Groups: "stats,", Description: "Excessive number of events (above normal)."}
 }

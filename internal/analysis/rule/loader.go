@@ -31,6 +31,7 @@ type Loader struct {
 	options  Options
 	problems rulexml.Problems
 	subjects subjects
+	lists    []string                // see Tree.Lists
 	patterns map[patternKey]compiled // cache, so that identical patterns are compiled once
 
 	roots    []*place

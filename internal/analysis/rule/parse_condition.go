@@ -135,6 +135,7 @@ func (f *file) list(d *draft, e *rulexml.Element) (use bool, err error) {
 	if c.Subject < 0 {
 		return false, f.Refuse("List requires the field=\"\" attribute", invalidElement(e))
 	}
+	f.lists = append(f.lists, e.Text)
 	if c.List = f.options.Lists[e.Text]; c.List == nil {
 		f.Warn("(7616): List '%s' could not be loaded. Rule '%d' will be ignored.", e.Text, d.id)
 		return false, nil

@@ -21,7 +21,7 @@ func (l *Loader) Tree() *Tree {
 	}
 	l.chooseLiterals(t.Rules)
 	t.Roots = t.nodes(l.roots, finished)
-	t.Subjects = l.subjects.names
+	t.Subjects, t.Lists = l.subjects.names, l.lists
 	return t
 }
 

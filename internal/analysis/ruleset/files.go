@@ -41,9 +41,9 @@ func (s Settings) rules() selection {
 	return selection{defaultRules, s.RuleDirs, s.RuleIncludes, s.RuleExcludes}
 }
 
-// lists returns the paths of the CDB lists. Settings can name them with or without
+// ListPaths returns the paths of the CDB lists. Settings can name them with or without
 // .cdb.
-func (s Settings) lists() []string {
+func (s Settings) ListPaths() []string {
 	paths := make([]string, len(s.Lists))
 	for i, name := range s.Lists {
 		if !strings.Contains(name, "/") {
@@ -69,7 +69,7 @@ func (s selection) files(home string) ([]string, error) {
 		dirs = []Dir{{Path: s.defaultDir}}
 	}
 	for _, dir := range dirs {
-		found, err := dir.files(home)
+		found, err := dir.Files(home)
 		if err != nil {
 			return nil, err
 		}
@@ -87,9 +87,9 @@ func (s selection) isExcluded(file string) bool {
 	return slices.Contains(s.excludes, file) || slices.Contains(s.excludes, path.Base(file))
 }
 
-// files returns the files in a directory whose paths match its pattern. A missing
+// Files returns the files in a directory whose paths match its pattern. A missing
 // directory counts as empty.
-func (d Dir) files(home string) ([]string, error) {
+func (d Dir) Files(home string) ([]string, error) {
 	pattern := cmp.Or(d.Pattern, defaultPattern)
 	fits, err := match.Compile(match.OSRegex, pattern)
 	if err != nil {

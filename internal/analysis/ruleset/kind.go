@@ -33,7 +33,7 @@ func HomePath(home, name string) string {
 // accesses the disk.
 func (s Settings) Kinds(home string) func(file string) Kind {
 	named := map[string]Kind{}
-	for _, name := range s.lists() {
+	for _, name := range s.ListPaths() {
 		named[HomePath(home, name)] = List
 	}
 	selectors := map[string][]func(base string) bool{} // file name filters, keyed by directory

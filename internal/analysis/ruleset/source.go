@@ -38,7 +38,7 @@ func Read(home string, s Settings) (*Source, error) {
 		return nil, err
 	}
 	return &Source{
-		Decoders: readFiles(home, decoders), Lists: readFiles(home, s.lists()), Rules: readFiles(home, rules),
+		Decoders: readFiles(home, decoders), Lists: readFiles(home, s.ListPaths()), Rules: readFiles(home, rules),
 		DefaultTimeframe: s.DefaultTimeframe, DecoderOrderSize: s.DecoderOrderSize, Dialect: s.Dialect(),
 	}, nil
 }

@@ -29,7 +29,7 @@ func NewStamp(home string, s Settings) Stamp {
 	rules, _ := s.rules().files(home)
 	stamp := Stamp{settings: s, dialect: s.Dialect()}
 	stamp.settings.Release = nil
-	for _, name := range slices.Concat(decoders, rules, s.lists()) {
+	for _, name := range slices.Concat(decoders, rules, s.ListPaths()) {
 		stamp.files = append(stamp.files, NewFileStamp(InHome(home, name)))
 	}
 	return stamp

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/output"
 	"testudo/internal/platform/logging"
 )
 
@@ -26,4 +27,9 @@ func (w *worker) reportGaveUp(e *event.Event) {
 		Rule:        gaveUpRule,
 		Description: "A pattern of " + names + " gave up on an event of agent " + e.AgentID + ", which may hide an attack.",
 	})
+}
+
+// OwnRules returns the rules of the alerts that no ruleset defines.
+func OwnRules(statsLevel int) []*event.Rule {
+	return []*event.Rule{output.ExcessiveRule(statsLevel), gaveUpRule}
 }

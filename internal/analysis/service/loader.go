@@ -98,6 +98,9 @@ func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
 		l.save()
 		rules, changing := l.poll()
 		if rules != nil {
+			if l.c.Loaded != nil {
+				l.c.Loaded(rules)
+			}
 			return rules
 		}
 		wait := pollInterval

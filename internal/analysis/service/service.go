@@ -80,6 +80,8 @@ type Config struct {
 	// session. If Reload is nil, sessions use Settings.
 	ConfFile string
 	Reload   func() (*config.Analysis, error)
+	// Loaded is called with each ruleset before it comes into use, one call at a time. It may be nil.
+	Loaded func(*ruleset.Ruleset)
 
 	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 }

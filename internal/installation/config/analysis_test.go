@@ -44,7 +44,8 @@ func TestAnalysis_EveryOption(t *testing.T) {
 	}
 	want.Labels = []Label{{"site", "hq", false}, {"room", "7", true}}
 	want.RuleTest = RuleTest{Enabled: true, Threads: 4, MaxSessions: 9, SessionTimeout: 2 * time.Hour}
-	const warning = "etc/ossec.conf:6: warning: ruleset: replaces the section <ruleset> on line 5; join the two sections\n"
+	const warning = "etc/ossec.conf:6: warning: ruleset: replaces the section <ruleset> on line 5; join the two sections\n" +
+		"etc/ossec.conf:7: warning: labels: overrides the earlier label \"site\"; remove one of the two\n"
 	if diff := cmp.Diff(want, c.Analysis); diff != "" || problems != warning {
 		t.Errorf("%s (-want +got):\n%s", problems, diff)
 	}
@@ -94,9 +95,9 @@ func TestAnalysis_Problems(t *testing.T) {
 			"warning: active-response.agent_id: (1306): Invalid agent ID. Use location=server to run AR on the manager."},
 		{"rules without commas", response("<location>all</location><rules_id>1, 2 3,x,4</rules_id>"),
 			"warning: active-response.rules_id: must be numbers separated by commas; only [1 2] count"},
-		{"program elsewhere", "<command><name>drop</name><executable>../x</executable></command>" + response("<location>all</location>"),
+		{"program elsewhere", "<command><name>drop</name><executable>../x</executable></command>" + strings.TrimPrefix(response("<location>all</location>"), command),
 			`warning: active-response.command: the response is ignored: "../x" is not a file in active-response/bin`},
-		{"separator in a command", "<command><name>drop</name><executable>a - b</executable></command>" + response("<location>all</location>"),
+		{"separator in a command", "<command><name>drop</name><executable>a - b</executable></command>" + strings.TrimPrefix(response("<location>all</location>"), command),
 			`warning: active-response.command: the response is ignored: its command starts with "!", or has " - " or a line break`},
 		{"first response switched off", response("<disabled>yes</disabled>") + response("<location>server</location>"),
 			"warning: active-response.disabled: is the first of its kind, so it turns off all responses on this machine; put <disabled>no</disabled> into an earlier section"},
@@ -125,7 +126,7 @@ func TestExecd_Options(t *testing.T) {
 		"<active-response><disabled>yes</disabled><repeated_offenders>7</repeated_offenders></active-response>",
 		"<active-response><disabled>no</disabled></active-response>"))
 	want := Execd{Disabled: true, RepeatedOffenders: []time.Duration{time.Minute, 30 * time.Minute}, RequestTimeout: 60, MaxRestartLock: 600}
-	if diff := cmp.Diff(want, c.Execd); diff != "" || problems != "" {
+	if diff := cmp.Diff(want, c.Execd); diff != "" || !strings.Contains(problems, "the one on line 2 counts") {
 		t.Errorf("%s (-want +got):\n%s", problems, diff)
 	}
 }
@@ -138,7 +139,8 @@ func TestAnalysis_Options(t *testing.T) {
 		LocalOptionsPath: "analysisd.debug=2\n",
 	})
 	c, problems := Load(LoadOptions{Home: home})
-	want := "etc/internal_options.conf:4: error: analysisd.event_threads: 33 is not between 0 and 32\n"
+	want := "etc/internal_options.conf:4: error: analysisd.event_threads: 33 is not between 0 and 32\n" +
+		"etc/local_internal_options.conf:1: warning: analysisd.debug: analysisd.debug has no effect; wazuh_clusterd.debug sets the log level of the whole node\n"
 	if diff := cmp.Diff(want, lines(home, problems)); diff != "" {
 		t.Errorf("problems (-want +got):\n%s", diff)
 	}

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -105,6 +106,7 @@ func (d *daemonReader) ruleset(section *ossecxml.Element) {
 			continue
 		}
 		d.config.sources[path] = fmt.Sprintf("%s:%d", d.file, option.Line)
+		d.config.sources[path+"="+text] = d.config.sources[path] // for findings about one of several entries
 	}
 	if set.Lists == nil && d.rulesetLine > 0 {
 		set.Lists = d.config.Analysis.Ruleset.Lists
@@ -155,7 +157,10 @@ func (d *daemonReader) labels(section *ossecxml.Element) {
 			d.errorf(option.Line, "labels", "hidden must be yes or no, not %.32q", hidden)
 			continue
 		}
-		*labels = withLabel(*labels, label)
+		if slices.ContainsFunc(*labels, func(l Label) bool { return l.Key == key && l != label }) {
+			d.warnf(option.Line, "labels", "overrides the earlier label %.64q; remove one of the two", key)
+		}
+		*labels, d.config.sources["labels"] = withLabel(*labels, label), fmt.Sprintf("%s:%d", d.file, section.Line)
 	}
 }
 
@@ -174,7 +179,7 @@ func (d *daemonReader) ruleTest(section *ossecxml.Element) {
 	test := &d.config.Analysis.RuleTest
 	for _, option := range section.Children {
 		if option.Name == "threads" && strings.TrimSpace(option.Text) == "auto" {
-			test.Threads = runtime.GOMAXPROCS(0)
+			test.Threads, d.config.sources[ruleTestThreads] = runtime.GOMAXPROCS(0), fmt.Sprintf("%s:%d", d.file, option.Line)
 			continue
 		}
 		d.setOption(option, "rule_test."+option.Name, at)

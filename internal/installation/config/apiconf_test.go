@@ -92,20 +92,21 @@ func TestLoad_API(t *testing.T) {
 		serves     bool
 		problem    string
 	}{
-		"no api.yaml":          {},
-		"api.yaml":             {files: map[string]string{APIConfPath: "#"}, serves: true},
-		"Wazuh's API is there": {files: map[string]string{APIConfPath: "hots: x", apid: "x"}},
-		"as wazuh-clusterd":    {files: map[string]string{APIConfPath: "#"}, asClusterd: true},
-		"embedded":             {files: map[string]string{SettingsPath: "services: {api: embedded}", apid: "x"}, serves: true},
-		"external":             {files: map[string]string{SettingsPath: "services: {api: external}", APIConfPath: "#"}},
-		"a mistake":            {files: map[string]string{APIConfPath: "\nhots: x"}, problem: "api.yaml:2: warning: hots: the API stays off: unknown key"},
-		"an obsolete option":   {files: map[string]string{APIConfPath: "logs: {path: x}"}, serves: true, problem: "warning: logs.path: this option is obsolete"},
-		"an unknown level":     {files: map[string]string{APIConfPath: "logs: {level: warn}"}, serves: true, problem: "it counts as info"},
-		"no time":              {files: map[string]string{APIConfPath: "intervals: {request_timeout: 0}"}, serves: true, problem: "times out"},
-		"the cache":            {files: map[string]string{APIConfPath: "cache: {time: 5}"}, serves: true, problem: "info: cache.time: the API needs no cache"},
-		"root":                 {files: map[string]string{APIConfPath: "drop_privileges: no"}, serves: true, problem: "warning: drop_privileges: this option has no effect"},
-		"plain HTTP":           {files: map[string]string{APIConfPath: "https: {enabled: no}"}, serves: true, problem: "warning: https.enabled: passwords and tokens"},
-		"plain on loopback":    {files: map[string]string{APIConfPath: "host: '::1'\nhttps: {enabled: no}"}, serves: true},
+		"no api.yaml":        {},
+		"api.yaml":           {files: map[string]string{APIConfPath: "#"}, serves: true},
+		"Wazuh's API runs":   {files: map[string]string{APIConfPath: "hots: x", pidFileOf("wazuh-apid"): ""}},
+		"Wazuh's API is off": {files: map[string]string{APIConfPath: "#", apid: "x"}, serves: true},
+		"as wazuh-clusterd":  {files: map[string]string{APIConfPath: "#"}, asClusterd: true},
+		"embedded":           {files: map[string]string{SettingsPath: "services: {api: embedded}", apid: "x"}, serves: true},
+		"external":           {files: map[string]string{SettingsPath: "services: {api: external}", APIConfPath: "#"}},
+		"a mistake":          {files: map[string]string{APIConfPath: "\nhots: x"}, problem: "api.yaml:2: warning: hots: the API stays off: unknown key"},
+		"an obsolete option": {files: map[string]string{APIConfPath: "logs: {path: x}"}, serves: true, problem: "warning: logs.path: this option is obsolete"},
+		"an unknown level":   {files: map[string]string{APIConfPath: "logs: {level: warn}"}, serves: true, problem: "it counts as info"},
+		"no time":            {files: map[string]string{APIConfPath: "intervals: {request_timeout: 0}"}, serves: true, problem: "times out"},
+		"the cache":          {files: map[string]string{APIConfPath: "cache: {time: 5}"}, serves: true, problem: "warning: cache.time: this option has no effect"},
+		"root":               {files: map[string]string{APIConfPath: "drop_privileges: no"}, serves: true, problem: "warning: drop_privileges: this option has no effect"},
+		"plain HTTP":         {files: map[string]string{APIConfPath: "https: {enabled: no}"}, serves: true, problem: "warning: https.enabled: passwords and tokens"},
+		"plain on loopback":  {files: map[string]string{APIConfPath: "host: '::1'\nhttps: {enabled: no}"}, serves: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := map[string]string{ConfPath: ""}

@@ -53,11 +53,13 @@ func (c *Config) readAPI() []Problem {
 	own := &Config{Home: c.Home, Installed: c.Installed, sources: map[string]string{}}
 	problems := own.readAPIFile(false)
 	c.API, c.APIError = own.API, firstAPIError(problems)
+	for path, source := range own.sources {
+		if c.Runs(APIService) || strings.HasPrefix(path, "upload_configuration.") {
+			c.sources["api."+path] = source
+		}
+	}
 	if !c.Runs(APIService) {
 		return nil
-	}
-	for path, source := range own.sources {
-		c.sources["api."+path] = source
 	}
 	for i, p := range problems {
 		if p.Severity == SeverityError {
@@ -80,7 +82,7 @@ func (c *Config) apiRelations() (problems []Problem) {
 	}
 	for _, path := range []string{"cache.enabled", "cache.time"} {
 		if c.API.Cache.Enabled && len(problems) == 0 {
-			note(SeverityInfo, path, "the API needs no cache of answers: it reads a rule file again only when the file has changed")
+			note(SeverityWarning, path, "this option has no effect, because the API needs no cache of answers; remove it")
 		}
 	}
 	if err := oneOfAnyCase("debug2", "debug", "info", "warning", "error", "critical")(c.API.Logs.Level); err != nil {
@@ -188,6 +190,7 @@ func newAPIDecoder(r *report, c *Config) *decoder {
 	for path, list := range map[string]*[]string{"localfile": &commands.LocalFile.Exceptions, "wodle_command": &commands.Module.Exceptions} {
 		path = "upload_configuration.remote_commands." + path + ".exceptions"
 		d.special[path] = func(n *node) {
+			c.sources[path] = fmt.Sprintf("%s:%d", r.file, n.line)
 			if texts, ok := n.texts(); ok {
 				*list = texts
 			} else if n.kind != kindNull {
@@ -197,6 +200,7 @@ func newAPIDecoder(r *report, c *Config) *decoder {
 	}
 	for path, headers := range map[string]*HeaderNames{"cors.expose_headers": &c.API.CORS.Expose, "cors.allow_headers": &c.API.CORS.Allow} {
 		d.special[path] = func(n *node) {
+			c.sources[path] = fmt.Sprintf("%s:%d", r.file, n.line)
 			if texts, ok := n.texts(); ok {
 				*headers = HeaderNames{list: texts}
 			} else if n.kind != kindObject && n.kind != kindList && n.kind != kindNull {

@@ -71,6 +71,10 @@ type Config struct {
 
 	asClusterd   bool               // see LoadOptions.AsClusterd
 	leftToDaemon [serviceCount]bool // for each Service, whether Auto means External
+
+	demands    []demand  // the settings that ask for the work of a daemon
+	noUpgrades bool      // <agent-upgrade> is turned off
+	written    []Setting // the options in the node's sections of ossec.conf, as they are written
 }
 
 // Role is a node's role in its cluster.

@@ -15,7 +15,8 @@ import (
 // replaces, but that the node itself ignores.
 var otherOptions = strings.Fields(`analysisd.dbsync_threads analysisd.geoip_jsonout analysisd.hostinfo_threads
 	analysisd.rootcheck_threads analysisd.sca_threads analysisd.syscheck_threads analysisd.syscollector_threads
-	analysisd.winevt_threads authd.debug maild.geoip monitord.debug wazuh_db.debug wazuh_db.rlimit_nofile`)
+	analysisd.winevt_threads authd.debug maild.geoip monitord.debug remoted.control_msg_queue_size
+	remoted.router_forwarding_disabled wazuh_db.debug wazuh_db.rlimit_nofile`)
 
 // optionFile is a file of internal options.
 type optionFile struct {
@@ -124,7 +125,7 @@ func (f *field) setOption(c *Config, text string) error {
 // doesn't call a name misspelt if it appears in the shipped file, which may come from a
 // Wazuh release with other options.
 func (o *optionFile) strayLines(values, shipped map[string]optionValue) {
-	known := slices.Concat(otherOptions, ineffectiveOptions, []string{debugOption})
+	known := slices.Concat(otherOptions, []string{debugOption})
 	for _, f := range slices.Concat(optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields(), mailOptionFields(),
 		dailyOptionFields(), monitorOptionFields()) {
 		known = append(known, f.path)

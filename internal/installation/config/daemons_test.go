@@ -21,7 +21,7 @@ func TestDaemons_SectionsAreRead(t *testing.T) {
 		"<global><jsonout_output>yes</jsonout_output><agents_disconnection_time>5m</agents_disconnection_time></global>",
 		"<global><agents_disconnection_time> 90 </agents_disconnection_time></global>",
 		`<wdb><backup database="global"><enabled>no</enabled><interval>2d</interval><max_files>7</max_files></backup></wdb>`))
-	if problems != "" {
+	if problems != "etc/ossec.conf:3: warning: global.agents_disconnection_time: overrides the value on line 2; remove one of the two\n" {
 		t.Errorf("problems:\n%s", problems)
 	}
 	if got := c.Agents.DisconnectionTime; got != 90*time.Second {

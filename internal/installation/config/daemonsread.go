@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -41,13 +42,16 @@ func (d *daemonReader) all(roots []*ossecxml.Element) {
 		"global": agentDB || listener || analysis, "wdb": agentDB, "auth": enrolment, "remote": listener,
 		"alerts": analysis, "rule_test": analysis, "command": analysis, "active-response": analysis,
 	}
+	seen := map[string]*ossecxml.Element{}
 	for _, root := range roots {
 		if root.Name != confRoot {
 			continue
 		}
 		for _, section := range root.Children {
-			if isRead[section.Name] {
-				d.strayOptions(section, section.Name)
+			if isRead[section.Name] && slices.Contains(joinedSections, section.Name) {
+				d.strayOptions(section, section.Name, seen)
+			} else if isRead[section.Name] {
+				d.strayOptions(section, section.Name, map[string]*ossecxml.Element{})
 			}
 			if analysis {
 				d.analysis(section)
@@ -68,7 +72,6 @@ func (d *daemonReader) all(roots []*ossecxml.Element) {
 		d.responsesDone()
 	}
 	d.notifications(roots)
-	d.execd(roots)
 }
 
 // databases reads <wdb>. The agent database is the only one with backups.

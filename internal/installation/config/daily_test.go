@@ -26,7 +26,7 @@ func TestDaily_Options(t *testing.T) {
 }
 
 func TestDaily_RetentionBesideMonitord(t *testing.T) {
-	home := writeHome(t, map[string]string{ConfPath: daemonConf(), SettingsPath: "retention:\n  archive_days: 30\n", "bin/wazuh-monitord": ""})
+	home := writeHome(t, map[string]string{ConfPath: daemonConf(), SettingsPath: "retention:\n  archive_days: 30\n", pidFileOf("wazuh-monitord"): ""})
 	_, problems := Load(LoadOptions{Home: home})
 	if got := lines(home, problems); Error(problems) != nil || !strings.Contains(got, "nothing is deleted") {
 		t.Errorf("problems:\n%s", got)

@@ -46,15 +46,15 @@ func execdOptionFields() []field {
 
 // execd reads Config.Execd. It does so even if the service is external, because "testudo
 // execd" may provide it.
-func (d *daemonReader) execd(roots []*ossecxml.Element) {
-	if e := firstResponseOption(roots, "disabled"); e != nil && strings.TrimSpace(e.Text) == "yes" {
+func (d *daemonReader) execd(responses []*ossecxml.Element) {
+	if e := firstResponseOption(responses, "disabled"); e != nil && strings.TrimSpace(e.Text) == "yes" {
 		d.config.Execd.Disabled = true
 		if slices.ContainsFunc(d.config.Analysis.Responses, func(r ActiveResponse) bool { return r.Locations[0] == "server" }) {
 			d.warnf(e.Line, "active-response.disabled",
 				"is the first of its kind, so it turns off all responses on this machine; put <disabled>no</disabled> into an earlier section")
 		}
 	}
-	e := firstResponseOption(roots, "repeated_offenders")
+	e := firstResponseOption(responses, "repeated_offenders")
 	if e == nil {
 		return
 	}
@@ -71,12 +71,10 @@ func (d *daemonReader) execd(roots []*ossecxml.Element) {
 
 // firstResponseOption returns the first option with this name in any <active-response>,
 // or nil.
-func firstResponseOption(roots []*ossecxml.Element, name string) *ossecxml.Element {
-	for _, root := range roots {
-		for _, section := range root.Children {
-			if option := section.Child(name); option != nil && root.Name == confRoot && section.Name == "active-response" {
-				return option
-			}
+func firstResponseOption(responses []*ossecxml.Element, name string) *ossecxml.Element {
+	for _, section := range responses {
+		if option := section.Child(name); option != nil {
+			return option
 		}
 	}
 	return nil

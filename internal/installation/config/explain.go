@@ -24,7 +24,8 @@ const (
 )
 
 // Explain lists all effective settings: those of ossec.conf, the internal options,
-// cluster.json and testudo.yaml. It omits the settings of external services.
+// cluster.json, testudo.yaml and api.yaml. It omits the settings of external
+// services.
 func (c *Config) Explain() []Setting {
 	var out []Setting
 	add := func(path, value string) {
@@ -36,6 +37,8 @@ func (c *Config) Explain() []Setting {
 	tables := [][]field{intervalFields(), settingFields()}
 	if c.EnrolmentEmbedded() {
 		tables = append([][]field{authFields(), authOptionFields()}, tables...)
+	} else if c.Auth.Present {
+		add("auth.disabled", show(&c.Auth.Disabled))
 	}
 	if c.AgentDBEmbedded() {
 		tables = append([][]field{databaseFields(), optionFields()}, tables...)
@@ -54,8 +57,19 @@ func (c *Config) Explain() []Setting {
 	c.explainNotifications(add)
 	c.explainChecksAndReports(add)
 	c.explainLocalFiles(add)
+	if u := &c.Upgrades; c.Runs(UpgradeService) {
+		add("agent-upgrade.enabled", show(&u.Enabled))
+		add("agent-upgrade.wpk_repository", strconv.Quote(redactURL(u.Repository)))
+		add("agent-upgrade.chunk_size", show(&u.ChunkSize))
+		add("agent-upgrade.max_threads", show(&u.Parallel))
+		add("task-manager.cleanup_time", show(&u.KeepTasks))
+		add("task-manager.task_timeout", show(&u.TaskTimeout))
+	}
 	if c.Runs(MonitorService) {
 		tables = append([][]field{dailyOptionFields()}, tables...)
+	}
+	if c.Runs(ExecService) {
+		tables = append([][]field{execdOptionFields()}, tables...)
 	}
 	if c.usesMonitorOptions() {
 		tables = append([][]field{monitorOptionFields()}, tables...)
@@ -67,7 +81,8 @@ func (c *Config) Explain() []Setting {
 			add(fields[i].path, show(fields[i].at(c)))
 		}
 	}
-	return out
+	c.explainAPI(add)
+	return append(out, c.written...)
 }
 
 func (c *Config) explainCluster(add func(path, value string)) {
@@ -107,7 +122,15 @@ func (c *Config) explainAnalysis(add func(path, value string)) {
 	add("ruleset.decoder_exclude", quoteAll(set.DecoderExcludes))
 	add("ruleset.rule_exclude", quoteAll(set.RuleExcludes))
 	add("ruleset.list", quoteAll(set.Lists))
+	sockets := make([]string, len(c.Notifications.Sockets))
+	for i, socket := range c.Notifications.Sockets {
+		sockets[i] = socket.Name
+	}
+	add("global.forward_to", quoteAll(sockets))
 	add("global.white_list", quoteAll(c.Analysis.WhiteList))
+	files := &c.Analysis.FileIntegrity
+	add("syscheck.alert_new_files", show(&files.AlertNewFiles))
+	add("syscheck.auto_ignore", fmt.Sprintf("%t frequency=%d timeframe=%d", files.AutoIgnore, files.IgnoreFrequency, files.IgnoreTimeframe))
 	labels := make([]string, len(c.Analysis.Labels))
 	for i, label := range c.Analysis.Labels {
 		labels[i] = strconv.Quote(label.Key + "=" + label.Value)
@@ -166,7 +189,7 @@ func quoteAll(texts []string) string {
 	return strings.Join(quoted, ", ")
 }
 
-func sortedKeys(m map[string]string) []string { return slices.Sorted(maps.Keys(m)) }
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // IsBuiltIn reports whether a setting has its default value because nothing sets it.
 func (c *Config) IsBuiltIn(path string) bool { return c.sources[path] == "" }

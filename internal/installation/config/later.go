@@ -50,6 +50,7 @@ func (d *daemonReader) laterSections(global *ossecxml.Element, sections map[stri
 		if all := sections[name]; len(all) > 0 && childText(all[len(all)-1], "enabled") == "yes" {
 			d.warnf(all[len(all)-1].Line, name, "<%s> has no effect on the agents of this node, because only wazuh-remoted passes their inventory to wazuh-modulesd; "+
 				"set <enabled> to no, or %s to external", name, listenerService)
+			d.config.demands = slices.DeleteFunc(d.config.demands, func(m demand) bool { return m.path == name }) // one warning is enough
 		}
 	}
 }
@@ -57,7 +58,7 @@ func (d *daemonReader) laterSections(global *ossecxml.Element, sections map[stri
 // socketOutputs reads the <socket> sections that <forward_to> names. The other ones belong
 // to wazuh-logcollector.
 func (d *daemonReader) socketOutputs(global *ossecxml.Element, sockets []*ossecxml.Element, files alertFiles) {
-	names := strings.FieldsFunc(childText(global, "forward_to"), func(c rune) bool { return strings.ContainsRune(", \t\r\n", c) })
+	names := splitNames(childText(global, "forward_to"))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		at := slices.IndexFunc(sockets, func(e *ossecxml.Element) bool { return childText(e, "name") == name })
@@ -84,16 +85,7 @@ func (d *daemonReader) socketOutputs(global *ossecxml.Element, sockets []*ossecx
 	}
 }
 
-// ineffectiveOptions are internal options of later releases that tune parts of wazuh-remoted
-// which the node's listener doesn't have.
-var ineffectiveOptions = []string{"remoted.control_msg_queue_size", "remoted.router_forwarding_disabled"}
-
-// laterOptions warns of ineffectiveOptions in the operator's file of internal options.
-func (c *Config) laterOptions(local *optionFile) {
-	values := parseOptions(local.text)
-	for _, name := range ineffectiveOptions {
-		if value, ok := values[name]; ok && c.ownsListener() {
-			local.ifEnabled(c).warnf(value.line, name, "%s has no effect, because this node does the work of wazuh-remoted; remove the line", name)
-		}
-	}
+// splitNames splits a list whose items are separated by commas or white space.
+func splitNames(text string) []string {
+	return strings.FieldsFunc(text, func(c rune) bool { return strings.ContainsRune(", \t\r\n", c) })
 }

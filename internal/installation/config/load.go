@@ -66,8 +66,8 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	if o.Analysis == External {
 		c.Testudo.Services.Analysis, c.sources[analysisService] = External, AsStarted
 	}
-	c.findDaemons(o.AsClusterd)
 	settings.readSettings(c) // read this first: it decides which services the node runs itself
+	c.findDaemons(o.AsClusterd, enabledUnit)
 	c.findRelease()
 	installed.readClusterJSON(c, false)
 	installed.compareImportedJSON(o.Home)
@@ -87,11 +87,12 @@ func Load(o LoadOptions) (*Config, []Problem) {
 		c.readLenientOptions(monitorOptionFields(), shipped, local)
 	}
 	c.readDaemonOptions(shipped, local)
-	c.laterOptions(local)
+	c.unusedInternalOptions(shipped, local)
+	apiProblems := c.readAPI()
 
 	return c, slices.Concat(installed.problems, own.problems, c.clusterRelations(), conf.problems,
 		shipped.problems, local.problems, settings.problems, c.settingsRelations(), c.mastersRelations(),
-		c.authRelations(), c.remoteRelations(), c.analysisRelations(), c.dailyRelations(), c.readAPI())
+		c.authRelations(), c.remoteRelations(), c.analysisRelations(), c.dailyRelations(), apiProblems, c.unusedSettings())
 }
 
 // check validates the <cluster> section, unless the cluster is disabled.

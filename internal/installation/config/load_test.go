@@ -144,7 +144,8 @@ func TestLoad_ClusterOddities(t *testing.T) {
 		{
 			"options of old versions and of others", conf(keyOption, nodesOption, "<interval>2m</interval>", "<nice>1</nice>"),
 			with(func(c *Cluster) { c.Extra = map[string]string{"interval": "2m", "nice": "1"} }),
-			"etc/ossec.conf:6: warning: cluster.nice: option 'nice' is not a cluster option and is ignored\n",
+			"etc/ossec.conf:5: warning: cluster.interval: <interval> has no effect, because it is obsolete; remove it\n" +
+				"etc/ossec.conf:6: warning: cluster.nice: option 'nice' is not a cluster option and is ignored\n",
 		},
 		{
 			"leading zeros", conf(keyOption, nodesOption, "<port>01700</port>"), with(func(c *Cluster) { c.Port = 1700 }), "",

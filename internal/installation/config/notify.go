@@ -147,9 +147,13 @@ func (c *Config) readMailOptions(shipped, local *optionFile) {
 // destination.
 func (c *Config) explainNotifications(add func(path, value string)) {
 	n := &c.Notifications
+	if len(c.Reports.List) > 0 && !n.Mail.Enabled {
+		c.Reports.Mail.explainSender(add)
+	}
 	if m := &n.Mail; m.Enabled {
-		add("global.smtp_server", strconv.Quote(m.Server))
-		add("global.email_from", strconv.Quote(m.From))
+		m.explainSender(add)
+		add("global.email_reply_to", strconv.Quote(m.ReplyTo))
+		add("global.email_log_source", map[bool]string{true: "alerts.log", false: "alerts.json"}[m.FromText])
 		add("global.email_to", quoteAll(m.To))
 		add("global.email_maxperhour", strconv.Itoa(m.MaxPerHour))
 		for _, f := range mailOptionFields() {
@@ -168,6 +172,13 @@ func (c *Config) explainNotifications(add func(path, value string)) {
 	for i, out := range n.Syslog {
 		add(numbered("syslog_output", i), fmt.Sprintf("%q port=%d format=%s%s", out.Server, out.Port, out.Format, out.describe()))
 	}
+}
+
+func (m *Mail) explainSender(add func(path, value string)) {
+	add("global.smtp_server", strconv.Quote(m.Server))
+	add("global.email_from", strconv.Quote(m.From))
+	add("global.email_idsname", strconv.Quote(m.IDSName))
+	add("global.helo_server", strconv.Quote(m.Helo))
 }
 
 // numbered returns the path under which Explain lists one of several equal sections.

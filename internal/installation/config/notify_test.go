@@ -42,7 +42,7 @@ func TestNotifications_EveryOption(t *testing.T) {
 		}},
 		Syslog: []SyslogOutput{{Server: "logs", Port: 514, Format: "default"}, {"2001:db8::1", 1514, "cef", true, AlertFilter{Location: "auth"}}},
 	}
-	if diff := cmp.Diff(want, c.Notifications); diff != "" || len(problems) > 0 {
+	if diff := cmp.Diff(want, c.Notifications); diff != "" || len(problems) != 2 { // about the first <smtp_server>, and <max_log>
 		t.Errorf("%v (-want +got):\n%s", problems, diff)
 	}
 	if shown := fmt.Sprintf("%+v %+v", c.Explain(), c.Notifications); strings.Contains(shown, "s3cret") || !strings.Contains(shown, "integration.1") {
@@ -70,6 +70,7 @@ func TestNotifications_Mistakes(t *testing.T) {
 		{`<syslog_output/>`, `syslog_output.server: must be a host name or an IP address, not ""` + ignored},
 	} {
 		c, problems := loadConf(t, daemonConf(mailOn, test[0]))
+		problems = strings.TrimPrefix(problems, "etc/ossec.conf:3: warning: global.smtp_server: overrides the value on line 2; remove one of the two\n")
 		n := &c.Notifications
 		if want := "etc/ossec.conf:3: warning: " + test[1] + "\n"; problems != want {
 			t.Errorf("%s:\n got %swant %s", test[0], problems, want)

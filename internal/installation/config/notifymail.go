@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"net"
 	"regexp"
 	"strings"
@@ -44,11 +43,6 @@ func (d *daemonReader) mail(global *ossecxml.Element, rules []*ossecxml.Element,
 	}
 	if m.To == nil && m.Rules == nil {
 		r.reject("email_to", "there is no recipient")
-	}
-	for _, name := range []string{"smtp_server", "email_from", "email_to", "email_maxperhour"} {
-		if option := global.Child(name); option != nil {
-			d.config.sources["global."+name] = fmt.Sprintf("%s:%d", d.file, option.Line)
-		}
 	}
 	m.Enabled = !r.failed
 }

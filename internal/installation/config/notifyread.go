@@ -34,7 +34,7 @@ const (
 )
 
 // notifications reads the destinations, reports and agentless checks of the services that
-// the node runs.
+// the node runs. Then it looks for settings without effect.
 func (d *daemonReader) notifications(roots []*ossecxml.Element) {
 	sections := map[string][]*ossecxml.Element{}
 	for _, root := range roots {
@@ -52,6 +52,7 @@ func (d *daemonReader) notifications(roots []*ossecxml.Element) {
 		json: childText(global, "jsonout_output") != "no",
 		text: childText(global, "alerts_log") != "no" && childText(global, "custom_alert_output") == "",
 	}
+	d.demands(global, sections)
 	d.laterSections(global, sections, files)
 	if d.config.Runs(MailService) {
 		d.mail(global, sections["email_alerts"], files)
@@ -82,6 +83,9 @@ func (d *daemonReader) notifications(roots []*ossecxml.Element) {
 	if d.config.Runs(UpgradeService) {
 		d.upgrades(sections["agent-upgrade"], sections["task-manager"])
 	}
+	d.execd(sections["active-response"])
+	d.unusedOptions(global, sections)
+	d.listSections(sections)
 }
 
 // childText returns the trimmed text of the last child with that name, or "".
@@ -141,11 +145,12 @@ func (r *destinationReader) rejectAt(line int, name, format string, args ...any)
 	*list = append(*list, *last(r.problems))
 }
 
-// accept reports whether the section is usable. If so, it records the section's line
+// accept reports whether the section is usable. If so, it records the section
 // for Explain; index is the section's number among the usable ones.
 func (r *destinationReader) accept(index int) bool {
 	if !r.failed {
 		r.config.sources[numbered(r.section.Name, index)] = fmt.Sprintf("%s:%d", r.file, r.section.Line)
+		r.list(numbered(r.section.Name, index), r.section)
 	}
 	return !r.failed
 }

@@ -48,7 +48,8 @@ func TestRemote_EveryOption(t *testing.T) {
 	want.Syslog = []RemoteLine{syslog}
 	want.Allowed = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("::1/128"), netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0")}
 	want.Denied = []netip.Prefix{netip.MustParsePrefix("10.2.0.0/16"), netip.MustParsePrefix("10.1.0.0/16")}
-	const warning = "etc/ossec.conf:2: warning: remote.port: overrides the value on line 2; remove one of the two\n"
+	const warning = "etc/ossec.conf:2: warning: remote.port: overrides the value on line 2; remove one of the two\n" +
+		"etc/ossec.conf:2: warning: remote.rids_closing_time: <rids_closing_time> has no effect, because the node doesn't keep the files of agents' counters open; remove it\n"
 	if diff := cmp.Diff(want, c.Remote, compareRemote); diff != "" || problems != warning {
 		t.Errorf("%s (-want +got):\n%s", problems, diff)
 	}
@@ -57,7 +58,7 @@ func TestRemote_EveryOption(t *testing.T) {
 	}
 	wantExplained(t, c, map[string]string{
 		"remote.secure":      "port 2514/TCP,UDP, local_ip 127.0.0.1, ipv6, allow_higher_versions, queue_size 1000 from etc/ossec.conf:2",
-		"remote.allowed-ips": "10.0.0.0/8, ::1/128, 0.0.0.0/0, ::/0 from built-in",
+		"remote.allowed-ips": "10.0.0.0/8, ::1/128, 0.0.0.0/0, ::/0 from etc/ossec.conf:3",
 	})
 }
 

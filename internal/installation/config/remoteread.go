@@ -184,6 +184,7 @@ func (r *remoteReader) peers(option *ossecxml.Element) {
 	if option.Name == "denied-ips" {
 		list = &r.config.Remote.Denied
 	}
+	r.config.sources["remote."+option.Name] = fmt.Sprintf("%s:%d", r.file, option.Line)
 	if option.Text == "any" {
 		*list = append(*list, netip.PrefixFrom(netip.IPv4Unspecified(), 0), netip.PrefixFrom(netip.IPv6Unspecified(), 0))
 		return

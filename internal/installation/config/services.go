@@ -4,12 +4,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // Service is a job that a node does only if Wazuh's daemon for it isn't in charge
-// (docs/daemons.md#services-that-follow-the-installation). Unlike the database or the
-// listener, these daemons hold no port or lock that would reveal them, so the default
-// depends on whether their program is installed.
+// (docs/daemons.md#services-that-follow-the-installation).
 type Service int
 
 // The services.
@@ -26,9 +25,8 @@ const (
 	serviceCount
 )
 
-// Auto is the default of each Service's setting: embedded, unless the daemon's program
-// is in the bin directory or the node was started as wazuh-clusterd. APIService also
-// needs api.yaml, so that an upgrade opens no port.
+// Auto is the default of each Service's setting: embedded, unless the daemon is running or
+// is expected to start; see findDaemons. APIService also needs api.yaml.
 const Auto = "auto"
 
 var serviceTable = [serviceCount]struct{ key, daemon, work string }{
@@ -69,14 +67,29 @@ func (c *Config) Runs(s Service) bool {
 // AsClusterd returns the LoadOptions.AsClusterd with which c was loaded.
 func (c *Config) AsClusterd() bool { return c.asClusterd }
 
-// findDaemons decides what Auto means for each service.
-func (c *Config) findDaemons(asClusterd bool) {
+// IsInstalled reports whether the home has the program of a service's daemon.
+func (c *Config) IsInstalled(s Service) bool {
+	info, err := os.Stat(filepath.Join(c.Home, "bin", s.Daemon()))
+	return err == nil && info.Mode().IsRegular()
+}
+
+func (c *Config) hasAPIConf() bool {
+	_, err := os.Lstat(filepath.Join(c.Home, APIConfPath))
+	return err == nil
+}
+
+// findDaemons decides what Auto means for each service. An installed daemon is expected to
+// start if something is going to run wazuh-control: systemd, or an operator who leaves one
+// of the four main services to Wazuh. A running node keeps the work that it has taken.
+func (c *Config) findDaemons(asClusterd bool, unit string) {
 	c.asClusterd = asClusterd
+	set, processes := &c.Testudo.Services, FindProcesses(c.Home)
+	expected := processes.Unsettled || startsHome(unit, c.Home) ||
+		slices.Contains([]string{set.AgentDB, set.Enrolment, set.Listener, set.Analysis}, External)
 	for s := range serviceCount {
-		info, err := os.Stat(filepath.Join(c.Home, "bin", s.Daemon()))
-		c.leftToDaemon[s] = asClusterd || err == nil && info.Mode().IsRegular()
+		c.leftToDaemon[s] = asClusterd || processes.IsRunning(s.Daemon()) || expected && c.IsInstalled(s) && !processes.node[s.Daemon()]
 	}
-	if _, err := os.Lstat(filepath.Join(c.Home, APIConfPath)); err != nil {
+	if !c.hasAPIConf() {
 		c.leftToDaemon[APIService] = true
 	}
 }
@@ -95,7 +108,7 @@ func choiceFields() []field {
 		fields = append(fields, field{
 			path: s.Setting(), check: checkChoice, at: func(c *Config) any { return &c.Testudo.Services.Choice[s] },
 			doc: fmt.Sprintf("%s: \"embedded\", \"external\" (%s) or \"auto\"\n"+
-				"(external if that program is in bin/ or the node is started as wazuh-clusterd).", serviceTable[s].work, s.Daemon()),
+				"(external if that daemon runs, or wazuh-control is going to start it).", serviceTable[s].work, s.Daemon()),
 		})
 	}
 	fields[APIService].doc += "\nWith \"auto\", the API also needs the file " + APIConfPath + "."

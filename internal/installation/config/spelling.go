@@ -13,10 +13,7 @@ import (
 const confRoot = "ossec_config"
 
 // knownSections are the sections of ossec.conf that any daemon of Wazuh 4.7.5 to 4.14 reads.
-var knownSections = strings.Fields(`active-response agent-key-polling agent-upgrade agentless alerts anti_tampering auth client
-	client_buffer cluster command database_output email_alerts fluent-forward gcp-bucket gcp-pubsub github global
-	indexer integration labels localfile logging ms-graph office365 remote reports rootcheck rule_test ruleset sca socket
-	syscheck syslog_output task-manager vulnerability-detection vulnerability-detector wdb wodle`)
+var knownSections = slices.Sorted(maps.Keys(sectionDaemons))
 
 // sharedOptions lists the valid options of those elements that several services read,
 // keyed by the element's path. The list is needed to detect unknown options, because
@@ -72,22 +69,25 @@ func (r *report) strayElements(roots []*ossecxml.Element, hasCluster bool) {
 	}
 }
 
+// joinedSections are the sections of which several count as one.
+var joinedSections = []string{"alerts", "global", "rule_test", "wdb"}
+
 // strayOptions warns about options that have no effect: unknown options in the elements
-// listed in sharedOptions, and options that are overridden later in the same element.
-func (r *report) strayOptions(e *ossecxml.Element, path string) {
+// listed in sharedOptions, and options that a later one overrides. earlier holds the options
+// that have been seen, by path.
+func (r *report) strayOptions(e *ossecxml.Element, path string, earlier map[string]*ossecxml.Element) {
 	known, isShared := sharedOptions[path]
-	earlier := map[string]*ossecxml.Element{}
 	for _, option := range e.Children {
 		at := printable(path + "." + option.Name)
-		switch before := earlier[option.Name]; {
+		switch before := earlier[at]; {
 		case isShared && !slices.Contains(known, option.Name):
 			r.unknownOption(option, at, known)
 		case len(option.Children) > 0:
-			r.strayOptions(option, at)
-		case before != nil && before.Text != option.Text && !slices.Contains(listOptions, option.Name):
+			r.strayOptions(option, at, earlier)
+		case before != nil && strings.TrimSpace(before.Text) != strings.TrimSpace(option.Text) && !slices.Contains(listOptions, option.Name):
 			r.warnf(option.Line, at, "overrides the value on line %d; remove one of the two", before.Line)
 		}
-		earlier[option.Name] = option
+		earlier[at] = option
 	}
 }
 

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
@@ -37,7 +38,11 @@ func (d *daemonReader) syscheckFlag(option *ossecxml.Element, flag *bool) {
 		d.warnf(option.Line, "syscheck."+option.Name, "must be yes or no, not %.32q; the value is ignored", text)
 		return
 	}
-	*flag = text == "yes"
+	path := "syscheck." + option.Name
+	if _, line := d.config.Source(path); line > 0 && *flag != (text == "yes") {
+		d.warnf(option.Line, path, "overrides the value on line %d; remove one of the two", line)
+	}
+	*flag, d.config.sources[path] = text == "yes", fmt.Sprintf("%s:%d", d.file, option.Line)
 }
 
 func (d *daemonReader) syscheckAttribute(option *ossecxml.Element, name string, low, high int64, number *int) {

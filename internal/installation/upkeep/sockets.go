@@ -24,17 +24,22 @@ type Socket struct {
 	unixsock.Named
 	Daemon  string // the Wazuh 4.7.5 daemon that normally serves this socket
 	Service string // the setting that can make it external, such as "services.agentdb", or ""
+	Yields  bool   // leave the socket to a process that takes it, whatever Config.StepAside says
 }
 
-// TakenError reports that another process has taken a socket.
+// TakenError reports that another process has taken a socket, or has begun to do the work
+// of a service.
 type TakenError struct {
 	Daemon, Service string // copied from the Socket that was taken
-	Path            string
+	Path            string // empty if no socket was taken
 	PID             int    // the other process; 0 if unknown, as it is for all datagram sockets
 	Program         string // name of the other process; empty if unknown
 }
 
 func (e *TakenError) Error() string {
+	if e.Path == "" {
+		return "that daemon has started"
+	}
 	if e.Program == "" {
 		return "another process took the socket " + e.Path
 	}
@@ -66,7 +71,7 @@ func (k *Keeper) keepSocket(ctx context.Context, s Socket, now time.Time) error 
 		peer, _ := unixsock.PeerAt(ctx, s.Path()) // ignore the error: the pid is then 0, meaning unknown
 		pid := int(peer.PID)
 		taken := &TakenError{Daemon: s.Daemon, Service: s.Service, Path: s.Path(), PID: pid, Program: program(pid)}
-		if k.cfg.StepAside && s.Service != "" {
+		if k.cfg.StepAside && s.Service != "" || s.Yields {
 			return taken
 		}
 		if err = s.Renew(); err == nil {

@@ -21,6 +21,8 @@ var checkOfSetting = map[string]string{
 	"masters": "masters",
 }
 
+var mainServices = []string{"services.agentdb", "services.enrolment", "services.listener", "services.analysis"}
+
 // start adds the problems that `testudo node -t` finds, so that the two commands never
 // disagree. It skips a problem if the matching check already has a finding about the
 // same file or address that is at least as severe.
@@ -39,10 +41,13 @@ func (x *exam) start(ctx context.Context) {
 			severity = Error
 		}
 		subject := x.subjectOf(p)
+		if check == "configuration" || strings.HasPrefix(p.Path, "ruleset.") { // no other check looks for settings without effect
+			subject = p.Text
+		}
 		isKnown := slices.ContainsFunc(own, func(f Finding) bool {
 			return f.Check == check && f.Severity.rank() >= severity.rank() && strings.Contains(f.Text, subject)
 		})
-		if isKnown || word == "services" || word == "version" { // other checks report on these settings
+		if isKnown || p.Severity == config.SeverityInfo || word == "version" || slices.Contains(mainServices, p.Path) { // other checks report on these settings
 			continue
 		}
 		x.Findings = slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Check == check && f.Severity == Fine })

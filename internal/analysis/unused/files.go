@@ -1,0 +1,73 @@
+package unused
+
+import (
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/rule"
+	"testudo/internal/analysis/ruleset"
+	"testudo/internal/installation/config"
+)
+
+// policyRules is the file of Wazuh's ruleset that Wazuh's default configuration excludes. A
+// new home excludes it too, before it has that file.
+const policyRules = "0215-policy_rules.xml"
+
+// Files returns a warning for each entry of <ruleset> that selects nothing, and for each entry
+// that the loaded rules lack. set holds the <ruleset> of cfg.
+func Files(cfg *config.Config, set ruleset.Settings, tree *rule.Tree) []config.Problem {
+	f := &finder{cfg: cfg}
+	f.entries("decoder", set.DecoderDirs, set.DecoderIncludes, set.DecoderExcludes)
+	isPolicy := func(file string) bool { return path.Base(file) == policyRules }
+	found := f.entries("rule", set.RuleDirs, set.RuleIncludes, set.RuleExcludes)
+	if slices.Contains(found, "ruleset/rules/"+policyRules) && !slices.ContainsFunc(slices.Concat(set.RuleIncludes, set.RuleExcludes), isPolicy) {
+		f.warn("ruleset.rule_dir", "%[1]s is loaded, although Wazuh's default configuration excludes it: its examples raise the level of logins at night; "+
+			"add <rule_exclude>%[1]s</rule_exclude> to <ruleset>, or <rule_include> to keep it", policyRules)
+	}
+	used := map[string]bool{}
+	named := set.ListPaths()
+	for _, name := range tree.Lists {
+		name = strings.TrimSuffix(name, ".cdb")
+		if !used[name] && !slices.Contains(named, name) {
+			f.warn("ruleset.list", "rules that use the list %.200q are left out, because <ruleset> doesn't name it; add a <list> with that path", name)
+		}
+		used[name] = true
+	}
+	for i, name := range named {
+		if _, err := os.Stat(ruleset.InHome(cfg.Home, name)); err == nil && !used[name] { // the loader reports a missing file
+			f.warn("ruleset.list="+set.Lists[i], "the list %.200q has no effect, because no rule uses it; remove its <list>", name)
+		}
+	}
+	return f.problems
+}
+
+// entries checks the directories and excludes for one kind of files, "rule" or "decoder". It
+// returns the files in the directories.
+func (f *finder) entries(kind string, dirs []ruleset.Dir, includes, excludes []string) (all []string) {
+	for _, dir := range dirs {
+		files, _ := dir.Files(f.cfg.Home) // the ruleset has loaded, so the directory can be listed
+		all = append(all, files...)
+		source := "ruleset." + kind + "_dir=" + dir.Path
+		switch entries, err := os.ReadDir(ruleset.InHome(f.cfg.Home, dir.Path)); {
+		case f.cfg.IsBuiltIn(source) || len(files) > 0:
+		case err != nil:
+			f.warn(source, "<%s_dir> has no effect, because there is no directory %.200q; correct the path, or remove the line", kind, dir.Path)
+		case slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.IsDir() || strings.HasSuffix(strings.ToLower(e.Name()), ".xml") }):
+			f.warn(source, "<%s_dir> has no effect, because no file directly in %.200q matches %.64q; correct the path or the pattern", kind, dir.Path, dir.Pattern)
+		}
+	}
+	for _, name := range excludes {
+		isNamed := func(file string) bool { return file == name || path.Base(file) == name }
+		source := "ruleset." + kind + "_exclude=" + name
+		switch {
+		case name == policyRules:
+		case !slices.ContainsFunc(all, isNamed):
+			f.warn(source, "<%s_exclude> has no effect, because no <%[1]s_dir> has the file %.200[2]q; correct the name, or remove the line", kind, name)
+		case slices.ContainsFunc(includes, isNamed) && !slices.ContainsFunc(all, func(file string) bool { return isNamed(file) && !slices.Contains(includes, file) }):
+			f.warn(source, "<%s_exclude> has no effect, because <%[1]s_include> names %.200[2]q too; remove one of the two", kind, name)
+		}
+	}
+	return all
+}

@@ -1,0 +1,70 @@
+package config
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// Processes says which of Wazuh's daemons run in a home, going by their pid files.
+type Processes struct {
+	// Unsettled is set while wazuh-control starts or stops the daemons, and if the pid
+	// files can't be read. A daemon that seems to be off may then be on.
+	Unsettled bool
+
+	wazuh map[string]bool // daemons that run as processes of their own
+	node  map[string]bool // daemons whose pid file belongs to a running node
+}
+
+var pidFile = regexp.MustCompile(`^(wazuh-\w+)-(\d{1,10})\.pid$`)
+
+// FindProcesses reads the pid files of a home.
+func FindProcesses(home string) Processes {
+	entries, err := os.ReadDir(filepath.Join(home, "var/run"))
+	script, _ := os.ReadFile(filepath.Join(home, "var/start-script-lock/pid"))
+	p := Processes{
+		Unsettled: errors.Is(err, fs.ErrPermission) || isAlive(strings.TrimSpace(string(script))),
+		wazuh:     map[string]bool{}, node: map[string]bool{},
+	}
+	for _, entry := range entries {
+		parts := pidFile.FindStringSubmatch(entry.Name())
+		if parts == nil || !isAlive(parts[2]) {
+			continue
+		}
+		// A node writes the pid file of the cluster daemon first, and removes it last.
+		if _, err := os.Lstat(filepath.Join(home, "var/run", clusterDaemon+"-"+parts[2]+".pid")); err == nil {
+			p.node[parts[1]] = true
+		} else {
+			p.wazuh[parts[1]] = true
+		}
+	}
+	return p
+}
+
+// IsRunning reports whether Wazuh's daemon with this name runs. A node doesn't count.
+func (p Processes) IsRunning(daemon string) bool { return p.wazuh[daemon] }
+
+// isAlive reports whether a process exists and isn't a zombie.
+func isAlive(pid string) bool {
+	if _, err := strconv.ParseUint(pid, 10, 32); err != nil {
+		return false
+	}
+	stat, err := os.ReadFile("/proc/" + pid + "/stat")
+	return err == nil && !bytes.Contains(stat, []byte(") Z "))
+}
+
+// enabledUnit is the link that "systemctl enable wazuh-manager" creates.
+const enabledUnit = "/etc/systemd/system/multi-user.target.wants/wazuh-manager.service"
+
+// startsHome reports whether the systemd unit in the file unit runs the control script of
+// a home.
+func startsHome(unit, home string) bool {
+	text, _ := readSmall(unit) // empty if the unit isn't enabled
+	script, err := filepath.Abs(filepath.Join(home, "bin/wazuh-control"))
+	return err == nil && regexp.MustCompile(`[ =]`+regexp.QuoteMeta(strings.ToValidUTF8(script, ""))+` start`).Match(text)
+}

@@ -1,0 +1,201 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"testudo/internal/installation/ossecxml"
+)
+
+// Names of daemons that aren't only a row of serviceTable.
+const (
+	clusterDaemon   = "wazuh-clusterd"
+	databaseDaemon  = "wazuh-db"
+	enrolmentDaemon = "wazuh-authd"
+	listenerDaemon  = "wazuh-remoted"
+	analysisDaemon  = "wazuh-analysisd"
+	modulesDaemon   = "wazuh-modulesd"
+	scanDaemon      = "wazuh-syscheckd"
+	agentDaemon     = "wazuh-agentd"
+)
+
+// sectionDaemons has the daemon for each section of ossec.conf that Wazuh 4.4 to 4.14 knows.
+// A section counts as unread unless the node does that daemon's work; see Config.reads.
+var sectionDaemons = byWord(map[string]string{
+	clusterDaemon: "cluster global logging socket", databaseDaemon: "wdb", enrolmentDaemon: "auth", listenerDaemon: "remote",
+	analysisDaemon: "active-response alerts command labels rule_test ruleset", agentDaemon: "anti_tampering client client_buffer",
+	"wazuh-maild": "email_alerts", "wazuh-integratord": "integration", "wazuh-csyslogd": "syslog_output", "wazuh-monitord": "reports",
+	"wazuh-agentlessd": "agentless", "wazuh-logcollector": "localfile", "wazuh-dbd": "database_output", scanDaemon: "rootcheck syscheck",
+	modulesDaemon: `agent-key-polling agent-upgrade fluent-forward gcp-bucket gcp-pubsub github indexer ms-graph office365 sca
+		task-manager vulnerability-detection vulnerability-detector wodle`,
+})
+
+// byWord maps each word in the values of lists to its key.
+func byWord(lists map[string]string) map[string]string {
+	keys := map[string]string{}
+	for key, words := range lists {
+		for word := range strings.FieldsSeq(words) {
+			keys[word] = key
+		}
+	}
+	return keys
+}
+
+// job is the work of one daemon that a node can do in its place.
+type job struct {
+	setting, daemon, work string
+	own                   bool // the node does it
+}
+
+func (c *Config) jobs() []job {
+	set := &c.Testudo.Services
+	jobs := []job{
+		{agentDBService, databaseDaemon, "The agent database", set.AgentDB != External},
+		{enrolmentService, enrolmentDaemon, "Enrolment", set.Enrolment != External},
+		{listenerService, listenerDaemon, "Connections of agents", set.Listener != External},
+		{analysisService, analysisDaemon, "The analysis of events", set.Analysis != External},
+	}
+	for s := range serviceCount {
+		jobs = append(jobs, job{s.Setting(), s.Daemon(), serviceTable[s].work, c.Runs(s)})
+	}
+	return jobs
+}
+
+// replaces reports whether the node does all the work of a daemon that it ever will. Of
+// wazuh-modulesd it does only a small part.
+func (c *Config) replaces(daemon string) bool {
+	return daemon == clusterDaemon ||
+		daemon != modulesDaemon && slices.ContainsFunc(c.jobs(), func(j job) bool { return j.own && j.daemon == daemon })
+}
+
+func isUpgradeSection(name string) bool { return name == "agent-upgrade" || name == "task-manager" }
+
+// reads reports whether the node acts on the sections with this name.
+func (c *Config) reads(section string) bool {
+	return c.replaces(sectionDaemons[section]) || isUpgradeSection(section) && c.Runs(UpgradeService)
+}
+
+// demand is a setting that has an effect only if the work of a daemon is done.
+type demand struct {
+	daemon     string
+	file       string
+	line       int
+	path, what string // the setting's path, and how a message names it
+	module     bool   // no service of a node does this work
+}
+
+// demands records the work that ossec.conf asks for, whoever does it.
+func (d *daemonReader) demands(global *ossecxml.Element, sections map[string][]*ossecxml.Element) {
+	add := func(daemon string, e *ossecxml.Element, module bool) {
+		what := "<" + e.Name + ">"
+		if name, ok := e.Attr("name"); ok {
+			what = fmt.Sprintf("<%s name=%.64q>", e.Name, name)
+		}
+		d.config.demands = append(d.config.demands, demand{daemon, d.file, e.Line, e.Name, what, module})
+	}
+	sendsMail := childText(global, "email_notification") == "yes"
+	if sendsMail {
+		add(MailService.Daemon(), global.Child("email_notification"), false)
+	}
+	d.config.noUpgrades = slices.ContainsFunc(sections["agent-upgrade"], isOff)
+	for _, name := range slices.Sorted(maps.Keys(sections)) {
+		daemon, all := sectionDaemons[name], sections[name]
+		if daemon == scanDaemon || name == "sca" || name == "vulnerability-detection" || name == "indexer" {
+			all = []*ossecxml.Element{joined(all)}
+		}
+		for _, section := range all {
+			locations := responseLocations(childText(section, "location"))
+			switch {
+			case daemon == "" || daemon == clusterDaemon || isOff(section) || isUpgradeSection(name) || name == "email_alerts":
+			case daemon == agentDaemon:
+				d.warnf(section.Line, name, "<%s> has no effect, because only agents read it; move it into the agents' configuration", name)
+			case name == "syscheck" && !slices.ContainsFunc(section.Children, configuresScan):
+			case name == "active-response" && (slices.Contains(locations, "server") || slices.Contains(locations, "local")):
+				add(ExecService.Daemon(), section, false)
+			default:
+				add(daemon, section, daemon == modulesDaemon || !slices.ContainsFunc(d.config.jobs(), func(j job) bool { return j.daemon == daemon }))
+			}
+		}
+	}
+}
+
+// joined returns one section with the options of all sections.
+func joined(sections []*ossecxml.Element) *ossecxml.Element {
+	all := &ossecxml.Element{Name: sections[0].Name, Line: sections[0].Line}
+	for _, section := range sections {
+		all.Children = append(all.Children, section.Children...)
+	}
+	return all
+}
+
+func isOff(section *ossecxml.Element) bool {
+	return childText(section, "disabled") == "yes" || childText(section, "enabled") == "no"
+}
+
+// configuresScan reports whether an option of <syscheck> concerns the files of this machine.
+func configuresScan(option *ossecxml.Element) bool {
+	return option.Name != "alert_new_files" && option.Name != "auto_ignore"
+}
+
+// Unattended returns a problem for each service and each module that the node leaves to a
+// daemon which isn't running. It is a mere notice if the daemon would have nothing to do.
+func (c *Config) Unattended(isRunning func(daemon string) bool) (problems []Problem) {
+	for _, j := range c.jobs() {
+		if j.own {
+			continue
+		}
+		asked, needed := c.needs(j)
+		r, line := c.place(0, j.setting)
+		if !needed && line == 0 || isRunning(j.daemon) {
+			continue
+		}
+		p := Problem{Severity: SeverityInfo, File: r.file, Line: line, Path: j.setting}
+		if line == 0 {
+			p.File, p.Line = cmp.Or(asked.file, c.ConfFile), asked.line
+		}
+		if needed {
+			p.Severity = SeverityWarning
+		}
+		p.Text = fmt.Sprintf("%s: nobody does this work, because it is left to %s, which isn't running", j.work, j.daemon)
+		if asked.what != "" {
+			p.Text += ", so " + asked.what + " has no effect"
+		}
+		p.Text += fmt.Sprintf("; start that daemon, or set %s to embedded in %s", j.setting, SettingsPath)
+		problems = append(problems, p)
+	}
+	for _, m := range c.demands {
+		if m.module && !isRunning(m.daemon) {
+			text := fmt.Sprintf("%s has no effect, because only %s acts on it, and that daemon isn't running; %s", m.what, m.daemon, m.remedy())
+			problems = append(problems, Problem{Severity: SeverityWarning, File: m.file, Line: m.line, Path: m.path, Text: text})
+		}
+	}
+	return problems
+}
+
+// needs reports whether there is anything to do for a job, and returns the first setting
+// that asks for it, if any.
+func (c *Config) needs(j job) (asked demand, needed bool) {
+	if i := slices.IndexFunc(c.demands, func(m demand) bool { return m.daemon == j.daemon && !m.module }); i >= 0 {
+		return c.demands[i], true
+	}
+	switch j.setting {
+	case UpgradeService.Setting():
+		return asked, !c.noUpgrades
+	case APIService.Setting(): // without the daemon, "external" is the way to turn the API off
+		return asked, c.hasAPIConf() && c.IsInstalled(APIService)
+	}
+	return asked, j.setting == agentDBService || j.setting == analysisService || j.setting == MonitorService.Setting()
+}
+
+func (m *demand) remedy() string {
+	switch {
+	case !strings.HasPrefix(m.what, "<"):
+		return "start it, or remove the line"
+	case m.path == "wodle" || m.daemon == scanDaemon || strings.Contains(" sca gcp-bucket gcp-pubsub github ms-graph office365 ", " "+m.path+" "):
+		return "start it, move the section to an agent, or turn the section off"
+	}
+	return "start it, or remove the section"
+}
