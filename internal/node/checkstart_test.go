@@ -43,6 +43,10 @@ func TestCheck_AgreesWithStart(t *testing.T) {
 		"remote.syslog": func(c *config.Config) {
 			c.Remote.Syslog, c.Remote.Allowed = []config.RemoteLine{udp}, []netip.Prefix{netip.PrefixFrom(udp.LocalIP, 8)}
 		},
+		"<tls_client_ca>": func(c *config.Config) {
+			c.Remote.Syslog = []config.RemoteLine{{TCP: true, LocalIP: udp.LocalIP, TLS: config.RemoteTLS{Enabled: true, ClientCA: "etc/missing.pem"}}}
+			c.Remote.Allowed = []netip.Prefix{netip.PrefixFrom(udp.LocalIP, 8)}
+		},
 		"shorter link": func(c *config.Config) {
 			c.Home = filepath.Join(c.Home, strings.Repeat("x", 100))
 			os.Symlink(".", c.Home)
