@@ -131,7 +131,7 @@ func TestPost_StaysBelowTheDescriptorLimit(t *testing.T) {
 }
 
 func TestOpenLimit(t *testing.T) {
-	if got := openLimit(Options{MaxIdle: 64, Descriptors: descriptors.New(1024, nil, nil)}); got != 37 {
+	if got := openLimit(Options{MaxIdle: 64, Descriptors: descriptors.New(1024, nil, nil)}); got != 18 {
 		t.Errorf("with 1,024 descriptors: %d", got)
 	}
 	for maxIdle, want := range map[int]int{1: 1, 63: 63, 64: 512, 2000: 2000} {

@@ -239,7 +239,7 @@ func (c *fakeConn) Close() error {
 
 func TestFloodEvictsItsOwnConnections(t *testing.T) {
 	for _, hasCredentials := range []bool{false, true} {
-		table := newConnections(descriptors.New(1024, nil, nil).Claim("API", descriptors.Medium, 2*fairShare), nil)
+		table := newConnections(descriptors.New(1<<16, nil, nil).Claim("API", descriptors.Medium, 2*fairShare), nil)
 		newcomer := &fakeConn{from: "192.0.2.1:1"}
 		table.add(newcomer)
 		for i := range 10 * fairShare {

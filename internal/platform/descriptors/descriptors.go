@@ -27,15 +27,15 @@ type Size int
 
 // The sizes of shares.
 const (
-	Large  Size = 8   // syslog ports and the agents' databases
-	Medium Size = 16  // other ports, and local sockets that daemons stay connected to
+	Large  Size = 16  // syslog ports and the agents' databases
+	Medium Size = 32  // other ports, and local sockets that daemons stay connected to
 	Small  Size = 128 // other local sockets
 )
 
 const (
 	// The node keeps minReserve descriptors, and one in reserveShare, for its files, its
 	// outgoing connections and its child processes.
-	minReserve   = 96
+	minReserve   = 128
 	reserveShare = 32
 	// minShare lets a server work under any limit.
 	minShare = 2

@@ -24,7 +24,7 @@ func TestBudget_SharesLeaveTheReserve(t *testing.T) {
 		for _, s := range b.Status() {
 			total += s.Limit
 		}
-		if agents := b.Agents().Limit(); total > limit-minReserve || agents < limit/10 || limit >= 65536 && agents < limit*3/4 {
+		if agents := b.Agents().Limit(); total > limit-minReserve || agents < limit/5 || limit >= 65536 && agents < limit*3/4 {
 			t.Errorf("limit %d: the shares have %d, the agents %d", limit, total, agents)
 		}
 	}
@@ -44,7 +44,7 @@ func TestShare_RefusalIsCountedLoggedAndRaised(t *testing.T) {
 			b.Claim("API", Medium, 4096).Refused("192.0.2.1")
 		}
 		b.Agents().Refused("192.0.2.2")
-		if all := board.All(); len(all) != 1 || !strings.Contains(all[0].Detail, "API (at most 56), agents (at most 832)") {
+		if all := board.All(); len(all) != 1 || !strings.Contains(all[0].Detail, "API (at most 27), agents (at most 829)") {
 			t.Errorf("conditions: %v", all)
 		}
 		if got := b.Status()["API"].Refused; got != 100 || strings.Count(log.String(), "\n") != 2 || !strings.Contains(log.String(), "192.0.2.2") {
