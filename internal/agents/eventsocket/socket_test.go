@@ -130,13 +130,17 @@ func TestSubmit_EngineIsBehind(t *testing.T) {
 func TestSubmit_LongEvent(t *testing.T) {
 	path := filepath.Join(shortdir.New(t), "queue")
 	engine := serve(t, path)
-	s := New(path, slog.New(slog.DiscardHandler), nil)
+	var log strings.Builder
+	s := New(path, slog.New(slog.NewTextHandler(&log, nil)), nil)
 	defer s.Close()
-	event := strings.Repeat("x", maxText+1)
+	event := "1:[001] (a) any->/log:" + strings.Repeat("x", maxText)
 	if err := s.Submit(t.Context(), []byte(event)); err != nil {
 		t.Fatal(err)
 	}
 	expect(t, engine, event[:maxText]+"\x00")
+	if want := `sender="[001] (a) any" reason="event too long"`; !strings.Contains(log.String(), want) {
+		t.Errorf("the log lacks %s: %s", want, &log)
+	}
 }
 
 func BenchmarkSubmit(b *testing.B) {

@@ -1,6 +1,7 @@
 package managerapi
 
 import (
+	"log/slog"
 	"net"
 	"path/filepath"
 	"slices"
@@ -84,9 +85,13 @@ func TestSendEvents(t *testing.T) {
 	}
 
 	// Nobody reads the socket any more, so it fills up and the remaining events fail.
-	h.build(Config{SocketTimeout: 50 * time.Millisecond})
+	var log strings.Builder
+	h.build(Config{SocketTimeout: 50 * time.Millisecond, Log: slog.New(slog.NewTextHandler(&log, nil))})
 	o = h.call(sendEvents, `{"events": ["`+strings.Join(slices.Repeat([]string{longest[:4000]}, 2000), `","`)+`"]}`)
 	if e := h.failure(o); e.Code != fault.SocketTalk {
 		t.Errorf("with a full socket: %v", e)
+	}
+	if strings.Count(log.String(), `reason="API event not sent"`) != 1 {
+		t.Errorf("log: %s", &log)
 	}
 }
