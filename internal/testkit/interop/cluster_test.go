@@ -216,6 +216,12 @@ func (c *cluster) makeOurs(n *node) error {
 	if _, err := home.Init(n.home, spec, false); err != nil {
 		return err
 	}
+	// The tests expect the examples under the names that they have in a Wazuh installation.
+	for from, to := range map[string]string{home.ExampleRules: rules, home.ExampleDecoders: "etc/decoders/local_decoder.xml"} {
+		if err := os.Rename(filepath.Join(n.home, from), filepath.Join(n.home, to)); err != nil {
+			return err
+		}
+	}
 	if err := os.RemoveAll(filepath.Join(n.home, release.FirstPath)); err != nil { // take the release of the Wazuh nodes
 		return err
 	}
