@@ -68,12 +68,12 @@ func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArg
 	if a.Name != nil && *a.Name != confFile {
 		return nil, fault.New(fault.AgentFileOnly, nil)
 	}
-	if err := checkConf(a.Data); err != nil {
-		return nil, err
-	}
 	stored, _ := x.readRegular(path.Join(sharedDir, group, confFile)) // replaceConf reports an unreadable file
 	if a.Data, err = redact.Restore(a.Data, string(stored), func(text string) string { return text }); err != nil {
 		return nil, fault.New(fault.InvalidMeaning, err.Error())
+	}
+	if err := checkConf(a.Data); err != nil {
+		return nil, err
 	}
 	if err := x.runChecker(ctx, a.Data); err != nil {
 		return nil, err

@@ -87,6 +87,22 @@ func TestOlderWorker(t *testing.T) {
 	})
 }
 
+func TestMaskedUpload_ReachesOnlyTestudoNodes(t *testing.T) {
+	forBothPeers(t, func(t *testing.T, plain bool) {
+		w := newWorld(t, nil)
+		w.join("w3", plain, nil)
+		w.register("wazuh.manager", "update_ossec_conf", func(context.Context, *Call, struct{}) (result.Result, error) {
+			return result.NewPlain(map[string]string{"message": "stored"})
+		})
+		for conf, refused := range map[string]bool{"<api_key>***</api_key>": plain, "<!-- *** -->": false} {
+			answer, err := w.Ask(t.Context(), "c", ask{"wazuh.manager.update_ossec_conf", `{"node_id": "w3", "new_conf": "` + conf + `"}`, DistributedMaster, ""}.JSON())
+			if text := string(mustAsk(t, answer, err)); strings.Contains(text, "write the credentials") != refused {
+				t.Errorf("%s: %s", conf, text)
+			}
+		}
+	})
+}
+
 func TestSecrets(t *testing.T) {
 	const key = "SECRET6789abcdefGHIJKLMNOPQRSTUV"
 	forBothPeers(t, func(t *testing.T, plain bool) {

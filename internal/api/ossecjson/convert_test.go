@@ -22,6 +22,7 @@ func TestMain_Sections(t *testing.T) {
 		{"attributes without text", `<global><aa x="1"/></global>`, `{"global":{"aa":{"x":"1","item":null}}}`},
 		{"children", `<global><aa x="1">t<bb/><cc>2</cc></aa></global>`, `{"global":{"aa":{"x":"1","bb":null,"cc":"2"}}}`},
 		{"repeated option", `<global><aa x="1">t</aa><aa>u</aa></global>`, `{"global":{"aa":[{"x":"1","item":"t"},"u"]}}`},
+		{"the same value twice", `<alerts><aa>3</aa></alerts><alerts><aa>3</aa></alerts>`, `{"alerts":{"aa":"3"}}`},
 		{"repeated three times, and nested", `<client><server><aa>1</aa><aa>2</aa><aa>3</aa></server><server><aa>4</aa></server></client>`,
 			`{"client":{"server":[{"aa":["1","2","3"]},{"aa":"4"}]}}`},
 		{"list", `<global><white_list x="1">a</white_list></global><global><white_list>b</white_list><zz>1</zz></global>`,

@@ -28,9 +28,11 @@ func (o *object) set(name string, value any) {
 // repeated holds the values of an option that occurs several times.
 type repeated []any
 
-// put sets a member. If the member exists, it becomes the list of all its values.
+// put sets a member. If the member exists, it becomes the list of all its values. A
+// text that only repeats the one value changes nothing.
 func (o *object) put(name string, value any) {
-	if earlier, there := o.values[name]; there {
+	earlier, there := o.values[name]
+	if text, isText := value.(string); there && (!isText || earlier != text) {
 		list, isList := earlier.(repeated)
 		if !isList {
 			list = repeated{earlier}

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/release"
+	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
@@ -259,7 +260,7 @@ func failureOf(err error) *fault.Error {
 	case sqlitedb.IsBroken(err), errors.Is(err, sqlitedb.ErrSchema):
 		return fault.Wrap(fault.DatabaseRights, nil, err)
 	}
-	return fault.Wrap(fault.SecurityStorage, nil, err)
+	return fault.Wrap(fault.SecurityStorage, atomicfile.Advice(err, nil), err)
 }
 
 // report logs a failure, raises the condition and returns the error for the API's user.
