@@ -19,11 +19,10 @@ type connTable struct {
 }
 
 // If descriptors are short, a crowd of real agents can fill the table. A new connection
-// then waits until another one ends, or has been idle for one of these times.
+// then waits until another one ends, or has been idle for idleGrace, or silent for a shorter time.
 const (
-	silentGrace = 250 * time.Millisecond // for a client that has sent nothing
-	idleGrace   = time.Second
-	roomPoll    = 2 * time.Millisecond
+	idleGrace = time.Second
+	roomPoll  = 2 * time.Millisecond
 )
 
 // enter adds c as an idle connection. If the table is full, it first evicts the
@@ -33,7 +32,7 @@ func (r *connTable) enter(c *conn) (evicted *conn, ok bool) {
 	r.entering.Lock()
 	defer r.entering.Unlock()
 	for start := time.Now(); !r.Add(c, r.share.Limit()); {
-		now := time.Now()
+		now, silentGrace := time.Now(), r.share.SilentGrace()
 		mayWait := r.share.IsShort() && now.Sub(start) < idleGrace
 		idlest, found := r.Evict(func(other *conn, since time.Time) bool {
 			return !mayWait || now.Sub(since) >= idleGrace || now.Sub(since) >= silentGrace && !other.heard.Load()

@@ -66,10 +66,9 @@ func TestDescriptors_SilentConnectionsGiveWay(t *testing.T) {
 		c.Descriptors = descriptors.New(4, board, c.Log) // two for agents
 	})
 	silent := []*client{n.dial("tcp", threeKeys), n.dial("tcp", threeKeys)}
-	first, second := n.dial("tcp", line(threeKeys, 1)), n.dial("tcp", line(threeKeys, 2))
-	first.send(`#!-agent startup {"version":"v4.7.5"}`)
-	second.startUp()
-	first.expect("#!-agent ack ")
+	first := n.dial("tcp", line(threeKeys, 1))
+	first.startUp()
+	n.dial("tcp", line(threeKeys, 2)).startUp()
 	for _, c := range silent {
 		c.expectClosed()
 	}

@@ -12,13 +12,9 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-const (
-	// evictionGrace is how long a new connection is safe from eviction. A busy node may
-	// need that long to read its start-up message.
-	evictionGrace = 2 * time.Second
-	// silentGrace takes its place if descriptors are short and the peer has sent nothing.
-	silentGrace = 250 * time.Millisecond
-)
+// evictionGrace is how long a new connection is safe from eviction. A busy node may
+// need that long to read its start-up message.
+const evictionGrace = 2 * time.Second
 
 // pendingConns limits the connections that haven't authenticated yet, and keeps all
 // connections within the port's descriptors. There is no limit per address, because a
@@ -84,7 +80,7 @@ func (s *pendingConns) tryEnter(c *conn, now time.Time) time.Duration {
 		oldest := s.list.Front()
 		first, grace := oldest.Value.(pendingConn), evictionGrace
 		if isShort && !first.conn.heard.Load() {
-			grace = silentGrace
+			grace = s.share.SilentGrace()
 		}
 		if wait := first.since.Add(grace).Sub(now); wait > 0 {
 			return wait

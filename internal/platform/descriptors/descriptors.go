@@ -126,6 +126,21 @@ func (s *Share) Limit() int { return int(s.limit.Load()) }
 // IsShort reports whether the server got fewer descriptors than it wanted.
 func (s *Share) IsShort() bool { return s.Limit() < s.wanted }
 
+// SilentGrace returns how long a full server waits before it closes a connection that has
+// sent nothing. The time is shorter right after a refusal, so that a flood of silent
+// connections doesn't keep real clients in the listen backlog. It is 0 unless s is short.
+func (s *Share) SilentGrace() time.Duration {
+	if !s.IsShort() {
+		return 0
+	}
+	s.budget.mu.Lock()
+	defer s.budget.mu.Unlock()
+	if time.Since(s.last) < time.Second {
+		return 25 * time.Millisecond
+	}
+	return 250 * time.Millisecond
+}
+
 // Refused reports that the server was at its limit, and has refused or closed a connection
 // from the given host. If more descriptors would have helped, Refused counts it, logs it and
 // raises the condition.
