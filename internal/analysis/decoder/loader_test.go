@@ -81,9 +81,9 @@ func TestWorker_BoundedPrograms(t *testing.T) {
 	}
 	w := l.Set().Worker()
 	for i := range 3 * maxPrograms {
-		w.forProgram(&event.Event{Program: strings.Repeat("p", i%40) + strings.Repeat("q", i/40)})
+		w.forProgram(&event.Event{}, strings.Repeat("p", i%40) + strings.Repeat("q", i/40))
 	}
-	w.forProgram(&event.Event{Program: strings.Repeat("p", maxProgramLength+1)})
+	w.forProgram(&event.Event{}, strings.Repeat("p", maxProgramLength+1))
 	if len(w.programs) > maxPrograms {
 		t.Errorf("%d program names are kept", len(w.programs))
 	}
