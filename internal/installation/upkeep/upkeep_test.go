@@ -41,7 +41,7 @@ func newSite(t *testing.T) *site {
 	t.Cleanup(func() { s.must(s.socket.Close(), lock.Release(), root.Close()) })
 	s.Keeper = New(Config{
 		Home: root, Lock: lock, Daemons: []string{home.Daemon, home.DatabaseDaemon},
-		Sockets: func() []Socket { return []Socket{{s.socket, home.DatabaseDaemon, "services.agentdb"}} },
+		Sockets: func() []Socket { return []Socket{{s.socket, home.DatabaseDaemon, "services.agentdb", false}} },
 		Log:     slog.New(slog.NewTextHandler(&s.log, nil)), Health: status.NewBoard(),
 	})
 	s.must(s.round(s.t.Context(), time.Now()))
