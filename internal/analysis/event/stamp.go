@@ -79,17 +79,22 @@ func (s *scanner) stamp() stampKind {
 		ok = ok && s.accept("]")
 	case s.accept("#### "): // 2026 Mar  3 08:15:02
 		ok = s.name() && s.dayAndTime()
-	case !s.name():
-	case s.accept("####-##-## "): // Tue 2026-03-03 08:15:02 CET
-		kind, ok = fullStamp, s.time() && s.accept(" ") && s.skip("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz+-0123456789")
-	default: // Mar  3 08:15:02, perhaps after a weekday
-		s.name()
-		ok = s.dayAndTime()
+	case s.name():
+		kind, ok = s.afterName()
 	}
 	if !ok {
 		return noStamp
 	}
 	return kind
+}
+
+// afterName advances over the rest of a time stamp that begins with a month or a weekday.
+func (s *scanner) afterName() (stampKind, bool) {
+	if s.accept("####-##-## ") { // Tue 2026-03-03 08:15:02 CET
+		return fullStamp, s.time() && s.accept(" ") && s.skip("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz+-0123456789")
+	}
+	s.name() // the month, if the first name was a weekday
+	return syslogStamp, s.dayAndTime()
 }
 
 // name advances over an abbreviated month or weekday and a space, if they are there.

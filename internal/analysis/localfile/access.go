@@ -42,7 +42,7 @@ func obstacleAt(path string, err error) obstacle {
 	if err != nil {
 		return o
 	}
-	account, gid := strconv.Itoa(os.Geteuid()), info.Sys().(*syscall.Stat_t).Gid //nolint:errcheck // always this type on Unix
+	account, gid := strconv.Itoa(os.Geteuid()), info.Sys().(*syscall.Stat_t).Gid
 	if u, err := user.LookupId(account); err == nil {
 		account = u.Username
 	}

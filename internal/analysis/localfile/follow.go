@@ -34,8 +34,8 @@ type fileID struct {
 }
 
 func idOf(info fs.FileInfo) fileID {
-	s := info.Sys().(*syscall.Stat_t)   //nolint:errcheck // always this type on Unix
-	return fileID{uint64(s.Dev), s.Ino} //nolint:unconvert,gosec // the type of Dev varies
+	s := info.Sys().(*syscall.Stat_t)
+	return fileID{uint64(s.Dev), s.Ino} //nolint:unconvert // the type of Dev varies
 }
 
 // follower reads the files of all sections. Its methods run on one goroutine.
@@ -117,7 +117,7 @@ func (f *follower) poll(t *tail) (more bool) {
 		return false
 	case t.Rotated && !more && !t.isDone:
 		idle := f.now.Sub(t.active)
-		isDeleted := info.Sys().(*syscall.Stat_t).Nlink == 0 //nolint:errcheck // always this type on Unix
+		isDeleted := info.Sys().(*syscall.Stat_t).Nlink == 0
 		t.isDone = idle > rotatedTime || (isDeleted || t.isPacked) && idle > deletedTime
 	case !t.Rotated:
 		t.Seen = f.now

@@ -182,7 +182,7 @@ func fieldOf(entry cjson.Value, name string) (string, bool) {
 	}
 	var raw []byte
 	for b := range value.All() {
-		raw = append(raw, byte(b.Int())) //nolint:gosec // a byte
+		raw = append(raw, byte(b.Int()))
 	}
 	return value.Text() + string(raw), value.Exists()
 }

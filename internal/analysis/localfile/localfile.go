@@ -103,7 +103,7 @@ func (c *Collector) Run(ctx context.Context) error {
 		group.Go(func() error {
 			s := &sender{c: c, ctx: sending}
 			if run(running, s); ctx.Err() != nil {
-				return nil
+				return nil //nolint:nilerr // a stop isn't a failure
 			}
 			return s.err
 		})

@@ -44,7 +44,7 @@ func (l *link) refuseMasks(r *Request) *fault.Error {
 	var text string
 	if argument == "" || !slices.Contains([]string{l.peer(), masterName}, l.answeringNode(r)) ||
 		json.Unmarshal(r.Args.Get(argument), &text) != nil || !redact.HasMask(text) {
-		return nil
+		return nil //nolint:nilerr // the peer reports an argument that isn't a string
 	}
 	return fault.New(fault.InvalidConfig, "a Wazuh node would store "+redact.Mask+" as a credential; write the credentials instead")
 }

@@ -37,7 +37,8 @@ func (o *object) put(name string, value any) {
 		if !isList {
 			list = repeated{earlier}
 		}
-		value = append(list, value)
+		list = append(list, value)
+		value = list
 	}
 	o.set(name, value)
 }

@@ -41,7 +41,7 @@ var inline = []struct {
 	{"password= passwd= secret= token= key= sig=",
 		regexp.MustCompile(`(?i)(?:password|passwd|secret|token|(?:api|access|secret)[_-]?key|[?&;]sig)=("[^"\n]+"|'[^'\n]+'|[^\s&"'<]+)`)},
 	{"--", regexp.MustCompile(`(?i)\s--(?:[\w-]*(?:password|secret|token)|(?:api|access|secret|account)[_-]?key) +("[^"\n]+"|'[^'\n]+'|[^\s<-][^\s<]*)`)},
-	{"authorization: key:", regexp.MustCompile(`(?i)(?:authorization: *\w+ +|api-?key: *)([^\s"'<]+)`)}, //nolint:misspell // the header's name
+	{"authorization: key:", regexp.MustCompile(`(?i)(?:authorization: *\w+ +|api-?key: *)([^\s"'<]+)`)},
 	{"curl", regexp.MustCompile(`\bcurl\b[^\n]*?\s(?:-u|--user) *["']?[^\s:]+:([^\s"'<]+)`)},
 	{"hook", regexp.MustCompile(`https://(?:hooks\.slack\.com|discord\.com/api/webhooks|[\w.-]+\.webhook\.office\.com)/([^\s"'<]+)`)},
 	{"chosen", regexp.MustCompile(`Random password chosen for agent authentication: *([^\s"]+)`)},

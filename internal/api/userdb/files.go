@@ -39,8 +39,11 @@ func (s *Store) isElsewhere(name string) bool {
 	}
 	defer dir.Close()
 	at, err := confine.Locate(dir, path.Base(name))
+	if err != nil {
+		return true
+	}
 	defer at.Close()
-	return err != nil || at.IsElsewhere()
+	return at.IsElsewhere()
 }
 
 func (s *Store) isMissing(name string) bool {

@@ -72,34 +72,34 @@ func (c *Config) readAPI() []Problem {
 	return append(problems, c.apiRelations()...)
 }
 
-// apiRelations returns notices about valid settings of the API.
+// apiRelations returns warnings about valid settings of the API.
 func (c *Config) apiRelations() (problems []Problem) {
-	note := func(severity Severity, path, text string) {
+	warn := func(path, text string) {
 		if r, line := c.place(0, "api."+path); line > 0 {
-			r.add(severity, 0, line, path, text)
+			r.add(SeverityWarning, 0, line, path, text)
 			problems = append(problems, r.problems...)
 		}
 	}
 	for _, path := range []string{"cache.enabled", "cache.time"} {
 		if c.API.Cache.Enabled && len(problems) == 0 {
-			note(SeverityWarning, path, "this option has no effect, because the API needs no cache of answers; remove it")
+			warn(path, "this option has no effect, because the API needs no cache of answers; remove it")
 		}
 	}
 	if err := oneOfAnyCase("debug2", "debug", "info", "warning", "error", "critical")(c.API.Logs.Level); err != nil {
-		note(SeverityWarning, "logs.level", err.Error()+"; it counts as info")
+		warn("logs.level", err.Error()+"; it counts as info")
 	}
 	if c.API.Intervals.RequestTimeout == 0 {
-		note(SeverityWarning, "intervals.request_timeout", "every operation without wait_for_complete=true times out; 0 doesn't mean unlimited")
+		warn("intervals.request_timeout", "every operation without wait_for_complete=true times out; 0 doesn't mean unlimited")
 	}
 	if !c.API.DropRights { // the node's account can replace api.yaml, so the file must not grant root
-		note(SeverityWarning, "drop_privileges", "this option has no effect: the API runs as the node's user, which is root only if the node is started with -r")
+		warn("drop_privileges", "this option has no effect: the API runs as the node's user, which is root only if the node is started with -r")
 	}
 	isRemote := func(host string) bool {
 		address, err := netip.ParseAddr(host)
 		return host != "localhost" && (err != nil || !address.IsLoopback())
 	}
 	if !c.API.HTTPS.Enabled && slices.ContainsFunc(c.API.hosts(), isRemote) {
-		note(SeverityWarning, "https.enabled", "passwords and tokens cross the network unencrypted; turn HTTPS on, or set host to 127.0.0.1")
+		warn("https.enabled", "passwords and tokens cross the network unencrypted; turn HTTPS on, or set host to 127.0.0.1")
 	}
 	return problems
 }

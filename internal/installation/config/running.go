@@ -54,7 +54,7 @@ func isAlive(pid string) bool {
 	if _, err := strconv.ParseUint(pid, 10, 32); err != nil {
 		return false
 	}
-	stat, err := os.ReadFile("/proc/" + pid + "/stat")
+	stat, err := os.ReadFile("/proc/" + pid + "/stat") //nolint:gosec // pid is a number
 	return err == nil && !bytes.Contains(stat, []byte(") Z "))
 }
 

@@ -52,12 +52,11 @@ type job struct {
 
 func (c *Config) jobs() []job {
 	set := &c.Testudo.Services
-	jobs := []job{
-		{agentDBService, databaseDaemon, "The agent database", set.AgentDB != External},
-		{enrolmentService, enrolmentDaemon, "Enrolment", set.Enrolment != External},
-		{listenerService, listenerDaemon, "Connections of agents", set.Listener != External},
-		{analysisService, analysisDaemon, "The analysis of events", set.Analysis != External},
-	}
+	jobs := append(make([]job, 0, 4+serviceCount),
+		job{agentDBService, databaseDaemon, "The agent database", set.AgentDB != External},
+		job{enrolmentService, enrolmentDaemon, "Enrolment", set.Enrolment != External},
+		job{listenerService, listenerDaemon, "Connections of agents", set.Listener != External},
+		job{analysisService, analysisDaemon, "The analysis of events", set.Analysis != External})
 	for s := range serviceCount {
 		jobs = append(jobs, job{s.Setting(), s.Daemon(), serviceTable[s].work, c.Runs(s)})
 	}
@@ -194,7 +193,7 @@ func (m *demand) remedy() string {
 	switch {
 	case !strings.HasPrefix(m.what, "<"):
 		return "start it, or remove the line"
-	case m.path == "wodle" || m.daemon == scanDaemon || strings.Contains(" sca gcp-bucket gcp-pubsub github ms-graph office365 ", " "+m.path+" "):
+	case m.daemon == scanDaemon || slices.Contains(strings.Fields("wodle sca gcp-bucket gcp-pubsub github ms-graph office365"), m.path):
 		return "start it, move the section to an agent, or turn the section off"
 	}
 	return "start it, or remove the section"

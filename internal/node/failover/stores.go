@@ -139,7 +139,7 @@ func probe(path string) error {
 	if os.Geteuid() == 0 {
 		disk.Bavail = disk.Bfree
 	}
-	if disk.Blocks > 0 && uint64(disk.Bavail)*uint64(disk.Bsize) < minFree || disk.Files > 0 && disk.Ffree == 0 { //nolint:gosec,unconvert // the types differ between systems
+	if disk.Blocks > 0 && uint64(disk.Bavail)*uint64(disk.Bsize) < minFree || disk.Files > 0 && disk.Ffree == 0 { //nolint:unconvert // the types differ between systems
 		return syscall.ENOSPC
 	}
 	return nil

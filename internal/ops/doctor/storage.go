@@ -28,7 +28,7 @@ func (x *exam) newest() (at time.Time, path string) {
 
 // secrets maps each file that must not be world-readable to a description of its
 // secret.
-var secrets = map[string]string{ //nolint:gosec // descriptions of secrets, not their values
+var secrets = map[string]string{
 	config.ConfPath: "the cluster's key", home.KeysPath: "the keys of all agents", agentDatabase: "the keys of all agents",
 	config.AuthKeyPath: "the private key of this node's certificate", home.PasswordPath: "the enrolment password",
 	home.MastersKeyPath: "the secret of the master-eligible nodes",

@@ -113,7 +113,7 @@ func removeJournal(root confine.Dir, journal string) error {
 func Recover(dir string) (notes []string, err error) {
 	root, err := confine.Open(dir)
 	if err != nil {
-		return nil, nil //nolint:nilerr // the caller reports a missing home
+		return nil, nil // the caller reports a missing home
 	}
 	defer root.Close()
 	journals, _ := fs.Glob(root.FS(), path.Join(journalsIn(root), journalPrefix+"????????????????")) // the pattern is valid
