@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/userdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/node"
 	"testudo/internal/ops/ctl"
 )
 
@@ -127,7 +128,7 @@ func (m *madeHome) otherPorts() string {
 	return "Other open ports: " + strings.Join(ports, ", ") + "."
 }
 
-// localLogs names the logs that a new node reads.
+// localLogs names the logs that a new node reads, and the first reason why it can't.
 func (m *madeHome) localLogs() string {
 	names := make([]string, len(m.logs))
 	for i, log := range m.logs {
@@ -138,6 +139,9 @@ func (m *madeHome) localLogs() string {
 	var text string
 	if len(names) > 0 {
 		text = "The node reads " + strings.Join(names, ", ") + ". "
+		if problems := node.CheckLocalLogs(m.cfg); len(problems) > 0 {
+			text += "Warning: " + problems[0].Text + " "
+		}
 	}
 	if m.lacksLogins {
 		text += "This machine has no journal and no syslog file, so its logins raise no alerts (docs/local-logs.md)."

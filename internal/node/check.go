@@ -54,12 +54,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 	if processes := config.FindProcesses(cfg.Home); !processes.Unsettled {
 		c.problems = append(c.problems, unattended(ctx, c.cfg, processes, true)...)
 	}
-	uid, gid, hasAccount := home.Identity()
-	if c.dropsRoot = hasAccount && os.Geteuid() == 0 && !stayRoot; !c.dropsRoot {
-		asNode()
-	} else if err := runAs(uid, gid, asNode); err != nil {
-		c.add(config.SeverityError, "", "", "can't become user "+home.Account+": "+err.Error())
-	}
+	c.runAsNode(stayRoot, asNode)
 	if c.readsPairAsRoot() {
 		c.certificates(time.Now())
 	}
@@ -68,6 +63,16 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 	}
 	c.database(ctx) // outside runAs: root may own the database file until a node first starts
 	return c.problems
+}
+
+// runAsNode runs checks with the permissions that the node would have.
+func (c *startCheck) runAsNode(stayRoot bool, checks func()) {
+	uid, gid, hasAccount := home.Identity()
+	if c.dropsRoot = hasAccount && os.Geteuid() == 0 && !stayRoot; !c.dropsRoot {
+		checks()
+	} else if err := runAs(uid, gid, checks); err != nil {
+		c.add(config.SeverityError, "", "", "can't become user "+home.Account+": "+err.Error())
+	}
 }
 
 // EnableHint returns advice on how to enable a disabled cluster.

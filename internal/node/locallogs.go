@@ -34,6 +34,13 @@ func (n *Node) addLocalLogs(o Options) {
 	n.addDaemonSocket(config.LocalLogService, o, collector.Answer)
 }
 
+// CheckLocalLogs is the part of Check that concerns the logs of this machine.
+func CheckLocalLogs(cfg *config.Config) []config.Problem {
+	c := &startCheck{cfg: cfg}
+	c.runAsNode(false, c.localLogs)
+	return c.problems
+}
+
 // localLogs checks that the logs of this machine can be read.
 func (c *startCheck) localLogs() {
 	for i := range c.cfg.LocalFiles.List {

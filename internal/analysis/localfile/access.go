@@ -51,7 +51,7 @@ func obstacleAt(path string, err error) obstacle {
 		group = g.Name
 	}
 	if info.Mode()&0o040 != 0 && gid != 0 {
-		o.remedy = fmt.Sprintf("Add the account %s to the group %s (usermod -aG %[2]s %[1]s), and restart the node.", account, group)
+		o.remedy = fmt.Sprintf("Add the account %s to the group %s (usermod -aG %[2]s %[1]s), and start the node from a new login or its service.", account, group)
 	} else {
 		o.remedy = fmt.Sprintf("No group that the account %s should join may read %q. Give it to the group adm with read access, also in logrotate's settings; "+
 			"then add the account to that group (usermod -aG adm %[1]s), and restart the node.", account, path)
