@@ -235,7 +235,7 @@ func (c *cluster) makeExternal(n *node) error {
 	if err := c.makeTheirs(n); err != nil {
 		return err
 	}
-	settings := "metrics:\n  address: \"\"\nservices:\n  execd: external\n" // the home has a fake pid file of wazuh-execd
+	settings := "metrics:\n  address: \"\"\nservices:\n  api: external\n  execd: external\n" // the home has a fake pid file of wazuh-execd
 	if n.isExternal() && n.role == master {
 		settings += "  agentdb: external\n"
 	}
@@ -261,8 +261,8 @@ func (c *cluster) makeTheirs(n *node) error {
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("mkhome: %w: %s", err, output)
 	}
-	// An installation has this program. Without it, a Testudo node in the home would serve
-	// the API with the default api.yaml, on all addresses.
+	// An installation has this program. With it, a Testudo node leaves the API to Wazuh if it
+	// leaves it one of the main services.
 	if err := os.WriteFile(filepath.Join(n.home, "bin/wazuh-apid"), nil, 0o640); err != nil {
 		return err
 	}

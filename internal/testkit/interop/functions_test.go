@@ -113,7 +113,7 @@ func TestRequests_Executor(t *testing.T) {
 		}
 		k := newAgentSet(c, 2)
 		w := c.workers[0]
-		w.write("etc/testudo.yaml", "metrics:\n  address: \"\"\nservices:\n  execd: external\nexecutor:\n  program: "+filepath.Join(c.reference, "glue")+"\n")
+		w.write("etc/testudo.yaml", "metrics:\n  address: \"\"\nservices:\n  api: external\n  execd: external\nexecutor:\n  program: "+filepath.Join(c.reference, "glue")+"\n")
 		c.explain(explanation{"", `ERROR: \[[^\]]+\] \[(D API|Executor)\] `, "agents without an inventory"})
 		c.start()
 		k.enrol()

@@ -66,6 +66,10 @@ var (
 // warnings, errors, malformed log lines and signs of a crash in the output. A Python
 // traceback counts as part of the log line before it.
 func (n *node) unexplained(known []explanation) []string {
+	known = append(slices.Clone(known), explanation{
+		"our", `WARNING: .*( has no effect|nobody does this work|doesn't name it; add a <list>|0215-policy_rules\.xml is loaded)`,
+		"the homes have Wazuh's default configuration, and the tests start few of its daemons",
+	})
 	var bad []string
 	explained := false // whether the previous log line was an expected warning or error
 	for i, line := range n.lines() {

@@ -276,6 +276,7 @@ func TestTokens_BesideOurMaster(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(c.master.home, "bin/wazuh-apid"), nil, 0o700); err != nil {
 			t.Fatal(err)
 		}
+		c.master.write("etc/testudo.yaml", "metrics: {address: \"\"}\nservices: {api: external}\n")
 		c.start()
 		c.master.fakeDaemons()
 		their, _ := c.master.startAPID()
