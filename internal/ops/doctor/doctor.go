@@ -204,7 +204,7 @@ func (x *exam) configuration(context.Context) {
 		case config.SeverityError:
 			remedy := "Correct " + p.File
 			if _, err := os.Stat(p.File); errors.Is(err, fs.ErrNotExist) {
-				remedy = "Put " + p.File + " back, or create a new home with 'testudo init --role master --name NAME'"
+				remedy = "Put " + p.File + " back, or create a new home with 'testudo init'"
 			}
 			x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text)
 		case config.SeverityWarning:

@@ -34,9 +34,9 @@ func homeAndVolume(t *testing.T) (home confine.Dir, volume string) {
 }
 
 func TestWrite_FollowsLinks(t *testing.T) {
-	for target, written := range map[string]string{"file": "file", "hop": "file", "new": "new", "gone/file": "", "loop": ""} {
+	for target, written := range map[string]string{"file": "file", "hop": "file", "new": "new", "gone/file": ""} {
 		home, volume := homeAndVolume(t)
-		noError(t, os.Symlink("./file", volume+"/hop"), os.Symlink("loop", volume+"/loop"), os.Symlink(volume+"/"+target, home.Name()+"/"+rule))
+		noError(t, os.Symlink("./file", volume+"/hop"), os.Symlink(volume+"/"+target, home.Name()+"/"+rule))
 		err := Write(home, rule, []byte("new"), keep)
 		if got, _ := os.ReadFile(volume + "/" + written); written != "" && string(got) != "new" || written == "" && !errors.Is(err, confine.ErrBrokenLink) {
 			t.Errorf("%s: %q, %v", target, got, err)

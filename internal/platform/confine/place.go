@@ -33,8 +33,8 @@ func Locate(d Dir, name string) (Place, error) {
 	if info, err := d.Lstat(name); err != nil || info.Mode().Type() != fs.ModeSymlink {
 		return itself, nil //nolint:nilerr // the caller's own operation reports the error
 	}
-	if info, err := os.Stat(filepath.Join(home.path, name)); err == nil && !info.Mode().IsRegular() {
-		return itself, nil
+	if info, err := os.Stat(filepath.Join(home.path, name)); err == nil && !info.Mode().IsRegular() || errors.Is(err, syscall.ELOOP) {
+		return itself, nil // a loop has no target that could come back
 	}
 	root, within, err := home.openTarget(name, "")
 	return Place{Dir: root, Name: within, IsLink: err == nil}, err
