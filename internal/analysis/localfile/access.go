@@ -10,7 +10,6 @@ import (
 	"os/user"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -131,7 +130,7 @@ func Check(f *config.LocalFile, home string) (problems []string) {
 	switch now := time.Now(); {
 	case f.IsFile():
 		l := s.list(now, now)
-		if l.tryFiles(); len(l.files)+len(l.obstacles) == 0 && !strings.ContainsAny(f.Location, "*?[%") {
+		if l.tryFiles(); len(l.files)+len(l.obstacles) == 0 && s.namesOneFile() {
 			problems = append(problems, fmt.Sprintf("%q doesn't exist, or is compressed or excluded; the node waits for it", f.Location))
 		}
 		obstacles = l.obstacles

@@ -163,7 +163,7 @@ func (j *journal) send(s *sender, entry cjson.Value) {
 
 func (s *section) acceptsEntry(entry cjson.Value) bool {
 	for i, filter := range s.Filters {
-		if text, ok := fieldOf(entry, filter.Field); ok && !s.filters[i].Match(text) || !ok && !filter.IgnoreIfMissing {
+		if text, ok := fieldOf(entry, filter.Field); ok && !mayMatch(s.filters[i], text) || !ok && !filter.IgnoreIfMissing {
 			return false
 		}
 	}

@@ -113,6 +113,11 @@ func (c *Collector) Run(ctx context.Context) error {
 		start(c.journal.run)
 	}
 	for _, s := range c.sections {
+		if _, err := os.Stat(inHome(s.home, s.Location)); s.namesOneFile() && isAbsent(err) {
+			c.o.Log.Warn("A <localfile> names a file that doesn't exist; it is read when it appears.", "location", s.Location)
+		} else {
+			c.o.Log.Info("Reading a log of this machine.", "location", s.Location, "format", s.Format)
+		}
 		if s.IsCommand() {
 			start(s.repeat)
 		}

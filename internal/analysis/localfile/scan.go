@@ -28,6 +28,8 @@ type listing struct {
 	obstacles []obstacle
 }
 
+const wildcards = "*?["
+
 // maxDateGap limits how far back the date pattern of a location is expanded.
 const maxDateGap = 90 * 24 * time.Hour
 
@@ -46,6 +48,10 @@ func (s *section) list(since, now time.Time) (l listing) {
 	}
 	l.files = slices.DeleteFunc(l.files, func(file found) bool { return isCompressed(file.name) || s.excludes(file.name, now) })
 	return l
+}
+
+func (s *section) namesOneFile() bool {
+	return s.IsFile() && !strings.ContainsAny(s.Location, wildcards+"%")
 }
 
 // excludes reports whether an <exclude> matches a file's path, or its name alone.
@@ -69,7 +75,6 @@ func matches(pattern, name string) bool {
 // expand adds the files that match a pattern. Unlike filepath.Glob, it reports the
 // directories that it can't read.
 func (l *listing) expand(pattern string) {
-	const wildcards = "*?["
 	paths := []string{pattern}
 	hasWildcards := strings.ContainsAny(pattern, wildcards)
 	if hasWildcards {

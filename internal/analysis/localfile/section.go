@@ -54,7 +54,14 @@ func newSection(f *config.LocalFile, home string) (*section, error) {
 // accepts reports whether an event matches no <ignore> and every <restrict>.
 func (s *section) accepts(text string) bool {
 	return !slices.ContainsFunc(s.ignore, func(p *match.Pattern) bool { return p.Match(text) }) &&
-		!slices.ContainsFunc(s.restrict, func(p *match.Pattern) bool { return !p.Match(text) })
+		!slices.ContainsFunc(s.restrict, func(p *match.Pattern) bool { return !mayMatch(p, text) })
+}
+
+// mayMatch is like p.Match, but also true if the search gave up, so that filler text can't
+// hide an event.
+func mayMatch(p *match.Pattern, text string) bool {
+	end, ok := p.End(text)
+	return ok || end == match.GaveUp
 }
 
 // outlet is one location of events: a file's path, a command, or the journal.

@@ -2,6 +2,7 @@ package localfile
 
 import (
 	"context"
+	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -38,6 +39,7 @@ func TestFormats(t *testing.T) {
 		{name: "binary", format: "syslog", options: "<ignore_binaries>yes</ignore_binaries>", text: "\xff\xd8\xffa\nb\n", flaw: isBinary},
 		{name: "filters", format: "syslog", options: `<ignore>^#</ignore><restrict type="osregex">\d</restrict><restrict type="osmatch">a|b</restrict>`,
 			text: "#a1\na\nc1\nb2\n", want: []string{"b2"}},
+		{name: "a search that gives up", format: "syslog", options: `<restrict>^(x+x+)+\1[yz]$</restrict>`, text: x[:5000] + "y!\n", want: []string{x[:5000] + "y!"}},
 		{name: "out_format", format: "syslog", options: "<out_format>$(timestamp %%) $(location) $(json_escaped_log) $(base64_log)$(none) $(log</out_format>",
 			text: "\"\n", want: []string{`% a.log \" Ig== $(log`}},
 		{name: "json", format: "json", options: `<label key="a.b">1</label><label key="c">2</label><label key="d.e">["x"]</label>`,
@@ -101,23 +103,33 @@ func TestGroup_SurvivesARestart(t *testing.T) {
 // FuzzRead checks that every event is well formed, and that a pause of the writer and a
 // restart at any byte change nothing.
 func FuzzRead(f *testing.F) {
-	formats := [][2]string{
-		{"syslog"}, {"json", `<label key="a.b">c</label>`}, {"audit"}, {"multi-line: 2"},
-		{"multi-line-regex", "<multiline_regex>^a</multiline_regex>"}, {"multi-line-regex", `<multiline_regex match="all" replace="none">a.*b</multiline_regex>`},
+	sections := []string{
+		fileSection("syslog", "1"), fileSection("json", "2", `<label key="a.b">c</label>`), fileSection("audit", "3"), fileSection("multi-line: 2", "4"),
+		fileSection("multi-line-regex", "5", "<multiline_regex>^a</multiline_regex>"),
+		fileSection("multi-line-regex", "6", `<multiline_regex match="all" replace="none">a.*b</multiline_regex>`),
 	}
-	for i := range formats {
+	for i := range sections {
 		f.Add("a\r\n\x00\x00b\x00\n{\"a\": {}}\ntype=A msg=audit(1:2): \nb", uint8(i), uint8(4))
 	}
 	f.Add(utf16(unicode.LittleEndian, "\ufeffab\ncd\n"), uint8(0), uint8(7))
+	r := newRig(f, sections...)
+	r.start()
+	file, err := os.Create(r.path("fuzz"))
+	r.must(err)
+	defer file.Close()
 	f.Fuzz(func(t *testing.T, text string, format, at uint8) {
 		events := func(parts ...string) (all []string) {
-			chosen := formats[int(format)%len(formats)]
-			r := newRig(t, fileSection(chosen[0], "a.log", chosen[1]))
-			for _, part := range parts {
-				r.start()
-				r.write("a.log", part)
-				all = append(all, r.read(-time.Hour)...) // nothing times out
-				r.stop()
+			r.c.o.Submit = func(_ context.Context, message []byte) error { all = append(all, string(message)); return nil }
+			var saved position
+			for i := range parts {
+				content := strings.Join(parts[:i+1], "")
+				_, writeErr := file.WriteAt([]byte(content), 0)
+				reader := tail{section: r.c.sections[int(format)%len(sections)], out: newOutlet("a.log"), file: file, at: saved, Saved: saved}
+				truncateErr := file.Truncate(int64(len(content)))
+				if _, err := reader.read(r.c.files.s, r.c.files.buffer); errors.Join(writeErr, truncateErr, err) != nil {
+					t.Fatal(writeErr, truncateErr, err)
+				}
+				saved = reader.Saved
 			}
 			return all
 		}
