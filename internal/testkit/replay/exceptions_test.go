@@ -24,6 +24,9 @@ var exceptions = []exception{
 		"fim2-key-case", "requests", `"type":"added",`, "",
 		"Wazuh leaves out only the first of two members that differ in case; the database ignores the other",
 	},
+	{"fim-big-numbers", "alerts.json archives.json", `"inode_after":5,`, `"inode_after":1099511627781,`, "Wazuh cuts an inode to 32 bits"},
+	{"fim-text-numbers", "alerts.json archives.json", `"event":"added"`, `"inode_after":77,"event":"added"`, "agents since 4.13 send inodes as strings"},
+	{"fim-text-numbers", "alerts.log", " - Group:", " - Inode: 77\n - Group:", "agents since 4.13 send inodes as strings"},
 	{"fold-audit fold-bad-sum", "requests", "", "", "a malformed message is refused before the database is asked"},
 
 	{"old-program", "requests", "de|sc", "de¦sc", "the bar would shift the later columns"},
