@@ -190,11 +190,11 @@ func TestLine_MisbehavingPeers(t *testing.T) {
 			t.Errorf("the log lacks %q", want)
 		}
 	}
-	// The loop above causes three kinds of log message. For each kind, the rate limit
+	// The loop above causes four kinds of log message. For each kind, the rate limit
 	// allows a burst of 200 lines and then four lines a second. (Two of the four report
 	// a refusal, and two the number of suppressed lines.) Another 100 lines are allowed
 	// for start-up.
-	limit := 100 + 3*(200+int(4*time.Since(began).Seconds()))
+	limit := 100 + 4*(200+int(4*time.Since(began).Seconds()))
 	if lines := strings.Count(log, "\n"); lines > limit {
 		t.Errorf("the log has %d lines, want at most %d", lines, limit)
 	}

@@ -98,7 +98,6 @@ func (r *reporter) next() (id int, command string, after dbRow) {
 		id, r.fresh = r.fresh[0], r.fresh[1:]
 		key := fmt.Sprintf("key-%d-%d", id, r.writes)
 		after = dbRow{Key: &key, Added: int64(1_700_000_000 + r.writes)}
-		r.agents = append(r.agents, id)
 		return id, fmt.Sprintf(`global insert-agent {"id":%d,"name":%q,"date_add":%d,"ip":"any","internal_key":%q}`,
 			id, agentName(id), after.Added, key), after
 	}
@@ -141,6 +140,9 @@ func (r *reporter) report(ctx context.Context, home string, count func()) error 
 			return ctx.Err()
 		case err != nil:
 			return fmt.Errorf("%w, to %s", err, command)
+		}
+		if _, known := r.answered[id]; !known { // an unanswered insert may have left no row to update
+			r.agents = append(r.agents, id)
 		}
 		r.answered[id] = after
 		count()
