@@ -141,11 +141,16 @@ func (r *reporter) report(ctx context.Context, home string, count func()) error 
 		case err != nil:
 			return fmt.Errorf("%w, to %s", err, command)
 		}
-		if _, known := r.answered[id]; !known { // an unanswered insert may have left no row to update
-			r.agents = append(r.agents, id)
-		}
-		r.answered[id] = after
+		r.acknowledge(id, after)
 		count()
+	}
+}
+
+// acknowledge records an answered write. Only now may a new agent get updates, because an
+// unanswered insert may have left no row.
+func (r *reporter) acknowledge(id int, row dbRow) {
+	if r.answered[id] = row; !slices.Contains(r.agents, id) {
+		r.agents = append(r.agents, id)
 	}
 }
 

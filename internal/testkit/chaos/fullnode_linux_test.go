@@ -67,7 +67,7 @@ func (r *reporter) writeUntil(ctx context.Context, home string, answers, refusal
 		refused := new(wdb.RefusedError)
 		switch {
 		case err == nil:
-			r.answered[id] = after
+			r.acknowledge(id, after)
 			answers--
 		case refusals > 0 && errors.As(err, &refused) && isDiskFull(refused.Text):
 			refusals--
