@@ -47,22 +47,26 @@ func expect(t *testing.T, engine *net.UnixConn, want string) {
 type logBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
+	then func() // called after each line; may be nil
 }
 
 func (l *logBuffer) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.then != nil {
+		defer l.then()
+	}
 	return l.text.Write(b)
 }
 
 func TestSubmit_WaitsForTheEngine(t *testing.T) {
 	path := filepath.Join(shortdir.New(t), "queue")
-	var text logBuffer
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	text := logBuffer{then: cancel} // give up once the outage is logged
 	s := New(path, slog.New(slog.NewTextHandler(&text, nil)), nil)
 	defer s.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
-	defer cancel()
-	if err := s.Submit(ctx, []byte("lost")); !errors.Is(err, context.DeadlineExceeded) {
+	if err := s.Submit(ctx, []byte("lost")); !errors.Is(err, context.Canceled) {
 		t.Fatalf("without an engine: %v", err)
 	}
 	sent := make(chan error)
