@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"net"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -145,6 +147,13 @@ func (c *agentSetupCmd) notes(cfg *config.Config) (notes []string) {
 	}
 	if address := reachableAddress(cfg.Remote.Secure.LocalIP); len(c.Address) == 0 && address.IsLoopback() {
 		notes = append(notes, "only an agent on this machine can reach "+address.String()+"; for others, give --address")
+	}
+	hasLists := func(group string) bool {
+		_, err := os.Stat(filepath.Join(cfg.Home, "etc/shared", group, home.RootcheckLists()[0]))
+		return err == nil
+	}
+	if len(c.Group) > 0 && !slices.ContainsFunc(c.Group, hasLists) && hasLists(agent.DefaultGroup) {
+		notes = append(notes, "these groups lack rootcheck's lists, so the agent won't look for known rootkits; add the group default")
 	}
 	if cfg.Auth.AgentCA != "" {
 		notes = append(notes, "this node requires a client certificate; copy one to the agent, and add its paths as WAZUH_REGISTRATION_CERTIFICATE and WAZUH_REGISTRATION_KEY")
