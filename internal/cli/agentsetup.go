@@ -27,7 +27,7 @@ import (
 // agentSetupCmd implements "testudo agents setup".
 type agentSetupCmd struct {
 	homeFlag
-	System  string   `arg:"" optional:"" enum:"debian,rpm,windows,macos," default:"" help:"debian, rpm, windows or macos. Default: all."`
+	System  string   `arg:"" optional:"" values:"debian,rpm,windows,macos" help:"debian, rpm, windows or macos. Default: all."`
 	Address []string `placeholder:"ADDR" help:"Addresses or host names at which the agent reaches the cluster, such as a load balancer or several nodes with this node's ports. Default: this machine's address."`
 	Group   []string `placeholder:"GROUP" help:"Groups of the agent. Default: default."`
 	Name    string   `help:"Name of the agent. Default: its machine's name."`
@@ -48,12 +48,17 @@ type agentSetup struct {
 	Password  string
 }
 
+var agentSystems = []string{"debian", "rpm", "windows", "macos"}
+
 // installerValue matches the values that Wazuh's installers take unchanged. They pass them
 // through shells and sed.
 var installerValue = regexp.MustCompile(`^[\w:][\w.:-]*$`)
 
 // Validate rejects values that an agent's installer can't take.
 func (c *agentSetupCmd) Validate() error {
+	if c.System != "" && !slices.Contains(agentSystems, c.System) {
+		return fmt.Errorf("%.80q is not one of %s; Ubuntu counts as debian", c.System, strings.Join(agentSystems, ", "))
+	}
 	for _, value := range slices.Concat(c.Address, c.Group) {
 		if !installerValue.MatchString(value) {
 			return fmt.Errorf("%.80q: --address and --group take letters, digits, '.', ':', '_' and '-'", value)
@@ -92,7 +97,7 @@ func (c *agentSetupCmd) Run(e *env) error {
 	for _, note := range c.notes(cfg) {
 		fmt.Fprintf(e.err, "testudo: %s\n", note)
 	}
-	systems := []string{"debian", "rpm", "windows", "macos"}
+	systems := agentSystems
 	if c.System != "" {
 		systems = []string{c.System}
 	}

@@ -81,6 +81,9 @@ func (c *initCmd) Run(e *env) error {
 	if !c.Force {
 		dir = home.LocateNew(c.Home)
 	}
+	if home.IsAgent(dir) {
+		return fmt.Errorf("%s holds a Wazuh agent; give the node another --home, such as %s", dir, home.BesideAgent)
+	}
 	made, err := c.create(e.ctx, dir, c.Force)
 	switch {
 	case errors.Is(err, home.ErrNotEmpty):
@@ -142,7 +145,7 @@ func hasConf(dir string) bool {
 // newHomeFlag returns a given flag that would have to change an existing ossec.conf, or "".
 func (c *initCmd) newHomeFlag() string {
 	switch {
-	case c.Listen.IsValid():
+	case c.Listen != "":
 		return "--listen"
 	case len(c.SyslogFrom) > 0:
 		return "--syslog-from"

@@ -16,13 +16,13 @@ import (
 
 // initPortFlags are the flags of "testudo init" for the node's ports.
 type initPortFlags struct {
-	Listen  netip.Addr `placeholder:"ADDRESS" group:"Ports:" help:"IP address of all ports, also of the metrics. Default: all addresses, and loopback for the metrics."`
-	Bind    string     `placeholder:"ADDR" group:"Ports:" help:"Address of the cluster's port and the API, if it differs from --listen."`
-	Port    int        `default:"1516" group:"Ports:" help:"Port of the cluster, 1025 to 65534."`
-	Metrics string     `placeholder:"HOST:PORT" group:"Ports:" help:"Listen address for metrics and health checks; off disables them. Default: 127.0.0.1:9616."`
-	Enrol   int        `name:"enrol-port" default:"1515" placeholder:"PORT" group:"Ports:" help:"Port for agent enrolment; 0 disables it. Default: 1515."`
-	Agents  *int       `name:"agent-port" placeholder:"PORT" group:"Ports:" help:"Port for agent connections; 0 disables it. Default: 1514, or a free one if the cluster is on loopback and --enrol-port isn't 1515."`
-	API     *int       `name:"api-port" placeholder:"PORT" group:"Ports:" help:"Port of the HTTP API and the page; 0 disables them. Default: 55000, or a free one as for --agent-port. With --force, adds the API to an existing home."`
+	Listen  string `placeholder:"ADDRESS" group:"Ports:" help:"IP address of all ports, also of the metrics. Default: all addresses, and loopback for the metrics."`
+	Bind    string `placeholder:"ADDR" group:"Ports:" help:"Address of the cluster's port and the API, if it differs from --listen."`
+	Port    int    `default:"1516" group:"Ports:" help:"Port of the cluster, 1025 to 65534."`
+	Metrics string `placeholder:"HOST:PORT" group:"Ports:" help:"Listen address for metrics and health checks; off disables them. Default: 127.0.0.1:9616."`
+	Enrol   int    `name:"enrol-port" default:"1515" placeholder:"PORT" group:"Ports:" help:"Port for agent enrolment; 0 disables it. Default: 1515."`
+	Agents  *int   `name:"agent-port" placeholder:"PORT" group:"Ports:" help:"Port for agent connections; 0 disables it. Default: 1514, or a free one if the cluster is on loopback and --enrol-port isn't 1515."`
+	API     *int   `name:"api-port" placeholder:"PORT" group:"Ports:" help:"Port of the HTTP API and the page; 0 disables them. Default: 55000, or a free one as for --agent-port. With --force, adds the API to an existing home."`
 
 	SyslogFrom []string `placeholder:"NETWORK" group:"Ports:" help:"Receive syslog over UDP and TCP from these addresses or networks, such as 192.0.2.0/24."`
 	SyslogPort int      `placeholder:"PORT" group:"Ports:" help:"Port for syslog. Default: 514 for root, otherwise 5514."`
@@ -41,6 +41,9 @@ func (f *initPortFlags) checkPorts() error {
 	if f.SyslogPort != 0 && len(f.SyslogFrom) == 0 {
 		return errors.New("--syslog-port needs --syslog-from")
 	}
+	if _, err := netip.ParseAddr(f.Listen); err != nil && f.Listen != "" {
+		return fmt.Errorf("--listen: %.80q is not an IP address such as 127.0.0.1 or ::1", f.Listen)
+	}
 	_, err := f.syslogNetworks()
 	return cmp.Or(check("--enrol-port", &f.Enrol), check("--agent-port", f.Agents), check("--api-port", f.API), check("--syslog-port", &f.SyslogPort), err)
 }
@@ -51,7 +54,7 @@ func (f *initPortFlags) syslogNetworks() (networks []netip.Prefix, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("--syslog-from: %.80q is neither an IP address nor a network such as 192.0.2.0/24", text)
 		}
-		if f.Listen.IsValid() && !f.Listen.IsUnspecified() && f.Listen.Is4() != network.Addr().Is4() {
+		if own, err := netip.ParseAddr(f.Listen); err == nil && own != netip.IPv6Unspecified() && own.Is4() != network.Addr().Is4() {
 			return nil, fmt.Errorf("--syslog-from: %s can't reach --listen %s, because their IP versions differ", text, f.Listen)
 		}
 		networks = append(networks, network)
@@ -64,9 +67,11 @@ func (f *initPortFlags) syslogNetworks() (networks []netip.Prefix, err error) {
 // ports. An existing home gets an API only on request.
 func (f *initPortFlags) addPorts(ctx context.Context, spec *home.Spec, isNew bool) (err error) {
 	spec.Port, spec.Bind, spec.Metrics, spec.EnrolPort, spec.SyslogPort = f.Port, f.Bind, f.Metrics, portOrNone(f.Enrol), f.SyslogPort
-	if f.Listen.IsValid() {
-		address := f.Listen.String()
-		spec.Bind, spec.AgentBind, spec.EnrolBind = cmp.Or(f.Bind, address), address, address
+	if address := f.Listen; address != "" {
+		spec.Bind, spec.AgentBind = cmp.Or(f.Bind, address), address
+		if !net.ParseIP(address).IsUnspecified() { // for enrolment, "::" would exclude IPv4
+			spec.EnrolBind = address
+		}
 		_, port, _ := net.SplitHostPort(config.Default("").Testudo.Metrics.Address) // the default is valid
 		spec.Metrics = cmp.Or(f.Metrics, net.JoinHostPort(address, port))
 	}

@@ -110,7 +110,11 @@ func (m *madeHome) enrolment() string {
 func (m *madeHome) otherPorts() string {
 	var ports []string
 	if c := &m.cfg.Cluster; c.Role == config.Master || ctl.IsEligible(m.cfg) {
-		ports = append(ports, net.JoinHostPort(c.BindAddr, strconv.Itoa(c.Port))+" for workers")
+		address := strconv.Itoa(c.Port)
+		if !net.ParseIP(c.BindAddr).IsUnspecified() { // 0.0.0.0 would mislead, because it includes IPv6 here
+			address = net.JoinHostPort(c.BindAddr, address)
+		}
+		ports = append(ports, address+" for workers")
 	}
 	for i := range m.cfg.Remote.Syslog {
 		port, protocol := &m.cfg.Remote.Syslog[i], "TCP"
@@ -139,8 +143,8 @@ func (m *madeHome) localLogs() string {
 	var text string
 	if len(names) > 0 {
 		text = "The node reads " + strings.Join(names, ", ") + ". "
-		if problems := node.CheckLocalLogs(m.cfg); len(problems) > 0 {
-			text += "Warning: " + problems[0].Text + " "
+		if problems := node.CheckLocalLogs(m.cfg, false); len(problems) > 0 {
+			text = "WARNING: the node can't read all logs yet. " + problems[0].Text + " "
 		}
 	}
 	if m.lacksLogins {

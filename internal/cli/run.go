@@ -194,6 +194,11 @@ func (r *runner) detach() error {
 	if err := os.Chdir("/"); err != nil { // so that the old working directory can be unmounted
 		return fmt.Errorf("become a daemon: %w", err)
 	}
+	if !r.original { // otherwise a new user would wait for alerts in vain
+		for _, p := range node.CheckLocalLogs(r.cfg, true) {
+			fmt.Fprintln(r.err, p)
+		}
+	}
 	r.daemon.up()
 	return nil
 }

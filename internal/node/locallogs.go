@@ -35,9 +35,9 @@ func (n *Node) addLocalLogs(o Options) {
 }
 
 // CheckLocalLogs is the part of Check that concerns the logs of this machine.
-func CheckLocalLogs(cfg *config.Config) []config.Problem {
+func CheckLocalLogs(cfg *config.Config, stayRoot bool) []config.Problem {
 	c := &startCheck{cfg: cfg}
-	c.runAsNode(false, c.localLogs)
+	c.runAsNode(stayRoot, c.localLogs)
 	return c.problems
 }
 

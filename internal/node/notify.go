@@ -66,6 +66,9 @@ func (n *Node) addNotifications(o Options) error {
 	for _, s := range n.notify.forwarders.Status() {
 		log.Info("Sending alerts.", "destination", s.Name)
 	}
+	check := &startCheck{cfg: n.cfg}
+	check.notifications()
+	n.logNew(nil, check.problems)
 	return nil
 }
 

@@ -52,8 +52,8 @@ func obstacleAt(path string, err error) obstacle {
 	if info.Mode()&0o040 != 0 && gid != 0 {
 		o.remedy = fmt.Sprintf("Add the account %s to the group %s (usermod -aG %[2]s %[1]s), and start the node from a new login or its service.", account, group)
 	} else {
-		o.remedy = fmt.Sprintf("No group that the account %s should join may read %q. Give it to the group adm with read access, also in logrotate's settings; "+
-			"then add the account to that group (usermod -aG adm %[1]s), and restart the node.", account, path)
+		o.remedy = fmt.Sprintf("Give %[2]q to the group adm with read access, also in logrotate's settings. "+
+			"Then add the account %[1]s to that group (usermod -aG adm %[1]s), and restart the node.", account, path)
 	}
 	return o
 }
@@ -126,21 +126,30 @@ func Check(f *config.LocalFile, home string) (problems []string) {
 	if _, unknown := parseTemplate(f.OutFormat); len(unknown) > 0 {
 		problems = append(problems, fmt.Sprintf("<out_format> has no parameter %.32q; correct or remove it", unknown[0]))
 	}
-	var obstacles []obstacle
-	switch now := time.Now(); {
-	case f.IsFile():
-		l := s.list(now, now)
-		if l.tryFiles(); len(l.files)+len(l.obstacles) == 0 && s.namesOneFile() {
-			problems = append(problems, fmt.Sprintf("%q doesn't exist, or is compressed or excluded; the node waits for it", f.Location))
-		}
-		obstacles = l.obstacles
-	case f.Format == config.FormatJournal:
-		if obstacles = journalObstacles(); len(obstacles) == 0 && len(listJournal().files) == 0 {
-			problems = append(problems, "this machine has no journal; name its log files in <localfile> instead")
-		}
+	obstacles, absence := s.look()
+	if absence != "" {
+		problems = append(problems, absence)
 	}
 	if o := summary(obstacles); len(obstacles) > 0 {
 		problems = append(problems, o.detail+" "+o.remedy)
 	}
 	return problems
+}
+
+// look returns the obstacles to reading a section's log. If there is no such log, it says that
+// in absence.
+func (s *section) look() (obstacles []obstacle, absence string) {
+	switch now := time.Now(); {
+	case s.IsFile():
+		l := s.list(now, now)
+		if l.tryFiles(); len(l.files)+len(l.obstacles) == 0 {
+			absence = fmt.Sprintf("<localfile> finds no file at %q, apart from compressed or excluded ones; the node waits for one", s.Location)
+		}
+		return l.obstacles, absence
+	case s.Format == config.FormatJournal:
+		if obstacles = journalObstacles(); len(obstacles) == 0 && len(listJournal().files) == 0 {
+			absence = "this machine has no journal; name its log files in <localfile> instead"
+		}
+	}
+	return obstacles, absence
 }

@@ -113,8 +113,8 @@ func (c *Collector) Run(ctx context.Context) error {
 		start(c.journal.run)
 	}
 	for _, s := range c.sections {
-		if _, err := os.Stat(inHome(s.home, s.Location)); s.namesOneFile() && isAbsent(err) {
-			c.o.Log.Warn("A <localfile> names a file that doesn't exist; it is read when it appears.", "location", s.Location)
+		if _, absence := s.look(); absence != "" {
+			c.o.Log.Warn(absence, "setting", s.Setting)
 		} else {
 			c.o.Log.Info("Reading a log of this machine.", "location", s.Location, "format", s.Format)
 		}

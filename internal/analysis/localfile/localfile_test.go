@@ -225,8 +225,8 @@ func TestCheck(t *testing.T) {
 	r.write("a.log", "")
 	for section, want := range map[string]string{
 		fileSection("syslog", "a.log"):                                   "",
-		fileSection("syslog", "none*.log"):                               "",
-		fileSection("syslog", "b.log"):                                   "doesn't exist",
+		fileSection("syslog", "none*.log"):                               "finds no file",
+		fileSection("syslog", "b.log"):                                   "finds no file",
 		fileSection("syslog", "queue"):                                   "not a regular file",
 		fileSection("syslog", "a.log", "<ignore>(</ignore>"):             `<ignore> "("`,
 		fileSection("syslog", "a.log", "<out_format>$(lg)</out_format>"): `no parameter "lg"`,
@@ -248,7 +248,7 @@ func TestObstacle_NamesTheGroup(t *testing.T) {
 		t.Errorf("remedy: %s", o.remedy)
 	}
 	r.must(os.Chmod(r.path("a.log"), 0o600))
-	if o := obstacleAt(r.path("a.log"), os.ErrPermission); !strings.Contains(o.remedy, "Give it to the group adm") {
+	if o := obstacleAt(r.path("a.log"), os.ErrPermission); !strings.Contains(o.remedy, "to the group adm with read access") {
 		t.Errorf("remedy: %s", o.remedy)
 	}
 }

@@ -50,10 +50,6 @@ func (s *section) list(since, now time.Time) (l listing) {
 	return l
 }
 
-func (s *section) namesOneFile() bool {
-	return s.IsFile() && !strings.ContainsAny(s.Location, wildcards+"%")
-}
-
 // excludes reports whether an <exclude> matches a file's path, or its name alone.
 func (s *section) excludes(path string, now time.Time) bool {
 	return slices.ContainsFunc(s.Exclude, func(pattern string) bool {

@@ -143,13 +143,13 @@ func (d *daemonReader) localFile(section *ossecxml.Element) {
 	case f.Format == FormatJournal:
 		f.Location = FormatJournal
 	case f.IsCommand() && f.Command == "":
-		r.reject("command", "is missing")
+		r.reject("command", "<command> is missing")
 	case f.IsCommand():
 		f.Location = cmp.Or(f.Location, f.Command)
 	case f.Location == "":
-		r.reject("location", "is missing")
+		r.reject("location", "<location> is missing")
 	case f.Format == FormatRegex && f.Multiline.Pattern == "":
-		r.reject("multiline_regex", "is missing")
+		r.reject("multiline_regex", "<multiline_regex> is missing")
 	case slices.ContainsFunc(all.List, func(other LocalFile) bool { return other.IsFile() && other.Location == f.Location }):
 		r.warnf(section.Line, "localfile.location", "an earlier <localfile> reads %.64q already; remove one of the two", f.Location)
 		return
@@ -170,7 +170,7 @@ func (r *localFileReader) format() {
 	r.file.Format = format
 	switch format {
 	case "":
-		r.reject(name, "is missing")
+		r.reject(name, "<log_format> is missing")
 	case FormatLines:
 		if r.file.Lines, _ = strconv.Atoi(strings.TrimSpace(count)); r.file.Lines < 1 {
 			r.reject(name, "needs the number of lines, as in \"multi-line: 3\"")

@@ -45,8 +45,8 @@ func TestLocalFile_MistakesOnlyWarn(t *testing.T) {
 		section, want string
 		isRead        bool
 	}{
-		{"<location>/a</location>", "log_format: is missing", false},
-		{"<log_format>syslog</log_format>", "location: is missing", false},
+		{"<location>/a</location>", "<log_format> is missing", false},
+		{"<log_format>syslog</log_format>", "<location> is missing", false},
 		{"<log_format>eventchannel</log_format><location>System</location>", "agent.conf", false},
 		{"<log_format>mysql_log</log_format><location>/a</location>", "let an agent", false},
 		{"<log_format>multi-line</log_format><location>/a</location>", "number of lines", false},

@@ -194,7 +194,7 @@ func (m *demand) remedy() string {
 	case !strings.HasPrefix(m.what, "<"):
 		return "start it, or remove the line"
 	case m.daemon == scanDaemon || slices.Contains(strings.Fields("wodle sca gcp-bucket gcp-pubsub github ms-graph office365"), m.path):
-		return "start it, move the section to an agent, or turn the section off"
+		return "move the section to an agent, turn it off, or start that daemon"
 	}
 	return "start it, or remove the section"
 }

@@ -208,7 +208,7 @@ func (x *exam) configuration(context.Context) {
 			}
 			x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text)
 		case config.SeverityWarning:
-			x.warn("Check that this is intended.", "%s", text)
+			x.warn("Correct it; 'testudo node -t' checks it again.", "%s", text)
 		}
 	}
 	if x.cfg.Cluster.Disabled && !config.HasErrors(x.problems) {
