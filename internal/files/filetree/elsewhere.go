@@ -19,10 +19,10 @@ import (
 
 // statTarget puts the metadata of a linked or mounted file into w.stat.
 func (w *walker) statTarget(dir *sharedFD, path string) error {
-	if err := fstatat(dir.fd, lastName(path), &w.stat, 0); err != nil || os.Geteuid() != 0 {
+	if err := fstatat(dir.fd, lastName(path), &w.stat, 0); err != nil {
 		return err
 	}
-	at, err := confine.Locate(w.root, path) // root doesn't trust every link
+	at, err := confine.Locate(w.root, path) // refuses some links
 	at.Close()
 	return err
 }

@@ -4,7 +4,8 @@
 // The first two elements of a path, such as "queue" or "etc/shared", may be symbolic
 // links to anywhere. So may the last element, if it leads to a regular file. The
 // directories between them, which peers and users may choose, can't lead outside the
-// tree. Nothing that a peer sends becomes a link.
+// tree. Nothing that a peer sends becomes a link. A file that others get, such as a rule
+// file, may not be a link to the node's credentials.
 package confine
 
 import (

@@ -90,3 +90,40 @@ func TestDir_RootDistrustsLinksOfOthers(t *testing.T) {
 		t.Errorf("link to the account's own directory: %v", err)
 	}
 }
+
+func TestDir_RefusesServedLinksToCredentials(t *testing.T) {
+	dir, away := t.TempDir(), t.TempDir()
+	const key = "-----BEGIN CERTIFICATE-----\n-----BEGIN EC " + "PRIVATE KEY-----\n"
+	must(t, os.MkdirAll(dir+"/etc/shared/web", 0o700), os.Mkdir(dir+"/etc/rules", 0o700), os.WriteFile(dir+"/etc/ossec.conf", nil, 0o600),
+		os.WriteFile(away+"/keys", nil, 0o600), os.WriteFile(away+"/tls.pem", []byte(key), 0o600), os.WriteFile(away+"/plain", nil, 0o600))
+	d, err := Open(dir)
+	must(t, err, os.Symlink(away+"/keys", dir+"/etc/client.keys"))
+	defer d.Close()
+	shared, err := Sub(d, "etc/shared")
+	must(t, err)
+	defer shared.Close()
+	for _, c := range []struct {
+		link, target string
+		refused      bool
+	}{
+		{"etc/rules/a.xml", "../ossec.conf", true}, {"etc/rules/b.xml", dir + "/etc/client.keys", true},
+		{"etc/shared/web/c", away + "/keys", true}, {"etc/shared/web/d", away + "/tls.pem", true},
+		{"etc/shared/web/e", away + "/plain", false}, {"etc/sslmanager.key", away + "/tls.pem", false},
+	} {
+		must(t, os.Symlink(c.target, filepath.Join(dir, c.link)))
+		_, readErr := d.ReadFile(c.link)
+		_, statErr := d.Stat(c.link)
+		at, writeErr := Locate(d, c.link)
+		at.Close()
+		errs := []error{readErr, statErr, writeErr}
+		if name, ok := strings.CutPrefix(c.link, "etc/shared/"); ok {
+			_, err := shared.Stat(name)
+			errs = append(errs, err)
+		}
+		for i, err := range errs {
+			if errors.Is(err, fs.ErrPermission) != c.refused || !c.refused && err != nil {
+				t.Errorf("%s, operation %d: %v", c.link, i, err)
+			}
+		}
+	}
+}

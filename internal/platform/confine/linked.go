@@ -17,6 +17,7 @@ const linkDepth = 2
 type linked struct {
 	root      *os.Root
 	path      string // absolute path of root
+	home      string // absolute path of the directory that Open was given
 	depth     int    // linkDepth, or 0 for the result of Sub
 	errEscape error  // the error that os.Root returns for a path that leads outside it
 }
@@ -33,7 +34,7 @@ func Open(dir string) (Dir, error) {
 		return nil, err
 	}
 	_, escape := root.Lstat("..") // obtain os.Root's "path escapes" error, which package os doesn't export
-	return &linked{root: root, path: path, depth: linkDepth, errEscape: errors.Unwrap(escape)}, nil
+	return &linked{root: root, path: path, home: path, depth: linkDepth, errEscape: errors.Unwrap(escape)}, nil
 }
 
 // get runs op on name within d. If name leads outside d through a symbolic link in its
@@ -78,6 +79,9 @@ func (d *linked) do(name string, op func(*os.Root, string) error) error {
 // follow is like get, but name may also be a link to a file anywhere. If op writes, root
 // checks the owners of links within the tree too.
 func follow[T any](d *linked, name string, writes bool, op func(*os.Root, string) (T, error)) (result T, err error) {
+	if err := d.refuseSecret(name); err != nil {
+		return result, err
+	}
 	if !writes || os.Geteuid() != 0 {
 		if result, err = get(d, name, op); !errors.Is(err, d.errEscape) && !errors.Is(err, ErrBrokenLink) {
 			return result, err
@@ -104,7 +108,7 @@ func Sub(d Dir, name string) (Dir, error) {
 		return nil, err
 	}
 	if above, ok := d.(*linked); ok {
-		return &linked{root: root, path: filepath.Join(above.path, name), errEscape: above.errEscape}, nil
+		return &linked{root: root, path: filepath.Join(above.path, name), home: above.home, errEscape: above.errEscape}, nil
 	}
 	return root, nil
 }

@@ -36,6 +36,9 @@ func Locate(d Dir, name string) (Place, error) {
 	if info, err := os.Stat(filepath.Join(home.path, name)); err == nil && !info.Mode().IsRegular() || errors.Is(err, syscall.ELOOP) {
 		return itself, nil // a loop has no target that could come back
 	}
+	if err := home.refuseSecret(name); err != nil {
+		return itself, err
+	}
 	root, within, err := home.openTarget(name, "")
 	return Place{Dir: root, Name: within, IsLink: err == nil}, err
 }
