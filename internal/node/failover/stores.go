@@ -48,7 +48,7 @@ type storeWatch struct {
 	lines      logging.Recurring
 }
 
-// WatchStores checks the stores of a master or a standby until ctx ends. An elected master
+// WatchStores checks the stores of a master-eligible node until ctx ends. An elected master
 // whose stores fail for five seconds hands over to a node whose stores work
 // (docs/failover.md#a-master-whose-stores-fail).
 func (c *Controller) WatchStores(ctx context.Context) error {
@@ -61,10 +61,12 @@ func (c *Controller) WatchStores(ctx context.Context) error {
 
 func (c *Controller) checkStores(ctx context.Context, w *storeWatch, now time.Time) {
 	own := c.Replica()
-	isProbed, failure := c.storeFailure(own != nil)
-	if own != nil {
-		own.SetStoresFailing(failure != nil || now.Before(w.avoidUntil))
+	if own == nil { // a fixed master's files may be read-only on purpose, and its stores report failed writes
+		c.cfg.Board.Clear(storesFailing)
+		return
 	}
+	isProbed, failure := c.storeFailure()
+	own.SetStoresFailing(failure != nil || now.Before(w.avoidUntil))
 	switch {
 	case failure == nil:
 		w.since = time.Time{}
@@ -78,13 +80,9 @@ func (c *Controller) checkStores(ctx context.Context, w *storeWatch, now time.Ti
 		return
 	}
 	w.nextTry = now.Add(time.Second)
-	severity, effect := status.Critical, "This master is fixed, so no other node takes over"
-	switch {
-	case !c.master.Load():
-		severity, effect = status.Warning, "It can't work as the master"
-	case own != nil:
-		err := own.Yield(ctx, failure)
-		if err == nil {
+	severity, effect := status.Warning, "It can't work as the master"
+	if c.master.Load() {
+		if own.Yield(ctx, failure) == nil {
 			if !isProbed || now.Sub(w.handedOver) < avoidTime {
 				w.avoidUntil = now.Add(avoidTime)
 			}
@@ -92,7 +90,7 @@ func (c *Controller) checkStores(ctx context.Context, w *storeWatch, now time.Ti
 			c.cfg.Log.Error("The master's stores have failed for five seconds; it has given up its role.", slog.Any("error", failure))
 			return
 		}
-		effect = "It stays the master, because no other node can take over"
+		severity, effect = status.Critical, "It stays the master, because no other node can take over"
 	}
 	const remedy = "Check the free space, the mount and the permissions of the home, and the limit of open files."
 	c.cfg.Board.Raise(storesFailing, severity, fmt.Sprintf("The node's stores fail: %v. %s.", failure, effect), remedy)
@@ -101,23 +99,14 @@ func (c *Controller) checkStores(ctx context.Context, w *storeWatch, now time.Ti
 
 // storeFailure returns why the node can't store a master's changes, or nil. isProbed is
 // false if only a running master would notice the failure.
-func (c *Controller) storeFailure(isEligible bool) (isProbed bool, failure error) {
-	paths := []string{"queue/db", home.QueueDir}
-	switch {
-	case isEligible:
-		paths = append(paths, home.KeysPath, "etc/shared", "var/multigroups", userdb.Dir, home.MastersDir)
-	case !c.master.Load():
-		return false, nil
-	case c.cfg.Node.EnrolmentEmbedded():
-		paths = append(paths, home.KeysPath)
-	}
-	for _, name := range paths {
+func (c *Controller) storeFailure() (isProbed bool, failure error) {
+	for _, name := range []string{"queue/db", home.QueueDir, home.KeysPath, "etc/shared", "var/multigroups", userdb.Dir, home.MastersDir} {
 		if err := probe(c.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) { // the node restores what is missing
 			return true, fmt.Errorf("can't write %s: %w", name, err)
 		}
 	}
 	for _, raised := range c.cfg.Board.All() {
-		if isEligible && slices.Contains(storeConditions, raised.Name) { // a fixed master has said so already
+		if slices.Contains(storeConditions, raised.Name) {
 			return false, errors.New(strings.TrimSuffix(raised.Detail, "."))
 		}
 	}

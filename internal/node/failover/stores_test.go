@@ -1,9 +1,13 @@
 package failover_test
 
 import (
+	"net/http"
 	"os"
 	"strings"
 	"testing"
+
+	"zombiezen.com/go/sqlite"
+	"zombiezen.com/go/sqlite/sqlitex"
 
 	"testudo/internal/testkit/apitest"
 )
@@ -51,11 +55,25 @@ func TestStores_MasterHandsOverOnlyToAHealthyNode(t *testing.T) {
 	c.waitKey("late", rest[0])
 }
 
-func TestStores_FixedMasterSaysSo(t *testing.T) {
-	c := start(t, 0)
-	master := c.master(c.Nodes...)
-	repair := c.breakDir(master, "etc/client.keys")
-	c.waitLog(master, "The node's stores fail. This master is fixed, so no other node takes over.")
-	repair()
-	c.waitLog(master, "The node's stores work again.")
+// The probe finds nothing wrong with a database that another program has locked.
+func TestStores_MasterHandsOverWhenWritesFail(t *testing.T) {
+	c := start(t, 3)
+	old := c.master(c.Nodes...)
+	client := c.admin(old)
+	db, err := sqlite.OpenConn(old.Path("queue/db/global.db"), sqlite.OpenReadWrite)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	if err := sqlitex.ExecuteTransient(db, "BEGIN IMMEDIATE", nil); err != nil {
+		t.Fatal(err)
+	}
+	client.Do(http.MethodPost, "/agents", `{"name":"first"}`)
+	c.waitLog(old, "it has given up its role")
+	if err := sqlitex.ExecuteTransient(db, "ROLLBACK", nil); err != nil {
+		t.Fatal(err)
+	}
+	next := c.master(c.others(old)...)
+	c.enrol(next, "late")
+	c.waitKey("late", c.Nodes...)
 }
