@@ -17,7 +17,7 @@ import (
 var (
 	showsNodeSecrets = []string{
 		"wazuh.manager.read_ossec_conf", "wazuh.manager.get_config", "wazuh.cluster.read_config_wrapper", "wazuh.agent.get_agent_config",
-		"wazuh.manager.ossec_log", "wazuh.manager.validation",
+		"wazuh.manager.ossec_log", "wazuh.manager.validation", "wazuh.stats.get_agents_component_stats_json",
 	}
 	showsGroupSecrets = []string{"wazuh.agent.get_agent_conf", "wazuh.agent.get_file_conf"}
 )

@@ -17,8 +17,8 @@ import (
 const Mask = "***"
 
 // secretName matches the options whose whole value is a credential, or may hold one.
-var secretName = regexp.MustCompile(`^(?:hook_url|options|arguments|secret_value|authd\.pass|(?:api|access|secret|application|account|shared)_key|` +
-	`(?:\w+_)?(?:password|secret|token))$`)
+var secretName = regexp.MustCompile(`^(?:hook_url|options|arguments|secret_value|external_id|authd\.pass|` +
+	`(?:api|access|secret|application|account|shared|auth|private)_?key|(?:\w+_)?(?:password|passphrase|secret|token))$`)
 
 var clusterKey = regexp.MustCompile(`^[0-9A-Za-z]{32}$`)
 
@@ -40,9 +40,11 @@ var inline = []struct {
 	{"://", regexp.MustCompile(`://[^\s/:@]*:([^\s/]+)@`)},
 	{"password= passwd= secret= token= key= sig=",
 		regexp.MustCompile(`(?i)(?:password|passwd|secret|token|(?:api|access|secret)[_-]?key|[?&;]sig)=("[^"\n]+"|'[^'\n]+'|[^\s&"'<]+)`)},
-	{"--", regexp.MustCompile(`(?i)\s--(?:[\w-]*(?:password|secret|token)|(?:api|access|secret|account)[_-]?key) +("[^"\n]+"|'[^'\n]+'|[^\s<-][^\s<]*)`)},
+	{"--", regexp.MustCompile(`(?i)(?:^|\s)--(?:[\w-]*(?:password|secret|token)|(?:api|access|secret|account)[_-]?key) +("[^"\n]+"|'[^'\n]+'|[^\s<-][^\s<]*)`)},
 	{"authorization: key:", regexp.MustCompile(`(?i)(?:authorization: *\w+ +|api-?key: *)([^\s"'<]+)`)},
 	{"curl", regexp.MustCompile(`\bcurl\b[^\n]*?\s(?:-u|--user) *["']?[^\s:]+:([^\s"'<]+)`)},
+	{"mysql mariadb", regexp.MustCompile(`\b(?:mysql|mariadb)[^\n|;]*?\s-p("[^"\n]+"|'[^'\n]+'|[^\s"'<]+)`)},
+	{"sshpass", regexp.MustCompile(`\bsshpass +-p *("[^"\n]+"|'[^'\n]+'|[^\s"'<]+)`)},
 	{"hook", regexp.MustCompile(`https://(?:hooks\.slack\.com|discord\.com/api/webhooks|[\w.-]+\.webhook\.office\.com)/([^\s"'<]+)`)},
 	{"chosen", regexp.MustCompile(`Random password chosen for agent authentication: *([^\s"]+)`)},
 }

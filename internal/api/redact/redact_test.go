@@ -20,6 +20,8 @@ var withCredentials = []string{
 	`<host>https://admin:se@sesame@example.com:9200</host>`, `<url start="https://a:sesame@example.com">https://example.com/feed?a=1&token=sesame</url>`,
 	`<command>curl -s -u ann:sesame -H "Authorization: Bearer sesame" https://example.com</command>`,
 	`<extra_args>-v --db-password sesame PGPASSWORD='open sesame'</extra_args>`, `<!-- https://hooks.slack.com/services/sesame -->`,
+	`<extra_args>--token sesame</extra_args>`, `<command>sshpass -p sesame ssh db mysql -u ann -p'open sesame' -e 'show status'</command>`,
+	`<subscriber><external_id>sesame</external_id><apikey>sesame</apikey><passphrase>sesame</passphrase></subscriber>`,
 	`<cluster><key>sesame78901234567890123456789012</key></cluster>`, `Random password chosen for agent authentication: sesame`,
 }
 

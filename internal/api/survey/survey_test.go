@@ -244,6 +244,23 @@ func TestFiles(t *testing.T) {
 	}
 }
 
+func TestLogAndExcerpt_MaskCredentials(t *testing.T) {
+	const conf = "etc/shared/web/agent.conf"
+	s, _ := newService(t, map[string]string{
+		logFile: "2026/11/22 11:29:02 ERROR: [Master] [Main] can't reach https://ann:sesame@example.com\n",
+		conf:    "<github><api_token>\nopen\nsesame\n</api_token>\n<broken\n",
+	})
+	lines, err := s.Log(t.Context(), "w1", "")
+	check(t, err)
+	if len(lines) != 1 || !strings.HasSuffix(lines[0], "https://ann:***@example.com") {
+		t.Errorf("the log: %q", lines)
+	}
+	want := []Line{{2, "***"}, {3, ""}, {4, "</api_token>"}, {5, "<broken"}}
+	if diff := cmp.Diff(want, s.excerpt(&Fault{Path: conf, Line: 5})); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestLog(t *testing.T) {
 	const (
 		about  = "2026/11/22 11:29:01 ERROR: [Worker w2] [Main] reset"
