@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/api/localsock"
 	"testudo/internal/cluster/why"
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
 )
@@ -177,6 +178,15 @@ func TestSpace(t *testing.T) {
 	x.space(".", space{free: 1 << 20, total: 1 << 40, freeInodes: 3, totalInodes: 1 << 20})
 	wantFinding(t, x.Report, "", Error, "The file system of the home has 1.0 MiB of 1.0 TiB left.", "Free disk space")
 	wantFinding(t, x.Report, "", Error, "room for 3 more files", "Free disk space")
+}
+
+func TestLimits_SayHowManyAgentsFit(t *testing.T) {
+	x := &exam{Report: Report{Home: t.TempDir()}, cfg: config.Default("")}
+	x.judgeOpenFiles(1024, "The node")
+	wantFinding(t, x.Report, "", Warning, "1024 files open, enough for at least 507 agents", "LimitNOFILE")
+	if x.judgeOpenFiles(4096, "The node"); len(x.Findings) != 2 || x.Findings[1].Severity != Fine {
+		t.Errorf("with 4096 files: %v", x.Findings)
+	}
 }
 
 func TestParseLimits(t *testing.T) {

@@ -5,13 +5,16 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 
-	"testudo/internal/api/httpapi"
+	"testudo/internal/agents/nodekeys"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/descriptors"
 )
 
 // pid returns the pid of the running node according to the wazuh-clusterd pid files, or
@@ -30,36 +33,38 @@ func (x *exam) pid() int {
 	return 0
 }
 
-// spareFiles is the number of file descriptors that a node needs besides its
-// connections: for databases, the log, and files that it hashes or sends.
-const spareFiles = 512
+// fewAgents is the number of agents that any node's limit of open files should admit.
+const fewAgents = 1000
 
-// limits checks that the limit of open files is high enough for the configured
-// connections.
+// limits checks the limit of open files.
 func (x *exam) limits(context.Context) {
+	if have, of := x.openFiles(); have > 0 { // 0 if unknown on this system
+		x.judgeOpenFiles(int(min(have, math.MaxInt32)), of)
+	}
+}
+
+// judgeOpenFiles compares a limit of open files with the enrolled agents, and with the numbers
+// of connections that the operator has set.
+func (x *exam) judgeOpenFiles(limit int, of string) {
+	const remedy = "Raise the limit: LimitNOFILE= in the unit, or 'ulimit -n' where the node is started."
+	enrolled := 0
+	_, _ = nodekeys.Each(x.Home, func(agent.Key) { enrolled++ }) // another check reports unreadable keys
+	admitted := descriptors.Admits(limit, len(x.cfg.Remote.Syslog))
+	text := fmt.Sprintf("%s may have %d files open, enough for at least %d agents; enrolled: %d.", of, limit, admitted, enrolled)
+	if admitted < max(enrolled, fewAgents) {
+		x.warn(remedy, "%s", text)
+	} else {
+		x.fine("%s", text)
+	}
 	set := &x.cfg.Testudo
-	need := set.Local.Connections + spareFiles
-	if x.cfg.AgentDBEmbedded() {
-		need += set.AgentDB.Connections
-	}
-	if !x.isWorker() || x.eligible {
-		need += set.Limits.Connections
-	}
-	if x.cfg.EnrolmentEmbedded() && x.cfg.Auth.RemoteEnrollment {
-		need += set.Enrolment.Connections
-	}
-	if x.cfg.ServesAPI() {
-		need += httpapi.DefaultLimits().Connections
-	}
-	have, of := x.openFiles()
-	switch {
-	case have == 0:
-		return // the limit is unknown on this system
-	case have < uint64(need):
-		x.warn(fmt.Sprintf("Raise it to %d: LimitNOFILE= in the unit, or 'ulimit -n' where the node is started.", need),
-			"%s may have %d files open, but the connections that the settings allow need up to %d.", of, have, need)
-	default:
-		x.fine("%s may have %d files open; up to %d are needed.", of, have, need)
+	for _, s := range []struct {
+		section string
+		wanted  int
+	}{{"agentdb", set.AgentDB.Connections}, {"enrolment", set.Enrolment.Connections}, {"limits", set.Limits.Connections}, {"local", set.Local.Connections}} {
+		share := descriptors.New(limit, nil, nil).Claim(s.section, descriptors.Medium, s.wanted)
+		if _, line := x.cfg.Source(s.section + ".connections"); line > 0 && share.IsShort() {
+			x.warn(remedy, "%s.connections is %d, but with %d files open that server gets only %d.", s.section, s.wanted, limit, share.Limit())
+		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -118,6 +119,20 @@ func (b *Budget) Agents() *Share {
 		return b.newShare("agents", math.MaxInt32, math.MaxInt32)
 	}
 	return b.agents
+}
+
+// A node has at most this many shares of each size, and a large one for each syslog port.
+const largeShares, mediumShares, smallShares = 1, 9, 10
+
+// Admits returns how many agents can connect to a node with the given limit of open files, if
+// all its other servers take their full shares.
+func Admits(limit, syslogPorts int) int {
+	b := New(limit, nil, nil)
+	for i, size := range slices.Concat(slices.Repeat([]Size{Large}, largeShares+syslogPorts),
+		slices.Repeat([]Size{Medium}, mediumShares), slices.Repeat([]Size{Small}, smallShares)) {
+		b.Claim(strconv.Itoa(i), size, limit)
+	}
+	return b.agents.Limit()
 }
 
 // Limit returns how many descriptors the server may use.
