@@ -29,7 +29,7 @@ import (
 // destinations from the configuration that it started with, and the rest from the latest.
 func unusedWith(rules *ruleset.Ruleset, started, latest *config.Config) []config.Problem {
 	return slices.Concat(unused.Files(latest, service.RulesetSettings(&latest.Analysis), rules.Rules),
-		unused.Responses(latest, rules.Rules), responseTargets(latest), unused.Destinations(started, rules.Rules))
+		unused.Responses(latest, rules.Rules), responseTargets(latest), absentScripts(started), unused.Destinations(started, rules.Rules))
 }
 
 // responseTargets warns about active responses whose agent or local program doesn't exist.
@@ -52,6 +52,19 @@ func responseTargets(cfg *config.Config) (problems []config.Problem) {
 			if _, err := nodekeys.Each(cfg.Home, func(k agent.Key) { found = found || int(k.ID) == r.Agent() }); err == nil && !found {
 				warn("there is no agent %03d; correct <agent_id>", r.Agent())
 			}
+		}
+	}
+	return problems
+}
+
+// absentScripts warns about <agentless> sections whose script doesn't exist.
+func absentScripts(cfg *config.Config) (problems []config.Problem) {
+	for i := range cfg.Agentless.Checks {
+		script := filepath.Join("agentless", cfg.Agentless.Checks[i].Script)
+		if _, err := os.Stat(filepath.Join(cfg.Home, script)); os.IsNotExist(err) {
+			file, line := cfg.Source(fmt.Sprint("agentless.", i+1))
+			text := fmt.Sprintf("this <agentless> can't run, because there is no script %.200q; install it", script)
+			problems = append(problems, config.Problem{Severity: config.SeverityWarning, File: file, Line: line, Path: "agentless", Text: text})
 		}
 	}
 	return problems

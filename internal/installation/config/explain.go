@@ -56,7 +56,6 @@ func (c *Config) Explain() []Setting {
 	}
 	c.explainNotifications(add)
 	c.explainChecksAndReports(add)
-	c.explainLocalFiles(add)
 	if u := &c.Upgrades; c.Runs(UpgradeService) {
 		add("agent-upgrade.enabled", show(&u.Enabled))
 		add("agent-upgrade.wpk_repository", strconv.Quote(redactURL(u.Repository)))

@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -296,12 +295,4 @@ func (r *localFileReader) amount(option *ossecxml.Element, text string, u units)
 		return 0
 	}
 	return n
-}
-
-// explainLocalFiles adds one line for each <localfile> section.
-func (c *Config) explainLocalFiles(add func(path, value string)) {
-	for i := range c.LocalFiles.List {
-		f := &c.LocalFiles.List[i]
-		add(f.Setting, fmt.Sprintf("%q as %s", f.Location, f.Format))
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"syscall"
 )
 
 // Processes says which of Wazuh's daemons run in a home, going by their pid files.
@@ -51,11 +52,13 @@ func (p Processes) IsRunning(daemon string) bool { return p.wazuh[daemon] }
 
 // isAlive reports whether a process exists and isn't a zombie.
 func isAlive(pid string) bool {
-	if _, err := strconv.ParseUint(pid, 10, 32); err != nil {
+	number, err := strconv.ParseInt(pid, 10, 32)
+	if err != nil || number <= 0 {
 		return false
 	}
-	stat, err := os.ReadFile("/proc/" + pid + "/stat") //nolint:gosec // pid is a number
-	return err == nil && !bytes.Contains(stat, []byte(") Z "))
+	stat, _ := os.ReadFile("/proc/" + pid + "/stat") //nolint:gosec // pid is a number
+	// With hidepid, /proc lacks the processes of other accounts.
+	return !errors.Is(syscall.Kill(int(number), 0), syscall.ESRCH) && !bytes.Contains(stat, []byte(") Z "))
 }
 
 // enabledUnit is the link that "systemctl enable wazuh-manager" creates.
