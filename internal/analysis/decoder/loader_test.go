@@ -81,7 +81,7 @@ func TestWorker_BoundedPrograms(t *testing.T) {
 	}
 	w := l.Set().Worker()
 	for i := range 3 * maxPrograms {
-		w.forProgram(&event.Event{}, strings.Repeat("p", i%40) + strings.Repeat("q", i/40))
+		w.forProgram(&event.Event{}, strings.Repeat("p", i%40)+strings.Repeat("q", i/40))
 	}
 	w.forProgram(&event.Event{}, strings.Repeat("p", maxProgramLength+1))
 	if len(w.programs) > maxPrograms {
