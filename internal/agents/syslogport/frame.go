@@ -164,10 +164,11 @@ func (f *framer) counted(deliver func([]byte)) bool {
 
 // untilTrailer consumes one message that ends with a trailer, or with the stream.
 func (f *framer) untilTrailer(deliver func([]byte)) {
-	end := f.findTrailer()
-	switch {
-	case end == 0 && f.data[0] == 0: // padding, or the second half of "\n\x00"
+	if f.data[0] == 0 { // padding, or the second half of "\n\x00"
 		f.take(1)
+		return
+	}
+	switch end := f.findTrailer(); {
 	case end >= 0:
 		deliver(f.take(end + 1)[:end])
 	case len(f.data) > maxLine:
@@ -205,10 +206,14 @@ func (f *framer) findTrailer() int {
 	}
 }
 
-// trailerIndex returns the index of the first line feed or NUL, or -1.
+// trailerIndex returns the index of the first line feed or NUL, or -1. A NUL within a
+// complete line is text, unless a priority follows it.
 func trailerIndex(data []byte) int {
-	line, _, found := bytes.Cut(data, []byte("\n"))
-	if i := bytes.IndexByte(line, 0); i >= 0 || !found {
+	line, _, isComplete := bytes.Cut(data, []byte("\n"))
+	if !isComplete {
+		return bytes.IndexByte(line, 0)
+	}
+	if i := bytes.Index(line, []byte("\x00<")); i >= 0 {
 		return i
 	}
 	return len(line)

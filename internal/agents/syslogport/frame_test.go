@@ -62,7 +62,9 @@ func TestFramer_FirstMessage(t *testing.T) {
 		"<1>a\n b\x00<1>c\x00":     {"<1>a\n b", "<1>c"},
 		"17 Mar  3 08:15:02 a b\n": {"17 Mar  3 08:15:02 a b"},
 		"<1>a\n<1>b\x00":           {"<1>a", "<1>b"},
-		"<1>a\x00b\n<1>c\n":        {"<1>a", "b", "<1>c"},
+		"<1>a\x00b\n<1>c\n":        {"<1>a\x00b", "<1>c"},
+		"<1>a\n<1>b\x00<1>c\n":     {"<1>a", "<1>b", "<1>c"},
+		"a\x00b\x00":               {"a", "b"},
 	} {
 		if got := split(strings.NewReader(stream)); !slices.Equal(got, want) {
 			t.Errorf("%q: got %q, want %q", stream, got, want)

@@ -83,7 +83,6 @@ func TestLosses_AreCountedAndNamed(t *testing.T) {
 	}{
 		{NotAllowed, Config{UDP: true}, "127.0.0.9", "x", "'127.0.0.9' not allowed. To accept its syslog"},
 		{NotAllowed, Config{}, "127.0.0.9", "", "'127.0.0.9' not allowed. To accept its syslog"},
-		{HasNUL, Config{UDP: true}, "127.0.0.1", "a\x00b", "from '127.0.0.1' at a NUL"},
 		{TooLong, Config{}, "127.0.0.1", strings.Repeat("x", maxLine+1), "from '127.0.0.1' after 64 KiB"},
 		{BadCount, Config{}, "127.0.0.1", "4 <1>abc", "from '127.0.0.1' with a wrong octet count"},
 		{Unfinished, Config{}, "127.0.0.1", "40 <1>a", "unfinished syslog message from '127.0.0.1'"},

@@ -239,16 +239,16 @@ func (p *Port) isAllowed(a netip.Addr) bool {
 }
 
 // appendEvent appends the event for a syslog message to dst, which ends with the result of
-// appendOrigin. It strips the "<PRI>" prefix, a trailer, and anything after a NUL byte.
-func (p *Port) appendEvent(dst []byte, from netip.Addr, message []byte) []byte {
+// appendOrigin. It strips the "<PRI>" prefix and a trailer. NUL bytes, at which the analysis
+// would stop reading, become spaces.
+func appendEvent(dst, message []byte) []byte {
+	if bytes.IndexByte(message, 0) >= 0 {
+		message = bytes.ReplaceAll(bytes.Trim(message, "\x00\r\n"), []byte{0}, []byte(" "))
+	}
 	if len(message) > 0 && message[0] == '<' {
 		if end := bytes.IndexByte(message, '>'); end > 0 && len(bytes.TrimLeft(message[1:end], "0123456789")) == 0 {
 			message = message[end+1:]
 		}
-	}
-	message, rest, _ := bytes.Cut(message, []byte{0})
-	if len(bytes.TrimLeft(rest, "\x00\r\n")) > 0 {
-		p.lose(HasNUL, from)
 	}
 	return append(dst, bytes.TrimSuffix(bytes.TrimSuffix(message, []byte("\n")), []byte("\r"))...)
 }

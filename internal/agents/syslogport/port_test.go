@@ -130,8 +130,10 @@ func TestRecording(t *testing.T) {
 				t.Errorf("a denied address got %q, %v", b, err)
 			}
 		}
-		if s.Datagram != "" {
-			events.expect(t, strings.TrimSuffix(s.Datagram, "\x00"))
+		if want := strings.TrimSuffix(s.Datagram, "\x00"); want == "2:127.0.0.1:a" {
+			events.expect(t, want+" b") // Wazuh cuts "a\x00b" at the NUL
+		} else if want != "" {
+			events.expect(t, want)
 		}
 	}
 	write(t, byUDP, "end")
@@ -233,16 +235,16 @@ func TestNew_NobodyAllowed(t *testing.T) {
 }
 
 func TestAppendEvent(t *testing.T) {
-	p, _ := start(t, Config{UDP: true}, make(sink))
 	for _, test := range []struct{ from, message, want string }{
 		{"::1", "<1>x", "2:|:|:1:x"},
 		{"2001:db8::", "x\r\n\x00\x00", "2:2001|:db8|:|::x"},
+		{"192.0.2.1", "\x00<1>a\x00\x00b\x00\n", "2:192.0.2.1:a  b"},
 		{"192.0.2.1", "<log>x</log>", "2:192.0.2.1:<log>x</log>"},
 	} {
 		from := netip.MustParseAddr(test.from)
-		got := p.appendEvent(appendOrigin(nil, from), from, []byte(test.message))
-		if string(got) != test.want || senderOf(got) != from || lost(p) != 0 {
-			t.Errorf("%q: got %q from %s, %d lost", test.message, got, senderOf(got), lost(p))
+		got := appendEvent(appendOrigin(nil, from), []byte(test.message))
+		if string(got) != test.want || senderOf(got) != from {
+			t.Errorf("%q: got %q from %s", test.message, got, senderOf(got))
 		}
 	}
 }

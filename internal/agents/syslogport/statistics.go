@@ -19,7 +19,6 @@ const (
 	QueueFull              // UDP messages arrived faster than the analysis engine accepted them
 	Rejected               // the analysis engine returned an error, or the node stopped
 	Dropped                // by the kernel, because we read too slowly
-	HasNUL                 // cut at a NUL byte, where the analysis would end it
 	Unfinished             // the connection broke within a message
 	BadCount               // the connection lost its framing and was closed
 
@@ -38,7 +37,6 @@ var reasons = [losses]struct{ label, line string }{
 	QueueFull:  {"queue full", "Dropped syslog from '%s', because the analysis is behind and the queue is full. Switch the device to TCP."},
 	Rejected:   {"rejected", "Dropped syslog from '%s', because the analysis rejected it."},
 	Dropped:    {"dropped by the system", ""},
-	HasNUL:     {"NUL", "Cut a syslog message from '%s' at a NUL byte. Make the device escape control characters."},
 	Unfinished: {"unfinished", "Dropped an unfinished syslog message from '%s': the connection ended within it."},
 	BadCount:   {"bad count", "Closed a syslog connection from '%s' with a wrong octet count; its unread messages are lost. Make the device count bytes, or end messages with a line feed."},
 	NotAllowed: {"address", "(1213): Message from '%s' not allowed. To accept its syslog, add the address to <allowed-ips> and keep it out of <denied-ips>."},

@@ -174,7 +174,7 @@ func (p *Port) serve(conn *connection) {
 	out := appendOrigin(nil, from)
 	origin := len(out)
 	newFramer(stream, func(why Loss) { p.lose(why, from) }).run(func(message []byte) {
-		out = p.appendEvent(out[:origin], from, message)
+		out = appendEvent(out[:origin], message)
 		p.submit(out)
 	})
 }

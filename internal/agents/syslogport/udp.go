@@ -28,7 +28,7 @@ func (p *Port) read() {
 		if err != nil || !p.isAllowed(a) {
 			continue
 		}
-		if out = p.appendEvent(appendOrigin(out[:0], a), a, message); !p.waiting.Push(out) {
+		if out = appendEvent(appendOrigin(out[:0], a), message); !p.waiting.Push(out) {
 			p.lose(QueueFull, a)
 		}
 	}
