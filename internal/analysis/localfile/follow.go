@@ -51,6 +51,7 @@ type follower struct {
 	hasRun     bool      // an earlier release or Wazuh has run in the home, and has left no positions
 	isDirty    bool      // the positions differ from the saved ones
 	obstacles  []obstacle
+	dirs       map[string]directory // see readDir
 	reported   reporter
 }
 
@@ -80,7 +81,7 @@ func (f *follower) run(ctx context.Context, s *sender) {
 
 // round reads the known files and looks for new ones. It reports whether there is more to read.
 func (f *follower) round(now time.Time) (more bool) {
-	f.now, f.obstacles = now, nil
+	f.now, f.obstacles, f.dirs = now, nil, map[string]directory{}
 	behind := map[string]bool{}                           // paths whose older file must be finished first
 	for i := 0; i < len(f.Files) && f.s.err == nil; i++ { // poll may append files
 		if t := f.Files[i]; t.section != nil && !behind[t.Path] && f.poll(t) {
@@ -134,7 +135,7 @@ func (f *follower) drain(t *tail, info fs.FileInfo) (more bool, err error) {
 		return false, err
 	}
 	if (t.isBacklog || t.at.Offset == 0) && !t.Rotated && t.at.isIn(t.file) {
-		f.adoptMissed(t) // a position at the very start doesn't show a truncation
+		f.adoptMissed(t, "") // a position at the very start doesn't show a truncation
 	}
 	if limit := t.section.MaxSize; t.isBacklog && limit > 0 && info.Size()-t.at.Offset > limit && t.at.isIn(t.file) {
 		f.c.note(t.out, overSize, slog.Int64("bytes", info.Size()-limit-t.at.Offset))

@@ -143,6 +143,34 @@ func TestRotation_SeveralTimesWhileDown(t *testing.T) {
 	}
 }
 
+// logrotate's option "extension", log4j and logback put the number before the extension.
+func TestRotation_NumberInTheMiddle(t *testing.T) {
+	r := following(t, "a.log")
+	r.stop()
+	r.write("a.log", "two\n")
+	r.rename("a.log", "a.2.log")
+	r.compress("a.2.log")
+	r.write("a.1.log", "three\n")
+	r.write("a-1.log", "another log\n")
+	r.write("a.log", "four\n")
+	r.start()
+	r.expectLines("two", "three", "four")
+}
+
+func TestReadDir_CachesUntilAChange(t *testing.T) {
+	r := following(t, "a.log")
+	r.write("many/a", "")
+	dir, f := r.path("many"), r.c.files
+	r.must(os.Chtimes(dir, time.Time{}, time.Now().Add(-time.Hour)))
+	if first, second := f.readDir(dir), f.readDir(dir); &first[0] != &second[0] {
+		t.Error("an unchanged directory is read again")
+	}
+	r.write("many/b", "")
+	if n := len(f.readDir(dir)); n != 2 {
+		t.Errorf("%d entries after a change", n)
+	}
+}
+
 func TestCopy_WhileLinesArrive(t *testing.T) {
 	for _, location := range []string{"a.log", "a.log*"} {
 		for copied, unread := range map[string][]string{"e\n": nil, "e\ntwo\nthree\n": {"three"}} {

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"testudo/internal/platform/openfile"
@@ -30,7 +31,7 @@ func (f *follower) stat(t *tail) (fs.FileInfo, error) {
 		return f.relocate(t, false), nil
 	case !t.Rotated && (err == nil || isAbsent(err)):
 		t.Rotated, t.active, f.isDirty = true, f.now, true
-		f.adoptMissed(t)
+		f.adoptMissed(t, "")
 	}
 	return t.file.Stat()
 }
@@ -64,14 +65,12 @@ func (f *follower) truncated(t *tail) {
 // checksum. If there is none, or another tail reads it, relocate marks t as done and returns nil.
 func (f *follower) relocate(t *tail, isTruncated bool) fs.FileInfo {
 	old := *t
-	files := neighbours(t)
+	files := f.neighbours(t)
 	at := -1
 	for _, wants := range []func(found) bool{
 		func(file found) bool { return !isTruncated && idOf(file.info).Inode == t.ID.Inode },
-		func(file found) bool { return file.name != t.Name && t.at.Offset > 0 && !t.at.Unchecked },
-		func(file found) bool {
-			return file.name == t.Name && t.at.Offset > 0 && !t.at.Unchecked && !isTruncated
-		},
+		func(file found) bool { return t.at.hasSum() && file.name != t.Name },
+		func(file found) bool { return t.at.hasSum() && file.name == t.Name && !isTruncated },
 	} {
 		if at < 0 {
 			at = slices.IndexFunc(files, func(file found) bool { return wants(file) && f.has(file, t) })
@@ -91,37 +90,71 @@ func (f *follower) relocate(t *tail, isTruncated bool) fs.FileInfo {
 		}
 	}
 	if !old.Rotated {
-		f.adoptMissed(&old)
+		f.adoptMissed(&old, t.Name)
 	}
 	return info
 }
 
 // neighbours returns the files to which a tail's file may have been renamed or copied, the
 // oldest first: those with its inode or a similar name, in its directory or one below.
-func neighbours(t *tail) []found {
+func (f *follower) neighbours(t *tail) []found {
 	dir, base := filepath.Split(t.Name)
 	stem, _, _ := strings.Cut(base[1:], ".")
 	stem = base[:1] + stem
 	var files []found
 	var visit func(dir string, isTop bool)
 	visit = func(dir string, isTop bool) {
-		entries, _ := os.ReadDir(dir)
-		for _, entry := range entries {
-			name, isSimilar := filepath.Join(dir, entry.Name()), strings.HasPrefix(entry.Name(), stem)
-			if entry.IsDir() && isTop {
-				visit(name, false)
+		for _, e := range f.readDir(dir) {
+			if e.IsDir() && isTop {
+				visit(filepath.Join(dir, e.Name()), false)
 			}
-			if !entry.Type().IsRegular() || !isSimilar && (!isTop || t.at.Offset == 0) {
-				continue
-			}
-			if info, err := entry.Info(); err == nil && (isSimilar || idOf(info).Inode == t.ID.Inode) {
-				files = append(files, found{name, info})
+			if e.Type().IsRegular() && (strings.HasPrefix(e.Name(), stem) || isTop && t.at.Offset > 0 && e.inode() == t.ID.Inode) {
+				if info, err := e.Info(); err == nil {
+					files = append(files, found{filepath.Join(dir, e.Name()), info})
+				}
 			}
 		}
 	}
 	visit(dir, true)
 	slices.SortStableFunc(files, func(a, b found) int { return a.info.ModTime().Compare(b.info.ModTime()) })
 	return files
+}
+
+type directory struct {
+	modified time.Time
+	entries  []dirEntry
+}
+
+type dirEntry struct {
+	fs.DirEntry
+	inode func() uint64 // 0 if the file is gone
+}
+
+// readDir lists a directory. It caches the list until the directory changes or the round
+// ends, because thousands of files may rotate at once.
+func (f *follower) readDir(name string) []dirEntry {
+	now := time.Now()
+	info, err := os.Stat(name)
+	if err != nil {
+		return nil
+	}
+	if dir, ok := f.dirs[name]; ok && dir.modified.Equal(info.ModTime()) {
+		return dir.entries
+	}
+	list, _ := os.ReadDir(name)
+	entries := make([]dirEntry, len(list))
+	for i, e := range list {
+		entries[i] = dirEntry{e, sync.OnceValue(func() uint64 {
+			if info, err := e.Info(); err == nil {
+				return idOf(info).Inode
+			}
+			return 0
+		})}
+	}
+	if now.Sub(info.ModTime()) > clockTick { // or else the next change might get the same time
+		f.dirs[name] = directory{info.ModTime(), entries}
+	}
+	return entries
 }
 
 // has reports whether a file has the bytes that a tail has read last.
@@ -149,21 +182,34 @@ func isRotated(name, log string) bool {
 	return ok && rotationSuffix.MatchString(suffix)
 }
 
+var numbers = regexp.MustCompile(`[0-9]+`)
+
+// namePattern returns what the names of a log's generations have in common, such as
+// "app.#.log" for app.1.log and app.2.log.gz.
+func namePattern(name string) string {
+	return numbers.ReplaceAllString(strings.TrimSuffix(filepath.Base(name), ".gz"), "#")
+}
+
 // clockTick is how far the time of a file's change may lag behind the clock.
 const clockTick = 10 * time.Millisecond
 
 // adoptMissed follows the generations of a log that were written and rotated since it was
-// last seen, such as while the node was down.
-func (f *follower) adoptMissed(t *tail) {
-	files := neighbours(t)
+// last seen, such as while the node was down. rotatedTo is the new name of t's file, if
+// that is known; the other generations may be named like it.
+func (f *follower) adoptMissed(t *tail, rotatedTo string) {
+	files, pattern := f.neighbours(t), namePattern(rotatedTo)
+	if pattern == namePattern(t.Name) {
+		pattern = "" // web1.log and web2.log are different logs
+	}
 	for _, file := range files {
-		if !isRotated(file.name, t.Name) || !file.info.ModTime().After(t.Seen.Add(-clockTick)) || file.info.ModTime().After(time.Now()) ||
+		isGeneration := isRotated(file.name, t.Name) || namePattern(file.name) == pattern
+		if !isGeneration || !file.info.ModTime().After(t.Seen.Add(-clockTick)) || file.info.ModTime().After(time.Now()) ||
 			slices.ContainsFunc(files, func(plain found) bool { return plain.name+".gz" == file.name }) {
 			continue
 		}
 		isKnown := slices.ContainsFunc(f.Files, func(other *tail) bool {
 			return other.ID == idOf(file.info) && (!other.isDone || other.Name == file.name) ||
-				other.Path == t.Path && other.at.Offset > 0 && !other.at.Unchecked && f.has(file, other)
+				other.Path == t.Path && other.at.hasSum() && f.has(file, other)
 		})
 		if isKnown {
 			continue

@@ -41,6 +41,9 @@ func positionAfter(data []byte, offset int64) position {
 	return position{Offset: offset, Sum: crc32.ChecksumIEEE(data[max(0, len(data)-sumBytes):])}
 }
 
+// hasSum reports whether the checksum can identify a file.
+func (p position) hasSum() bool { return p.Offset > 0 && !p.Unchecked }
+
 // isIn reports whether a file has the bytes that were before p.
 func (p position) isIn(file io.ReaderAt) bool {
 	data := make([]byte, min(p.Offset, sumBytes))
