@@ -58,6 +58,7 @@ func (w *Worker) addParameters(e *event.Event, h *event.Header) {
 	first, room := len(e.Dynamic), w.decoders.maxFields-len(e.Dynamic)
 	h.Parameters(func(id, name, value string) {
 		if room--; room < 0 {
+			e.Cut |= event.CutFields
 			return
 		}
 		name = w.fieldName(id, name)

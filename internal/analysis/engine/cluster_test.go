@@ -102,7 +102,7 @@ func TestCorrelator_QueuesAfterAnOutage(t *testing.T) {
 func TestSighting_RoundTrip(t *testing.T) {
 	want := sighting{Rule: 10, HasRule: true, Counts: []attempt{{11, false}, {12, true}}, Event: &event.Event{
 		Kind: '1', AgentID: "007", Location: "(web) any->/log", Received: time.UnixMilli(1e12), Full: "full \xff", Log: "log",
-		Stamp: "stamp", Hostname: "web", Program: "app", HasProgram: true,
+		Stamp: "stamp", Hostname: "web", Program: "app", HasProgram: true, Reparsed: true, Sender: "fw",
 		Decoder: &event.Decoder{Name: "a", Parent: "b", Type: "syslog"}, Dynamic: []event.Named{{Name: "job", Value: "x"}},
 	}}
 	want.Event.Static.Set(event.SrcIP, "192.0.2.7")
@@ -111,9 +111,10 @@ func TestSighting_RoundTrip(t *testing.T) {
 	if got, err := parseSighting(record); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v %+v, %v", got, got.Event, err)
 	}
+	older := len(record) - len("\x02\x04fw") // an older node sends no sender
 	for size := range record {
-		if _, err := parseSighting(record[:size]); err == nil {
-			t.Errorf("the first %d bytes are accepted", size)
+		if _, err := parseSighting(record[:size]); (err == nil) != (size == older) {
+			t.Errorf("the first %d bytes: %v", size, err)
 		}
 	}
 }

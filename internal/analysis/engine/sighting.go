@@ -56,6 +56,9 @@ func (s *sighting) appendTo(record []byte) []byte {
 	for _, f := range e.Dynamic {
 		w.texts(f.Name, f.Value)
 	}
+	if w.flag(e.Reparsed) {
+		w.texts(e.Sender)
+	}
 	return w
 }
 
@@ -82,6 +85,9 @@ func parseSighting(record []byte) (sighting, error) {
 	}
 	for range r.length() {
 		e.Dynamic = append(e.Dynamic, event.Named{Name: r.text(), Value: r.text()})
+	}
+	if len(r.rest) > 0 && r.flag() { // the records of older nodes end before the flag
+		e.Reparsed, e.Sender = true, r.text()
 	}
 	return s, r.err
 }

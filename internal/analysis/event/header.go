@@ -33,6 +33,7 @@ func (e *Event) ParseHeader(h *Header) bool {
 	if h.read5424(text) {
 		return true
 	}
+	s.accept(" ") // some devices send it after the priority, and some locales pad the month
 	start := s.at
 	kind := s.stamp()
 	switch {
@@ -74,7 +75,7 @@ func (e *Event) UseHeader(h *Header) {
 // read3164 parses "HOST PROGRAM[PID]: LOG", in which the host may be missing.
 func (h *Header) read3164(text string, kind stampKind) {
 	if host, rest, ok := strings.Cut(text, " "); ok && isHost(host) {
-		h.Host, text = host, rest
+		h.Host, text = host, withoutSelector(rest)
 	}
 	if kind == fullStamp && h.readUnit(text) {
 		return
@@ -84,6 +85,17 @@ func (h *Header) read3164(text string, kind stampKind) {
 	}
 	hasPID := strings.HasPrefix(text[min(len(h.Program), len(text)):], "[")
 	h.IsCertain = hasPID || h.Host != "" && (kind >= syslogStamp || h.Program == "kernel")
+}
+
+// withoutSelector removes the facility and severity that BusyBox writes before the program,
+// as in "auth.info sshd[41]: LOG".
+func withoutSelector(text string) string {
+	word, rest, _ := strings.Cut(text, " ")
+	switch _, severity, _ := strings.Cut(word, "."); severity {
+	case "emerg", "alert", "crit", "err", "warn", "notice", "info", "debug":
+		return rest
+	}
+	return text
 }
 
 // isHost reports whether a word can be a host name or an address.

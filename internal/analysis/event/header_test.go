@@ -25,6 +25,7 @@ func TestParseHeader_Stamps(t *testing.T) {
 		"Mar  3 08:15:02", "Mar 3 08:15:02", "Mar 03 08:15:02.123456", "Mar  3 08:15:02 2026", "Mar  3 2026 08:15:02", "2026 Mar 3 08:15:02",
 		"Mar 13 08:15:02 UTC 2026", "Tue Mar  3 08:15:02 2026", "déc. 03 08:15:02", "2026-03-03 08:15:02", "2026-03-03 08:15:02.5+01:00",
 		"Tue 2026-03-03 08:15:02 CET", "Di 2026-03-03 08:15:02 +0545", "1772525702.123456",
+		"Tue Mar  3 08:15:02 CEST 2026", "2026-03-03 08:15:02 +0100", "2026-03-03 08:15:02 UTC", "2026-03-03T08:15:02 -03:30", "2026-03-03t08:15:02z", "12月 03 08:15:02",
 		"[   12.345678]", "[   12.345678                ]", "[123456.789012 <    1.000000*>]",
 	}
 	for _, fraction := range []string{"", ".1", ".123", ",123", ".12345", ".123456", ".123456789"} {
@@ -60,6 +61,9 @@ func TestParseHeader(t *testing.T) {
 		"1:/x:1 - is no header at all here":                                       "node||1 - is no header at all here||",
 		"1:/x:Tue 2026-03-03 08:15:02 UTC h ssh@0-::1:22.service[4]: text":        "h|sshd|text|certain|",
 		`1:/x:Tue 2026-03-03 08:15:02 UTC h user@1.service/a\x2db.scope[4]: text`: `h|a\x2db|text|certain|`,
+		"1:/x:Mar  3 08:15:02 h auth.info app[4]: text":                           "h|app|text|certain|",
+		"2:192.0.2.1: Mar  3 08:15:02 h app: text":                                "h|app|text|certain|",
+		"1:/x:1 - h app[4]: - - - text":                                           "h|app|text|certain|",
 		"1:/x:Mar 3 08:15:02 h app: text":                                         "h|app|text|certain|",
 		"1:/x:Mar 3 08:15:02 fw %ASA-6-1: text":                                   "fw||%ASA-6-1: text||",
 		"1:/x:2026-03-03T08:15:02Z ERROR: text":                                   "node|ERROR|text||",

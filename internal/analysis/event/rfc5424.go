@@ -32,8 +32,9 @@ func (h *Header) read5424(text string) bool {
 	}
 	// rsyslog keeps the space after the colon when it converts from RFC 3164.
 	log = strings.TrimPrefix(strings.TrimPrefix(log, "\ufeff"), " ")
+	program, _, _ := strings.Cut(strings.TrimSuffix(words[2], ":"), "[") // some relays pass on a whole tag, "sshd[41]:"
 	*h = Header{
-		Stamp: words[0], Host: words[1], Program: words[2], HasProgram: words[2] != "", Log: log, IsCertain: true,
+		Stamp: words[0], Host: words[1], Program: program, HasProgram: program != "", Log: log, IsCertain: true,
 		messageID: words[4], structuredData: strings.TrimPrefix(data, "-"),
 	}
 	return true

@@ -26,14 +26,18 @@ type scanner struct {
 
 func (s *scanner) rest() string { return s.text[s.at:] }
 
-// accept advances if the text continues with pattern, in which '#' is any digit.
+// accept advances if the text continues with pattern, in which '#' is any digit and '@'
+// any capital letter.
 func (s *scanner) accept(pattern string) bool {
 	rest := s.rest()
 	if len(rest) < len(pattern) {
 		return false
 	}
 	for i := range len(pattern) {
-		if c := pattern[i]; c == '#' && !isDigit(rest[i]) || c != '#' && c != rest[i] {
+		c := rest[i]
+		switch want := pattern[i]; {
+		case want == '#' && isDigit(c), want == '@' && 'A' <= c && c <= 'Z':
+		case want == '#', want == '@', want != c:
 			return false
 		}
 	}
@@ -65,11 +69,12 @@ func (s *scanner) priority() bool {
 func (s *scanner) stamp() stampKind {
 	kind, ok := syslogStamp, false
 	switch n := digitsLength(s.rest()); {
-	case n != 0 && n != len("2026") && n != len("1772525702"):
-	case s.accept("####-##-##T"): // 2026-03-03T08:15:02.123+01:00
-		ok = s.zonedTime()
+	case n != 0 && n != len("2026") && n != len("1772525702"): // 3月 03 08:15:02
+		ok = s.digits() && (s.accept("月 ") || s.accept("월 ")) && s.dayAndTime()
+	case s.accept("####-##-##T"), s.accept("####-##-##t"): // 2026-03-03T08:15:02.123+01:00
+		ok = s.timeAndWords()
 	case s.accept("####-##-## "):
-		kind, ok = commonStamp, s.zonedTime()
+		kind, ok = commonStamp, s.timeAndWords()
 	case s.accept("##########."): // 1772525702.123456
 		kind, ok = commonStamp, s.digits()
 	case s.accept("["): // [   12.345678], and [   12.345678 <    0.000123 >]
@@ -119,10 +124,19 @@ func (s *scanner) dayAndTime() bool {
 		return false
 	}
 	s.accept("#### ")
+	return s.timeAndWords()
+}
+
+// stampWords are the zones and years that may follow a time as separate words. Other names
+// of zones could be hosts, unless a year follows.
+var stampWords = []string{" UTC ", " GMT ", " +#### ", " -#### ", " +##:## ", " -##:## ", " @@T 20## ", " @@@T 20## ", " 20## "}
+
+// timeAndWords is like zonedTime, but also takes stampWords.
+func (s *scanner) timeAndWords() bool {
 	if !s.zonedTime() {
 		return false
 	}
-	for _, word := range [...]string{" UTC ", " GMT ", " 20## "} {
+	for _, word := range stampWords {
 		if s.accept(word) {
 			s.at--
 		}
@@ -146,7 +160,7 @@ func (s *scanner) zonedTime() bool {
 	if !s.time() {
 		return false
 	}
-	if !s.accept("Z") && (s.accept("+##") || s.accept("-##")) && !s.accept(":##") {
+	if !s.accept("Z") && !s.accept("z") && (s.accept("+##") || s.accept("-##")) && !s.accept(":##") {
 		s.accept("##")
 	}
 	return true
