@@ -48,7 +48,7 @@ type follower struct {
 	s          *sender
 	now        time.Time // when the round began
 	isStarting bool      // no round has ended yet
-	hasRun     bool      // an earlier release or Wazuh has run in the home, and has left no positions
+	hasRun     bool      // the home has alerts but no positions: Wazuh or an older release has run in it
 	isDirty    bool      // the positions differ from the saved ones
 	obstacles  []obstacle
 	dirs       map[string]directory // see readDir
@@ -134,8 +134,9 @@ func (f *follower) drain(t *tail, info fs.FileInfo) (more bool, err error) {
 	if err := f.reopen(t); err != nil {
 		return false, err
 	}
+	// The checksum can miss a truncation: at offset 0, or if each generation has the same header.
 	if (t.isBacklog || t.at.Offset == 0) && !t.Rotated && t.at.isIn(t.file) {
-		f.adoptMissed(t, "") // a position at the very start doesn't show a truncation
+		f.adoptMissed(t, "")
 	}
 	if limit := t.section.MaxSize; t.isBacklog && limit > 0 && info.Size()-t.at.Offset > limit && t.at.isIn(t.file) {
 		f.c.note(t.out, overSize, slog.Int64("bytes", info.Size()-limit-t.at.Offset))

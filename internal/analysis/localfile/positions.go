@@ -26,7 +26,7 @@ const (
 type positions struct {
 	Version int       `json:"version"`
 	Scanned time.Time `json:"scanned"` // when the locations were last expanded
-	// Hidden has a key for each location that has been scanned; see noteHidden.
+	// Hidden maps each scanned location to its unreadable paths; see noteHidden.
 	Hidden map[string][]string `json:"locations"`
 	Files  []*tail             `json:"files"` // the generations of one path are in the order of their age
 }

@@ -67,13 +67,13 @@ func (f *follower) relocate(t *tail, isTruncated bool) fs.FileInfo {
 	old := *t
 	files := f.neighbours(t)
 	at := -1
-	for _, wants := range []func(found) bool{
+	for _, wants := range []func(found) bool{ // renamed, copied, or restored from a backup
 		func(file found) bool { return !isTruncated && idOf(file.info).Inode == t.ID.Inode },
 		func(file found) bool { return t.at.hasSum() && file.name != t.Name },
 		func(file found) bool { return t.at.hasSum() && file.name == t.Name && !isTruncated },
 	} {
-		if at < 0 {
-			at = slices.IndexFunc(files, func(file found) bool { return wants(file) && f.has(file, t) })
+		if at = slices.IndexFunc(files, func(file found) bool { return wants(file) && f.has(file, t) }); at >= 0 {
+			break
 		}
 	}
 	var info fs.FileInfo

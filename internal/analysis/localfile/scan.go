@@ -158,8 +158,8 @@ func (f *follower) scan(sections []*section) {
 	}
 }
 
-// noteHidden remembers the paths that a section has never been able to look into. Files that
-// turn up there once it can aren't new.
+// noteHidden records the paths that have been unreadable since the section's first scan. When
+// one becomes readable, adopt treats its files as existing ones, not as new ones.
 func (f *follower) noteHidden(s *section, obstacles []obstacle) {
 	before, isKnown := f.Hidden[s.Location]
 	hidden := []string{}
@@ -218,7 +218,7 @@ func (f *follower) assign(t *tail, s *section, path string) {
 	t.section, t.Location, t.Path, t.out = s, s.Location, path, f.c.outlet(path)
 }
 
-// realName returns the name that a path has without links, beside which its rotated files are.
+// realName resolves the symbolic links in a path. Rotated files are next to the link's target.
 func realName(path string) string {
 	if name, err := filepath.EvalSymlinks(path); err == nil {
 		return name

@@ -72,7 +72,7 @@ type tail struct {
 	size    int64     // of the file when it was last read to its end; -1 if it must be read
 	active  time.Time // when the file last changed, by the node's clock
 	readAt  time.Time // when the file was last read
-	copy    found     // a copy that is being made of the file, if the location names that too
+	copy    found     // logrotate's copy of the file, if a wildcard has matched it; see isCopy
 
 	isBacklog bool // the unread part is from before the node's start
 	isPacked  bool // file is an unpacked copy of a compressed file

@@ -49,7 +49,7 @@ const (
 	freeSteps = 2_000 // steps before a search starts memoising
 
 	// A search gives up after baseSteps plus an allowance for long texts (see
-	// matcher.limit), but at the latest after maxSteps, which take about a second.
+	// matcher.limit), but at the latest after maxSteps, which take a few seconds.
 	baseSteps = 10_000_000
 	maxSteps  = 100_000_000
 

@@ -18,7 +18,7 @@ type LocalFiles struct {
 	Unusable []Problem // why sections were left out
 }
 
-// The log formats that need more than one event for each line of a file.
+// The values of <log_format> with a reader of their own. With the others, each line is an event.
 const (
 	FormatJSON        = "json"
 	FormatAudit       = "audit"
