@@ -84,7 +84,7 @@ func (f *follower) round(now time.Time) (more bool) {
 	f.now, f.obstacles, f.dirs = now, nil, map[string]directory{}
 	behind := map[string]bool{}                           // paths whose older file must be finished first
 	for i := 0; i < len(f.Files) && f.s.err == nil; i++ { // poll may append files
-		if t := f.Files[i]; t.section != nil && !behind[t.Path] && f.poll(t) {
+		if t := f.Files[i]; t.section != nil && f.poll(t, behind[t.Path]) {
 			behind[t.Path] = true
 		}
 	}
@@ -100,13 +100,14 @@ func (f *follower) round(now time.Time) (more bool) {
 	return more
 }
 
-// poll reads the new lines of one file, and reports whether there are more.
-func (f *follower) poll(t *tail) (more bool) {
+// poll reads the new lines of one file, and reports whether there are more. If mustWait is
+// set, it only follows the file's rotation, so that scan sees no outdated inode.
+func (f *follower) poll(t *tail, mustWait bool) (more bool) {
 	saved := t.Saved
 	defer func() { f.isDirty = f.isDirty || t.Saved != saved }()
 	info, err := f.stat(t)
 	if err == nil && !t.isDone && (info.Size() != t.size || !info.ModTime().Equal(t.Modified)) {
-		more, err = f.drain(t, info)
+		more, err = f.drain(t, info, mustWait)
 	}
 	switch {
 	case errors.Is(err, errTruncated):
@@ -130,13 +131,19 @@ func (f *follower) poll(t *tail) (more bool) {
 }
 
 // drain reads a file that has changed.
-func (f *follower) drain(t *tail, info fs.FileInfo) (more bool, err error) {
+func (f *follower) drain(t *tail, info fs.FileInfo, mustWait bool) (more bool, err error) {
 	if err := f.reopen(t); err != nil {
 		return false, err
 	}
 	// The checksum can miss a truncation: at offset 0, or if each generation has the same header.
 	if (t.isBacklog || t.at.Offset == 0) && !t.Rotated && t.at.isIn(t.file) {
 		f.adoptMissed(t, "")
+	}
+	if mustWait {
+		if !t.at.isIn(t.file) {
+			return false, errTruncated
+		}
+		return true, nil
 	}
 	if limit := t.section.MaxSize; t.isBacklog && limit > 0 && info.Size()-t.at.Offset > limit && t.at.isIn(t.file) {
 		f.c.note(t.out, overSize, slog.Int64("bytes", info.Size()-limit-t.at.Offset))

@@ -157,6 +157,48 @@ func TestRotation_NumberInTheMiddle(t *testing.T) {
 	r.expectLines("two", "three", "four")
 }
 
+// Compression frees a file's inode, and the next new file often gets it.
+func TestRotation_InodeReusedWhileDown(t *testing.T) {
+	for _, owner := range []string{"a.log", "b.log"} {
+		r := newRig(t, fileSection("syslog", "a.log"), fileSection("syslog", "b.log"))
+		r.write("a.log", "old a\n")
+		r.write("b.log", "old b\n")
+		r.start()
+		r.rename("a.log", "a.log.3")
+		r.write("a.log", "one\n")
+		r.expectLines("one")
+		r.stop()
+		r.write("a.log", "two\n")
+		r.rename("a.log", "a.log.2")
+		r.write("a.log.1", "three\n")
+		r.write("a.log", "four\n")
+		r.start()
+		files := r.c.files.Files // a.log.3, b.log, a.log
+		files[1], files[2] = files[2], files[1]
+		info, err := os.Stat(r.path("a.log.1"))
+		r.must(err)
+		stale := files[slices.IndexFunc(files, func(t *tail) bool { return t.Path == r.path(owner) })]
+		if stale.ID = idOf(info); stale.Rotated {
+			stale.Name = r.path("a.log.1")
+		}
+		r.expectLines("two", "three", "four")
+	}
+}
+
+func TestRotation_UnreadGenerationIsCompressed(t *testing.T) {
+	r := following(t, "a.log")
+	r.write("a.log.1", "unread\n")
+	r.c.files.adoptMissed(r.c.files.Files[0], "")
+	modified := r.c.files.Files[1].Modified
+	r.c.files.Files[0].Seen = time.Now().Add(time.Hour)
+	r.c.files.checkpoint()
+	r.kill()
+	r.compress("a.log.1")
+	r.must(os.Chtimes(r.path("a.log.1.gz"), time.Time{}, modified))
+	r.start()
+	r.expectLines("unread")
+}
+
 func TestReadDir_CachesUntilAChange(t *testing.T) {
 	r := following(t, "a.log")
 	r.write("many/a", "")

@@ -38,7 +38,7 @@ func (f *follower) stat(t *tail) (fs.FileInfo, error) {
 
 // truncated moves a tail to the copy of its file, and reads the file from its start.
 func (f *follower) truncated(t *tail) {
-	name, wasRotated := t.Name, t.Rotated
+	name, wasRotated, began := t.Name, t.Rotated, time.Now()
 	f.close(t)
 	// Lines that arrive between the copy and the truncation take t past the end of the copy.
 	// Then relocate doesn't recognise the copy, but nothing in it is unread.
@@ -56,7 +56,7 @@ func (f *follower) truncated(t *tail) {
 	if info, err := os.Stat(name); err == nil && !wasRotated {
 		f.s.announce("File size reduced (inode remained)", t.Path)
 		if fresh := f.add(t.section, t.Path, found{name, info}); fresh != nil {
-			fresh.Seen = time.Now().Add(clockTick) // relocate has dealt with all copies so far
+			fresh.Seen = began.Add(clockTick) // relocate has dealt with the earlier copies
 		}
 	}
 }
@@ -67,7 +67,10 @@ func (f *follower) relocate(t *tail, isTruncated bool) fs.FileInfo {
 	old := *t
 	files := f.neighbours(t)
 	at := -1
-	for _, wants := range []func(found) bool{ // renamed, copied, or restored from a backup
+	for _, wants := range []func(found) bool{ // compressed before its first read, renamed, copied, or restored from a backup
+		func(file found) bool {
+			return t.Rotated && t.at.Offset == 0 && isCompressed(file.name) && file.info.ModTime().Equal(t.Modified)
+		},
 		func(file found) bool { return !isTruncated && idOf(file.info).Inode == t.ID.Inode },
 		func(file found) bool { return t.at.hasSum() && file.name != t.Name },
 		func(file found) bool { return t.at.hasSum() && file.name == t.Name && !isTruncated },
@@ -208,8 +211,12 @@ func (f *follower) adoptMissed(t *tail, rotatedTo string) {
 			continue
 		}
 		isKnown := slices.ContainsFunc(f.Files, func(other *tail) bool {
-			return other.ID == idOf(file.info) && (!other.isDone || other.Name == file.name) ||
-				other.Path == t.Path && other.at.hasSum() && f.has(file, other)
+			// An inode alone proves nothing: a new file may have got that of a deleted one.
+			hasInode := other.ID == idOf(file.info) && (!other.isDone || other.Name == file.name)
+			if other.at.hasSum() {
+				return (hasInode || other.Path == t.Path) && f.has(file, other)
+			}
+			return hasInode && (other.Path == t.Path || other.Name == file.name)
 		})
 		if isKnown {
 			continue

@@ -153,7 +153,7 @@ var errTruncated = errors.New("the file was truncated")
 func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
 	// One system call gets both the bytes to check and the new ones, so that no truncation
 	// can come between the two.
-	start := t.at.Offset
+	start, now := t.at.Offset, time.Now()
 	before := int(min(start, sumBytes))
 	n, err := t.file.ReadAt(buffer[:before+readBytes], start-int64(before))
 	switch {
@@ -164,7 +164,7 @@ func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
 	case t.form == nil || start == 0:
 		t.form = detectForm(t.file)
 	}
-	if t.readAt = time.Now(); t.form.isBinary && t.section.IgnoreBinaries {
+	if t.readAt = now; t.form.isBinary && t.section.IgnoreBinaries {
 		s.c.note(t.out, isBinary)
 		return false, nil
 	}
