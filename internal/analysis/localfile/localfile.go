@@ -7,6 +7,7 @@
 package localfile
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"os"
@@ -79,7 +80,9 @@ func New(o Options) *Collector {
 			o.Log.Warn("A <localfile> is ignored; correct ossec.conf and restart the node.", "error", err)
 			continue
 		}
-		c.sections = append(c.sections, s)
+		if c.sections = append(c.sections, s); s.IsCommand() {
+			c.outlet(s.Location).title = s.Title()
+		}
 	}
 	if len(unusable) > 0 {
 		o.Health.Raise("localfile-unusable", status.Warning, "A log of this machine isn't read: "+unusable[0], "Correct ossec.conf and restart the node.")
@@ -116,7 +119,7 @@ func (c *Collector) Run(ctx context.Context) error {
 		if _, absence := s.look(); absence != "" {
 			c.o.Log.Warn(absence, "setting", s.Setting)
 		} else {
-			c.o.Log.Info("Reading a log of this machine.", "location", s.Location, "format", s.Format)
+			c.o.Log.Info("Reading a log of this machine.", "location", s.Title(), "format", s.Format)
 		}
 		if s.IsCommand() {
 			start(s.repeat)
@@ -151,7 +154,7 @@ func (c *Collector) note(o *outlet, f flaw, attrs ...slog.Attr) {
 	if f.isLoss {
 		o.drops.Add(1)
 	}
-	c.warnings.Log(c.o.Log, slog.LevelWarn, f.text+" Source: '"+logging.Quote(o.location)+"'.", attrs...)
+	c.warnings.Log(c.o.Log, slog.LevelWarn, f.text+" Source: '"+logging.Quote(cmp.Or(o.title, o.location))+"'.", attrs...)
 }
 
 // inHome returns a path of ossec.conf as an absolute one.

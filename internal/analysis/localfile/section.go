@@ -31,7 +31,7 @@ func newSection(f *config.LocalFile, home string) (*section, error) {
 		l, _ := match.ParseLanguage(language)
 		p, err := match.Compile(l, text)
 		if err != nil {
-			failure = fmt.Errorf("<%s> %.64q for %.64q: %w", option, text, f.Location, err)
+			failure = fmt.Errorf("<%s> %.64q for %.64q: %w", option, text, f.Title(), err)
 		}
 		return p
 	}
@@ -67,6 +67,7 @@ func mayMatch(p *match.Pattern, text string) bool {
 // outlet is one location of events: a file's path, a command, or the journal.
 type outlet struct {
 	location string
+	title    string // replaces location in the log, if set
 	prefix   string // what its messages begin with
 
 	events, bytes, drops atomic.Int64

@@ -74,6 +74,23 @@ type LogPattern struct {
 	Type string `json:"type"` // "pcre2", "osregex" or "osmatch"
 }
 
+// Title names the section in the log. It omits a command's arguments, which may hold a password.
+func (f *LocalFile) Title() string {
+	if f.IsCommand() && f.Location == f.Command {
+		return withoutArguments(f.Command)
+	}
+	return f.Location
+}
+
+// withoutArguments returns a command's first word, up to any "=".
+func withoutArguments(command string) string {
+	command = strings.TrimSpace(command)
+	if end := strings.IndexAny(command, " \t\n="); end >= 0 {
+		return command[:end] + " ..."
+	}
+	return command
+}
+
 // IsCommand reports whether the section reads the output of a command.
 func (f *LocalFile) IsCommand() bool {
 	return f.Format == FormatCommand || f.Format == FormatFullCommand

@@ -78,3 +78,12 @@ func TestLocalFile_CommandComesOnlyFromItsOption(t *testing.T) {
 		t.Errorf("got %+v", got.List)
 	}
 }
+
+func TestLocalFile_TitleOmitsArguments(t *testing.T) {
+	for command, want := range map[string]string{"uptime": "uptime", "mysql -phunter2": "mysql ...", "TOKEN=hunter2 report": "TOKEN ..."} {
+		f := LocalFile{Format: FormatFullCommand, Command: command, Location: command}
+		if got := f.Title(); got != want {
+			t.Errorf("%q is logged as %q, want %q", command, got, want)
+		}
+	}
+}

@@ -47,6 +47,9 @@ func (d *daemonReader) list(path string, e *ossecxml.Element) {
 			continue
 		}
 		value := strconv.Quote(strings.TrimSpace(option.Text))
+		if e.Name == "localfile" && option.Name == "command" {
+			value = strconv.Quote(withoutArguments(option.Text))
+		}
 		for _, a := range option.Attrs {
 			value += fmt.Sprintf(" %s=%q", printable(a.Name), a.Value)
 		}
