@@ -3,7 +3,6 @@ package localfile
 import (
 	"encoding/base64"
 	"net"
-	"slices"
 	"strings"
 	"time"
 
@@ -83,23 +82,35 @@ func formatJSON(line string, labels []config.Label) (text string, ok bool) {
 	if !isObject(line) {
 		return line, false
 	}
-	var compact []byte
-	start, inString := 0, false
-	for i := 0; i < len(line); i++ {
-		switch c := line[i]; {
-		case c == '"':
-			inString = !inString
-		case c == '\\':
-			i++
-		case c <= ' ' && !inString:
-			compact, start = append(slices.Grow(compact, len(line)-start), line[start:i]...), i+1
-		}
-	}
-	text = string(compact) + line[start:]
+	text = compact(line)
 	for _, label := range labels {
 		text = addLabel(text, strings.Split(label.Key, "."), label.Value)
 	}
 	return text, true
+}
+
+// compact removes the white space between the tokens of valid JSON.
+func compact(text string) string {
+	var b strings.Builder
+	start := 0
+	for i := 0; i < len(text); i++ {
+		if text[i] == '"' {
+			for i++; i < len(text) && text[i] != '"'; i++ {
+				if text[i] == '\\' {
+					i++
+				}
+			}
+		} else if text[i] <= ' ' {
+			b.Grow(len(text) - start) // allocates only the first time
+			b.WriteString(text[start:i])
+			start = i + 1
+		}
+	}
+	if start == 0 {
+		return text
+	}
+	b.WriteString(text[start:])
+	return b.String()
 }
 
 func isObject(line string) bool {
