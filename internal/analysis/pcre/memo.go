@@ -107,7 +107,7 @@ func (m *matcher) allocate(s *bitset) {
 }
 
 // recall looks up a state. If it is known to succeed, recall sets the slots as before and
-// returns the end of the match. Otherwise end is -1, and ok says whether to explore it.
+// returns the end of the match. Otherwise end is -1, and ok is true if the state must be explored.
 func (m *matcher) recall(in *instruction, pc int32, pos int) (end int, ok bool) {
 	if m.steps++; m.failed(pc).has(m.index(pc, pos)) {
 		return -1, false

@@ -122,8 +122,8 @@ func Quoted(conf string, others ...string) func(message string) string {
 	return func(message string) string { return XML(known.Replace(message)) }
 }
 
-// JSON masks the credentials in a JSON text: all strings below a member with the name of a
-// secret option, and in other strings those that XML finds. It keeps all other bytes.
+// JSON masks the credentials in a JSON text. It masks every string below a member that is
+// named like a secret option, passes other strings through [XML], and keeps all other bytes.
 func JSON(data []byte) []byte {
 	masked := make([]byte, 0, len(data))
 	names := []string{""} // for each open object or array, the member that is being read

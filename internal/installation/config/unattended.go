@@ -86,7 +86,7 @@ type demand struct {
 	module     bool   // no service of a node does this work
 }
 
-// demands records the work that ossec.conf asks for, whoever does it.
+// demands records the work that ossec.conf asks of the node or of a daemon of Wazuh.
 func (d *daemonReader) demands(global *ossecxml.Element, sections map[string][]*ossecxml.Element) {
 	add := func(daemon string, e *ossecxml.Element, module bool) {
 		what := "<" + e.Name + ">"
