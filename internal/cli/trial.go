@@ -25,7 +25,7 @@ func recoverHome(dir string, starts bool) (warnings []config.Problem, err error)
 }
 
 // endTrial restores the previous ossec.conf if the node crashed while it was validating
-// a new one (docs/protocol/node-functions.md#updating-and-validating). It does
+// a new one (docs/internals/node-functions.md#updating-and-validating). It does
 // nothing if a node is running in dir.
 func endTrial(dir string) (warnings []config.Problem, err error) {
 	if !managerapi.Trial(dir) {

@@ -8,7 +8,7 @@ import (
 
 // executor returns the pool of external processes that run the API functions that this
 // node doesn't implement. It returns nil if no program is configured
-// (docs/protocol/executor.md).
+// (docs/internals/executor.md).
 func (n *Node) executor() dapi.Fallback {
 	set := n.cfg.Testudo.Executor
 	if set.Program == "" {

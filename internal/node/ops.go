@@ -14,7 +14,7 @@ func (n *Node) publish() {
 	r := n.metrics
 	n.publishRole()
 	status.Publish(r, "masters", n.failover.Report)
-	status.Publish(r, "local_socket", n.api.server.Stats) // docs/protocol/local-socket.md#connections
+	status.Publish(r, "local_socket", n.api.server.Stats) // docs/internals/local-socket.md#connections
 	status.Publish(r, "enrolment", n.enrolmentStatus)
 	if n.http.server != nil {
 		status.Publish(r, "http", n.http.server.Status)

@@ -31,7 +31,7 @@ func (n *Node) publishRole() {
 		}
 		return nil
 	})
-	status.Publish(r, "requests", func() dapi.Status { return latest().requests.Status() }) // docs/protocol/dapi.md#the-queue
+	status.Publish(r, "requests", func() dapi.Status { return latest().requests.Status() }) // docs/internals/dapi.md#the-queue
 }
 
 type identity struct {
@@ -56,7 +56,7 @@ type WorkerStatus struct {
 	Connected     time.Time  `json:"connected_since"`
 	LastKeepAlive *time.Time `json:"last_keep_alive,omitempty"`
 
-	// The synchronisation of agent data; see docs/protocol/agent-sync.md#status.
+	// The synchronisation of agent data; see docs/internals/agent-sync.md#status.
 	AgentInfoFree  *bool      `json:"sync_agent_info_free,omitempty"`
 	LastAgentInfo  *AgentSync `json:"last_sync_agentinfo,omitempty"`
 	LastAgentGroup *AgentSync `json:"last_sync_agentgroup,omitempty"`

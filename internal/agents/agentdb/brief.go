@@ -15,7 +15,7 @@ import (
 // last keep-alive and the status change between two reports. A Testudo worker sends
 // just these values, in a "brief report", with a hash (fingerprint) of the other
 // columns. A Testudo master applies them if its own row has the same fingerprint, and
-// otherwise asks for the full row (docs/protocol/extensions.md).
+// otherwise asks for the full row (docs/internals/extensions.md).
 
 // briefRow is one agent in a brief report.
 type briefRow struct {

@@ -11,7 +11,7 @@ import (
 )
 
 // The values of status_code that this package sets on disconnection
-// (docs/protocol/agentdb-socket.md#agents).
+// (docs/internals/agentdb-socket.md#agents).
 const (
 	codeSilent = 4
 	codeReset  = 5

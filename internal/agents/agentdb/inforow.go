@@ -181,7 +181,7 @@ func bind(st *sqlitedb.Stmt, param int, v *value) {
 }
 
 // fingerprint hashes the row's stable columns and labels. The result is never 0 and is
-// the same on every node (docs/protocol/extensions.md).
+// the same on every node (docs/internals/extensions.md).
 func (r *infoRow) fingerprint() uint64 {
 	var buf [1024]byte
 	b := buf[:0]

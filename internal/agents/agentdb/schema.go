@@ -9,7 +9,7 @@ import (
 )
 
 // The values of db_version in the "metadata" table that a Store works with
-// (docs/protocol/agentdb-schema.md#globaldb).
+// (docs/internals/agentdb-schema.md#globaldb).
 const (
 	BaseSchema   = 6 // Wazuh 4.7.4 to 4.12; Open always upgrades an older file
 	NewestSchema = 7 // since Wazuh 4.13

@@ -14,7 +14,7 @@ import (
 //
 // An update from another node than the agent's current one may be late. It applies only
 // if the agent was seen there after its stored keep-alive, and then moves the agent to
-// that node (docs/protocol/agent-sync.md#stale-reports).
+// that node (docs/internals/agent-sync.md#stale-reports).
 func (s *Store) SetUpdates(ctx context.Context, updates []agentreport.Update) error {
 	for batch := range slices.Chunk(updates, batchSize) {
 		err := s.write(ctx, false, func(t *tx) error {

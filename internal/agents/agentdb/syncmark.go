@@ -7,7 +7,7 @@ import (
 )
 
 // syncMark is a value of sync_status: how much of an agent's row the master lacks
-// (docs/protocol/agentdb-schema.md#pending-marks). Each mark includes the lower ones.
+// (docs/internals/agentdb-schema.md#pending-marks). Each mark includes the lower ones.
 type syncMark uint8
 
 const (

@@ -18,7 +18,7 @@ const AnyAddress = "any"
 var ErrAddress = errors.New("an agent's address is \"any\", an address, or a network with prefix length or netmask")
 
 // Address is the address or network that an agent may connect from, in its three
-// textual forms (docs/protocol/enrolment-messages.md#ids-keys-and-addresses). For
+// textual forms (docs/internals/enrolment-messages.md#ids-keys-and-addresses). For
 // "any", all three are AnyAddress.
 type Address struct {
 	Asked  string // form used in replies: IPv6 expanded, IPv4 as the agent wrote it

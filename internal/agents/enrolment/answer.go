@@ -26,7 +26,7 @@ type Answer struct {
 }
 
 // HeldKey describes an unconfirmed key that a worker's request would replace
-// (docs/protocol/extensions.md#the-order-of-requests).
+// (docs/internals/extensions.md#the-order-of-requests).
 type HeldKey struct {
 	ID  string
 	Age time.Duration // the key's request is at least this old; sent in whole milliseconds

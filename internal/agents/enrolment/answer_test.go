@@ -13,7 +13,7 @@ import (
 func sprint(v any) string { return fmt.Sprintf("%v %+v %#v", v, v, v) }
 
 // TestAnswer_JSON covers every error code in
-// docs/protocol/enrolment-messages.md#the-enrolment-socket.
+// docs/internals/enrolment-messages.md#the-enrolment-socket.
 func TestAnswer_JSON(t *testing.T) {
 	texts := map[int]string{
 		9001: "Internal error", 9002: "Parsing JSON input", 9003: "No such function", 9004: "No such argument", 9005: "No such name",

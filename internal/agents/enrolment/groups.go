@@ -15,7 +15,7 @@ const (
 )
 
 // CheckGroups validates the group list of a request line and returns its names without
-// duplicates. The error is a *Refusal (docs/protocol/enrolment-messages.md). It doesn't limit the
+// duplicates. The error is a *Refusal (docs/internals/enrolment-messages.md). It doesn't limit the
 // number of names: see SplitGroups.
 func CheckGroups(text string) ([]string, error) {
 	if reason := groupListProblem(text); reason != "" {
@@ -68,7 +68,7 @@ func notIn(letters string) func(rune) bool {
 // does. It drops empty names and returns nil if none is left.
 //
 // It removes duplicates as Wazuh does
-// (docs/protocol/enrolment-messages.md#the-request): only the first 127 names are
+// (docs/internals/enrolment-messages.md#the-request): only the first 127 names are
 // compared individually, and everything after them is compared as if it were a single
 // name. The result may therefore be longer than agent.MaxGroups, and may contain
 // duplicates from the 128th name on.

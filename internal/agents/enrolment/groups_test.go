@@ -12,7 +12,7 @@ import (
 )
 
 // TestCheckGroups_Refused covers every group error in
-// docs/protocol/enrolment-messages.md#the-reply, and the order of the checks.
+// docs/internals/enrolment-messages.md#the-reply, and the order of the checks.
 func TestCheckGroups_Refused(t *testing.T) {
 	long := strings.Repeat("g", 256)
 	shown := long[:255] + "... "

@@ -49,7 +49,7 @@ func tagged(random, request string) agent.Secret {
 }
 
 // KeyHash returns the hash with which an agent identifies its current key: 40
-// lower-case hexadecimal digits (docs/protocol/enrolment-messages.md#the-request). id
+// lower-case hexadecimal digits (docs/internals/enrolment-messages.md#the-request). id
 // must be spelt as in client.keys.
 func KeyHash(id, name string, key agent.Secret) string {
 	sum := sha1.Sum([]byte(id + name + key.Reveal())) //nolint:gosec // the protocol requires SHA-1

@@ -22,7 +22,7 @@ type LineOptions struct {
 }
 
 // ParseLine parses an agent's request and validates it in the order given in
-// docs/protocol/enrolment-messages.md#order-of-checks. The error is a *Refusal.
+// docs/internals/enrolment-messages.md#order-of-checks. The error is a *Refusal.
 func ParseLine(line []byte, peer netip.Addr, o LineOptions) (Request, error) {
 	text, _, _ := bytes.Cut(line, []byte{0})
 	l := lineReader{string(text)}

@@ -93,7 +93,7 @@ func TestParseLine_AddressOfThePeer(t *testing.T) {
 }
 
 // TestParseLine_Refused covers the refusals in
-// docs/protocol/enrolment-messages.md#the-reply that a request line alone can cause.
+// docs/internals/enrolment-messages.md#the-reply that a request line alone can cause.
 func TestParseLine_Refused(t *testing.T) {
 	long := strings.Repeat("x", 256)
 	secret := LineOptions{WantPassword: true, Password: agent.NewSecret("secret")}

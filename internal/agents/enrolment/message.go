@@ -8,7 +8,7 @@ import (
 )
 
 // Values of Message.Function: the operations of the local socket
-// (docs/protocol/enrolment-messages.md#the-enrolment-socket). FunctionConfirm is a
+// (docs/internals/enrolment-messages.md#the-enrolment-socket). FunctionConfirm is a
 // Testudo extension.
 const (
 	FunctionAdd     = "add"
@@ -40,7 +40,7 @@ type Arguments struct {
 	Purge   bool
 	Held    bool // Testudo extension: the sender will confirm delivery of the key
 
-	// Testudo extension (docs/protocol/extensions.md#the-order-of-requests).
+	// Testudo extension (docs/internals/extensions.md#the-order-of-requests).
 	Request  string        // the Origin.ID of the agent's request
 	Age      time.Duration // how long ago the sender received that request; sent in whole milliseconds
 	Replaces []string      // ids of held keys that weren't issued to a later request
@@ -96,7 +96,7 @@ func (m Message) JSON() []byte {
 }
 
 // Envelope wraps the message in the object that tells the master's cluster service to
-// deliver it to authd (docs/protocol/enrolment-messages.md#from-a-worker-to-the-master).
+// deliver it to authd (docs/internals/enrolment-messages.md#from-a-worker-to-the-master).
 func (m Message) Envelope() []byte {
 	var b strings.Builder
 	b.WriteString(`{"daemon_name":"authd","message":`)

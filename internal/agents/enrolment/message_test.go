@@ -55,7 +55,7 @@ func TestParseMessage(t *testing.T) {
 }
 
 // TestParseMessage_Refused covers the error codes in
-// docs/protocol/enrolment-messages.md#the-enrolment-socket that a message alone can
+// docs/internals/enrolment-messages.md#the-enrolment-socket that a message alone can
 // cause, in the order of the checks.
 func TestParseMessage_Refused(t *testing.T) {
 	add := func(arguments string) string { return `{"function":"add","arguments":{` + arguments + `}}` }

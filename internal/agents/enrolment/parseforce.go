@@ -8,7 +8,7 @@ import (
 )
 
 // readForce parses the replacement rules in a message
-// (docs/protocol/enrolment-messages.md#the-enrolment-socket). All members are required.
+// (docs/internals/enrolment-messages.md#the-enrolment-socket). All members are required.
 // A flag is set if its value is true or a non-zero number.
 func readForce(raw json.RawMessage) (f Force, ok bool) {
 	o, _ := readObject(raw)

@@ -12,7 +12,7 @@ import (
 
 // ParseMessage parses a message of the local socket and ignores text after the JSON
 // value. The error is a *Refusal with the code of the first check that fails
-// (docs/protocol/enrolment-messages.md#the-enrolment-socket). Values that would corrupt
+// (docs/internals/enrolment-messages.md#the-enrolment-socket). Values that would corrupt
 // client.keys are refused too. The address is left for the caller to validate, because
 // Wazuh checks the groups and the id before it.
 func ParseMessage(data []byte) (Message, error) {

@@ -13,7 +13,7 @@ const (
 	ErrorPrefix = "ERROR: "
 
 	// TextUnable follows each refusal
-	// (docs/protocol/enrolment-messages.md#the-reply).
+	// (docs/internals/enrolment-messages.md#the-reply).
 	TextUnable = ErrorPrefix + unable
 	unable     = "Unable to add agent"
 
@@ -31,7 +31,7 @@ const (
 	maxShownGroup = 255
 )
 
-// Error codes of the local socket (docs/protocol/enrolment-messages.md#the-enrolment-socket).
+// Error codes of the local socket (docs/internals/enrolment-messages.md#the-enrolment-socket).
 const (
 	CodeInternal    = 9001
 	CodeJSON        = 9002
@@ -119,7 +119,7 @@ func SplitRefusal(message string) []string {
 func Refused(code int) *Refusal { return &Refusal{Text: codeTexts[code], Code: code} }
 
 // The functions below build the refusals that the enrolment port sends after the
-// request line has been parsed (docs/protocol/enrolment-messages.md#the-reply).
+// request line has been parsed (docs/internals/enrolment-messages.md#the-reply).
 
 // InvalidName refuses a name that is malformed or equals the node's host name.
 func InvalidName(name string) *Refusal { return refusal("Invalid agent name: ", name) }

@@ -18,14 +18,14 @@ var ErrAccepted = errors.New("the manager's reply holds no valid id, name, addre
 const maxIDDigits = 8
 
 // Accepted returns the reply that gives an agent its key
-// (docs/protocol/enrolment-messages.md#the-reply), without a newline. Pass the address
+// (docs/internals/enrolment-messages.md#the-reply), without a newline. Pass the address
 // as it is written in the field [Address.Asked].
 func Accepted(id, name, address string, key agent.Secret) []byte {
 	return fmt.Appendf(nil, "%s%s %s %s %s'", AcceptedPrefix, id, name, address, key.Reveal())
 }
 
 // ParseAccepted parses the reply that gives an agent its key, in the same way as agents
-// do (docs/protocol/enrolment-messages.md#what-agents-do). It ignores text after the
+// do (docs/internals/enrolment-messages.md#what-agents-do). It ignores text after the
 // closing quote. The error is ErrAccepted.
 func ParseAccepted(text []byte) (agent.Key, error) {
 	rest, ok := strings.CutPrefix(string(text), AcceptedPrefix)

@@ -45,7 +45,7 @@ func TestParseAccepted_Refused(t *testing.T) {
 }
 
 // TestRefusals checks the exact text of the refusals in
-// docs/protocol/enrolment-messages.md#the-reply that don't come from parsing the
+// docs/internals/enrolment-messages.md#the-reply that don't come from parsing the
 // request line.
 func TestRefusals(t *testing.T) {
 	for want, r := range map[string]*Refusal{

@@ -10,7 +10,7 @@ import (
 
 const (
 	// MaxLine is the maximum number of bytes that a node reads of a request
-	// (docs/protocol/enrolment-messages.md#the-request).
+	// (docs/internals/enrolment-messages.md#the-request).
 	MaxLine = 65536 + 4096
 
 	minName    = 2
@@ -35,7 +35,7 @@ type Request struct {
 const AddressOfPeer = "src"
 
 // Line encodes the request as an agent sends it
-// (docs/protocol/enrolment-messages.md#the-request), including the newline. An empty
+// (docs/internals/enrolment-messages.md#the-request), including the newline. An empty
 // password is omitted. Line doesn't validate the values: see Check.
 func (r Request) Line(password agent.Secret) []byte {
 	var b strings.Builder

@@ -233,7 +233,7 @@ func (s *Server) register(ctx context.Context, c *conn, r enrolment.Request) (Re
 }
 
 // refuse sends a refusal: the reason, then a fixed text
-// (docs/protocol/enrolment-messages.md#the-reply).
+// (docs/internals/enrolment-messages.md#the-reply).
 func (s *Server) refuse(c *conn, secured *tls.Conn, name string, err error) (result string) {
 	refusal, isRefusal := errors.AsType[*enrolment.Refusal](err)
 	if !isRefusal {

@@ -1,5 +1,5 @@
 // Package enrolport implements the server and the client of the TLS port at which
-// agents request a key (docs/protocol/enrolment-messages.md).
+// agents request a key (docs/internals/enrolment-messages.md).
 //
 // The server reads one request per connection, lets a Registrar decide, and sends the
 // answer. It then reports to the Registrar whether the key reached the agent. Clients

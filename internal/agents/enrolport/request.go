@@ -96,7 +96,7 @@ const (
 
 // extentOf returns how much of a request has arrived. Agents end a request with a
 // newline, but the protocol doesn't require one
-// (docs/protocol/enrolment-messages.md#the-request). The result doesn't depend on
+// (docs/internals/enrolment-messages.md#the-request). The result doesn't depend on
 // whether the password is correct.
 func extentOf(line []byte) extent {
 	if bytes.HasSuffix(line, []byte("\n")) {

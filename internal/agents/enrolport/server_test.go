@@ -23,7 +23,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// This test covers every answer that an agent can get (docs/protocol/enrolment-messages.md).
+// This test covers every answer that an agent can get (docs/internals/enrolment-messages.md).
 func TestServer_Answers(t *testing.T) {
 	tests := []struct {
 		line   string

@@ -34,7 +34,7 @@ func (m *member) size() (n int64) {
 	return n
 }
 
-// plan lists the contents of a merged.mg (docs/protocol/agent-messages.md#mergedmg).
+// plan lists the contents of a merged.mg (docs/internals/agent-messages.md#mergedmg).
 type plan struct {
 	title   string // name of the group, or the hash that names a combination of groups
 	members []member

@@ -20,7 +20,7 @@ const (
 	confText = "<agent_config>\n</agent_config>\n"
 )
 
-// TestMerge_Examples checks the examples in docs/protocol/agent-messages.md#mergedmg.
+// TestMerge_Examples checks the examples in docs/internals/agent-messages.md#mergedmg.
 func TestMerge_Examples(t *testing.T) {
 	w := newFixture(t)
 	w.put("etc/shared/ar.conf", arText)

@@ -12,7 +12,7 @@ import (
 )
 
 // Removal is the outcome of Remove for one agent, worded as in the wdb socket's reply
-// (docs/protocol/agentdb-socket.md#other-actors).
+// (docs/internals/agentdb-socket.md#other-actors).
 type Removal string
 
 // The outcomes of a removal.

@@ -1,5 +1,5 @@
 // Package keystore manages the agents' keys in etc/client.keys and their enrolment
-// times in queue/agents-timestamp (docs/protocol/client-keys.md).
+// times in queue/agents-timestamp (docs/internals/client-keys.md).
 //
 // A Store is the master's copy. Its changes are on disk when they are acknowledged, and
 // concurrent changes share one write. A Local is a worker's copy, to which a new key

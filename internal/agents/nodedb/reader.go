@@ -138,7 +138,7 @@ func isUnknownCommand(err error) bool {
 }
 
 // extensionBackend queries a Testudo node with its extension commands
-// (docs/protocol/extensions.md).
+// (docs/internals/extensions.md).
 type extensionBackend struct{ conn *wdb.Conn }
 
 // listRequest is the argument of list-agents.

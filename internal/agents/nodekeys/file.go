@@ -99,7 +99,7 @@ func (k *fileKeys) close() error {
 }
 
 // add registers an agent as a node does
-// (docs/protocol/enrolment-messages.md#order-of-checks), except that it ignores the
+// (docs/internals/enrolment-messages.md#order-of-checks), except that it ignores the
 // configured replacement rules. Conflicting agents are always replaced if a.Replace is
 // set, and never otherwise.
 func (k *fileKeys) add(ctx context.Context, a Addition) (agent.Key, error) {

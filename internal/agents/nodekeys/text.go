@@ -17,7 +17,7 @@ import (
 var ErrText = errors.New("neither \"ID NAME ADDRESS KEY\" nor the base64 of it")
 
 // Text returns a key in the form that an operator pastes into an agent: the base64 of
-// "ID NAME ADDRESS KEY" (docs/protocol/enrolment-messages.md#ids-keys-and-addresses).
+// "ID NAME ADDRESS KEY" (docs/internals/enrolment-messages.md#ids-keys-and-addresses).
 func Text(k agent.Key) string {
 	return base64.StdEncoding.EncodeToString([]byte(k.Line()))
 }

@@ -53,7 +53,7 @@ func (r *Reconciler) forgetSelf() {
 // machine holds the fields of uname(2).
 type machine struct{ system, node, release, version, arch string }
 
-// uname formats m as agents report it (docs/protocol/agent-messages.md#keep-alives).
+// uname formats m as agents report it (docs/internals/agent-messages.md#keep-alives).
 func (m machine) uname() string {
 	if m.system == "" {
 		return ""

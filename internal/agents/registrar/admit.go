@@ -74,7 +74,7 @@ func lockOfID(id string) string           { return "id " + id }
 
 // checksAddress reports whether the address must be checked for duplicates, which
 // applies to every valid address but "any". An address with a prefix length is never
-// found to be a duplicate (docs/protocol/enrolment-messages.md#order-of-checks).
+// found to be a duplicate (docs/internals/enrolment-messages.md#order-of-checks).
 func (w *candidate) checksAddress() bool {
 	return !w.badAddress && w.address.Asked != enrolment.AnyAddress
 }
@@ -184,7 +184,7 @@ func (m *Master) placeLocked(ctx context.Context, w candidate, patient bool) (en
 }
 
 // examine checks the candidate against existing agents in Wazuh's order
-// (docs/protocol/enrolment-messages.md) and returns the agents to replace. A non-nil
+// (docs/internals/enrolment-messages.md) and returns the agents to replace. A non-nil
 // wait is a conflicting registration that isn't confirmed yet; the caller must then
 // call waitSettled, followed by removeWaiter.
 func (m *Master) examine(ctx context.Context, w candidate, patient bool) (replace []keystore.Entry, wait *hold, d *denial) {
@@ -329,7 +329,7 @@ func (m *Master) add(ctx context.Context, w candidate, replace []keystore.Entry)
 }
 
 // checkGroups denies a list that is too long or names a group without a directory
-// (docs/protocol/enrolment-messages.md#order-of-checks).
+// (docs/internals/enrolment-messages.md#order-of-checks).
 func (m *Master) checkGroups(groups []string) *denial {
 	if len(groups) > agent.MaxGroups {
 		return tooManyGroups()

@@ -18,14 +18,14 @@ import (
 const fromSocket = "local socket"
 
 // Answer returns the reply to a message on the local socket
-// (docs/protocol/enrolment-messages.md#the-enrolment-socket). The reply may contain a
+// (docs/internals/enrolment-messages.md#the-enrolment-socket). The reply may contain a
 // key.
 func (m *Master) Answer(ctx context.Context, message []byte) []byte {
 	return m.answer(ctx, message, fromSocket)
 }
 
 // AnswerWorker returns the reply to a message from a worker
-// (docs/protocol/enrolment-messages.md#from-a-worker-to-the-master).
+// (docs/internals/enrolment-messages.md#from-a-worker-to-the-master).
 func (m *Master) AnswerWorker(ctx context.Context, worker string, message []byte) []byte {
 	return m.answer(ctx, message, "worker "+worker)
 }
@@ -160,7 +160,7 @@ func (m *Master) revoke(ctx context.Context, entry keystore.Entry) {
 }
 
 // confirm records that the given agents have received their keys
-// (docs/protocol/extensions.md). list has their ids, separated by commas.
+// (docs/internals/extensions.md). list has their ids, separated by commas.
 func (m *Master) confirm(ctx context.Context, list string) enrolment.Answer {
 	ids := strings.Split(list, ",")
 	switch err := m.recordDelivered(ctx, ids); {

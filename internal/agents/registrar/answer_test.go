@@ -58,7 +58,7 @@ func TestRegister_AgentOnTheMastersMachine(t *testing.T) {
 }
 
 // TestRefusals_AtThePort checks the refusals that agents get from a master and from a
-// worker (docs/protocol/enrolment-messages.md#the-reply). Malformed lines are covered
+// worker (docs/internals/enrolment-messages.md#the-reply). Malformed lines are covered
 // by ParseLine's tests.
 func TestRefusals_AtThePort(t *testing.T) {
 	plain := func(t *testing.T, w *fixture) {
@@ -157,7 +157,7 @@ func TestRefusals_WhenNothingCanBeStored(t *testing.T) {
 }
 
 // An agent's address can have a different form in the reply, in client.keys and in the
-// database (docs/protocol/enrolment-messages.md).
+// database (docs/internals/enrolment-messages.md).
 func TestRegister_Addresses(t *testing.T) {
 	w := newFixture(t)
 	w.cfg.Settings.UseSourceIP = false
@@ -185,7 +185,7 @@ func TestRegister_Addresses(t *testing.T) {
 }
 
 // TestAnswer sends a sequence of messages to the local socket and checks each reply
-// (docs/protocol/enrolment-messages.md#the-enrolment-socket).
+// (docs/internals/enrolment-messages.md#the-enrolment-socket).
 func TestAnswer(t *testing.T) {
 	w := newFixture(t)
 	const (
@@ -403,7 +403,7 @@ func TestRegister_Row(t *testing.T) {
 }
 
 // A worker without a master tries ten times, a second apart
-// (docs/protocol/enrolment-messages.md#from-a-worker-to-the-master).
+// (docs/internals/enrolment-messages.md#from-a-worker-to-the-master).
 func TestWorker_Retries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked := 0

@@ -29,7 +29,7 @@ const (
 )
 
 // Confirmations queues the ids of agents that have received their keys, until a master has
-// recorded that (docs/protocol/extensions.md#held-registrations). It outlives a node's
+// recorded that (docs/internals/extensions.md#held-registrations). It outlives a node's
 // roles: each Master or Worker takes over what the previous one has left. It is safe for
 // concurrent use.
 type Confirmations struct {

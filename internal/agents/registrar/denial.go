@@ -24,7 +24,7 @@ type denial struct {
 
 var errQueueFull = errors.New("too many changes are queued for the agent database")
 
-// The functions below build the denials (docs/protocol/enrolment-messages.md).
+// The functions below build the denials (docs/internals/enrolment-messages.md).
 
 func tooManyGroups() *denial {
 	return &denial{port: enrolment.TooManyGroups(), code: enrolment.CodeGroups, outcome: "groups"}

@@ -1,8 +1,8 @@
 // Package registrar decides which agents get a key
-// (docs/protocol/enrolment-messages.md, docs/enrolment.md). A Master decides from its
+// (docs/internals/enrolment-messages.md, docs/enrolment.md). A Master decides from its
 // keys and its agent database; a Worker asks its master. The package also has the
 // server and a client of the local enrolment socket
-// (docs/protocol/enrolment-messages.md#the-enrolment-socket).
+// (docs/internals/enrolment-messages.md#the-enrolment-socket).
 //
 // A registration is "held" from the moment its key is stored until delivery to the
 // agent is confirmed. If the reply is lost, the agent may enrol again and replace its

@@ -121,7 +121,7 @@ func (m *Master) updateGauges() {
 }
 
 // Register gives an agent a key if the rules allow it
-// (docs/protocol/enrolment-messages.md#order-of-checks). from names the client in the
+// (docs/internals/enrolment-messages.md#order-of-checks). from names the client in the
 // log. A refused request returns a *enrolment.Refusal; other errors mean that ctx has
 // ended or that r.Address is invalid.
 func (m *Master) Register(ctx context.Context, r enrolment.Request, from string) (*Registration, error) {

@@ -11,7 +11,7 @@ import (
 
 // An agent sends one request at a time, and uses the key of its last one. So a request may
 // replace a held key only if that key was issued to an earlier request, or to an earlier
-// attempt of the same request (docs/protocol/extensions.md#the-order-of-requests).
+// attempt of the same request (docs/internals/extensions.md#the-order-of-requests).
 //
 // Nodes exchange only durations. A message may wait in a queue for any time, so the age
 // that a worker sends proves that its request is old, but never that it is new. The worker

@@ -20,7 +20,7 @@ type Registration struct {
 }
 
 // Answer returns the reply to the agent
-// (docs/protocol/enrolment-messages.md#the-reply). It contains the key.
+// (docs/internals/enrolment-messages.md#the-reply). It contains the key.
 func (r *Registration) Answer() []byte {
 	return enrolment.Accepted(r.Entry.ID, r.Entry.Name, r.Address, r.Entry.Secret)
 }

@@ -206,7 +206,7 @@ func (r *rowWriter) applyOne(ctx context.Context, c change) error {
 
 // sharesRow reports whether the database row of the removed entry e is still needed by
 // another line of client.keys. For example, the ids "7" and "007" are different entries
-// but share one row (docs/protocol/enrolment-messages.md#ids-keys-and-addresses).
+// but share one row (docs/internals/enrolment-messages.md#ids-keys-and-addresses).
 func (r *rowWriter) sharesRow(e keystore.Entry) bool {
 	for digits := 1; digits <= maxIDDigits; digits++ {
 		id := fmt.Sprintf("%0*d", digits, numericID(e))

@@ -14,7 +14,7 @@ import (
 )
 
 // SocketPath is the path of the local socket, relative to the installation directory
-// (docs/protocol/enrolment-messages.md#the-enrolment-socket).
+// (docs/internals/enrolment-messages.md#the-enrolment-socket).
 const SocketPath = "queue/sockets/auth"
 
 // socketMode lets the socket's owner and group connect to it.

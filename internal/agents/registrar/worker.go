@@ -32,14 +32,14 @@ const (
 // WorkerConfig configures a Worker.
 type WorkerConfig struct {
 	// Ask sends a request to the master's enrolment service and waits for the answer
-	// (docs/protocol/local-socket.md#daemons-of-the-master).
+	// (docs/internals/local-socket.md#daemons-of-the-master).
 	Ask func(ctx context.Context, client string, request []byte) ([]byte, error)
 	// MasterHolds reports whether the connected master keeps a new registration
 	// provisional until the worker confirms that the agent got its key. This is a
-	// Testudo extension (docs/protocol/extensions.md). A nil function counts as false.
+	// Testudo extension (docs/internals/extensions.md). A nil function counts as false.
 	MasterHolds func() bool
 	// MasterOrders reports whether the connected master accepts a request's id and age
-	// (docs/protocol/extensions.md#the-order-of-requests). A nil function counts as false.
+	// (docs/internals/extensions.md#the-order-of-requests). A nil function counts as false.
 	MasterOrders func() bool
 	// Confirmations is shared with the node's other roles. It may be nil.
 	Confirmations *Confirmations
@@ -90,7 +90,7 @@ func (w *Worker) Run(ctx context.Context) error {
 }
 
 // Answer returns the reply to a message on the local socket. A worker refuses all JSON
-// requests (docs/protocol/enrolment-messages.md#the-enrolment-socket).
+// requests (docs/internals/enrolment-messages.md#the-enrolment-socket).
 func (w *Worker) Answer(_ context.Context, message []byte) []byte {
 	if len(message) == 0 || message[0] != '{' {
 		return w.cfg.Settings.Answer(string(message))
@@ -99,7 +99,7 @@ func (w *Worker) Answer(_ context.Context, message []byte) []byte {
 }
 
 // Register asks the master for a key for an agent
-// (docs/protocol/enrolment-messages.md#from-a-worker-to-the-master). from names the
+// (docs/internals/enrolment-messages.md#from-a-worker-to-the-master). from names the
 // client in the log. The error is a *enrolment.Refusal.
 func (w *Worker) Register(ctx context.Context, r enrolment.Request, from string) (*Registration, error) {
 	start := time.Now()
@@ -189,7 +189,7 @@ func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registratio
 		return nil, err
 	}
 	// The answer may omit the name and the address
-	// (docs/protocol/enrolment-messages.md#from-a-worker-to-the-master).
+	// (docs/internals/enrolment-messages.md#from-a-worker-to-the-master).
 	entry := keystore.Entry{ID: answer.ID, Name: r.Name, Address: r.Address, Secret: answer.Key, Added: time.Now()}
 	if address, err := enrolment.ParseAddress(r.Address); err == nil {
 		entry.Address = address.Stored

@@ -34,7 +34,7 @@ var (
 	ErrLost = errors.New("lost the connection to the database")
 )
 
-// Status is the first word of a reply (docs/protocol/agentdb-socket.md#replies).
+// Status is the first word of a reply (docs/internals/agentdb-socket.md#replies).
 type Status string
 
 // The statuses of a reply.

@@ -1,5 +1,5 @@
 // Package wdb implements the text protocol of the socket queue/db/wdb
-// (docs/protocol/agentdb-socket.md). Server answers it from this node's databases. Client, Conn and
+// (docs/internals/agentdb-socket.md). Server answers it from this node's databases. Client, Conn and
 // External are its clients; a node uses External when Wazuh's wazuh-db daemon owns the
 // database files.
 //

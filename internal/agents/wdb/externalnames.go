@@ -43,7 +43,7 @@ type namedGroups struct {
 
 // overrideNamed stores a JSON list of agents and their groups, with the names that the
 // database has for them. A worker's wazuh-db needs the names since 4.13, and earlier ones
-// ignore them (docs/protocol/agent-sync.md#with-an-external-database).
+// ignore them (docs/internals/agent-sync.md#with-an-external-database).
 //
 // An unknown agent goes without a name, whatever the master has sent: with one, wazuh-db
 // would insert a row without the agent's key and address. After a refusal, overrideNamed

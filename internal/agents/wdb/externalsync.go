@@ -140,7 +140,7 @@ func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request strin
 // ...]}], optionally with a hash.
 //
 // empty is true if the page has neither agents nor a hash. Wazuh doesn't forward such a
-// page to other nodes (docs/protocol/agent-sync.md#with-an-external-database).
+// page to other nodes (docs/internals/agent-sync.md#with-an-external-database).
 func countAgents(page []byte) (n int, empty bool, err error) {
 	v, err := decode(string(page))
 	if err != nil || !v.is(kindList) {

@@ -10,7 +10,7 @@ import (
 )
 
 // errJSON is returned for text that isn't valid in the socket's JSON dialect
-// (docs/protocol/agentdb-socket.md#json).
+// (docs/internals/agentdb-socket.md#json).
 var errJSON = errors.New("not JSON")
 
 // maxDepth limits the nesting of lists and objects.
@@ -66,7 +66,7 @@ func newDocument(text string) *document {
 
 // decode parses a complete JSON text. Like Wazuh, it accepts numbers with leading
 // zeros, control characters and invalid UTF-8 in strings, and any control character as
-// white space (docs/protocol/agentdb-socket.md#json).
+// white space (docs/internals/agentdb-socket.md#json).
 func decode(text string) (value, error) {
 	p := newParser(text)
 	if p.value(0); p.End() != nil {

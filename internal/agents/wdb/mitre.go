@@ -9,7 +9,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// handleMitre answers "mitre VERB ..." (docs/protocol/agentdb-socket.md#other-actors).
+// handleMitre answers "mitre VERB ..." (docs/internals/agentdb-socket.md#other-actors).
 // If the database file is missing, the reply says so even if VERB is invalid.
 func (s *Server) handleMitre(ctx context.Context, rest string) reply {
 	if _, err := os.Stat(s.o.Mitre); err != nil {

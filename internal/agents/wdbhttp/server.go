@@ -1,6 +1,6 @@
 // Package wdbhttp serves the agent database on queue/sockets/wdb-http.sock, the HTTP socket
 // through which the cluster daemon and the API of Wazuh 4.13 and later use it
-// (docs/protocol/agentdb-http.md).
+// (docs/internals/agentdb-http.md).
 package wdbhttp
 
 import (

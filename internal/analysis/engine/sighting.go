@@ -30,7 +30,7 @@ type attempt struct {
 // errSighting is returned for a record that isn't a sighting.
 var errSighting = errors.New("malformed sighting")
 
-// appendTo appends the encoded sighting (see docs/protocol/extensions.md).
+// appendTo appends the encoded sighting (see docs/internals/extensions.md).
 func (s *sighting) appendTo(record []byte) []byte {
 	w, e := recordWriter(record), s.Event
 	w.flag(s.HasRule)

@@ -18,7 +18,7 @@ import (
 
 // agentQueuePath is the datagram socket of the daemon that agents connect to
 // (wazuh-remoted). The daemon forwards each message to its agent
-// (docs/protocol/agent-functions.md#messages-to-agents).
+// (docs/internals/agent-functions.md#messages-to-agents).
 const agentQueuePath = "queue/alerts/ar"
 
 // agentQueue sends messages to the agents that are connected to this node.

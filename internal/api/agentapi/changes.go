@@ -58,7 +58,7 @@ type ChangeConfig struct {
 }
 
 // Changes implements the API functions that modify groups and agents or send commands
-// to agents (docs/protocol/agent-functions.md).
+// to agents (docs/internals/agent-functions.md).
 type Changes struct {
 	cfg       ChangeConfig
 	keys      keyFile

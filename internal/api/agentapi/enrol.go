@@ -19,7 +19,7 @@ import (
 )
 
 // enrolSocket is the local socket of the master's enrolment daemon
-// (docs/protocol/agent-functions.md#adding-and-deleting-agents).
+// (docs/internals/agent-functions.md#adding-and-deleting-agents).
 const enrolSocket = registrar.SocketPath
 
 const (

@@ -123,7 +123,7 @@ func (a *API) members(ctx context.Context, group string) (ids []string, err erro
 }
 
 // addFailures records the unknown and the denied agents in r as failed items. The
-// denied ones come last, as in every reply (docs/protocol/dapi.md#permissions).
+// denied ones come last, as in every reply (docs/internals/dapi.md#permissions).
 func (p *permit) addFailures(r *result.Affected) {
 	if len(p.unknown) > 0 {
 		r.Fail(fault.New(fault.UnknownAgent, nil), fault.TextIDs(p.unknown...)...)

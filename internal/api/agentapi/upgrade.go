@@ -21,7 +21,7 @@ import (
 )
 
 // upgradeSocket is the socket of the node's agent upgrade module
-// (docs/protocol/agent-functions.md#upgrades).
+// (docs/internals/agent-functions.md#upgrades).
 const upgradeSocket = "queue/tasks/upgrade"
 
 // Number of agents per request to the upgrade module, when starting upgrades and when

@@ -25,7 +25,7 @@ const (
 const actionRevoke = "security:revoke"
 
 // Functions returns the functions that revoke tokens, and those with which workers
-// authenticate their callers (docs/protocol/token-functions.md).
+// authenticate their callers (docs/internals/token-functions.md).
 func (s *Service) Functions() []dapi.Function {
 	revoke := dapi.Function{Module: moduleCore, Name: "revoke_tokens", Type: dapi.DistributedMaster}
 	revokeIfPermitted := dapi.Function{

@@ -12,7 +12,7 @@ import (
 )
 
 // Arguments and answers of the functions that a Testudo master has for its workers
-// (docs/protocol/token-functions.md).
+// (docs/internals/token-functions.md).
 type (
 	passwordArgs struct {
 		User     string `json:"user" required:"true"`

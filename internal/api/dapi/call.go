@@ -20,7 +20,7 @@ import (
 // at link.serve, and one from the HTTP API at Call (own.go).
 
 // Handle answers a request from a local program (the `dapi` command,
-// docs/protocol/dapi.md#routing). It passes the answer to the send callback, in one or
+// docs/internals/dapi.md#routing). It passes the answer to the send callback, in one or
 // more pieces; the answer counts against Config.AnswerBytes until send returns. Handle
 // returns send's error, the context's cause, or a *fault.Error if the request is
 // malformed or the node is busy.
@@ -149,7 +149,7 @@ func (e *engine) resolve(ctx context.Context, j *job) reply {
 	}
 }
 
-// route decides which nodes run a request (docs/protocol/dapi.md#routing).
+// route decides which nodes run a request (docs/internals/dapi.md#routing).
 func (e *engine) route(ctx context.Context, r *Request) (plan, error) {
 	switch {
 	case e.cfg.Single,
@@ -164,7 +164,7 @@ func (e *engine) route(ctx context.Context, r *Request) (plan, error) {
 }
 
 // fanOut runs a request on all nodes of the plan concurrently, each with its own agents
-// (docs/protocol/dapi.md#several-nodes). It returns their replies in the order of the plan.
+// (docs/internals/dapi.md#several-nodes). It returns their replies in the order of the plan.
 func (e *engine) fanOut(ctx context.Context, j *job, p plan) []reply {
 	replies := make([]reply, len(p.shares))
 	j.record.Hops = make([]Hop, len(p.shares))
@@ -236,7 +236,7 @@ func (e *engine) nodeFailed(r *Request, hop *Hop, err error, many bool) result.O
 }
 
 // merge combines the replies of the nodes, in the order of the plan
-// (docs/protocol/dapi.md#merging). It adds the nodes that the plan rejected as failed items.
+// (docs/internals/dapi.md#merging). It adds the nodes that the plan rejected as failed items.
 func (e *engine) merge(j *job, p plan, replies []reply) reply {
 	if p.passThrough() {
 		return replies[0]

@@ -12,7 +12,7 @@ import (
 )
 
 // This file translates requests for nodes of other releases
-// (docs/protocol/dapi.md#other-releases).
+// (docs/internals/dapi.md#other-releases).
 
 // becameAsync lists the functions whose "is_async" field depends on the release. Testudo
 // accepts both values.

@@ -19,7 +19,7 @@ const (
 	cmdError   = "dapi_err" // "ID error": the request couldn't be run
 
 	// The following commands are used only between Testudo nodes
-	// (docs/protocol/extensions.md).
+	// (docs/internals/extensions.md).
 	cmdTimed  = "t_dapi"     // "ID milliseconds request": a request with the time left to answer it
 	cmdAnswer = "t_dapi_res" // "ID answer": a whole answer in one frame
 	cmdEnd    = "t_dapi_end" // "ID": cancel the request

@@ -49,7 +49,7 @@ type share struct {
 	agents []string
 }
 
-// plan lists the nodes that run a request (docs/protocol/dapi.md#several-nodes).
+// plan lists the nodes that run a request (docs/internals/dapi.md#several-nodes).
 type plan struct {
 	here   bool // run the request only on this node; the other fields are then empty
 	shares []share

@@ -11,7 +11,7 @@ import (
 )
 
 // QueueConfig limits the running and waiting requests of a node
-// (docs/protocol/dapi.md#the-queue). A request is "open" while it waits, runs or is
+// (docs/internals/dapi.md#the-queue). A request is "open" while it waits, runs or is
 // being answered. A "sender" is another node, or all local programs together.
 type QueueConfig struct {
 	Running  int // maximum running functions; 0 means 4 per processor, at least 16

@@ -35,7 +35,7 @@ const (
 	DistributedMaster RequestType = "distributed_master" // runs on the nodes that the master selects
 )
 
-// Request is a decoded request (docs/protocol/dapi.md#requests).
+// Request is a decoded request (docs/internals/dapi.md#requests).
 type Request struct {
 	Function     result.Callable
 	Args         result.Object

@@ -18,7 +18,7 @@ type Fallback interface {
 }
 
 // run runs the function of a request on this node, once a slot is free
-// (docs/protocol/dapi.md#running-a-function).
+// (docs/internals/dapi.md#running-a-function).
 func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 	dropStar(j.Request)
 	f := e.registry.find(j.Function)

@@ -225,7 +225,7 @@ const (
 	// textQueued acknowledges a request whose answer will follow in a separate message.
 	textQueued = "Added request to API requests queue"
 	// answerMark is the prefix of an immediate reply that carries the API result
-	// instead of an acknowledgement (docs/protocol/extensions.md).
+	// instead of an acknowledgement (docs/internals/extensions.md).
 	answerMark = "="
 	// replyWait is how long the acknowledgement is delayed, in the hope of sending the
 	// answer in its place.

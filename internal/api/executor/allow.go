@@ -33,7 +33,7 @@ func checkRequest(request []byte) error {
 }
 
 // hasObject reports whether v contains, at any depth, a key that starts with "__". Such
-// keys mark serialised objects (docs/protocol/dapi.md#results).
+// keys mark serialised objects (docs/internals/dapi.md#results).
 func hasObject(v any) bool {
 	switch v := v.(type) {
 	case map[string]any:

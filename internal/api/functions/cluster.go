@@ -208,7 +208,7 @@ func (f *clusterFunctions) health(ctx context.Context, c *dapi.Call, a healthArg
 }
 
 // addDenied adds the denied nodes to r as failed items. Call it last, because they must
-// follow all other failures (docs/protocol/dapi.md#permissions).
+// follow all other failures (docs/internals/dapi.md#permissions).
 func addDenied(r *result.Affected, v rbac.Verdict) {
 	if len(v.Denied) > 0 {
 		r.Fail(rbac.Denied(nodeID, v.Denied...), fault.TextIDs(v.Denied...)...)

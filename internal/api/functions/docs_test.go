@@ -20,9 +20,9 @@ import (
 	"testudo/internal/api/survey"
 )
 
-var update = flag.Bool("update", false, "write the table of docs/protocol/functions.md")
+var update = flag.Bool("update", false, "write the table of docs/internals/functions.md")
 
-const page = "../../../docs/protocol/functions.md"
+const page = "../../../docs/internals/functions.md"
 
 // wazuhFunctions lists, by module, the functions that the API of Wazuh 4.7.5 to 4.14 calls.
 var wazuhFunctions = map[string]string{
@@ -126,7 +126,7 @@ func TestTable_HasAllOfWazuh(t *testing.T) {
 	}
 }
 
-// TestDocs checks that docs/protocol/functions.md lists the functions. With -update, it
+// TestDocs checks that docs/internals/functions.md lists the functions. With -update, it
 // rewrites the table.
 func TestDocs(t *testing.T) {
 	list := fullRegistry(t).Functions()
@@ -145,7 +145,7 @@ func TestDocs(t *testing.T) {
 		return
 	}
 	if !*update {
-		t.Fatal("docs/protocol/functions.md does not show the functions as they are: go test ./internal/api/functions -run TestDocs -update")
+		t.Fatal("docs/internals/functions.md does not show the functions as they are: go test ./internal/api/functions -run TestDocs -update")
 	}
 	if err := os.WriteFile(page, []byte(now), 0o600); err != nil {
 		t.Fatal(err)

@@ -1,5 +1,5 @@
 // Package functions builds the table of all distributed API functions that a Testudo
-// node has (docs/protocol/functions.md). It implements the functions about the cluster; other
+// node has (docs/internals/functions.md). It implements the functions about the cluster; other
 // packages contribute theirs as a Part.
 package functions
 
@@ -13,7 +13,7 @@ import (
 
 // Nodes provides information about the cluster's nodes. It is implemented by
 // nodeinfo.Master and nodeinfo.Worker. All byte slices are JSON
-// (docs/protocol/node-info.md), and errors are *fault.Error.
+// (docs/internals/node-info.md), and errors are *fault.Error.
 type Nodes interface {
 	Names(ctx context.Context) ([]string, error)
 	List(ctx context.Context, filter nodeinfo.NodeFilter) (items []json.RawMessage, total int, err error)

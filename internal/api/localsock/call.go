@@ -133,7 +133,7 @@ func (w *clientCall) reply(f wire.Frame) {
 }
 
 // request handles a request from the node
-// (docs/protocol/local-socket.md#requests-from-the-node). The node uses such requests
+// (docs/internals/local-socket.md#requests-from-the-node). The node uses such requests
 // mainly to deliver the result of the call.
 func (w *clientCall) request(f wire.Frame) (session.Reply, error) {
 	switch f.Command {

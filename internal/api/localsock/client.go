@@ -128,7 +128,7 @@ func (c *Client) endTurn() {
 }
 
 // Call sends a request and returns its result, whether that arrives in the reply or
-// later (docs/protocol/local-socket.md#writing-a-client). An error from the node is a
+// later (docs/internals/local-socket.md#writing-a-client). An error from the node is a
 // *session.RemoteError. Error 3020 means a timeout, 3009 a lost connection.
 func (c *Client) Call(ctx context.Context, command string, payload []byte) ([]byte, error) {
 	select {

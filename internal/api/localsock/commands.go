@@ -9,7 +9,7 @@ import (
 // Commands holds a node's handlers for the commands of the local socket. If a handler
 // is nil, its command is rejected as unknown. A handler may keep its payload, and its
 // ctx is cancelled when the client disconnects. Errors are sent as JSON
-// (docs/protocol/wire.md#errors), except that a session.PlainError is sent as text.
+// (docs/internals/wire.md#errors), except that a session.PlainError is sent as text.
 type Commands struct {
 	// Config, Nodes, Health and Hash handle the commands get_config, get_nodes,
 	// get_health and get_hash. Config and Hash must not block, because they run on the
@@ -51,7 +51,7 @@ type Commands struct {
 	Connected func() error
 }
 
-// Command names (docs/protocol/local-socket.md).
+// Command names (docs/internals/local-socket.md).
 const (
 	cmdConfig  = "get_config"
 	cmdNodes   = "get_nodes"

@@ -57,7 +57,7 @@ func (c *conn) read(in *input) {
 			return
 		}
 		c.lastActive.Store(time.Now())
-		if first { // start our frame counter far from the client's, so that replies can't be confused (docs/protocol/local-socket.md#connections)
+		if first { // start our frame counter far from the client's, so that replies can't be confused (docs/internals/local-socket.md#connections)
 			c.last, first = f.Counter+1<<31, false
 		}
 		if session.IsReply(f.Command) {

@@ -35,7 +35,7 @@ type link struct {
 }
 
 // write sends the buffered frames, followed by the given ones, in a single write
-// (docs/protocol/wire.md#never-send-a-header-alone).
+// (docs/internals/wire.md#never-send-a-header-alone).
 func (l *link) write(frames ...wire.Frame) error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
@@ -109,7 +109,7 @@ const (
 	holdTime = 5 * time.Millisecond
 	// maxHeld limits the total size of the delayed frames. Wazuh's clients fail unless
 	// each frame header arrives in a single read
-	// (docs/protocol/wire.md#never-send-a-header-alone). Keeping a write this small
+	// (docs/internals/wire.md#never-send-a-header-alone). Keeping a write this small
 	// ensures that it isn't split.
 	maxHeld = 4 << 10
 )

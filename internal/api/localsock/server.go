@@ -26,7 +26,7 @@ import (
 // maxIdleRunners is the number of idle goroutines kept for connections and tasks.
 const maxIdleRunners = 128
 
-// idSpace is the number of possible client IDs (docs/protocol/local-socket.md#connections).
+// idSpace is the number of possible client IDs (docs/internals/local-socket.md#connections).
 const idSpace = 1 << 20
 
 // Server serves local programs. Each client has its own goroutine, so a slow or silent

@@ -15,13 +15,13 @@ const (
 	stringBytes = 512 << 10
 	// inOneWrite is the size limit for sending an answer and the dapi_res frame that
 	// follows it in a single write. Wazuh's clients fail if a frame header is split
-	// across two reads (docs/protocol/wire.md#never-send-a-header-alone), so the write
+	// across two reads (docs/internals/wire.md#never-send-a-header-alone), so the write
 	// must be small enough for them to read at once.
 	inOneWrite = keptBytes - 256
 )
 
 // sendResult sends the answer to an API request as a chunked transfer
-// (docs/protocol/wire.md#long-strings). It then sends the transfer's ID in a dapi_res
+// (docs/internals/wire.md#long-strings). It then sends the transfer's ID in a dapi_res
 // request and waits for the reply.
 func (l *link) sendResult(ctx context.Context, answer session.Pieces) error {
 	id, err := l.request(ctx, cmdNewString, strconv.AppendInt(nil, int64(answer.Len()), 10))
@@ -43,7 +43,7 @@ func (l *link) sendResult(ctx context.Context, answer session.Pieces) error {
 
 // sendShort sends a short answer as the only chunk of the transfer with the given ID.
 // The dapi_res request goes in the same write, which saves a round trip
-// (docs/protocol/local-socket.md#requests-from-the-node).
+// (docs/internals/local-socket.md#requests-from-the-node).
 func (l *link) sendShort(ctx context.Context, id []byte, data session.Pieces) error {
 	update, result := l.expect(cmdStringUpdate), l.expect(cmdAPIResult)
 	defer l.forget(update)

@@ -19,7 +19,7 @@ type route struct {
 }
 
 // table maps each command that this node supports to its handler
-// (docs/protocol/local-socket.md#requests-from-clients).
+// (docs/internals/local-socket.md#requests-from-clients).
 func (h *Commands) table() map[string]route {
 	t := map[string]route{
 		cmdEcho: {answer: func(c *conn, f wire.Frame) {
@@ -115,7 +115,7 @@ func (c *conn) relay(f wire.Frame, ask func(context.Context, []byte) ([]byte, er
 			return
 		}
 		if err != nil {
-			data = fault.From(err).JSON() // the client turns this back into an error (docs/protocol/local-socket.md#writing-a-client)
+			data = fault.From(err).JSON() // the client turns this back into an error (docs/internals/local-socket.md#writing-a-client)
 		}
 		c.deliver(cmdControlResult, data)
 	})
@@ -170,7 +170,7 @@ func (h *Commands) unknownNode(c *conn, f wire.Frame, node string) bool {
 // sendSync handles the sendsync and sendasync commands, which pass a request to a
 // daemon on the master. It delivers the daemon's answer as a new request with the
 // command "ok" or "err", because Wazuh's C programs understand nothing else
-// (docs/protocol/local-socket.md#requests-from-the-node).
+// (docs/internals/local-socket.md#requests-from-the-node).
 func (h *Commands) sendSync(c *conn, f wire.Frame, first string) {
 	if h.refuseIfNoMaster(c, f) {
 		return
@@ -197,7 +197,7 @@ func plain(err error) string {
 }
 
 // sendFile rejects the send_file command, which doesn't work in Wazuh either: it never
-// completes there (docs/protocol/local-socket.md#requests-from-clients).
+// completes there (docs/internals/local-socket.md#requests-from-clients).
 func (h *Commands) sendFile(c *conn, f wire.Frame) {
 	_, node, ok := bytes.Cut(f.Payload, []byte{' '})
 	if !ok || bytes.IndexByte(node, ' ') >= 0 {

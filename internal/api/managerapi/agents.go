@@ -50,7 +50,7 @@ func (s *scope) failUnknown(r *result.Affected) {
 }
 
 // failDenied records the requested agents that the user may not read as failed items.
-// Call it last: Wazuh lists this failure after all others (docs/protocol/dapi.md#permissions).
+// Call it last: Wazuh lists this failure after all others (docs/internals/dapi.md#permissions).
 func (s *scope) failDenied(r *result.Affected) {
 	if len(s.denied) > 0 {
 		r.Fail(rbac.Denied(agentID, s.denied...), fault.TextIDs(s.denied...)...)

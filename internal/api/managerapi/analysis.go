@@ -17,7 +17,7 @@ import (
 )
 
 // This file has the functions that pass events to the analysis
-// (docs/protocol/node-functions.md#events-and-rule-tests).
+// (docs/internals/node-functions.md#events-and-rule-tests).
 
 const (
 	logtestSocket = socketDir + "logtest"

@@ -1,5 +1,5 @@
 // Package mitreapi implements the API functions for the MITRE ATT&CK knowledge base
-// (docs/protocol/module-functions.md#mitre). It reads the database of a Wazuh
+// (docs/internals/module-functions.md#mitre). It reads the database of a Wazuh
 // installation. Without one, it lists the IDs of the techniques that the rules name.
 package mitreapi
 

@@ -1,6 +1,6 @@
 // Package moduleapi implements the API functions for the data that agents' modules
 // report: file integrity, inventory, security policies, rootcheck and CIS-CAT
-// (docs/protocol/module-functions.md).
+// (docs/internals/module-functions.md).
 //
 // The data is in the per-agent databases, queue/db/NNN.db. The functions reach them
 // with requests in the protocol of wazuh-db, so they work alike with an embedded and an

@@ -1,4 +1,4 @@
-// Package operation runs the operations of the HTTP API (docs/protocol/http.md). It checks
+// Package operation runs the operations of the HTTP API (docs/internals/http.md). It checks
 // a request against the contract, turns it into requests of the distributed API, and
 // renders their outcome. It knows nothing about connections or credentials.
 //

@@ -18,7 +18,7 @@ const (
 	someFailed = 2
 )
 
-// render returns the answer for a function's result (docs/protocol/http.md#answers).
+// render returns the answer for a function's result (docs/internals/http.md#answers).
 func (r *Runner) render(res result.Result, pretty bool) (*Answer, error) {
 	switch res := res.(type) {
 	case *result.Affected:

@@ -105,7 +105,7 @@ func (r *Runner) Run(ctx context.Context, who auth.Identity, op *contract.Operat
 }
 
 // check checks a request against the contract, in the order that clients expect
-// (docs/protocol/http.md#order-of-checks).
+// (docs/internals/http.md#order-of-checks).
 func (r *Runner) check(op *contract.Operation, in Input) (q *request, err error) {
 	q = &request{op: op, body: in.Body}
 	rules := checker{r.cfg.Home}

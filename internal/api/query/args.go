@@ -1,5 +1,5 @@
 // Package query filters, searches, sorts and pages lists for the API
-// (docs/protocol/functions.md#list-arguments). Table builds SQL for rows of the agent
+// (docs/internals/functions.md#list-arguments). Table builds SQL for rows of the agent
 // database; Items works on items in memory. Both implement the query language of the
 // `q` argument, including the differences that Wazuh has between the two.
 //

@@ -54,7 +54,7 @@ func (n Node) Clauses() (all []Clause) {
 	return all
 }
 
-// Parse parses the query language of `q` (docs/protocol/functions.md#queries):
+// Parse parses the query language of `q` (docs/internals/functions.md#queries):
 //
 //	query  = clause { (";" | ",") clause }         ";" is and, "," is or
 //	clause = "(" query ")" | field op value

@@ -1,5 +1,5 @@
 // Package rbac parses and evaluates the role-based permissions that a request carries
-// (docs/protocol/dapi.md#permissions). It also validates and merges the policies that
+// (docs/internals/dapi.md#permissions). It also validates and merges the policies that
 // they come from, and matches the rules for run_as logins (docs/users.md). It does no
 // I/O: the caller supplies the existing resources and the members of groups.
 package rbac

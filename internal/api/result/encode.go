@@ -14,7 +14,7 @@ const (
 )
 
 // JSON encodes the outcome as `__wazuh_result__` or `__wazuh_exception__`
-// (docs/protocol/dapi.md#results). An empty outcome is encoded as error 1000.
+// (docs/internals/dapi.md#results). An empty outcome is encoded as error 1000.
 func (o Outcome) JSON() []byte {
 	switch r := o.Result.(type) {
 	case *Plain:

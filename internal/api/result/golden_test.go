@@ -32,7 +32,7 @@ type recorded struct {
 }
 
 // firstOnly reports whether Wazuh returns only the first node's answer. It does so for
-// a broadcast that names no nodes or agents (docs/protocol/dapi.md).
+// a broadcast that names no nodes or agents (docs/internals/dapi.md).
 func (r recorded) firstOnly() bool {
 	return r.Options.Broadcasting && r.Arguments["node_list"] == nil && r.Arguments["agent_list"] == nil
 }

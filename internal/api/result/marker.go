@@ -9,7 +9,7 @@ import (
 )
 
 // A type marker is a member name that makes Wazuh's Python code turn a JSON object into
-// another value (docs/protocol/dapi.md#results). The code markers make it import or call
+// another value (docs/internals/dapi.md#results). The code markers make it import or call
 // whatever the object names.
 var (
 	codeMarkers = []string{"__callable__", "__wazuh_exception__", "__wazuh_result__", "__unhandled_exc__"}

@@ -9,7 +9,7 @@ import (
 )
 
 // Merge combines the outcomes of two nodes without modifying either
-// (docs/protocol/dapi.md#errors-and-merging). Where two values can't be combined, the
+// (docs/internals/dapi.md#errors-and-merging). Where two values can't be combined, the
 // first outcome's value is kept. To merge more than two outcomes, call Merge repeatedly
 // from left to right.
 func Merge(a, b Outcome) Outcome {

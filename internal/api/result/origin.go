@@ -20,7 +20,7 @@ const logFile = "WAZUH_HOME/logs/cluster.log"
 
 // Blame converts a function's error into the error that is sent to the client, and
 // names this node in its `dapi_errors` member
-// (docs/protocol/dapi.md#errors-and-merging). An error forwarded from another node
+// (docs/internals/dapi.md#errors-and-merging). An error forwarded from another node
 // keeps its own `dapi_errors`.
 //
 // A *fault.Error keeps its class and code. Any other error becomes a generic error

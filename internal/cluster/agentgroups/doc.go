@@ -1,5 +1,5 @@
 // Package agentgroups copies the group assignments of all agents from the master to the
-// workers (docs/protocol/agent-sync.md#agent-groups).
+// workers (docs/internals/agent-sync.md#agent-groups).
 //
 // master.go and worker.go are the two ends of the exchange. send.go sends changes to
 // one worker. full.go sends all assignments, a "full sync", to a worker whose checksum

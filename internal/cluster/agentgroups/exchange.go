@@ -38,7 +38,7 @@ const (
 )
 
 // Status describes the latest transfer of group assignments, either of the changed ones
-// or of all (docs/protocol/agent-sync.md#status).
+// or of all (docs/internals/agent-sync.md#status).
 type Status struct {
 	Started time.Time // zero if there has been no transfer yet
 	Ended   time.Time // when the transfer's result arrived; zero until then

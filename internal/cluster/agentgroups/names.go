@@ -27,7 +27,7 @@ func encode(list [][]byte) encoded {
 }
 
 // assignments holds agents' groups in the forms that workers of different releases need
-// (docs/protocol/agent-sync.md#agent-groups).
+// (docs/internals/agent-sync.md#agent-groups).
 type assignments struct {
 	list  [][]byte // the chunks of the Source
 	plain encoded

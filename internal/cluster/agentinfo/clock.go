@@ -51,7 +51,7 @@ func (c *workerClock) lead() int64 {
 
 // These expressions capture the timestamps in a chunk of agent data. wholeTimes is for
 // complete rows in JSON. briefTimes is for the compact rows that hold only the fields
-// that change often (docs/protocol/extensions.md).
+// that change often (docs/internals/extensions.md).
 var (
 	wholeTimes = regexp.MustCompile(`"(?:last_keepalive|disconnection_time)": ?(\d+)`)
 	briefTimes = regexp.MustCompile(`\d+ (\d+|-) [a-z] (\d+|-) [^;]*;`)

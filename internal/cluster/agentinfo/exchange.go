@@ -15,7 +15,7 @@ const (
 	cmdString     = "syn_a_w_m"
 	cmdDone       = "syn_m_a_e"
 	cmdFailed     = "syn_m_a_err"
-	cmdBrief      = "t_ag_brief" // like cmdString, for a [BriefSource]'s rows (docs/protocol/extensions.md)
+	cmdBrief      = "t_ag_brief" // like cmdString, for a [BriefSource]'s rows (docs/internals/extensions.md)
 )
 
 const (
@@ -32,7 +32,7 @@ const (
 )
 
 // Status describes the synchronisation of agent information with one worker
-// (docs/protocol/agent-sync.md#status).
+// (docs/internals/agent-sync.md#status).
 type Status struct {
 	Free    bool      // no transfer is in progress
 	Started time.Time // start of the last finished exchange; zero if there was none

@@ -22,7 +22,7 @@ const (
 
 // unknownAtMaster returns the agents of lists whose rows a Wazuh master might drop without
 // saying so, because its database doesn't have them
-// (docs/protocol/agent-sync.md#when-a-row-counts-as-stored). It asks that database about
+// (docs/internals/agent-sync.md#when-a-row-counts-as-stored). It asks that database about
 // each agent until the answer is yes. A Testudo master names such agents in its result.
 func (c *masterLink) unknownAtMaster(ctx context.Context, log *slog.Logger, lists [][]byte) ([]agent.ID, error) {
 	if c.s.PeerIsTestudo() || c.w.cfg.Ask == nil {

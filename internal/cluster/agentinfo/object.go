@@ -13,7 +13,7 @@ import (
 const firstWindow = time.Minute
 
 // storeObject stores an upload in the form of Wazuh 4.13 and later
-// (docs/protocol/agent-sync.md#the-object-of-413-and-later). Such a worker never repeats
+// (docs/internals/agent-sync.md#the-object-of-413-and-later). Such a worker never repeats
 // a report, so the states that can't be stored yet go to the backlog.
 func (c *workerLink) storeObject(ctx context.Context, log *slog.Logger, text []byte) (chunks.Result, error) {
 	release, err := c.m.takeTurn(ctx)

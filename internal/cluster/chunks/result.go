@@ -29,7 +29,7 @@ type Result struct {
 	Whole  []agent.ID // agents whose full record the receiver needs; sent only between Testudo nodes
 }
 
-// resultJSON is the wire form of a Result (docs/protocol/agent-sync.md#agent-info).
+// resultJSON is the wire form of a Result (docs/internals/agent-sync.md#agent-info).
 type resultJSON struct {
 	Chunks  int        `json:"updated_chunks"`
 	Errors  []string   `json:"error_messages"`

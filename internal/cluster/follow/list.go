@@ -1,4 +1,4 @@
-// Package follow lets workers find the elected master (docs/protocol/masters-port.md).
+// Package follow lets workers find the elected master (docs/internals/masters-port.md).
 //
 // The master sends its Testudo workers the list of master-eligible nodes. A worker saves
 // the list, and probes these nodes to learn where to connect.

@@ -11,7 +11,7 @@ import (
 )
 
 // Commands of the exchange. Only Testudo nodes know the commands that begin with t_
-// (docs/protocol/extensions.md).
+// (docs/internals/extensions.md).
 const (
 	cmdPermission = "syn_i_w_m_p"
 	cmdCheck      = "syn_i_w_m"

@@ -3,7 +3,7 @@ package integrity
 import "time"
 
 // sizeLimit is the maximum size of a package of files that the master sends to one
-// worker (docs/protocol/integrity-exchange.md#size-limit). It shrinks when the worker
+// worker (docs/internals/integrity-exchange.md#size-limit). It shrinks when the worker
 // cancels a transfer and grows after fast transfers.
 type sizeLimit struct {
 	current, min, max int64

@@ -41,7 +41,7 @@ type packer struct {
 }
 
 // packageRoom is the size of the packages that one worker accepts
-// (docs/protocol/integrity-exchange.md#size-limit).
+// (docs/internals/integrity-exchange.md#size-limit).
 type packageRoom struct {
 	packed   int64 // compressed bytes of all files
 	large    bool  // a file above packed is accepted, if it is sent on its own

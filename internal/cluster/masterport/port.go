@@ -1,5 +1,5 @@
 // Package masterport serves the cluster port of a master-eligible node or a witness
-// (docs/protocol/masters-port.md).
+// (docs/internals/masters-port.md).
 //
 // The first bytes of a connection tell who is calling. Other masters speak TLS, and reach
 // the listener of their protocol. Workers reach the master, directly or through a relay.

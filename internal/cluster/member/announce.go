@@ -14,7 +14,7 @@ import (
 )
 
 // cmdVersion carries the sender's version between a Testudo master and a worker that follows
-// it. The reply is the receiver's (docs/protocol/extensions.md#the-clusters-version).
+// it. The reply is the receiver's (docs/internals/extensions.md#the-clusters-version).
 const cmdVersion = "t_version"
 
 // resendTime is the pause after an announcement that the worker didn't confirm.

@@ -1,5 +1,5 @@
 // Package member manages cluster membership: a master admits and registers its workers,
-// and a worker connects and reconnects to its master (docs/protocol/wire.md).
+// and a worker connects and reconnects to its master (docs/internals/wire.md).
 //
 // Once a session is established, its messages are handled by other packages, which plug
 // in through the Exchange interface.

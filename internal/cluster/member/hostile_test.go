@@ -2,7 +2,7 @@ package member
 
 // These tests play a hostile or broken peer that misbehaves during the handshake or
 // sends unknown commands. Each test's name gives its row in
-// docs/protocol/hostile-peers.md. Bad frames, chunked transfers and files are tested in
+// docs/internals/hostile-peers.md. Bad frames, chunked transfers and files are tested in
 // package session.
 
 import (

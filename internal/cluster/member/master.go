@@ -267,7 +267,7 @@ func (m *Master) memberLog(name string) *slog.Logger {
 // register adds a worker to the registry. If another connection already uses the name,
 // register sends it a keep-alive. If that connection answers within ProbeTimeout, the
 // new worker is refused; otherwise the old connection is closed
-// (docs/protocol/wire.md#disconnecting-and-reconnecting).
+// (docs/internals/wire.md#disconnecting-and-reconnecting).
 func (m *Master) register(ctx context.Context, h session.Hello, s *session.Session) (*member, error) {
 	w := newMember(h, s)
 	for {

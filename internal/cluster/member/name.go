@@ -21,7 +21,7 @@ func CheckName(name string) error {
 }
 
 // check validates a worker's hello message against the master's configuration, in the
-// same order as Wazuh (docs/protocol/wire.md#hello).
+// same order as Wazuh (docs/internals/wire.md#hello).
 //
 // As in Wazuh, a name that is already in use is reported in preference to a wrong
 // cluster or version. But if the hello is otherwise valid, check accepts such a name:

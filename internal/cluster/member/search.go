@@ -40,7 +40,7 @@ func (w *Worker) hello() session.Hello {
 const askTime = 5 * time.Second
 
 // askVersion returns the version of a master that has refused the hello, or the zero value.
-// A Wazuh master keeps the connection open and lists the nodes (docs/protocol/wire.md#hello).
+// A Wazuh master keeps the connection open and lists the nodes (docs/internals/wire.md#hello).
 func (w *Worker) askVersion(ctx context.Context, s *session.Session) release.Release {
 	if w.cfg.Chooser == nil || w.search.refusals > 0 && !w.search.ask {
 		return release.Release{}

@@ -268,7 +268,7 @@ func (w *Worker) keepAlive(ctx context.Context, s *session.Session) {
 	}
 }
 
-// addressLimit is a reason for an unanswered hello (docs/protocol/wire.md#limits-of-later-releases).
+// addressLimit is a reason for an unanswered hello (docs/internals/wire.md#limits-of-later-releases).
 const addressLimit = "a Wazuh 4.14.7 master accepts only 10 connections from one address"
 
 // explain logs why a session ended, with a hint for the operator.

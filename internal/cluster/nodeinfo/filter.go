@@ -42,7 +42,7 @@ type NodeFilter struct {
 }
 
 // ParseNodeFilter parses the argument of get_nodes
-// (docs/protocol/node-info.md#get_nodes). The error is a *fault.Error.
+// (docs/internals/node-info.md#get_nodes). The error is a *fault.Error.
 func ParseNodeFilter(argument []byte) (NodeFilter, error) {
 	f := NodeFilter{Limit: defaultLimit}
 	if len(argument) > maxArgument {

@@ -1,5 +1,5 @@
 // Package nodeinfo lists the nodes of a cluster and their health. It answers the
-// commands get_nodes, get_health and get_hash (docs/protocol/node-info.md).
+// commands get_nodes, get_health and get_hash (docs/internals/node-info.md).
 //
 // A master answers get_nodes and get_health from memory, so it answers even when its
 // database or other nodes are stuck. A worker forwards both commands to its master.
@@ -59,7 +59,7 @@ type Status struct {
 	Files         Files
 	AgentInfoFree bool // false while the master is storing a batch of agent data from this worker
 	AgentInfo     Transfer
-	Groups        Transfer // last transfer of group changes (docs/protocol/agent-sync.md#agent-groups)
+	Groups        Transfer // last transfer of group changes (docs/internals/agent-sync.md#agent-groups)
 	FullGroups    Transfer // last transfer of the groups of all agents
 	LastKeepAlive time.Time
 }

@@ -1,5 +1,5 @@
 // Package replica elects the master among the master-eligible nodes and replicates the
-// ledger to them, with github.com/hashicorp/raft. docs/protocol/masters.md describes the
+// ledger to them, with github.com/hashicorp/raft. docs/internals/masters.md describes the
 // protocol and the files.
 //
 // Four types have nested lifetimes. A Replica lasts as long as the node is eligible. An

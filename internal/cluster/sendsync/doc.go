@@ -1,16 +1,16 @@
 // Package sendsync forwards requests from local programs on a worker to a daemon on the
 // master. For example, a worker that enrols an agent asks the master's authentication
-// daemon for the key (docs/protocol/local-socket.md#daemons-of-the-master). The package
+// daemon for the key (docs/internals/local-socket.md#daemons-of-the-master). The package
 // implements both ends.
 package sendsync
 
 // Commands of the exchange, and the texts that acknowledge them
-// (docs/protocol/local-socket.md#daemons-of-the-master).
+// (docs/internals/local-socket.md#daemons-of-the-master).
 const (
 	cmdAsk    = "sendsync"
 	cmdAnswer = "sendsyn_res"
 	cmdError  = "sendsyn_err"
-	cmdInline = "t_sync_res" // carries a small answer in one frame; only between Testudo nodes (docs/protocol/extensions.md)
+	cmdInline = "t_sync_res" // carries a small answer in one frame; only between Testudo nodes (docs/internals/extensions.md)
 
 	textQueued         = "Added request to SendSync requests queue"
 	textForwarded      = "Response forwarded to worker"

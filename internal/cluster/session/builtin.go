@@ -16,7 +16,7 @@ import (
 )
 
 // addBuiltins registers the commands that every session handles
-// (docs/protocol/wire.md#in-both-directions).
+// (docs/internals/wire.md#in-both-directions).
 func (s *Session) addBuiltins(m *Mux) {
 	m.HandleControl("echo", func(_ context.Context, _ *Session, payload []byte) (Reply, error) {
 		return Reply{replyOK, payload}, nil
@@ -39,7 +39,7 @@ func (s *Session) addBuiltins(m *Mux) {
 const introduce = "testudo"
 
 // Capabilities lists a Testudo peer's extensions of the 4.7.5 protocol
-// (docs/protocol/extensions.md).
+// (docs/internals/extensions.md).
 type Capabilities struct {
 	Features []string `json:"features"`
 	Seed     string   `json:"seed,omitempty"`    // this node's random seed for deriving the AES-GCM keys, in hex

@@ -21,7 +21,7 @@ import (
 var ErrSuperseded = errors.New("superseded by a newer transfer")
 
 // Delivery is an incoming package (an archive of files) that the peer has announced
-// (docs/protocol/wire.md#bundles). For each kind of package, a session has at most one
+// (docs/internals/wire.md#bundles). For each kind of package, a session has at most one
 // active and one queued delivery. A new announcement supersedes deliveries whose
 // package has not arrived yet.
 type Delivery struct {

@@ -5,7 +5,7 @@ package session
 const FeatureCalls = "calls"
 
 // Features that a node offers only in some roles or configurations
-// (docs/protocol/extensions.md).
+// (docs/internals/extensions.md).
 const (
 	FeatureReplies = "replies" // the reply to a distributed API request may carry the result
 	FeatureEnrol   = "enrol"   // the master enrols agents and lets workers confirm each key's delivery

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/cluster/wire"
 )
 
-// Hello is the first message of a worker, which identifies it (docs/protocol/wire.md#hello).
+// Hello is the first message of a worker, which identifies it (docs/internals/wire.md#hello).
 type Hello struct {
 	Name    string
 	Cluster string
@@ -23,7 +23,7 @@ type Hello struct {
 const cmdHello = "hello"
 
 // ProbeCommand takes the place of a hello when a worker only asks for a node's role
-// (docs/protocol/masters-port.md#probe).
+// (docs/internals/masters-port.md#probe).
 const ProbeCommand = "t_probe"
 
 // ErrProbe is the error of AcceptHello for a connection that begins with ProbeCommand.

@@ -2,7 +2,7 @@ package session
 
 // These tests simulate a hostile or broken peer that misuses frames, counters and
 // encryption. "RowNN" in a test's name refers to the table in
-// docs/protocol/hostile-peers.md.
+// docs/internals/hostile-peers.md.
 
 import (
 	"bytes"

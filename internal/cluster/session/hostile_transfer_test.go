@@ -1,7 +1,7 @@
 package session
 
 // These tests play a hostile or broken peer that misuses the transfer of long strings,
-// files and packages. Their names give the row in docs/protocol/hostile-peers.md.
+// files and packages. Their names give the row in docs/internals/hostile-peers.md.
 
 import (
 	"errors"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Command names of replies (docs/protocol/wire.md#requests-and-replies). Such a frame
+// Command names of replies (docs/internals/wire.md#requests-and-replies). Such a frame
 // is never answered, or two peers could answer each other's errors for ever.
 const (
 	replyOK     = "ok"
@@ -34,7 +34,7 @@ type Reply struct {
 func OK[T string | []byte](payload T) Reply { return Reply{replyOK, []byte(payload)} }
 
 // Handler answers one request. An error becomes an "err" reply: plain text for a
-// PlainError, and error JSON (docs/protocol/wire.md#errors) otherwise.
+// PlainError, and error JSON (docs/internals/wire.md#errors) otherwise.
 //
 // The handler must not keep the payload after it returns. ctx ends with the session.
 // Handlers run one at a time, so waiting for the peer in a handler can deadlock; start

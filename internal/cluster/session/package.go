@@ -21,7 +21,7 @@ import (
 // flight: enough to fill a fast link, and few enough for fifty transfers at once. A
 // 4.7.5 peer gets one chunk at a time, because back-to-back frames can make one of its
 // reads end right after a header, which breaks its parser
-// (docs/protocol/wire.md#never-send-a-header-alone).
+// (docs/internals/wire.md#never-send-a-header-alone).
 const (
 	chunkBytes  = 256 << 10
 	chunkWindow = 4
@@ -84,7 +84,7 @@ func (t *outgoingTransfers) cancel(task string, why *RemoteError) bool {
 
 // SendPackage streams the output of write to the peer as a package of the given kind.
 // It announces the package, uploads it as a file, and then signals its end
-// (docs/protocol/wire.md#bundles). If the receiver cancels the transfer, the error is a
+// (docs/internals/wire.md#bundles). If the receiver cancels the transfer, the error is a
 // *CancelledError and Sent holds the number of bytes already sent.
 func (s *Session) SendPackage(ctx context.Context, kind string, write func(io.Writer) error) (Sent, error) {
 	answer, err := s.Request(ctx, kind, nil)
@@ -253,7 +253,7 @@ func (f *outgoing) flush() error {
 
 // settle waits until at most n of the chunks sent are still waiting for a reply. A
 // reply that times out is tolerated, because TCP still delivers the chunk
-// (docs/protocol/wire.md#files). settle fails after maxUnanswered timeouts in a row.
+// (docs/internals/wire.md#files). settle fails after maxUnanswered timeouts in a row.
 func (f *outgoing) settle(ctx context.Context, n int) error {
 	for len(f.window) > n {
 		c := f.window[0]

@@ -61,7 +61,7 @@ func (s *Session) start(ctx context.Context, command string, payload []byte, con
 }
 
 // peerMessageBytes is the size of an encrypted message above which later Wazuh nodes close
-// the connection (docs/protocol/wire.md#limits-of-later-releases).
+// the connection (docs/internals/wire.md#limits-of-later-releases).
 const peerMessageBytes = 256 << 20
 
 func (s *Session) startFrame(ctx context.Context, f wire.Frame, control bool) (*call, error) {
@@ -124,7 +124,7 @@ func (c *call) result(a answer) ([]byte, error) {
 }
 
 // calls holds the requests that wait for a reply. A request that times out is removed
-// at once, and its late reply is dropped (docs/protocol/hostile-peers.md, row 24).
+// at once, and its late reply is dropped (docs/internals/hostile-peers.md, row 24).
 type calls struct {
 	mu     sync.Mutex
 	next   uint32
@@ -141,7 +141,7 @@ func (t *calls) init() {
 
 // startOpposite starts our request counter 2^31 away from the peer's. A 4.7.5 node
 // mistakes a request for a reply if it is waiting for a reply with the same counter
-// (docs/protocol/wire.md#requests-and-replies).
+// (docs/internals/wire.md#requests-and-replies).
 func (t *calls) startOpposite(peer uint32) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 // Between two Testudo nodes, files and large payloads (which the protocol calls
 // "strings") travel in frames that are encrypted with AES-GCM. We call these frames
 // "sealed". All other frames are encrypted with Fernet, as in Wazuh
-// (docs/protocol/extensions.md).
+// (docs/internals/extensions.md).
 const (
 	cmdSealedUpdate = "t_file_upd"
 	cmdSealedEnd    = "t_file_end"

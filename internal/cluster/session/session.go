@@ -38,7 +38,7 @@ type Config struct {
 	Key            *wire.Key
 	Tokens         *wire.TokenPolicy // replay protection, shared by all connections; if nil, built from Limits.TokenAge
 	Limits         Limits
-	RequestTimeout time.Duration // default 20 s (docs/protocol/wire.md#requests-and-replies)
+	RequestTimeout time.Duration // default 20 s (docs/internals/wire.md#requests-and-replies)
 	Home           confine.Dir   // installation directory, for uploads in queue/cluster; nil refuses uploads
 	Log            *slog.Logger
 	Metrics        *status.Registry
@@ -208,7 +208,7 @@ func (s *Session) Close(cause error) {
 	}
 	s.cancel(cause)
 	// An explicit shutdown reaches the peer even where a child process
-	// inherited the socket (docs/protocol/wire.md#disconnecting-and-reconnecting).
+	// inherited the socket (docs/internals/wire.md#disconnecting-and-reconnecting).
 	if c, ok := s.conn.(interface{ CloseWrite() error }); ok {
 		_ = c.CloseWrite()
 	}

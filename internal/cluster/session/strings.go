@@ -26,7 +26,7 @@ var (
 )
 
 // Strings collects the long strings that a peer sends in chunks
-// (docs/protocol/wire.md#long-strings). It is safe for concurrent use.
+// (docs/internals/wire.md#long-strings). It is safe for concurrent use.
 type Strings struct {
 	limits Limits
 

@@ -21,7 +21,7 @@ import (
 )
 
 // errChecksum is the reply to a file_end whose digest does not match the received bytes
-// (docs/protocol/wire.md#errors).
+// (docs/internals/wire.md#errors).
 const errChecksum = PlainError("File wasn't correctly received. Checksums aren't equal.")
 
 var (
@@ -66,7 +66,7 @@ func (u *Upload) Close() error {
 }
 
 // uploadStore holds a peer's uploads that are incomplete, or complete but not yet taken
-// by a handler (docs/protocol/wire.md#files).
+// by a handler (docs/internals/wire.md#files).
 type uploadStore struct {
 	limits Limits
 	home   confine.Dir
@@ -154,7 +154,7 @@ func (st *uploadStore) failed(doing string, err error) error {
 
 // evictLocked deletes the oldest complete upload that no handler has taken, and reports
 // whether there was one. Such uploads occur because a 4.7.5 node uploads its file even
-// if the transfer was refused (docs/protocol/wire.md#bundles).
+// if the transfer was refused (docs/internals/wire.md#bundles).
 func (st *uploadStore) evictLocked() bool {
 	var oldest *Upload
 	for _, u := range st.files {

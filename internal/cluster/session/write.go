@@ -107,7 +107,7 @@ func (s *Session) closedOr(err error) error {
 
 // write sends the frames in the outbox. It never splits a frame across system calls, so
 // that a 4.7.5 node never reads a header alone
-// (docs/protocol/wire.md#never-send-a-header-alone). For a Testudo peer it combines
+// (docs/internals/wire.md#never-send-a-header-alone). For a Testudo peer it combines
 // small frames into one write.
 func (s *Session) write(ctx context.Context) {
 	var b batch

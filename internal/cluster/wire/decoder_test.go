@@ -96,7 +96,7 @@ func TestDecoder_OneByteAtATime(t *testing.T) {
 }
 
 // The decoder accepts the unusual ways of splitting a message into frames that are
-// listed in docs/protocol/wire.md#divided-messages.
+// listed in docs/internals/wire.md#divided-messages.
 func TestDecoder_Divided(t *testing.T) {
 	k := newKey(t, exampleKey)
 	token := string(k.Seal(nil, []byte("whole")))
@@ -144,7 +144,7 @@ func TestDecoder_Divided(t *testing.T) {
 }
 
 // The decoder limits the length that a frame may announce, and the number and size of
-// incomplete multi-frame messages (docs/protocol/hostile-peers.md, rows 1 and 2).
+// incomplete multi-frame messages (docs/internals/hostile-peers.md, rows 1 and 2).
 func TestDecoder_Refuses(t *testing.T) {
 	k := newKey(t, exampleKey)
 	limits := Limits{FrameBytes: 200, DividedMessages: 2, DividedBytes: 300, DividedAge: time.Minute}
@@ -238,7 +238,7 @@ func TestDecoder_CutConnection(t *testing.T) {
 }
 
 // Memory grows with the received bytes, not with the announced length
-// (docs/protocol/hostile-peers.md, row 1).
+// (docs/internals/hostile-peers.md, row 1).
 func TestDecoder_AllocatesWhatArrives(t *testing.T) {
 	for _, arrived := range []int{0, 100, 5000, 100_000, 2_000_000} {
 		d := NewDecoder(nil, nil, DefaultLimits())

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The cases are the table in docs/protocol/wire.md#frames.
+// The cases are the table in docs/internals/wire.md#frames.
 func TestHeader_CommandField(t *testing.T) {
 	for _, c := range []struct {
 		name   string

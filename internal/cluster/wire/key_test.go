@@ -32,7 +32,7 @@ func exampleIV() (iv [16]byte) {
 	return iv
 }
 
-// The worked examples of docs/protocol/wire.md#encryption.
+// The worked examples of docs/internals/wire.md#encryption.
 var examples = []struct{ clear, token string }{
 	{"", "gAAAAABlU_EAAAECAwQFBgcICQoLDA0OD7GT7Rt8N-pGlKFJsgYrGePtG8L3oiz3NzrvlR3N1U1Iz0mcRmFGd1NeRKaqXaL5Uw=="},
 	{"keepalive", "gAAAAABlU_EAAAECAwQFBgcICQoLDA0OD4atMXCfUQWVPD-yJjj7EsdSH7c7x8hVRJKC6WNiVA6jtE4DXaRkD8qHuMHMGuz4TQ=="},

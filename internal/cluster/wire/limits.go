@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Limits bounds the memory that a peer can make a Decoder use (docs/protocol/hostile-peers.md).
+// Limits bounds the memory that a peer can make a Decoder use (docs/internals/hostile-peers.md).
 type Limits struct {
 	FrameBytes      int           // longest encoded payload of one frame; 0 or more than MaxFrame means MaxFrame
 	DividedMessages int           // number of incomplete multi-frame messages; 0 refuses them all

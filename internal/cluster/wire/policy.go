@@ -25,7 +25,7 @@ var ErrTokenPolicy = errors.New("token is too old, too new or a repetition")
 const rememberedTokens = 1 << 17
 
 // TokenPolicy refuses authentic Fernet tokens that are too old, too new or replayed
-// (docs/protocol/hostile-peers.md, row 21). The protocol does not protect against a man
+// (docs/internals/hostile-peers.md, row 21). The protocol does not protect against a man
 // in the middle; the policy only limits how long recorded traffic is useful to an
 // attacker. The nodes' clocks must not differ by more than the policy's age.
 //

@@ -12,7 +12,7 @@ import (
 )
 
 // Between two Testudo nodes, file data travels in "sealed" frames instead of Fernet
-// tokens (docs/protocol/extensions.md). A sealed frame uses AES-128-GCM with the header
+// tokens (docs/internals/extensions.md). A sealed frame uses AES-128-GCM with the header
 // as additional data, and a separate key for each connection and direction. The nonce
 // is the frame's sequence number, so no frame can be replayed, dropped or reordered.
 // Sealing takes a tenth of the CPU time of Fernet and needs no base64.

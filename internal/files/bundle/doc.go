@@ -1,5 +1,5 @@
 // Package bundle writes and reads bundles, the archives in which the master sends
-// synchronised files to workers (docs/protocol/integrity-exchange.md#bundles). Error
+// synchronised files to workers (docs/internals/integrity-exchange.md#bundles). Error
 // messages call a bundle a "package". The files in a bundle are its members. A [Spool]
 // caches compressed files so that several bundles can share them.
 //

@@ -2,7 +2,7 @@ package bundle
 
 import "fmt"
 
-// Limits bounds the size of a bundle that Read accepts (docs/protocol/hostile-peers.md). A field
+// Limits bounds the size of a bundle that Read accepts (docs/internals/hostile-peers.md). A field
 // that is not positive takes its value from DefaultLimits.
 type Limits struct {
 	Members     int   // maximum number of files in a bundle, including the metadata file

@@ -32,7 +32,7 @@ var (
 )
 
 // MemberSize returns how many bytes a file counts towards the size limit of a bundle
-// (docs/protocol/integrity-exchange.md#size-limit): the length of its path, both
+// (docs/internals/integrity-exchange.md#size-limit): the length of its path, both
 // separators, and its compressed size (the parameter packed).
 func MemberSize(path string, packed int64) int64 {
 	return int64(len(path)) + 2*int64(separatorSize) + packed

@@ -46,7 +46,7 @@ func joined(parts ...any) []byte {
 }
 
 // adversarial returns file contents for which ordinary zlib output would contain the
-// separator (docs/protocol/integrity-exchange.md#separators-in-compressed-data), and
+// separator (docs/internals/integrity-exchange.md#separators-in-compressed-data), and
 // related edge cases.
 func adversarial() map[string][]byte {
 	border := noise(3 * segment)
@@ -117,7 +117,7 @@ func checkPacked(t testing.TB, packed, content []byte) {
 	}
 }
 
-// Compressed output never contains the file separator (row 30 of docs/protocol/hostile-peers.md).
+// Compressed output never contains the file separator (row 30 of docs/internals/hostile-peers.md).
 func TestPacker_NeverASeparator(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow; skipped with -short")

@@ -57,7 +57,7 @@ func written(t testing.TB, level int, files []file) []byte {
 	return b.Bytes()
 }
 
-// example is the bundle shown in docs/protocol/integrity-exchange.md#format.
+// example is the bundle shown in docs/internals/integrity-exchange.md#format.
 const example = "6574632f72756c65732f612e786d6c" + "7c2f2f40402f2f7c" +
 	"7801b3492fca2f2dd0b7e30200103102e1" + "7c40402f2f40407c" +
 	"66696c65735f6d657461646174612e6a736f6e" + "7c2f2f40402f2f7c" +
@@ -116,7 +116,7 @@ func TestRead_WhatWriterWrites(t *testing.T) {
 }
 
 // cutAsOriginal reads a bundle as Wazuh does: it splits at every file separator, then
-// each part at its first path separator (docs/protocol/integrity-exchange.md#reading).
+// each part at its first path separator (docs/internals/integrity-exchange.md#reading).
 func cutAsOriginal(t testing.TB, b []byte) (files []file) {
 	t.Helper()
 	for _, part := range bytes.Split(b, []byte(fileSeparator)) {
@@ -186,7 +186,7 @@ func TestRead_Tolerates(t *testing.T) {
 }
 
 // Read refuses malformed bundles and paths that lead outside the target directory (row
-// 14 of docs/protocol/hostile-peers.md).
+// 14 of docs/internals/hostile-peers.md).
 func TestRead_Refuses(t *testing.T) {
 	whole := member("a", strings.Repeat("content", 100))
 	for _, c := range []struct {
@@ -222,7 +222,7 @@ func TestRead_Refuses(t *testing.T) {
 	}
 }
 
-// Read enforces each limit, also against a zip bomb (row 13 of docs/protocol/hostile-peers.md).
+// Read enforces each limit, also against a zip bomb (row 13 of docs/internals/hostile-peers.md).
 func TestRead_Limits(t *testing.T) {
 	two := member("aa", "12345") + fileSeparator + member("bb", "123456")
 	for _, c := range []struct {

@@ -33,7 +33,7 @@ type Applied struct {
 
 // Apply changes the synchronised directories as d describes, using the staged files. It
 // creates the files in d.Missing, then deletes those in d.Extra, and then replaces
-// those in d.Shared (docs/protocol/integrity-exchange.md#applying-a-bundle).
+// those in d.Shared (docs/internals/integrity-exchange.md#applying-a-bundle).
 //
 // Apply first checks each entry against Options.Items and each staged file against its
 // digest. It then flushes the staged files to disk and renames them into place. After a

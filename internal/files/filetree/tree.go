@@ -1,7 +1,7 @@
 // Package filetree reads and writes the directories of an installation that the cluster
 // keeps synchronised. Scan lists and hashes their files, Watch reports possible
 // changes, and OpenFile opens a file for sending. Stage and Apply install the files
-// from a master (docs/protocol/integrity-exchange.md#applying-a-bundle).
+// from a master (docs/internals/integrity-exchange.md#applying-a-bundle).
 //
 // Each synchronised directory is described by a [manifest.Item]. The path to that
 // directory may contain symbolic links (see package confine). Below it, links to

@@ -6,7 +6,7 @@ import (
 )
 
 // Difference lists the changes that make a worker's tree equal to its master's
-// (docs/protocol/integrity-exchange.md#the-master). Each list is sorted by path.
+// (docs/internals/integrity-exchange.md#the-master). Each list is sorted by path.
 type Difference struct {
 	// Missing lists the files that the master has and the worker lacks.
 	Missing []Entry

@@ -4,7 +4,7 @@
 // between goroutines.
 //
 // Its JSON is the format of files_metadata.json (docs/integrity.md,
-// docs/protocol/integrity-exchange.md).
+// docs/internals/integrity-exchange.md).
 package manifest
 
 import (

@@ -120,7 +120,7 @@ func (e LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.
 // Unwrap returns the cause.
 func (e LineError) Unwrap() error { return e.Err }
 
-// ReadKeys parses client.keys (docs/protocol/client-keys.md) and calls take for each
+// ReadKeys parses client.keys (docs/internals/client-keys.md) and calls take for each
 // key in file order, including those of removed agents. It ignores empty lines and
 // lines that begin with '#' or a space. It skips malformed lines and lists them in the
 // result bad. It tolerates all the formatting errors that CleanKeys repairs, such as CR

@@ -1,5 +1,5 @@
 // Package agentreport reads and converts the two forms in which workers report their
-// agents' states (docs/protocol/agent-sync.md#agent-info). A list is a JSON array of
+// agents' states (docs/internals/agent-sync.md#agent-info). A list is a JSON array of
 // complete rows. An object, the form of Wazuh 4.13 and later, holds complete rows and
 // partial updates. Databases take lists.
 package agentreport

@@ -1,6 +1,6 @@
 // Package certificate creates and reads the TLS certificates of the enrolment port and
 // the HTTP API. A new one is self-signed, uses ECDSA P-256 and is valid for ten years
-// (docs/protocol/enrolment-messages.md#the-port).
+// (docs/internals/enrolment-messages.md#the-port).
 package certificate
 
 import (

@@ -15,7 +15,7 @@ func CheckWorkerName(name string) error {
 		return fmt.Errorf("node name %.64q: 1 to 128 letters, digits, '_', '.', '-' and no leading dot", name)
 	}
 	// A worker named "master" crashes a Wazuh 4.7.5 master
-	// (docs/protocol/hostile-peers.md, row 7). A worker named "c-internal.sock" would
+	// (docs/internals/hostile-peers.md, row 7). A worker named "c-internal.sock" would
 	// get an upload directory at the path of the local socket.
 	if name == "master" || name == "c-internal.sock" {
 		return fmt.Errorf("node name %q is reserved", name)

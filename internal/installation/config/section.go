@@ -15,7 +15,7 @@ type jsonMember struct {
 }
 
 // JSON returns the <cluster> section in the form that local programs expect
-// (docs/protocol/local-socket.md#requests-from-clients). "port" is a number, "disabled"
+// (docs/internals/local-socket.md#requests-from-clients). "port" is a number, "disabled"
 // is a boolean, and the other values are strings. The result includes unknown options,
 // and the cluster key and passwords in plain text.
 func (c *Cluster) JSON() ([]byte, error) {

@@ -119,7 +119,7 @@ type EnrolmentSettings struct {
 }
 
 // RequestSettings is the "requests" section of testudo.yaml, which limits requests to
-// the distributed API (docs/protocol/dapi.md#the-queue).
+// the distributed API (docs/internals/dapi.md#the-queue).
 type RequestSettings struct {
 	Running     int      // maximum concurrent API calls; 0 means 4 per processor, but at least 16
 	Open        int      // maximum number of queued or running requests from one client
@@ -129,7 +129,7 @@ type RequestSettings struct {
 
 // ExecutorSettings is the "executor" section of testudo.yaml. It configures an external
 // program that runs the API functions that the node itself lacks
-// (docs/protocol/executor.md).
+// (docs/internals/executor.md).
 type ExecutorSettings struct {
 	Program     string        // absolute path of the program; empty disables it
 	Processes   int           // maximum number of concurrent processes

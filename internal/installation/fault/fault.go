@@ -125,7 +125,7 @@ func (e *Error) class() Class {
 }
 
 // Identity returns a key by which failed items are grouped. It is equal for errors with
-// the same title, code, CommandError, Extra and Remedy (docs/protocol/dapi.md#results).
+// the same title, code, CommandError, Extra and Remedy (docs/internals/dapi.md#results).
 func (e *Error) Identity() string {
 	return string(appendJSON(nil, []any{e.Heading(), int(e.Code), e.CommandError, e.Extra, e.Remedy}, 0))
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // certificate creates the enrolment certificate and its key, unless they exist
-// (docs/protocol/enrolment-messages.md#the-port). If there already is an ossec.conf,
+// (docs/internals/enrolment-messages.md#the-port). If there already is an ossec.conf,
 // the paths come from it. If those paths are absolute, nothing is created: the operator
 // must provide the files.
 func (r *Report) certificate(dir string, root confine.Dir, s Spec) error {

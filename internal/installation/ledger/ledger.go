@@ -3,7 +3,7 @@
 //
 // Each table has one owner, such as the key store. The owner decides a change against its
 // own copy, commits it to the ledger, and only then writes its files and answers. A new
-// master first rewrites its files from the ledger (docs/protocol/masters.md).
+// master first rewrites its files from the ledger (docs/internals/masters.md).
 package ledger
 
 import (

@@ -3,7 +3,7 @@ package release
 import "cmp"
 
 // This file lists how the distributed API differs between releases
-// (docs/protocol/dapi.md#other-releases).
+// (docs/internals/dapi.md#other-releases).
 
 // span is the range of releases that have a feature. A zero bound is open.
 type span struct{ since, before Release }

@@ -28,7 +28,7 @@ const (
 )
 
 // EnrolOptions configures an Enrolment. The servers may be Testudo or Wazuh nodes
-// (docs/protocol/enrolment-messages.md). The keys that they hand out are real.
+// (docs/internals/enrolment-messages.md). The keys that they hand out are real.
 type EnrolOptions struct {
 	Servers  []string      // enrolment addresses as HOST or HOST:PORT, used round-robin
 	Count    int           // number of agents, 1 to 1,000,000

@@ -83,7 +83,7 @@ func (s *Simulation) SetMaster(name string) {
 // Move makes an agent report to another node and returns how long the master takes to
 // notice. It first waits for the next full second, because keep-alive times are whole
 // seconds: if two nodes report the same time, the master believes whichever report
-// arrives last (docs/protocol/agent-sync.md#stale-reports).
+// arrives last (docs/internals/agent-sync.md#stale-reports).
 func (s *Simulation) Move(ctx context.Context, id agent.ID, to string) (took time.Duration, err error) {
 	m := s.find(id)
 	if m == nil {

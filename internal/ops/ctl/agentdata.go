@@ -10,7 +10,7 @@ import (
 )
 
 // AgentData runs an API function that lists an agent's data
-// (docs/protocol/module-functions.md), on the node that the agent reports to. It returns
+// (docs/internals/module-functions.md), on the node that the agent reports to. It returns
 // the items, with dates as strings, and the number of matches without the limit.
 func (c *Client) AgentData(ctx context.Context, module, function string, args map[string]any) (items []result.Object, total int, err error) {
 	affected, err := c.call(ctx, module, function, "distributed_master", args)

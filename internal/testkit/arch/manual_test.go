@@ -15,7 +15,7 @@ func TestManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, problem := range slices.Concat(
-		m.checkLinks(), m.checkIndex("README.md", "docs"), m.checkIndex("docs/protocol/README.md", "docs/protocol"),
+		m.checkLinks(), m.checkIndex("README.md", "docs"), m.checkIndex("docs/internals/README.md", "docs/internals"),
 	) {
 		t.Error(problem)
 	}

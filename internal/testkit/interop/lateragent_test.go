@@ -73,7 +73,7 @@ func TestLaterAgent_Reload(t *testing.T) {
 		c.master.write(shared+"default/agent.conf", "<agent_config>\n<labels><label key=\"site\">reloaded</label></labels>\n</agent_config>\n")
 		a.settle(3, "default", w)
 		labelled := c.master
-		if w.impl == theirs { // it may never report them (docs/protocol/interop.md#limits-of-mixed-clusters)
+		if w.impl == theirs { // it may never report them (docs/internals/interop.md#limits-of-mixed-clusters)
 			labelled = w
 		}
 		wait(t, waitTimeout, func() string {

@@ -112,7 +112,7 @@ func (n *node) command() *exec.Cmd {
 }
 
 // environment returns the environment variables for running Wazuh's programs on this
-// node (docs/protocol/interop.md).
+// node (docs/internals/interop.md).
 func (n *node) environment() []string {
 	env := append(os.Environ(), "REFERENCE_DAEMONS=fake")
 	if n.isServed() || n.isInstalled() {

@@ -2,7 +2,7 @@
 // records each request for a key or a removal, with its timing and outcome. Check
 // compares it with the final state of the nodes and reports violations, such as an id
 // given twice, a lost key, an agent that is locked out, or nodes that differ. The
-// package encodes the documented guarantees (docs/enrolment.md, docs/protocol/extensions.md) and
+// package encodes the documented guarantees (docs/enrolment.md, docs/internals/extensions.md) and
 // doesn't import the code that implements them.
 package keyhistory
 

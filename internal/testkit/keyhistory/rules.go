@@ -110,7 +110,7 @@ func (c *checker) effect(r *Registration) Span {
 // unconfirmed reports whether registration r may still have been unconfirmed when the
 // master handled the request "later". A registration is unconfirmed until the master
 // learns that the agent has received its key. Until then, the master may replace the
-// agent (docs/protocol/extensions.md).
+// agent (docs/internals/extensions.md).
 func (c *checker) unconfirmed(r, later *Registration) bool {
 	if r.Start == 0 {
 		return false // a pre-existing agent
@@ -150,7 +150,7 @@ func (c *checker) checkRefusal(r *Registration) {
 
 // maxWaiters is how many requests for the same name or address may wait while the
 // master doesn't yet know whether an earlier one's key was delivered. The master
-// refuses further requests (docs/protocol/extensions.md).
+// refuses further requests (docs/internals/extensions.md).
 const maxWaiters = 2
 
 // crowded reports whether at least maxWaiters rival requests from other agents
