@@ -102,6 +102,8 @@ type Node struct {
 	runRoles func(ctx context.Context, first *role) error
 
 	group *lifecycle.Group
+
+	onClosing func(part string) // lets a test see the order of closing; may be nil
 }
 
 // New builds a node. The caller must have locked and prepared the node's home directory
@@ -202,34 +204,45 @@ func (n *Node) Run(ctx context.Context) error {
 // Close releases the resources that New opened. It must not be called while Run is
 // running.
 func (n *Node) Close() {
+	n.closing("role", n.roles.latest() != nil)
 	if r := n.roles.latest(); r != nil {
 		n.closeRole(r) // still open if it never ran
 	}
+	n.closing("election", n.failover != nil)
 	if n.failover != nil {
 		n.failover.Close()
 	}
+	n.closing("HTTP API", n.http.audit != nil)
 	if err := n.http.close(); err != nil {
 		n.log.Error("Closing the logs of the API failed", "error", err)
 	}
+	n.closing("listener", n.listen.listener != nil || n.listen.syslog != nil)
 	if err := n.listen.close(); err != nil {
 		n.log.Error("Closing the sockets of the listener failed", "error", err)
 	}
+	n.closing("other services", n.notify.listeners != nil)
 	n.notify.close()
+	n.closing("analysis", true)
 	if err := n.analysis.close(); err != nil {
 		n.log.Error("Closing the analysis failed", "error", err)
 	}
+	n.closing("execd", n.execd.socket != nil)
 	if err := n.execd.close(); err != nil {
 		n.log.Error("Closing the socket for active responses failed", "error", err)
 	}
+	n.closing("local socket", n.api.listener != nil)
 	if err := n.api.close(); err != nil {
 		n.log.Error("Closing the local socket failed", "error", err)
 	}
+	n.closing("enrolment", n.enrol.socket != nil)
 	if err := n.enrol.close(); err != nil {
 		n.log.Error("Closing enrolment failed", "error", err)
 	}
+	n.closing("agent database", true)
 	if err := n.agents.close(); err != nil {
 		n.log.Error("Closing the agent database failed", "error", err)
 	}
+	n.closing("files", n.home != nil)
 	if n.states != nil {
 		n.states.Close()
 	}
@@ -241,9 +254,16 @@ func (n *Node) Close() {
 	if n.home != nil {
 		_ = n.home.Close()
 	}
+	n.closing("pid files", n.pidFiles != nil)
 	// Remove the pid files last, because a script may be waiting for them to disappear
 	// before it starts a new node.
 	if err := home.RemovePIDs(n.cfg.Home, os.Getpid(), n.pidFiles...); err != nil {
 		n.log.Error("Removing the pid files failed", "error", err)
+	}
+}
+
+func (n *Node) closing(part string, isOpen bool) {
+	if isOpen && n.onClosing != nil {
+		n.onClosing(part)
 	}
 }
