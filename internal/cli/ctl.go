@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"time"
 
-	"testudo/internal/cluster/nodeinfo"
+	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/installation/fault"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/remote"

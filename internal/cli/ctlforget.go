@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 )
 
 type ctlForgetCmd struct {

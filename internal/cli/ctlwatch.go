@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"testudo/internal/cluster/nodeinfo"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
 )

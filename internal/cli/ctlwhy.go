@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/cluster/filestate"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/ops/ctl"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/platform/screen"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/cluster/masterport"
+	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 )

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/agents/groups"
 	"testudo/internal/agents/nodekeys"
-	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/agent"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/confine"

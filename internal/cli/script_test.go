@@ -22,7 +22,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"testudo/internal/cli"
-	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/ctl"
 )

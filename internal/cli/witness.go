@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node"

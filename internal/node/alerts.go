@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/api/alertapi"
 	"testudo/internal/api/dapi"
-	"testudo/internal/cluster/member"
+	"testudo/internal/cluster/transport/member"
 )
 
 // alertStore returns the store in which the pages of all nodes search this node's alerts.

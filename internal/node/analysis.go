@@ -19,7 +19,7 @@ import (
 	"testudo/internal/analysis/outbox"
 	"testudo/internal/analysis/response"
 	"testudo/internal/analysis/service"
-	"testudo/internal/cluster/sightings"
+	"testudo/internal/cluster/exchange/sightings"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/service"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"

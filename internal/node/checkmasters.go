@@ -5,8 +5,8 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"testudo/internal/cluster/masterport"
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/masterport"
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 )

@@ -3,8 +3,8 @@ package node
 import (
 	"time"
 
-	"testudo/internal/cluster/member"
-	"testudo/internal/cluster/sightings"
+	"testudo/internal/cluster/exchange/sightings"
+	"testudo/internal/cluster/transport/member"
 )
 
 // countsOverCluster reports whether this node takes part in cluster-wide correlation.

@@ -3,7 +3,7 @@ package node
 import (
 	"time"
 
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 )
 
 // strandedAfter is how long a member waits for a master, before it serves agents with the

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"testudo/internal/api/alertapi"
-	"testudo/internal/cluster/member"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/transport/member"
 )
 
 func TestIsStranded(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/agents/enrolment"
 	"testudo/internal/agents/enrolport"
 	"testudo/internal/agents/registrar"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/atomicfile"

@@ -17,7 +17,7 @@ import (
 
 	"testudo/internal/agents/agentline"
 	"testudo/internal/api/managerapi"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"

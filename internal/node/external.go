@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
 )

@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 
-	"testudo/internal/cluster/member"
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/node/failover"
 )

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"testudo/internal/agents/groups"
-	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/config"
 	"testudo/internal/node/filecheck"

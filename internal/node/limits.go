@@ -1,7 +1,7 @@
 package node
 
 import (
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/proxy"

@@ -5,7 +5,7 @@ import (
 	"testudo/internal/agents/remote"
 	"testudo/internal/agents/syslogport"
 	"testudo/internal/agents/traffic"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
 )

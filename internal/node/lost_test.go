@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/cluster/filestate"
-	"testudo/internal/cluster/member"
+	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"testudo/internal/cluster/member"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/release"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/freeport"

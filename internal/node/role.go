@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/localsock"
 	"testudo/internal/api/survey"
-	"testudo/internal/cluster/nodeinfo"
+	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/lifecycle"

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"testudo/internal/api/dapi"
-	"testudo/internal/cluster/nodeinfo"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/node/haproxy"
 	"testudo/internal/platform/status"
 )

@@ -9,10 +9,10 @@ import (
 	"testudo/internal/api/localsock"
 	"testudo/internal/api/securityapi"
 	"testudo/internal/api/survey"
-	"testudo/internal/cluster/integrity"
-	"testudo/internal/cluster/member"
-	"testudo/internal/cluster/nodeinfo"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/fault"
 )
 

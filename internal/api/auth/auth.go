@@ -24,7 +24,7 @@ import (
 	"testudo/internal/api/password"
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/userdb"
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/confine"

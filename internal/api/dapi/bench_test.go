@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/testkit/peertest"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/api/result"
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/admit"

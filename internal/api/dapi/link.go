@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"sync"
 
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
 )

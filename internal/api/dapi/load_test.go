@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/testkit/pairtest"
 )

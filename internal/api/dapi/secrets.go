@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/api/redact"
 	"testudo/internal/api/result"
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 )
 

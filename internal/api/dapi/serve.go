@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/api/result"
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
 )

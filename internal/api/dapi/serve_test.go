@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/testkit/pairtest"
 )

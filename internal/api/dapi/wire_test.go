@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/pairtest"
 	"testudo/internal/testkit/peertest"

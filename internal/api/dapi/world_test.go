@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"testudo/internal/api/result"
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/testkit/pairtest"

@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/result"
-	"testudo/internal/cluster/integrity"
+	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/installation/fault"
 )
 

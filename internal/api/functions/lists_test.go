@@ -13,8 +13,8 @@ import (
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"
-	"testudo/internal/cluster/member"
-	"testudo/internal/cluster/nodeinfo"
+	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/agent"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/query"
 	"testudo/internal/api/result"
-	"testudo/internal/cluster/nodeinfo"
+	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/installation/fault"
 )
 

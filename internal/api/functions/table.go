@@ -8,7 +8,7 @@ import (
 	"encoding/json"
 
 	"testudo/internal/api/dapi"
-	"testudo/internal/cluster/nodeinfo"
+	"testudo/internal/cluster/exchange/nodeinfo"
 )
 
 // Nodes provides information about the cluster's nodes. It is implemented by

@@ -14,8 +14,8 @@ import (
 	"testudo/internal/agents/wdb"
 	"testudo/internal/api/agentapi"
 	"testudo/internal/api/dapi"
-	"testudo/internal/cluster/member"
-	"testudo/internal/cluster/nodeinfo"
+	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/agent"
 	"testudo/internal/testkit/shortdir"
 )

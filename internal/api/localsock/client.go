@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/cluster/session"
-	"testudo/internal/cluster/wire"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/fault"
 )
 

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/cluster/session"
-	"testudo/internal/cluster/wire"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/steady"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/cluster/wire"
+	"testudo/internal/cluster/transport/wire"
 )
 
 func seeds(f *testing.F, commands ...string) {

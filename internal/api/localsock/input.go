@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/cluster/wire"
+	"testudo/internal/cluster/transport/wire"
 )
 
 // input holds the decoder and buffers of a connection. They are pooled, because

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/cluster/session"
-	"testudo/internal/cluster/wire"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/peertest"
 )

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/cluster/session"
-	"testudo/internal/cluster/wire"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/cluster/transport/wire"
 )
 
 // limits bounds the memory and time that the other end of a connection can make us

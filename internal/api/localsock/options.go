@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"time"
 
-	"testudo/internal/cluster/session"
-	"testudo/internal/cluster/wire"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/status"
 )

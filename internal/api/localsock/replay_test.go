@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/cluster/session"
-	"testudo/internal/cluster/wire"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/fault"
 	"testudo/internal/testkit/recording"
 )

@@ -6,8 +6,8 @@ import (
 	"net"
 	"time"
 
-	"testudo/internal/cluster/session"
-	"testudo/internal/cluster/wire"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/fault"
 )
 

@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/cluster/session"
-	"testudo/internal/cluster/wire"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/runners"

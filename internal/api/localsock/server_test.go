@@ -7,7 +7,7 @@ import (
 	"os"
 	"testing"
 
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 )
 

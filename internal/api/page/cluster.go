@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/api/survey"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 )
 
 // settleTime is how long a worker may take to get a change, or to check its files after

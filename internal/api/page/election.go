@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"testudo/internal/api/survey"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 )
 
 // ownVitals returns the vitals of the node that serves the page. They are empty if the

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/api/survey"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 )
 
 // This file has what the views of groups and rules share: the state of a file.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"testudo/internal/api/survey"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 )
 
 // maxFilesBehind is the number of files that the view of a node lists.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 )
 
 // maxTasks is the number of tasks on the overview. The nodes' views have the rest.

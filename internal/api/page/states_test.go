@@ -13,8 +13,8 @@ import (
 
 	"testudo/internal/api/survey"
 	"testudo/internal/cli"
-	"testudo/internal/cluster/replica"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/platform/status"
 )
 

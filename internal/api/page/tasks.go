@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/api/survey"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/platform/status"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/api/survey"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 )
 
 // verdict answers the question "is all well?": {{template "verdict" .}}. It is about the

@@ -25,7 +25,7 @@ import (
 	"testudo/internal/api/page"
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/survey"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/fault"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/cluster/nodeinfo"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/why"
 )
 
 const (

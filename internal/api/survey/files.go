@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/api/redact"
-	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/platform/status"
 )
 

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/platform/buildinfo"
 	"testudo/internal/platform/status"
 )

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/screen"

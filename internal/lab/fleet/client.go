@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/home"
 )
 

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/poll"

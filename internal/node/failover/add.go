@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/cluster/follow"
-	"testudo/internal/cluster/member"
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/findmaster"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/logging"
@@ -116,7 +116,7 @@ func waitJoined(ctx context.Context, own *replica.Replica, name, address string)
 // at the one in testudo.yaml, or at the one from which it has connected.
 func (c *Controller) addressOf(worker member.Member, given string) (string, error) {
 	list := listed(c.cfg.Node)
-	if i := slices.IndexFunc(list, func(m follow.Master) bool { return m.Name == worker.Name }); i >= 0 {
+	if i := slices.IndexFunc(list, func(m findmaster.Master) bool { return m.Name == worker.Name }); i >= 0 {
 		given = cmp.Or(given, list[i].Address)
 	}
 	return config.MasterAddress(cmp.Or(given, worker.Address), c.cfg.Node.Cluster.Port)
@@ -133,7 +133,7 @@ func (c *Controller) worker(name string) (member.Member, bool) {
 
 // accept makes this worker master-eligible, because the master has invited it. Without
 // the masters' key it can't, so a master can't promote a worker by itself.
-func (c *Controller) accept(ctx context.Context, invitation follow.Invitation) error {
+func (c *Controller) accept(ctx context.Context, invitation findmaster.Invitation) error {
 	release, err := c.beginCommand()
 	if err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/failover"

@@ -8,8 +8,8 @@ import (
 	"log/slog"
 	"time"
 
-	"testudo/internal/cluster/follow"
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/findmaster"
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
 )
@@ -44,12 +44,12 @@ const (
 
 // Report is what a node knows about the masters.
 type Report struct {
-	Mode    string          `json:"mode"`
-	Node    string          `json:"node"`
-	Role    string          `json:"role"`              // master, worker or witness
-	Replica *replica.Status `json:"replica,omitempty"` // only with ModeEligible
-	Masters []follow.Master `json:"masters,omitempty"` // the list that the node follows as a worker
-	Message string          `json:"message,omitempty"` // the outcome of a command
+	Mode    string              `json:"mode"`
+	Node    string              `json:"node"`
+	Role    string              `json:"role"`              // master, worker or witness
+	Replica *replica.Status     `json:"replica,omitempty"` // only with ModeEligible
+	Masters []findmaster.Master `json:"masters,omitempty"` // the list that the node follows as a worker
+	Message string              `json:"message,omitempty"` // the outcome of a command
 }
 
 // CommandTime limits a command. Copying the ledger to a new node takes longest.

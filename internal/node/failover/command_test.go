@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"testudo/internal/api/userdb"
-	"testudo/internal/cluster/follow"
+	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
@@ -25,7 +25,7 @@ func TestAdd_AFailedImportKeepsTheFixedMaster(t *testing.T) {
 	users := master.Read(userdb.File)
 	master.Write(userdb.File, strings.Repeat("damaged ", 1000))
 	// A crash during "disable" can leave this list.
-	master.Write(follow.ListPath, `{"masters": [{"name": "`+master.Name+`", "address": "`+master.ClusterAddress+`"}]}`)
+	master.Write(findmaster.ListPath, `{"masters": [{"name": "`+master.Name+`", "address": "`+master.ClusterAddress+`"}]}`)
 	master.Start()
 	c.waitMode(master, failover.ModeSingle)
 	c.refuse(master, add, "rbac.db")
@@ -87,5 +87,5 @@ func (c cluster) wantNoElection(n *apitest.Node) {
 	if left, err := os.ReadDir(n.Path(home.MastersDir)); err != nil || len(left) > 0 {
 		c.t.Errorf("%s of %s has %v, error %v; want it empty", home.MastersDir, n.Name, left, err)
 	}
-	c.waitContent(follow.ListPath, "address", false, n)
+	c.waitContent(findmaster.ListPath, "address", false, n)
 }

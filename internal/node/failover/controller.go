@@ -13,9 +13,9 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"testudo/internal/cluster/follow"
-	"testudo/internal/cluster/member"
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/findmaster"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
@@ -54,8 +54,8 @@ type Config struct {
 // Controller runs one role after the other, and answers the operator's commands.
 type Controller struct {
 	cfg       Config
-	announcer *follow.Announcer
-	follower  *follow.Worker
+	announcer *findmaster.Announcer
+	follower  *findmaster.Worker
 
 	election    atomic.Pointer[election]      // nil unless the node is master-eligible
 	fixedMaster atomic.Bool                   // the role while there is no election
@@ -86,10 +86,10 @@ type step struct {
 // ledger. The caller must call Close.
 func New(ctx context.Context, cfg Config) (*Controller, error) {
 	c := &Controller{
-		cfg: cfg, announcer: follow.NewMaster(),
+		cfg: cfg, announcer: findmaster.NewMaster(),
 		command: make(chan struct{}, 1), leases: make(chan *replica.Lease), steps: make(chan step), failed: make(chan error),
 	}
-	c.follower = follow.NewWorker(follow.WorkerConfig{
+	c.follower = findmaster.NewWorker(findmaster.WorkerConfig{
 		Home: cfg.Home, Cluster: cfg.Node.Cluster.Name, Name: c.name(), Seeds: listed(cfg.Node), Invited: c.accept, Log: cfg.Log,
 	})
 	c.fixedMaster.Store(cfg.Node.Cluster.Role != config.Worker)
@@ -107,10 +107,10 @@ func New(ctx context.Context, cfg Config) (*Controller, error) {
 func (c *Controller) name() string { return c.cfg.Node.Cluster.NodeName }
 
 // Announcer returns the exchange that every master role must offer to its workers.
-func (c *Controller) Announcer() *follow.Announcer { return c.announcer }
+func (c *Controller) Announcer() *findmaster.Announcer { return c.announcer }
 
 // Follower returns the exchange with which every worker role finds the master.
-func (c *Controller) Follower() *follow.Worker { return c.follower }
+func (c *Controller) Follower() *findmaster.Worker { return c.follower }
 
 // Replica returns the node's copy of the ledger, or nil if it isn't master-eligible.
 func (c *Controller) Replica() *replica.Replica {
@@ -206,7 +206,7 @@ func (c *Controller) prepareRole(p plan) Role {
 
 // forgetMasters deletes the list of masters on a master by configuration and its workers.
 func (c *Controller) forgetMasters() {
-	if slices.ContainsFunc(c.follower.Masters(), func(m follow.Master) bool { return m.Name != c.name() }) {
+	if slices.ContainsFunc(c.follower.Masters(), func(m findmaster.Master) bool { return m.Name != c.name() }) {
 		c.cfg.Log.Warn("This node starts as a fixed master, although it last followed an elected one. " +
 			"If that election goes on, there are two masters: set <node_type> to worker in " + config.ConfPath + ", and restart this node.")
 	}

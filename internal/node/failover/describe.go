@@ -4,7 +4,7 @@ import (
 	"net"
 	"strconv"
 
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 )
 

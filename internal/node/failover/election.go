@@ -9,10 +9,10 @@ import (
 	"net"
 	"time"
 
-	"testudo/internal/cluster/follow"
-	"testudo/internal/cluster/masterport"
-	"testudo/internal/cluster/member"
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/findmaster"
+	"testudo/internal/cluster/election/masterport"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/lifecycle"
 )
@@ -143,10 +143,10 @@ func (e *election) passLeases(ctx context.Context, leases chan<- *replica.Lease)
 }
 
 // membersOf returns the members in s, as workers learn them.
-func membersOf(s replica.Status) []follow.Master {
-	list := make([]follow.Master, len(s.Members))
+func membersOf(s replica.Status) []findmaster.Master {
+	list := make([]findmaster.Master, len(s.Members))
 	for i, m := range s.Members {
-		list[i] = follow.Master{Name: m.Name, Address: m.Address, Witness: m.Witness}
+		list[i] = findmaster.Master{Name: m.Name, Address: m.Address, Witness: m.Witness}
 	}
 	return list
 }

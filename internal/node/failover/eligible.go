@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/cluster/follow"
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/findmaster"
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
@@ -24,9 +24,9 @@ const addressPath = home.MastersDir + "/address"
 func (c *Controller) path(name string) string { return filepath.Join(c.cfg.Node.Home, name) }
 
 // listed returns the list of masters in testudo.yaml.
-func listed(cfg *config.Config) (list []follow.Master) {
+func listed(cfg *config.Config) (list []findmaster.Master) {
 	for _, e := range cfg.Testudo.Masters {
-		list = append(list, follow.Master{Name: e.Name, Address: e.Address, Witness: e.Witness})
+		list = append(list, findmaster.Master{Name: e.Name, Address: e.Address, Witness: e.Witness})
 	}
 	return list
 }
@@ -50,7 +50,7 @@ func (c *Controller) electionAddress() (string, error) {
 	// A member that has lost its state mustn't become a second master just because its
 	// ossec.conf still says so. The only member may, because no other node can be the master.
 	saved := c.follower.Masters()
-	if i := slices.IndexFunc(saved, func(m follow.Master) bool { return m.Name == c.name() }); i >= 0 && len(saved) > 1 && c.fixedMaster.Load() {
+	if i := slices.IndexFunc(saved, func(m findmaster.Master) bool { return m.Name == c.name() }); i >= 0 && len(saved) > 1 && c.fixedMaster.Load() {
 		return saved[i].Address, nil
 	}
 	return "", nil
@@ -72,7 +72,7 @@ func savedAddress(cfg *config.Config) (string, error) {
 
 // startElection makes the node master-eligible at address. If it has no state yet, it
 // asks the listed nodes and others to let it join.
-func (c *Controller) startElection(ctx context.Context, address string, others []follow.Master) error {
+func (c *Controller) startElection(ctx context.Context, address string, others []findmaster.Master) error {
 	cfg := c.cfg.Node
 	if err := cfg.CheckEligible(); err != nil {
 		return err
@@ -126,7 +126,7 @@ func (c *Controller) announce(s replica.Status) {
 }
 
 // addresses returns the distinct addresses of a list.
-func addresses(list []follow.Master) []string {
+func addresses(list []findmaster.Master) []string {
 	all := make([]string, len(list))
 	for i, m := range list {
 		all[i] = m.Address

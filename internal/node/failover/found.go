@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"time"
 
-	"testudo/internal/cluster/masterport"
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/masterport"
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/lifecycle"

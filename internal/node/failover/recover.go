@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )

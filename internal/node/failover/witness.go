@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/status"
 )

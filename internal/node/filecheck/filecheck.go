@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/analysis/service"
-	"testudo/internal/cluster/integrity"
+	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/logging"

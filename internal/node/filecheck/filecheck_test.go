@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/cluster/integrity"
+	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/installation/config"
 )
 

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"testudo/internal/cluster/integrity"
+	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/textfile"
 )

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/analysis/pcre"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/analysis/rulexml"
-	"testudo/internal/cluster/integrity"
+	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/textfile"
 )

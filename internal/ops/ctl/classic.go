@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"testudo/internal/cluster/nodeinfo"
+	"testudo/internal/cluster/exchange/nodeinfo"
 )
 
 // ClassicNodes formats a table of nodes as Wazuh's cluster_control does.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/cluster/nodeinfo"
+	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/testkit/recording"
 )
 

@@ -16,9 +16,9 @@ import (
 
 	"testudo/internal/api/localsock"
 	"testudo/internal/api/result"
-	"testudo/internal/cluster/nodeinfo"
-	"testudo/internal/cluster/session"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 )
 

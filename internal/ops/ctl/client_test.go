@@ -17,9 +17,9 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/api/localsock"
-	"testudo/internal/cluster/member"
-	"testudo/internal/cluster/nodeinfo"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/fault"
 	"testudo/internal/testkit/shortdir"
 )

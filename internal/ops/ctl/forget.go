@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 )
 
 // Forget asks the master to delete its records of a disconnected node. If the master

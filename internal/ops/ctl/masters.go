@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cluster/follow"
-	"testudo/internal/cluster/replica"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/election/findmaster"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/fault"
 	"testudo/internal/node/failover"
 	"testudo/internal/platform/screen"
@@ -120,7 +120,7 @@ func outsiderText(r failover.Report, width int) string {
 	return text
 }
 
-func listTable(list []follow.Master, width int) string {
+func listTable(list []findmaster.Master, width int) string {
 	rows := make([][]string, len(list))
 	for i, m := range list {
 		rows[i] = []string{m.Name, "eligible", m.Address}

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/cluster/follow"
-	"testudo/internal/cluster/replica"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/election/findmaster"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/node/failover"
 )
 
@@ -48,7 +48,7 @@ func TestMastersText(t *testing.T) {
 	}{
 		{"fixed master", failover.Report{Mode: failover.ModeSingle, Node: "a"}, true, []string{"a is the master by its configuration"}},
 		{"its worker", failover.Report{Mode: failover.ModeWorker, Node: "w1"}, true, []string{"its master is fixed"}},
-		{"a follower", failover.Report{Node: "w1", Masters: []follow.Master{{Name: "w", Address: "x:1", Witness: true}}}, true, []string{"is elected", "w witness x:1"}},
+		{"a follower", failover.Report{Node: "w1", Masters: []findmaster.Master{{Name: "w", Address: "x:1", Witness: true}}}, true, []string{"is elected", "w witness x:1"}},
 		{"removed", failover.Report{Node: "b", Replica: &replica.Status{Removed: true}}, true, []string{"b was removed", "masters add b' on the master"}},
 		{"joining", failover.Report{Replica: &replica.Status{Name: "b", State: replica.StateJoining, Problem: "the keys differ"}}, false, []string{
 			"b hasn't joined", "Reason: the keys differ.", "no Doesn't work", "no promote",

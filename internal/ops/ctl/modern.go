@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"testudo/internal/cluster/nodeinfo"
+	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/platform/screen"
 )
 

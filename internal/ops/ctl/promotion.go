@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/platform/screen"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/platform/screen"
 	"testudo/internal/platform/spelling"
 )

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"testudo/internal/cluster/follow"
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/findmaster"
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
@@ -22,19 +22,19 @@ var ErrStoppedMember = errors.New("the node is master-eligible and isn't running
 const RoleEligible = "eligible"
 
 // SavedMasters returns the master-eligible nodes that the node in dir last learned of.
-func SavedMasters(dir string) []follow.Master {
+func SavedMasters(dir string) []findmaster.Master {
 	root, err := confine.Open(dir)
 	if err != nil {
 		return nil
 	}
 	defer root.Close()
-	return follow.NewWorker(follow.WorkerConfig{Home: root}).Masters()
+	return findmaster.NewWorker(findmaster.WorkerConfig{Home: root}).Masters()
 }
 
 // HasJoined reports whether a node has joined an election. A former master that has lost
 // its state still counts, because it joins again when it starts.
 func HasJoined(cfg *config.Config) bool {
-	isOwn := func(m follow.Master) bool { return m.Name == cfg.Cluster.NodeName }
+	isOwn := func(m findmaster.Master) bool { return m.Name == cfg.Cluster.NodeName }
 	return replica.HasState(filepath.Join(cfg.Home, home.MastersDir)) ||
 		cfg.Cluster.Role == config.Master && slices.ContainsFunc(SavedMasters(cfg.Home), isOwn)
 }

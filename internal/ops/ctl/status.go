@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/platform/status"
 )
 

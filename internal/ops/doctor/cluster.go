@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 )
 
 // clusterCheck is the name of the check that reports absent and rejected nodes.

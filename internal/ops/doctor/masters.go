@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cluster/follow"
-	"testudo/internal/cluster/masterport"
-	"testudo/internal/cluster/replica"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/election/findmaster"
+	"testudo/internal/cluster/election/masterport"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/failover"
@@ -163,18 +163,18 @@ func (x *exam) compareEnrolment(ctx context.Context, members []replica.Member) {
 }
 
 // knownMasters returns the master-eligible nodes that a plain worker would try.
-func (x *exam) knownMasters() []follow.Master {
+func (x *exam) knownMasters() []findmaster.Master {
 	list := ctl.SavedMasters(x.Home)
 	if len(list) == 0 {
 		for _, e := range x.cfg.Testudo.Masters {
-			list = append(list, follow.Master(e))
+			list = append(list, findmaster.Master(e))
 		}
 	}
 	return list
 }
 
 // anyMaster checks that a plain worker reaches the master-eligible nodes.
-func (x *exam) anyMaster(ctx context.Context, list []follow.Master) {
+func (x *exam) anyMaster(ctx context.Context, list []findmaster.Master) {
 	const remedy = "Check that they run, and that no firewall blocks their ports."
 	var silent []string
 	for _, m := range list {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/api/localsock"
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/cluster/why"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/buildinfo"
 )

@@ -10,7 +10,7 @@ import (
 
 	"testudo/api/client"
 	"testudo/internal/agents/nodedb"
-	"testudo/internal/cluster/nodeinfo"
+	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/ops/ctl"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/shortdir"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/agentline"
-	"testudo/internal/cluster/masterport"
+	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fleet"

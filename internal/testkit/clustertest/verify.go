@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/cluster/filestate"
+	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 )

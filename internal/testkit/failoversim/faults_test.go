@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/home"
 )
 

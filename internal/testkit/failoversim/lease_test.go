@@ -5,7 +5,7 @@ import (
 	"errors"
 	"sync"
 
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/ledger"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/cluster/replica"
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/testkit/memnet"
 )
 

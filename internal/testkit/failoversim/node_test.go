@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/cluster/replica"
-	"testudo/internal/cluster/replica/logstore"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/election/replica/logstore"
 	"testudo/internal/installation/home"
 )
 

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"testudo/internal/api/localsock"
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 )
 
 // localSocket is the socket on which Testudo and Wazuh nodes answer local programs.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/cluster/masterport"
-	"testudo/internal/cluster/member"
+	"testudo/internal/cluster/election/masterport"
+	"testudo/internal/cluster/transport/member"
 )
 
 // servePort serves the port of a master-eligible node on loopback until the test ends.

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/cluster/session"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/peertest"
 	"testudo/internal/testkit/recording"

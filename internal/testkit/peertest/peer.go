@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/cluster/wire"
+	"testudo/internal/cluster/transport/wire"
 )
 
 // Peer is a fake cluster node that reads and writes raw frames. Its methods fail the

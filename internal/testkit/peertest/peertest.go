@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"testudo/internal/cluster/wire"
+	"testudo/internal/cluster/transport/wire"
 )
 
 // Key is the cluster key that a Peer uses by default.

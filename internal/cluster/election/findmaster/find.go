@@ -1,0 +1,108 @@
+package findmaster
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"testudo/internal/cluster/election/masterport"
+	"testudo/internal/cluster/transport/member"
+)
+
+const (
+	// directTime is how long the worker looks for a direct connection before it accepts a
+	// relay. Standbys name a dead master until they elect, and a new one before it is
+	// ready, so a worker that took a relay at once would connect twice at each failover.
+	directTime = 2 * time.Second
+
+	// A worker without a master probes each node every quickPause. After quickTime, an
+	// election is no longer the likely cause, and it slows down to slowPause.
+	quickPause = 50 * time.Millisecond
+	quickTime  = 30 * time.Second
+	slowPause  = 250 * time.Millisecond
+)
+
+// Find implements member.Finder. Without a list and seeds, it returns the configured
+// address and sends no probe.
+func (w *Worker) Find(ctx context.Context, configured string) (member.Route, error) {
+	w.configured = configured
+	if better := w.better; better != nil {
+		w.better = nil
+		return *better, nil
+	}
+	if w.searchBegan.IsZero() {
+		w.searchBegan = time.Now()
+	}
+	for {
+		w.mu.Lock()
+		all, changed := w.newTargets(configured), w.changed.Next()
+		w.mu.Unlock()
+		route, err := member.Route{Address: configured}, error(nil)
+		if all != nil {
+			route, err = w.search(ctx, all, changed)
+		}
+		if err == nil || ctx.Err() != nil {
+			w.searchBegan = time.Time{}
+		}
+		if !errors.Is(err, errChanged) {
+			return route, err
+		}
+	}
+}
+
+// errChanged ends a search or a watch, so that it begins again with the new list or session.
+var errChanged = errors.New("the list or the session has changed")
+
+// search probes the nodes until one is the master, for at most directTime.
+func (w *Worker) search(ctx context.Context, all targets, changed <-chan struct{}) (member.Route, error) {
+	pause := quickPause
+	if time.Since(w.searchBegan) >= quickTime {
+		pause = slowPause
+	}
+	results, stop := w.probeAll(ctx, all, pause)
+	defer stop()
+	limit := time.NewTimer(directTime)
+	defer limit.Stop()
+	for {
+		select {
+		case t := <-results:
+			if t.Role == masterport.Master {
+				return t.route(), nil // if it was just deposed, Watch finds the higher term
+			}
+			all[all.index(t.Address)] = t
+			if t.Role == masterport.Plain && !slices.ContainsFunc(all, mayElect) {
+				return w.fallBack(all)
+			}
+		case <-limit.C:
+			return w.fallBack(all)
+		case <-changed:
+			return member.Route{}, errChanged
+		case <-ctx.Done():
+			return member.Route{}, ctx.Err()
+		}
+	}
+}
+
+// mayElect reports whether a node takes part in elections, or may still say so.
+func mayElect(t target) bool {
+	return t.Role != masterport.Plain && t.Role != masterport.Foreign && !t.unreachable()
+}
+
+// fallBack chooses a route if no node says that it is the master: a relay, or else a master
+// without failover. If no node answers at all, it tries the silent ones, because a
+// connection gets more time than a probe.
+func (w *Worker) fallBack(all targets) (member.Route, error) {
+	if relay, found := all.best(masterport.Standby); found {
+		return relay.route(), nil
+	}
+	candidates := all.filter(func(t target) bool { return t.Role == masterport.Plain })
+	if _, electing := all.best(masterport.Waiting); len(candidates) == 0 && !electing {
+		candidates = all.filter(mayElect)
+	}
+	if len(candidates) == 0 {
+		return member.Route{}, errors.New(all.String())
+	}
+	w.turn++
+	return candidates[w.turn%len(candidates)].route(), nil
+}

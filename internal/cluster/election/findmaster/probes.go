@@ -1,0 +1,140 @@
+package findmaster
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"testudo/internal/cluster/election/masterport"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/platform/lifecycle"
+)
+
+const (
+	probeTimeout = 2 * time.Second
+	// maxPlainPause bounds the growing pause between the probes of a master without
+	// failover, which may log each of them as an error.
+	maxPlainPause = time.Minute
+)
+
+// target is a node that the worker probes, with the result of the latest probe.
+type target struct {
+	Master
+	masterport.Answer       // the zero value before the first probe and after a failed one
+	err               error // why the probe failed
+}
+
+// unreachable reports whether the probe failed for a reason other than a timeout.
+func (t target) unreachable() bool {
+	return t.err != nil && !errors.Is(t.err, context.DeadlineExceeded)
+}
+
+// route returns the way to the master by this node.
+func (t target) route() member.Route {
+	route := member.Route{Address: t.Address, Term: t.Term}
+	if t.Role == masterport.Standby {
+		route.Through = t.Name
+	}
+	return route
+}
+
+// targets is what the worker knows about the nodes, in the order of the list.
+type targets []target
+
+// newTargets returns the nodes of the list, the seeds and the given addresses, each once
+// and without this node. It returns nil if there is neither a list nor a seed. The caller
+// holds w.mu.
+func (w *Worker) newTargets(addresses ...string) targets {
+	known := slices.Concat(w.list, w.cfg.Seeds)
+	if len(known) == 0 {
+		return nil
+	}
+	for _, address := range addresses {
+		known = append(known, Master{Name: address, Address: address})
+	}
+	all, seen := targets{}, make(map[string]bool)
+	for _, m := range known {
+		if !seen[m.Address] && m.Name != w.cfg.Name {
+			all = append(all, target{Master: m})
+		}
+		seen[m.Address] = true
+	}
+	return all
+}
+
+func (all targets) index(address string) int {
+	return slices.IndexFunc(all, func(t target) bool { return t.Address == address })
+}
+
+// best returns the first node that has the role in the highest term.
+func (all targets) best(role masterport.Role) (best target, found bool) {
+	for _, t := range all {
+		if t.Role == role && (!found || t.Term > best.Term) {
+			best, found = t, true
+		}
+	}
+	return best, found
+}
+
+// filter returns the nodes for which keep returns true.
+func (all targets) filter(keep func(target) bool) targets {
+	return slices.DeleteFunc(slices.Clone(all), func(t target) bool { return !keep(t) })
+}
+
+// String says why none of the nodes leads to a master.
+func (all targets) String() string {
+	if len(all) == 0 {
+		return "no other master-eligible node is known"
+	}
+	parts := make([]string, len(all))
+	for i, t := range all {
+		switch {
+		case t.Role == masterport.Foreign:
+			parts[i] = t.Name + " belongs to another cluster"
+		case t.Role != "":
+			parts[i] = t.Name + " knows no master"
+		case errors.Is(t.err, syscall.ECONNREFUSED):
+			parts[i] = t.Name + " refuses the connection"
+		case t.unreachable():
+			parts[i] = t.Name + " can't be reached (" + t.err.Error() + ")"
+		default:
+			parts[i] = t.Name + " doesn't answer"
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// probeAll probes each node again and again, with a pause in between, until stop is
+// called. A node that doesn't answer delays no other.
+func (w *Worker) probeAll(ctx context.Context, all targets, pause time.Duration) (_ <-chan target, stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	results := make(chan target)
+	var probers sync.WaitGroup
+	for _, t := range all {
+		probers.Go(func() {
+			for wait := pause; ctx.Err() == nil; lifecycle.Sleep(ctx, wait) {
+				t.Answer, t.err = w.probe(ctx, t.Address)
+				select {
+				case results <- t:
+				case <-ctx.Done():
+				}
+				if t.Role == masterport.Plain {
+					wait = min(2*wait, maxPlainPause)
+				} else {
+					wait = pause
+				}
+			}
+		})
+	}
+	return results, func() { cancel(); probers.Wait() }
+}
+
+func (w *Worker) probe(ctx context.Context, address string) (masterport.Answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	return masterport.Probe(ctx, w.cfg.Dial, address, w.cfg.Cluster)
+}

@@ -1,0 +1,144 @@
+package findmaster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"testudo/internal/cluster/election/masterport"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/cluster/transport/session"
+)
+
+// watchPause is the time between two probes of a node while the worker has a route.
+const watchPause = time.Second
+
+// Watch implements member.Finder. A dead machine doesn't close its connections, so Watch
+// keeps asking the other nodes. It sends no probes while the master has no failover.
+func (w *Worker) Watch(ctx context.Context, route member.Route, learn func(member.Route)) error {
+	for {
+		w.mu.Lock()
+		v := view{route: route, all: w.newTargets(w.configured, route.Address), session: w.session}
+		if w.fixed {
+			v.all = nil
+		}
+		changed := w.changed.Next()
+		w.mu.Unlock()
+		if route.Term == 0 && v.session == nil { // probably a master without failover
+			v.all = v.all.filter(func(t target) bool { return t.Address != route.Address })
+		}
+		if err := w.watch(ctx, &v, changed, learn); !errors.Is(err, errChanged) {
+			return err
+		}
+		route = v.route
+	}
+}
+
+func (w *Worker) watch(ctx context.Context, v *view, changed <-chan struct{}, learn func(member.Route)) error {
+	results, stop := w.probeAll(ctx, v.all, watchPause)
+	defer stop()
+	var pings sync.WaitGroup
+	defer pings.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	for {
+		select {
+		case t := <-results:
+			v.all[v.all.index(t.Address)] = t
+			if t.Address == v.route.Address {
+				v.noteOwn(t)
+				learn(v.route)
+				if t.err != nil && v.session != nil {
+					pings.Go(func() { _ = ping(ctx, v.session) }) // the answer shows in LastHeard
+				}
+			}
+			if better, reason := v.choose(); reason != nil && ctx.Err() == nil {
+				w.better = new(better.route())
+				return reason
+			}
+		case <-changed:
+			return errChanged
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// ping makes the master send something. An idle session is silent even if it works, and a
+// firewall may block new connections but keep the old ones.
+func ping(ctx context.Context, s *session.Session) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	_, err := s.RequestControl(ctx, "echo", []byte("ping"))
+	return err
+}
+
+// MasterAnswers reports whether the worker has a session with a master that answers within
+// two seconds.
+func (w *Worker) MasterAnswers(ctx context.Context) bool {
+	w.mu.Lock()
+	s := w.session
+	w.mu.Unlock()
+	return s != nil && ping(ctx, s) == nil
+}
+
+// view is what Watch knows about a route and its alternatives.
+type view struct {
+	route   member.Route
+	session *session.Session // nil before the hello is accepted, and between attempts
+	all     targets
+
+	failing    time.Time // since when the probes of the route's node fail; zero if the latest didn't
+	doubtSince time.Time // since when a relay looks better than the route
+}
+
+// noteOwn records a probe of the node that the route leads to.
+func (v *view) noteOwn(t target) {
+	relays := t.Role == masterport.Standby
+	if v.route.Term == 0 && (relays || t.Role == masterport.Master) || v.route.Through != "" && relays {
+		v.route = t.route()
+	}
+	switch {
+	case t.err == nil:
+		v.failing = time.Time{}
+	case v.failing.IsZero():
+		v.failing = time.Now()
+	}
+}
+
+// lost reports whether the node of the route answers neither probes nor pings.
+func (v *view) lost() bool {
+	if v.failing.IsZero() || time.Since(v.failing) < probeTimeout {
+		return false
+	}
+	return v.session == nil || time.Since(v.session.LastHeard()) >= 2*probeTimeout
+}
+
+// choose returns a better node than that of the route, and why. The reason is nil if the
+// worker should stay.
+func (v *view) choose() (target, error) {
+	own := v.all.index(v.route.Address)
+	if v.route.Term == 0 && own >= 0 && v.all[own].Role == "" && v.all[own].err == nil {
+		return target{}, nil // until the route is probed, any master may be the one that it leads to
+	}
+	lost := v.lost()
+	master, found := v.all.best(masterport.Master)
+	switch {
+	case found && master.Term == v.route.Term && v.route.Through != "":
+		return master, fmt.Errorf("the master %s can be reached without a relay", master.Name)
+	case found && (master.Term > v.route.Term || lost):
+		return master, fmt.Errorf("%s is the master of term %d", master.Name, master.Term)
+	}
+	relay, found := v.all.best(masterport.Standby)
+	switch {
+	case !found || !lost && relay.Term <= v.route.Term:
+		v.doubtSince = time.Time{}
+	case v.doubtSince.IsZero():
+		v.doubtSince = time.Now()
+	case time.Since(v.doubtSince) >= directTime:
+		return relay, fmt.Errorf("the master of term %d can be reached only through %s", relay.Term, relay.Name)
+	}
+	return target{}, nil
+}

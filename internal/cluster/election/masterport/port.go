@@ -1,0 +1,208 @@
+// Package masterport serves the cluster port of a master-eligible node or a witness
+// (docs/internals/masters-port.md).
+//
+// The first bytes of a connection tell who is calling. Other masters speak TLS, and reach
+// the listener of their protocol. Workers reach the master, directly or through a relay.
+// A probe gets this node's role.
+package masterport
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/cluster/transport/wire"
+	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+const (
+	maxStrangers = 1024 // connections that are neither authenticated nor passed on yet
+	maxMasters   = 256  // authenticated connections of other masters, without relayed ones
+	maxRelayed   = 4096 // workers' connections that this node relays
+
+	holdTime      = 3 * time.Second        // how long a connection waits for a master or a listener
+	handshakeTime = 10 * time.Second       // timeout of a TLS handshake, with the dial
+	retryTime     = 100 * time.Millisecond // pause after a failed accept or relay
+)
+
+// DialFunc opens a TCP connection to HOST:PORT.
+type DialFunc = func(ctx context.Context, address string) (net.Conn, error)
+
+// Config configures a Port.
+type Config struct {
+	Listener net.Listener // the cluster port, from member.Listen; Serve closes it
+	Dial     DialFunc     // nil means the real network
+	Key      Key
+	Cluster  string // the cluster's name
+	Name     string // this node's name
+
+	HelloTimeout time.Duration // how long a new connection may stay silent; 0 means 30 s
+
+	Log     *slog.Logger
+	Metrics *status.Registry
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
+}
+
+// Port shares one listener between masters, workers and probes. It is safe for concurrent
+// use.
+type Port struct {
+	cfg       Config
+	tls       *tls.Config
+	strangers strangers
+	masters   *semaphore.Weighted
+	relayed   *semaphore.Weighted
+	refusals  logging.Refusals
+
+	strangerShare, relayShare *descriptors.Share // a relayed connection takes two descriptors
+
+	mu        sync.Mutex
+	stopped   bool
+	protocols map[string]*listener
+	workers   *listener // from the latest call of Lead; nil once it is closed
+	current   *route
+	followed  struct { // from the latest call of Follow
+		term    uint64
+		address string
+	}
+}
+
+// New returns a port that knows no master yet.
+func New(cfg Config) (*Port, error) {
+	if cfg.Key == (Key{}) {
+		return nil, errors.New("the masters' key is missing")
+	}
+	if cfg.Dial == nil {
+		cfg.Dial = member.Dial
+	}
+	if cfg.Log == nil {
+		cfg.Log = slog.New(slog.DiscardHandler)
+	}
+	cfg.HelloTimeout = cmp.Or(cfg.HelloTimeout, 30*time.Second)
+	settings, err := newTLSConfig(cfg.Key, cfg.Cluster, cfg.Name)
+	if err != nil {
+		return nil, err
+	}
+	strangerShare := cfg.Descriptors.Claim("cluster port", descriptors.Medium, maxStrangers)
+	relayShare := cfg.Descriptors.Claim("relayed workers", descriptors.Medium, 2*maxRelayed)
+	return &Port{
+		strangerShare: strangerShare,
+		relayShare:    relayShare,
+		cfg:           cfg,
+		tls:           settings,
+		masters:       semaphore.NewWeighted(maxMasters),
+		relayed:       semaphore.NewWeighted(int64(relayShare.Limit() / 2)),
+		protocols:     make(map[string]*listener),
+		current:       newRoute(0, "", nil),
+	}, nil
+}
+
+// Serve accepts connections until ctx ends, and then returns nil. Before it returns, it
+// closes all listeners, and every connection that no listener has accepted.
+func (p *Port) Serve(ctx context.Context) error {
+	var conns sync.WaitGroup
+	defer conns.Wait()
+	defer p.stop()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { _ = p.cfg.Listener.Close() })()
+	for ctx.Err() == nil {
+		conn, err := p.cfg.Listener.Accept()
+		switch {
+		case err == nil:
+			v := p.admit(ctx, conn)
+			conns.Go(func() {
+				defer v.leave()
+				p.serve(v)
+			})
+		case ctx.Err() != nil:
+		case errors.Is(err, net.ErrClosed):
+			return fmt.Errorf("accept on the cluster port: %w", err)
+		default: // for example, too many open files
+			p.refusals.Log(p.cfg.Log, slog.LevelError, "Error accepting a connection: "+err.Error())
+			lifecycle.Sleep(ctx, retryTime)
+		}
+	}
+	return nil
+}
+
+func (p *Port) stop() {
+	_ = p.cfg.Listener.Close()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stopped = true
+	for _, l := range p.protocols {
+		l.shut()
+	}
+	p.stopLeading()
+}
+
+// serve reads the first bytes of a connection, and handles it according to its kind.
+func (p *Port) serve(v *visitor) {
+	_ = v.conn.SetReadDeadline(time.Now().Add(p.cfg.HelloTimeout))
+	head := make([]byte, wire.HeaderSize)
+	if _, err := io.ReadFull(v.conn, head); err != nil {
+		if isTimeout(err) {
+			p.refuse(v, "silent", slog.LevelWarn, "Closed a connection that sent no hello in time")
+		}
+		return // load balancers and testudo doctor connect and close
+	}
+	_ = v.conn.SetReadDeadline(time.Time{})
+	conn := &replayConn{Conn: v.conn, head: head}
+	switch {
+	case isTLS(head):
+		p.serveMaster(v, conn)
+	case isProbe(head):
+		p.answerProbe(v.conn, head)
+	default:
+		p.serveWorker(v, conn)
+	}
+}
+
+// isTLS reports whether head begins a ClientHello. The first bytes alone don't tell,
+// because a worker's frame begins with a random counter. But where a ClientHello has its
+// version, the frame has its command.
+func isTLS(head []byte) bool {
+	return bytes.HasPrefix(head, []byte{0x16, 3}) && head[9] == 3
+}
+
+func isTimeout(err error) bool {
+	network, ok := errors.AsType[net.Error](err)
+	return ok && network.Timeout()
+}
+
+// refuse counts and logs a connection that is about to be closed.
+func (p *Port) refuse(v *visitor, reason string, level slog.Level, line string, attrs ...slog.Attr) {
+	p.cfg.Metrics.Inc(refusedTotal, reason)
+	p.refusals.Log(p.cfg.Log, level, line, append(attrs, slog.String("address", v.host))...)
+}
+
+// replayConn is a connection whose first bytes have been read already.
+type replayConn struct {
+	net.Conn
+	head []byte
+}
+
+// Read implements net.Conn.
+func (c *replayConn) Read(b []byte) (int, error) {
+	if len(c.head) == 0 {
+		return c.Conn.Read(b)
+	}
+	n := copy(b, c.head)
+	c.head = c.head[n:]
+	return n, nil
+}

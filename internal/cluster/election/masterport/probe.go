@@ -1,0 +1,104 @@
+package masterport
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/cluster/transport/session"
+)
+
+// Role is what a node says about itself in the answer to a probe.
+type Role string
+
+// The roles that Probe returns.
+const (
+	Master  Role = "master"  // it accepts workers
+	Standby Role = "standby" // it relays workers to the master; a witness says so too
+	Waiting Role = "waiting" // it knows no master that is ready
+	Foreign Role = "foreign" // it belongs to a cluster of another name
+
+	// Plain means that the node accepted the connection but didn't answer as a
+	// master-eligible node. A master without failover does that.
+	Plain Role = "plain"
+)
+
+// Answer is the result of a probe.
+type Answer struct {
+	Role Role
+	Term uint64 // the master's term; 0 unless Role is Master or Standby
+}
+
+const (
+	// probeTail follows the four bytes that identify the cluster. Together they are the
+	// header of an empty frame, so a master without failover closes the connection at once.
+	probeTail    = "\x00\x00\x00\x00" + session.ProbeCommand + " ----"
+	answerPrefix = "testudo"
+	maxAnswer    = 256
+)
+
+func probeFor(cluster string) []byte {
+	return append(binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE([]byte(cluster))), probeTail...)
+}
+
+func isProbe(head []byte) bool { return bytes.HasSuffix(head, []byte(probeTail)) }
+
+func (p *Port) answerProbe(conn net.Conn, head []byte) {
+	answer := Answer{Role: Waiting}
+	switch r := p.route(); {
+	case !bytes.Equal(head, probeFor(p.cfg.Cluster)):
+		answer.Role = Foreign
+	case r.local != nil:
+		answer = Answer{Master, r.term}
+	case r.address != "":
+		answer = Answer{Standby, r.term}
+	}
+	_ = conn.SetWriteDeadline(time.Now().Add(holdTime))
+	_, _ = fmt.Fprintf(conn, "%s %s %d\n", answerPrefix, answer.Role, answer.Term) // the prober notices a failure
+}
+
+// Probe asks the node at address for its role in the named cluster. It needs no key, and
+// the answer isn't authenticated. It fails if the node can't be reached or stays silent
+// until ctx ends.
+func Probe(ctx context.Context, dial DialFunc, address, cluster string) (Answer, error) {
+	conn, err := dial(ctx, address)
+	if err != nil {
+		return Answer{}, err
+	}
+	defer func() { _ = conn.Close() }()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	var line string
+	if _, err = conn.Write(probeFor(cluster)); err == nil {
+		line, err = bufio.NewReaderSize(io.LimitReader(conn, maxAnswer), maxAnswer).ReadString('\n')
+	}
+	if err != nil && ctx.Err() != nil {
+		return Answer{}, fmt.Errorf("probe %s: %w", address, ctx.Err())
+	}
+	return parseAnswer(line), nil
+}
+
+// parseAnswer parses "testudo ROLE TERM\n". For the sake of later releases, it ignores
+// further fields, and takes an unknown role for Waiting.
+func parseAnswer(line string) Answer {
+	fields := strings.Fields(line)
+	if len(fields) < 3 || fields[0] != answerPrefix || !strings.HasSuffix(line, "\n") {
+		return Answer{Role: Plain}
+	}
+	role := Role(fields[1])
+	term, err := strconv.ParseUint(fields[2], 10, 64)
+	switch {
+	case role == Foreign:
+		return Answer{Role: Foreign}
+	case err == nil && (role == Master || role == Standby):
+		return Answer{role, term}
+	}
+	return Answer{Role: Waiting}
+}

@@ -1,0 +1,206 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
+
+	"testudo/internal/cluster/election/replica/logstore"
+)
+
+const (
+	// firstIndex is the index of the snapshot with which a lineage begins. Raft would send
+	// entry 1 without asking for its predecessor, so that index stays unused.
+	firstIndex = 2
+	// entryOverhead is what an entry costs on disk and in a replay, in bytes besides its data.
+	entryOverhead = 256
+	// probeSize is how many bytes a failed disk must accept before the node uses it again.
+	probeSize = 1 << 20
+)
+
+// keyCurrentTerm is where raft keeps its term in the vote file.
+var keyCurrentTerm = []byte("CurrentTerm")
+
+// disk holds the log, the vote and the snapshot of one identity.
+type disk struct {
+	store     *logstore.Store
+	snapshots *snapshots
+}
+
+func (cfg Config) storeOptions() logstore.Options {
+	return logstore.Options{NoSync: cfg.NoSync, Fault: cfg.Disk}
+}
+
+// createDisk creates the files of a new identity. If t isn't nil, they hold a lineage that
+// begins in term with these tables, and with this node as its only member.
+func createDisk(cfg Config, id identity, t *tables, term uint64) (err error) {
+	dir := cfg.raftDir(id)
+	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, dirMode)); err != nil {
+		return err
+	}
+	store, err := logstore.Open(dir, cfg.storeOptions())
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, store.Close(), cfg.syncDir(cfg.Dir)) }()
+	if t == nil {
+		return nil
+	}
+	t.lineage, t.index = id.Lineage.Number, firstIndex
+	members := raft.Configuration{Servers: []raft.Server{{ID: id.serverID(), Address: raft.ServerAddress(cfg.Address)}}}
+	sink, err := (&snapshots{cfg: cfg, dir: dir}).Create(raft.SnapshotVersionMax, firstIndex, term, members, firstIndex, nil)
+	if err != nil {
+		return err
+	}
+	if err := t.write(sink); err != nil {
+		return errors.Join(err, sink.Cancel())
+	}
+	return sink.Close()
+}
+
+// openDisk opens and verifies the files of an identity. It returns logstore.ErrDamaged if
+// the node may have forgotten anything.
+func openDisk(cfg Config, id identity) (*disk, error) {
+	dir := cfg.raftDir(id)
+	// The log may be empty after a snapshot, so the store can't tell that it had a vote.
+	for _, name := range []string{logstore.LogFile, logstore.VoteFile} {
+		path := filepath.Join(dir, name)
+		if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("%s: %w: it is missing", path, logstore.ErrDamaged)
+		}
+	}
+	snaps, err := openSnapshots(cfg, dir)
+	if err != nil {
+		return nil, err
+	}
+	if snaps.latest().Index == 0 && len(id.Members) > 0 {
+		return nil, fmt.Errorf("%s: %w: the snapshot is missing", dir, logstore.ErrDamaged)
+	}
+	store, err := logstore.Open(dir, cfg.storeOptions())
+	if err != nil {
+		return nil, err
+	}
+	d := &disk{store: store, snapshots: snaps}
+	if err := d.alignLog(); err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", dir, err), store.Close())
+	}
+	return d, nil
+}
+
+// alignLog deletes a log that the snapshot has replaced. A crash leaves one behind if it
+// comes right after the master's snapshot has arrived.
+func (d *disk) alignLog() error {
+	snapshot := d.snapshots.latest()
+	first, errFirst := d.store.FirstIndex()
+	last, errLast := d.store.LastIndex()
+	switch err := errors.Join(errFirst, errLast); {
+	case err != nil || last == 0 || first == snapshot.Index+1:
+		return err
+	case first > snapshot.Index:
+		return fmt.Errorf("%w: entries %d to %d are missing", logstore.ErrDamaged, snapshot.Index+1, first-1)
+	case d.hasEntry(snapshot.Index, snapshot.Term):
+		return nil
+	}
+	return d.store.DeleteRange(first, last)
+}
+
+func (d *disk) hasEntry(index, term uint64) bool {
+	var e raft.Log
+	return d.store.GetLog(index, &e) == nil && e.Term == term
+}
+
+// term returns the highest term that the node has seen.
+func (d *disk) term() (uint64, error) {
+	term, err := d.store.GetUint64(keyCurrentTerm)
+	return max(term, d.snapshots.latest().Term), err
+}
+
+// newestTables returns the tables after all entries, including uncommitted ones.
+func (d *disk) newestTables() (*tables, error) {
+	_, body, err := d.snapshots.Open("")
+	if err != nil {
+		return nil, err
+	}
+	t, err := readTables(body)
+	if err := errors.Join(err, body.Close()); err != nil {
+		return nil, err
+	}
+	return t, t.replay(d.store)
+}
+
+// probeDisk checks that the disk accepts writes again.
+func probeDisk(cfg Config) error {
+	if err := cfg.writeFile(logstore.OpAppend, probeFile, make([]byte, probeSize)); err != nil {
+		return err
+	}
+	return os.Remove(filepath.Join(cfg.Dir, probeFile))
+}
+
+// guardedLog is the log as raft sees it. Raft's memory and its disk differ after a failed
+// write, so any failure stops the instance; the next one reads the disk again.
+type guardedLog struct {
+	*logstore.Store
+	snapshots *snapshots
+	fail      func(error)
+	running   atomic.Bool  // raft's own goroutines are the only callers
+	growth    atomic.Int64 // bytes appended since the last snapshot
+}
+
+// IsMonotonic implements raft.MonotonicLogStore. It makes raft delete the whole log when it
+// installs a snapshot, because the old entries may never have been committed.
+func (*guardedLog) IsMonotonic() bool { return true }
+
+// GetLog implements raft.LogStore.
+func (g *guardedLog) GetLog(index uint64, e *raft.Log) error {
+	err := g.Store.GetLog(index, e)
+	if errors.Is(err, raft.ErrLogNotFound) {
+		return raft.ErrLogNotFound // raft compares with ==
+	}
+	if err != nil {
+		g.fail(err)
+		if g.running.Load() {
+			runtime.Goexit() // raft would panic, and take the agents' connections with it
+		}
+	}
+	return err
+}
+
+// StoreLog implements raft.LogStore.
+func (g *guardedLog) StoreLog(e *raft.Log) error { return g.StoreLogs([]*raft.Log{e}) }
+
+// StoreLogs implements raft.LogStore.
+func (g *guardedLog) StoreLogs(entries []*raft.Log) error {
+	for _, e := range entries {
+		g.growth.Add(int64(len(e.Data) + entryOverhead))
+	}
+	return g.check(g.Store.StoreLogs(entries))
+}
+
+// DeleteRange implements raft.LogStore.
+func (g *guardedLog) DeleteRange(first, last uint64) error {
+	if first == 0 {
+		return nil // raft clears an empty log
+	}
+	return g.check(g.Store.DeleteRange(first, last))
+}
+
+// GetUint64 implements raft.StableStore. A new lineage has its term only in its snapshot.
+func (g *guardedLog) GetUint64(key []byte) (uint64, error) {
+	if string(key) == string(keyCurrentTerm) {
+		return (&disk{store: g.Store, snapshots: g.snapshots}).term()
+	}
+	return g.Store.GetUint64(key)
+}
+
+func (g *guardedLog) check(err error) error {
+	if err != nil {
+		g.fail(fmt.Errorf("can't write the log: %w", err))
+	}
+	return err
+}

@@ -1,0 +1,193 @@
+package replica
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"testudo/internal/cluster/election/replica/content"
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/ledger"
+)
+
+// termGap is how far a new lineage skips ahead. Workers follow the highest term, and the
+// old lineage may hold more elections before the two meet.
+const termGap = 1000
+
+var errNoLedger = errors.New("no node that answers has a copy of the ledger; start one that has, or restore a backup")
+
+// survivors describes the nodes that answer while there is no master.
+type survivors struct {
+	lineage lineage  // the highest
+	term    uint64   // the highest
+	others  []server // the other nodes of that lineage
+	newest  report   // the one of them with the newest log; LastIndex is 0 if none has a log
+}
+
+// askWithoutMaster asks all known nodes for their state. It fails if this node or one of
+// them follows a leader.
+func (r *Replica) askWithoutMaster(ctx context.Context) (answers, error) {
+	var a answers
+	id, in := r.current()
+	leader, known := in.leader()
+	if !known {
+		a = r.gather(ctx, r.contacts(true))
+		leader.Address = leaderAddress(id, a)
+	}
+	if leader.Address != "" {
+		return a, fmt.Errorf("the cluster has a master at %s", leader.Address)
+	}
+	return a, ctx.Err()
+}
+
+// survivors considers the nodes that descend from the same founding as base, or from any
+// one founding if base doesn't exist.
+func (a answers) survivors(base lineage) survivors {
+	s := survivors{lineage: base}
+	for _, peer := range a.reports {
+		if !s.lineage.exists() || peer.Lineage.supersedes(s.lineage) {
+			s.lineage = peer.Lineage
+		}
+	}
+	for address, peer := range a.reports {
+		if peer.Lineage.Origin == s.lineage.Origin {
+			s.term = max(s.term, peer.Term)
+		}
+		if peer.Lineage.exists() && peer.Lineage == s.lineage {
+			s.others = append(s.others, server{ID: peer.ID, Address: address})
+			if peer.Address = address; peer.hasNewerLog(s.newest) {
+				s.newest = peer
+			}
+		}
+	}
+	return s
+}
+
+// hasNewerLog compares the logs of one lineage as an election does.
+func (p report) hasNewerLog(than report) bool {
+	return cmp.Or(cmp.Compare(p.LastTerm, than.LastTerm), cmp.Compare(p.LastIndex, than.LastIndex)) > 0
+}
+
+// Promote makes this node the only member of a new lineage. That begins with all entries of
+// the newest log among the nodes that answer, witnesses included. Promote is for a cluster
+// that has lost its majority, and refuses while a master is known. If no node has a log and
+// this one has never joined, the ledger begins empty, and the first master imports its files.
+//
+// The other nodes give way when they meet this one. Until then they may still elect a
+// master, whose changes are lost.
+func (r *Replica) Promote(ctx context.Context) error {
+	id, in := r.current()
+	switch {
+	case id.Witness:
+		return errors.New("a witness can't become the master")
+	case id.Removed:
+		return errRemoved
+	case in == nil && len(id.Members) > 0:
+		return fmt.Errorf("this node can't use its log in %s at present", r.cfg.Dir)
+	}
+	a, err := r.askWithoutMaster(ctx)
+	if err != nil {
+		return err
+	}
+	s, self := a.survivors(id.Lineage), r.report()
+	if id.Lineage.exists() && s.lineage != id.Lineage {
+		return errors.New("another node was promoted already, and this node is about to join it")
+	}
+	t, source, err := r.copyNewest(ctx, s, self)
+	if errors.Is(err, errNoLedger) && !id.Lineage.exists() {
+		t, err = newTables(), nil
+	}
+	if err != nil {
+		return err
+	}
+	// The first master replaces a content that no node has with the file in its home.
+	if err := r.fetchFrom(ctx, s.others, digests(t.all())); err != nil && !errors.Is(err, content.ErrMissing) {
+		return fmt.Errorf("copy replicated files from %w; try again, or stop that node to do without them", err)
+	}
+	if err := r.contents.Sync(); err != nil {
+		return err
+	}
+	return r.do(ctx, func(identity) error {
+		if now := r.report(); now.ID != self.ID || now.Lineage != self.Lineage || now.Leader != "" || now.hasNewerLog(self) {
+			return errors.New("this node has met a master meanwhile; nothing was changed")
+		}
+		next := id.successor(s.lineage.next())
+		t.change(newEpoch())
+		t.change(ledger.Delete(tableRemoved, id.Name))
+		if err := r.replace(next, t, max(self.Term, s.term)+termGap); err != nil {
+			return err
+		}
+		r.reason = "an operator promoted " + id.Name + " by force"
+		r.cfg.Log.Warn("This node was promoted by force; the other masters give way when they reach it",
+			"lineage", next.Lineage.Number, "log_from", source)
+		return nil
+	})
+}
+
+// copyNewest returns the tables of the node with the newest log, and its name.
+func (r *Replica) copyNewest(ctx context.Context, s survivors, self report) (t *tables, source string, err error) {
+	if !s.newest.hasNewerLog(self) {
+		_, in := r.current()
+		t, err = in.loggedTables()
+		return t, r.cfg.Name, err
+	}
+	source = nameOf(s.newest.ID)
+	if t, err = r.importTables(ctx, server{ID: s.newest.ID, Address: s.newest.Address}); err != nil {
+		return nil, "", fmt.Errorf("%s has a newer log, but copying it failed: %w; try again, or stop that node to do without it", source, err)
+	}
+	return t, source, nil
+}
+
+// loggedTables returns the tables after all entries of the log, including uncommitted ones.
+// in may be nil.
+func (in *instance) loggedTables() (*tables, error) {
+	if in == nil || len(in.servers()) == 0 {
+		return nil, errNoLedger
+	}
+	t := in.machine.clone()
+	err := t.replay(in.disk.store)
+	t.discardStaged()
+	return t, err
+}
+
+// exportTables stores the result of loggedTables as a content, because it may not fit into
+// a message.
+func (r *Replica) exportTables() (digest, error) {
+	_, in := r.current()
+	t, err := in.loggedTables()
+	if err != nil {
+		return digest{}, err
+	}
+	var encoded bytes.Buffer
+	if err := t.write(&encoded); err != nil {
+		return digest{}, err
+	}
+	d := manifest.DigestOf(encoded.Bytes())
+	return d, r.contents.Put(d, &encoded)
+}
+
+// importTables asks another node for exportTables, and fetches the result.
+func (r *Replica) importTables(ctx context.Context, from server) (t *tables, err error) {
+	asking, cancel := context.WithTimeout(ctx, commandTimeout)
+	defer cancel()
+	response, err := r.ask(asking, from.Address, controlRequest{Op: opExport})
+	switch {
+	case err != nil:
+		return nil, err
+	case response.Error != "":
+		return nil, errors.New(response.Error)
+	case response.Node.ID != from.ID:
+		return nil, errors.New("it has replaced its log meanwhile")
+	}
+	if err := r.fetchFrom(ctx, []server{from}, []digest{response.Tables}); err != nil {
+		return nil, err
+	}
+	err = r.readContent(response.Tables, func(f io.Reader) (err error) {
+		t, err = readTables(f)
+		return err
+	})
+	return t, err
+}

@@ -1,0 +1,153 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"testudo/internal/cluster/election/replica/logstore"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+)
+
+var errNoCopy = errors.New("no other master has a copy")
+
+// setAside moves a damaged log out of the way and gives the node a new ID, under which it
+// copies the ledger again. It returns errNoCopy if the node is the only member.
+func (r *Replica) setAside(damage error) error {
+	id, _ := r.current()
+	if len(id.Members) == 1 && id.Members[0].ID == id.serverID() {
+		return fmt.Errorf("%w, and %w; move %s away and start the node again: it then takes the state from its own files, "+
+			"and 'testudo ctl masters restore FILE' can load a backup", damage, errNoCopy, r.cfg.Dir)
+	}
+	kept := filepath.Join(r.cfg.Dir, damagedDir)
+	if _, err := os.Stat(r.cfg.raftDir(id)); !errors.Is(err, fs.ErrNotExist) {
+		if err := errors.Join(os.RemoveAll(kept), os.Rename(r.cfg.raftDir(id), kept)); err != nil {
+			return err
+		}
+	}
+	if err := r.replace(id.successor(id.Lineage), nil, 0); err != nil {
+		return err
+	}
+	message := "The log of the masters is damaged; copying it from another node"
+	if isOnlyVoter(id.Members, id.serverID()) {
+		message = "The log of the masters is damaged, and this node was the only voter; " +
+			"run 'testudo ctl masters promote --force' on the standby, and this node copies the log from there"
+	}
+	r.cfg.Log.Error(message, "error", damage, "kept", kept)
+	return nil
+}
+
+// readNewest stops raft, and returns the tables after all entries of the log, and the term.
+// The tables are nil if the node has none yet.
+func (r *Replica) readNewest(id identity) (t *tables, term uint64, err error) {
+	if _, in := r.current(); len(membersOf(id, in)) == 0 {
+		return nil, 0, nil
+	}
+	if err := r.halt(); err != nil {
+		return nil, 0, err
+	}
+	d, err := openDisk(r.cfg, id)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer func() { err = errors.Join(err, d.store.Close()) }()
+	if term, err = d.term(); err != nil {
+		return nil, 0, err
+	}
+	t, err = d.newestTables()
+	return t, term, err
+}
+
+// giveWay ends this node's lineage in favour of the peer's. It saves the old state as a
+// backup, because that may hold changes which the new lineage lacks.
+func (r *Replica) giveWay(ctx context.Context, met identity, peer report) error {
+	return r.do(ctx, func(id identity) error {
+		if id.Serial != met.Serial {
+			return nil
+		}
+		t, term, err := r.readNewest(id)
+		if err != nil && !errors.Is(err, logstore.ErrDamaged) {
+			return r.stayOut(err)
+		}
+		attrs := []any{"lineage", peer.Lineage.Number}
+		if err == nil && t != nil {
+			name := fmt.Sprintf("lineage-%d.backup", id.Lineage.Number)
+			if err := r.saveBackup(name, backupHeader{Lineage: id.Lineage, Term: term}, t); err != nil {
+				return r.stayOut(fmt.Errorf("save %s: %w", filepath.Join(r.cfg.Dir, name), err))
+			}
+			attrs = append(attrs, "backup", filepath.Join(r.cfg.Dir, name))
+		}
+		next := id.successor(peer.Lineage)
+		next.Former = append(next.Former, peer.Address)
+		if err := r.replace(next, nil, 0); err != nil {
+			return r.stayOut(err)
+		}
+		r.cfg.Log.Warn("Another node was promoted by force; this node joins it, and changes that only this node had are undone", attrs...)
+		return nil
+	})
+}
+
+// stayOut keeps a superseded lineage from running again while the node can't leave it.
+func (r *Replica) stayOut(err error) error {
+	id, _ := r.current()
+	r.superseded = id.Serial
+	return fmt.Errorf("another node was promoted by force, but this node can't give way: %w", err)
+}
+
+func (r *Replica) saveBackup(name string, header backupHeader, t *tables) error {
+	if err := r.cfg.beforeWrite(OpBackup); err != nil {
+		return err
+	}
+	root, err := confine.Open(r.cfg.Dir)
+	if err != nil {
+		return err
+	}
+	t.dropIncomplete(r.contents.Has)
+	reader, writer := io.Pipe()
+	written := make(chan struct{})
+	go func() {
+		defer close(written)
+		writer.CloseWithError(r.writeBackup(writer, header, t))
+	}()
+	_, err = atomicfile.WriteFrom(root, name, reader, r.cfg.fileOptions())
+	reader.CloseWithError(err)
+	<-written
+	return errors.Join(err, root.Close())
+}
+
+// Disband ends the term and deletes Config.Dir. Only the last member may do that. The
+// Replica is of no further use, but Run goes on until its context ends.
+func (r *Replica) Disband() error {
+	job := func(id identity) error {
+		_, in := r.current()
+		if other, ok := findServer(membersOf(id, in), func(s server) bool { return s.name() != id.Name }); ok {
+			return fmt.Errorf("%s is still a member; remove the other members first", other.name())
+		}
+		if err := r.halt(); err != nil {
+			return err
+		}
+		if err := os.Remove(filepath.Join(r.cfg.Dir, identityFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		r.disbanded.Store(true)
+		r.mu.Lock()
+		r.id = id.successor(lineage{})
+		r.mu.Unlock()
+		r.refresh()
+		entries, err := os.ReadDir(r.cfg.Dir) // the node's account may not remove the directory itself
+		for _, entry := range entries {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(r.cfg.Dir, entry.Name())))
+		}
+		return errors.Join(err, r.cfg.syncDir(r.cfg.Dir))
+	}
+	if !r.hasRun.Load() || isClosed(r.stopped) {
+		id, _ := r.current()
+		return job(id)
+	}
+	return r.do(context.Background(), job)
+}

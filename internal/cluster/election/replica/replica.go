@@ -1,0 +1,421 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/cluster/election/replica/content"
+	"testudo/internal/cluster/election/replica/logstore"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	// restartDelay separates the attempts to use a failed disk again.
+	restartDelay = time.Second
+	// unfitTime is how long a node avoids becoming the master after it has resigned or its
+	// disk has failed.
+	unfitTime = 10 * time.Second
+)
+
+// Replica is one node's copy of the ledger and its part in the election. It is safe for
+// concurrent use.
+type Replica struct {
+	cfg      Config
+	contents *content.Store
+	control  *client
+
+	jobs       chan func()   // for the goroutine of Run, which alone changes the identity
+	saveNow    chan struct{} // the members differ from the identity's copy
+	pollNow    chan struct{}
+	stopped    chan struct{} // closed when Run returns
+	hasRun     atomic.Bool
+	disbanded  atomic.Bool
+	ailing     atomic.Bool // see SetStoresFailing
+	refreshing sync.Mutex  // orders the calls of refresh
+
+	// These belong to the goroutine of Run.
+	reason     string // why the next instance calls an election
+	superseded string // the serial of an identity that must not run again
+
+	failures logging.Recurring
+
+	mu          sync.Mutex
+	opened      *disk // the files that Open has verified, until an instance takes them
+	id          identity
+	in          *instance // nil while raft isn't running
+	seeds       []string
+	answers     answers // of the last round of poll
+	joinProblem string
+	diskProblem string
+	unfit       string
+	unfitUntil  time.Time
+	shown       shown
+	changed     wakeup.Broadcast
+}
+
+// Open reads and verifies the node's state. It sets a damaged log aside, so that the node
+// copies the ledger again. If the node is the only member, it fails with instructions.
+func Open(cfg Config) (*Replica, error) {
+	if cfg.Dir == "" || cfg.Name == "" || cfg.Address == "" || cfg.Net == nil {
+		return nil, errors.New("a master-eligible node needs a directory, a name, an address and a network")
+	}
+	if cfg.Log == nil {
+		cfg.Log = slog.New(slog.DiscardHandler)
+	}
+	if cfg.Timeout == 0 {
+		cfg.Timeout = defaultTimeout
+	}
+	if cfg.CompactBytes == 0 {
+		cfg.CompactBytes = compactBytes
+	}
+	if err := os.MkdirAll(cfg.Dir, dirMode); err != nil {
+		return nil, err
+	}
+	id, err := readIdentity(cfg)
+	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(sweep(cfg, id), cfg.syncDir(filepath.Dir(cfg.Dir))); err != nil {
+		return nil, err
+	}
+	r := &Replica{
+		cfg: cfg, id: id, seeds: cfg.Seeds, control: newClient(cfg.Net, ProtocolControl),
+		jobs: make(chan func()), saveNow: make(chan struct{}, 1), pollNow: make(chan struct{}, 1), stopped: make(chan struct{}),
+	}
+	r.shown.lost = time.Now()
+	r.contents, err = content.Open(filepath.Join(cfg.Dir, contentsDir), content.Options{NoSync: cfg.NoSync, Fault: cfg.Disk})
+	if err != nil {
+		return nil, err
+	}
+	if id.Lineage.exists() {
+		if r.opened, err = openDisk(cfg, id); errors.Is(err, logstore.ErrDamaged) {
+			err = r.setAside(err)
+		}
+	}
+	// Run retries after other errors, such as a full disk.
+	if errors.Is(err, errNoCopy) || errors.Is(err, os.ErrPermission) {
+		return nil, err
+	}
+	return r, nil
+}
+
+// Run takes part in the election until ctx ends. A master hands over before Run returns,
+// which takes at most two seconds. Run fails if the only member finds its log damaged.
+func (r *Replica) Run(ctx context.Context) error {
+	if r.hasRun.Swap(true) {
+		return ErrClosed
+	}
+	life, end := context.WithCancel(context.WithoutCancel(ctx))
+	var tasks sync.WaitGroup
+	raftListener, controlListener := r.cfg.Net.Listen(ProtocolRaft), r.cfg.Net.Listen(ProtocolControl)
+	contentsListener := r.cfg.Net.Listen(ProtocolContents)
+	tasks.Go(func() { serve(life, raftListener, r.answerRaft) })
+	tasks.Go(func() { serve(life, controlListener, r.answerControl) })
+	tasks.Go(func() {
+		if err := r.contents.Serve(life, contentsListener); err != nil && ctx.Err() == nil {
+			r.cfg.Log.Error("This node no longer serves replicated files to the other masters; restart it", "error", err)
+		}
+	})
+	tasks.Go(func() { r.poll(life) })
+	tasks.Go(func() {
+		defer end()
+		select {
+		case <-ctx.Done():
+			r.leave(life)
+		case <-life.Done():
+		}
+	})
+	err := r.supervise(life)
+	end()
+	_ = r.stopInstance() // a failure is logged already
+	close(r.stopped)
+	tasks.Wait()
+	r.control.close()
+	r.refresh()
+	return err
+}
+
+// Close releases the files. Call it after Run has returned, or in place of Run.
+func (r *Replica) Close() error {
+	if !r.hasRun.Swap(true) {
+		close(r.stopped)
+	}
+	<-r.stopped
+	return r.closeOpened()
+}
+
+func (r *Replica) closeOpened() error {
+	r.mu.Lock()
+	d := r.opened
+	r.opened = nil
+	r.mu.Unlock()
+	if d == nil {
+		return nil
+	}
+	return d.store.Close()
+}
+
+// supervise keeps an instance running while the node has a lineage, and runs the jobs.
+func (r *Replica) supervise(ctx context.Context) error {
+	var retry <-chan time.Time
+	for ctx.Err() == nil {
+		var failure error
+		var ended <-chan struct{}
+		if id, in := r.current(); in == nil && id.Lineage.exists() && id.Serial != r.superseded && retry == nil {
+			failure = r.start(ctx, id)
+		}
+		if _, in := r.current(); in != nil {
+			ended = in.ctx.Done()
+		}
+		if failure == nil {
+			select {
+			case <-ctx.Done():
+			case <-ended:
+				failure = r.stopInstance()
+			case <-retry:
+				retry = nil
+			case <-r.saveNow:
+				r.saveMembers()
+			case job := <-r.jobs:
+				job()
+			}
+		}
+		if errors.Is(failure, logstore.ErrDamaged) {
+			failure = r.setAside(failure)
+		}
+		if errors.Is(failure, errNoCopy) {
+			return failure
+		}
+		if isFailure(failure) {
+			r.noteStop(failure)
+			retry = time.After(restartDelay)
+		}
+	}
+	return nil
+}
+
+// isFailure reports whether an instance has stopped for a reason that needs attention.
+func isFailure(cause error) bool {
+	return cause != nil && !errors.Is(cause, ErrClosed) && !errors.Is(cause, errReload) && !errors.Is(cause, context.Canceled)
+}
+
+func (r *Replica) start(ctx context.Context, id identity) (err error) {
+	r.mu.Lock()
+	d, failed := r.opened, r.diskProblem != ""
+	r.opened = nil
+	r.mu.Unlock()
+	if d == nil && failed {
+		err = probeDisk(r.cfg)
+	}
+	if d == nil && err == nil {
+		d, err = openDisk(r.cfg, id)
+	}
+	if err != nil {
+		return err
+	}
+	in, err := r.startInstance(ctx, id, d, r.reason)
+	if err != nil {
+		return err
+	}
+	r.reason = ""
+	if failed {
+		r.markUnfit("its disk has just failed")
+		r.failures.Recovered(r.cfg.Log, "This node takes part in elections again")
+	}
+	r.mu.Lock()
+	r.in, r.diskProblem = in, ""
+	r.mu.Unlock()
+	r.refresh()
+	return nil
+}
+
+// stopInstance returns why the instance has stopped, or nil if none was running.
+func (r *Replica) stopInstance() (cause error) {
+	_, in := r.current()
+	if in == nil {
+		return nil
+	}
+	cause = in.close()
+	r.saveMembers()
+	r.mu.Lock()
+	r.in = nil
+	r.mu.Unlock()
+	return cause
+}
+
+// noteStop shows why raft isn't running. A hung disk can delay its shutdown for long.
+func (r *Replica) noteStop(cause error) {
+	if isFailure(cause) && !errors.Is(cause, logstore.ErrDamaged) {
+		r.mu.Lock()
+		r.diskProblem = cause.Error()
+		r.mu.Unlock()
+		r.failures.Fail(r.cfg.Log, slog.LevelError, "This node stays out of elections until it can use its log again",
+			slog.String("directory", r.cfg.Dir), slog.Any("error", cause))
+	}
+	r.refresh()
+}
+
+// saveMembers copies raft's configuration into the identity. After a failure, refresh asks
+// for another attempt.
+func (r *Replica) saveMembers() {
+	id, in := r.current()
+	members := membersOf(id, in)
+	if slices.Equal(members, id.Members) {
+		return
+	}
+	id.Members = members
+	id.Former = slices.DeleteFunc(slices.Clone(id.Former), func(address string) bool {
+		return slices.ContainsFunc(members, func(s server) bool { return s.Address == address })
+	})
+	if writeIdentity(r.cfg, id) == nil {
+		r.mu.Lock()
+		r.id = id
+		r.mu.Unlock()
+	}
+}
+
+// membersOf returns raft's configuration, or its saved copy if in is nil.
+func membersOf(id identity, in *instance) []server {
+	if in == nil {
+		return id.Members
+	}
+	return in.servers()
+}
+
+func (r *Replica) current() (identity, *instance) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.id, r.in
+}
+
+// do runs a job in the goroutine of Run, and passes it the current identity.
+func (r *Replica) do(ctx context.Context, job func(identity) error) error {
+	result := make(chan error, 1)
+	run := func() {
+		if id, _ := r.current(); r.disbanded.Load() {
+			result <- ErrClosed
+		} else {
+			result <- job(id)
+		}
+	}
+	select {
+	case r.jobs <- run:
+		return <-result
+	case <-r.stopped:
+		return ErrClosed
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// replace gives the node a new identity and deletes its old log. If t isn't nil, the node
+// begins a lineage with these tables in term.
+func (r *Replica) replace(next identity, t *tables, term uint64) error {
+	if err := r.halt(); err != nil {
+		return err
+	}
+	if t != nil {
+		next.Members = []server{{ID: next.serverID(), Address: r.cfg.Address, Voter: true}}
+	}
+	if next.Lineage.exists() {
+		if err := createDisk(r.cfg, next, t, term); err != nil {
+			return errors.Join(fmt.Errorf("create %s: %w", r.cfg.raftDir(next), err), os.RemoveAll(r.cfg.raftDir(next)))
+		}
+	}
+	if err := writeIdentity(r.cfg, next); err != nil {
+		return err
+	}
+	r.mu.Lock()
+	r.id, r.answers, r.joinProblem, r.diskProblem = next, answers{}, "", ""
+	r.mu.Unlock()
+	r.refresh()
+	wakeup.Notify(r.pollNow)
+	if err := sweep(r.cfg, next); err != nil {
+		r.cfg.Log.Warn("Can't delete an old log of the masters; the next start tries again", "error", err)
+	}
+	return nil
+}
+
+// halt closes the node's log. Unless the identity changes, supervise opens it again, and
+// meets any failure of the stopped instance again too.
+func (r *Replica) halt() error {
+	_ = r.stopInstance()
+	return r.closeOpened()
+}
+
+// Found founds a cluster with this node as its only member, without asking the seeds. It
+// does nothing if the node is a member already. Run must be running.
+func (r *Replica) Found(ctx context.Context) error {
+	return r.do(ctx, func(id identity) error {
+		switch {
+		case id.Lineage.exists():
+			return nil
+		case id.Witness:
+			return errors.New("a witness can't found a cluster")
+		}
+		return r.replace(id.successor(lineage{}.next()), newTables(), 1)
+	})
+}
+
+// WaitLease waits until this node is the master and has applied all committed entries. It
+// returns the same lease until the term ends.
+func (r *Replica) WaitLease(ctx context.Context) (*Lease, error) {
+	for {
+		changed := r.Changed()
+		_, in := r.current()
+		if lease := in.leading().currentLease(); lease != nil {
+			return lease, nil
+		}
+		select {
+		case <-changed:
+		case <-r.stopped:
+			return nil, ErrClosed
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// Get returns a record as this node has applied it. A standby may be half a second behind,
+// and further after a restart.
+func (r *Replica) Get(table ledger.Table, key string) (ledger.Record, bool) {
+	if _, in := r.current(); in != nil {
+		return in.machine.get(table, key)
+	}
+	return ledger.Record{}, false
+}
+
+// All returns a snapshot of the records that Get would return, in no particular order.
+func (r *Replica) All(table ledger.Table) iter.Seq[ledger.Record] {
+	if _, in := r.current(); in != nil {
+		return in.machine.all(table)
+	}
+	return slices.Values([]ledger.Record(nil))
+}
+
+// markUnfit makes the node avoid the lease for a while.
+func (r *Replica) markUnfit(reason string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unfit, r.unfitUntil = reason, time.Now().Add(unfitTime)
+}
+
+func (r *Replica) unfitReason() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if time.Now().Before(r.unfitUntil) {
+		return r.unfit
+	}
+	return ""
+}

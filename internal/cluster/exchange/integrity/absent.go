@@ -1,0 +1,59 @@
+package integrity
+
+import (
+	"sync"
+
+	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/files/manifest"
+)
+
+// maxAbsent limits the number of disconnected workers that are remembered.
+const maxAbsent = 256
+
+// absentWorkers remembers the manifests of disconnected workers, so that their file
+// states stay correct when the master's files change.
+type absentWorkers struct {
+	states States
+
+	mu        sync.Mutex
+	manifests map[string]*manifest.Manifest
+	nodes     map[string]filestate.NodeState
+}
+
+// left records that a worker has disconnected. m is the worker's manifest if its files
+// equalled the master's. Otherwise m is nil, and nothing is recorded.
+func (a *absentWorkers) left(n filestate.NodeState, m *manifest.Manifest) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if m == nil || len(a.manifests) >= maxAbsent {
+		return
+	}
+	if a.manifests == nil {
+		a.manifests, a.nodes = make(map[string]*manifest.Manifest), make(map[string]filestate.NodeState)
+	}
+	a.manifests[n.Node], a.nodes[n.Node] = m, n
+}
+
+func (a *absentWorkers) returned(name string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.manifests, name)
+	delete(a.nodes, name)
+}
+
+// Forget stops updating the file states of an absent worker.
+func (m *Master) Forget(worker string) { m.local.absent.returned(worker) }
+
+// refresh updates the file states of all disconnected workers after the master's files
+// have changed.
+func (a *absentWorkers) refresh(g *generation) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for name, m := range a.manifests {
+		d := g.spare(manifest.Compare(g.manifest, m))
+		n := a.nodes[name]
+		n.Files = g.manifest.Len() - len(d.Missing) - len(d.Shared)
+		a.states.Set(name, snapshotOf(name, g, d, nil))
+		a.states.SetNode(n)
+	}
+}

@@ -1,0 +1,103 @@
+package integrity
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/wakeup"
+)
+
+// A history is a text that names a ledger and its epoch. An elected master tells it to
+// its workers. A master with the same history as a worker's previous one has all
+// acknowledged changes, so whatever it deletes was deleted on purpose.
+const (
+	// historyFile holds the history of the master from which this node has its files. It
+	// doesn't exist if that master wasn't elected.
+	historyFile = "queue/db/testudo-history"
+	maxHistory  = 128
+)
+
+// history returns the history of the committer's ledger.
+func (c *committer) history() string {
+	id, _ := c.lease.Get(ledger.Files, idKey)
+	return fmt.Sprintf("%.64s %d", id.Value, c.local.cfg.Epoch)
+}
+
+// loadHistory returns the saved history, or "" if there is none.
+func loadHistory(home confine.Dir) string {
+	text, _ := home.ReadFile(historyFile) // without it, the node only saves more than it must
+	return string(text)
+}
+
+// saveHistory replaces the saved history; "" deletes it.
+func saveHistory(home confine.Dir, history string, log *slog.Logger) {
+	var err error
+	switch history {
+	case loadHistory(home):
+	case "":
+		err = home.Remove(historyFile)
+	default:
+		err = atomicfile.Write(home, historyFile, []byte(history), atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep})
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		log.Warn("Can't save which cluster the files are from; this node may archive files needlessly after a failover.", "error", err)
+	}
+}
+
+// tellHistory tells a Testudo worker the history of an elected master, once. It returns
+// when the worker knows it.
+func (c *masterSession) tellHistory(ctx context.Context) {
+	if c.m.history == "" || !c.s.PeerHas(session.FeaturePush) {
+		return
+	}
+	c.historyTold.Do(func() {
+		if _, err := c.s.Request(ctx, cmdChanged, []byte(c.m.history)); err != nil {
+			c.s.Log().Debug("history not announced", "error", err)
+		}
+	})
+}
+
+// changed handles the master's announcement of changed files, which may carry its
+// history.
+func (c *workerSession) changed(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+	if len(payload) > 0 && len(payload) <= maxHistory {
+		c.mu.Lock()
+		c.history = string(payload)
+		c.mu.Unlock()
+	}
+	wakeup.Notify(c.w.wake)
+	return session.OK("Thanks"), nil
+}
+
+// masterHistory returns the master's history, or "" if it has told none.
+func (c *workerSession) masterHistory() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.history
+}
+
+// mayHaveLostData reports whether the master may lack data that this worker got from an
+// earlier one. That ends when the worker has caught up with it.
+func (c *workerSession) mayHaveLostData() bool {
+	if c.caughtUp.Load() {
+		return false
+	}
+	history := c.masterHistory()
+	return history == "" || history != loadHistory(c.w.cfg.Home)
+}
+
+// catchUp records that the worker's files are from this session's master.
+func (c *workerSession) catchUp() {
+	c.caughtUp.Store(true)
+	history := c.masterHistory()
+	if saved := c.w.history.Swap(&history); c.w.cfg.Home != nil && (saved == nil || *saved != history) {
+		saveHistory(c.w.cfg.Home, history, c.s.Log())
+	}
+}

@@ -1,0 +1,438 @@
+package integrity
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/files/bundle"
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+// MasterConfig configures a Master. Durations and sizes come from cluster.json
+// (docs/configuration.md#clusterjson).
+type MasterConfig struct {
+	Node           string
+	Release        *release.Current // shown in the master's own state
+	Items          manifest.Items
+	Recalculate    time.Duration
+	MaxLocked      time.Duration // after this time, a worker's unfinished check stops blocking its next one
+	ReceiveTimeout time.Duration
+	MaxZip, MinZip int64
+	Tolerance      float64
+	Level          int
+	Limits         manifest.Limits // limits on the file list that a worker sends
+	Watch          bool
+
+	HoldShrink  bool
+	ShrinkRatio float64
+	Decision    func(ctx context.Context) (accepted bool, err error) // reports, only once, that the operator has accepted the held-back changes
+	Held        func(ctx context.Context, h *filestate.Held) error   // records the change that is held back from workers (h == nil: none); may be nil
+	KeysRemoved func() bool                                          // reports whether all agents were removed on purpose; may be nil
+	Members     func(hash string) []string                           // returns the groups that a multigroup combines (nil if unknown); may be nil
+
+	Checker Checker // finds broken files to hold back; may be nil
+
+	// Ledger, unless it is nil, receives each generation before the workers do. Call
+	// Master.Adopt before Master.Run then.
+	Ledger ledger.Lease
+	// Epoch is 0 until the ledger may have lost acknowledged changes, and must change each
+	// time it may have. Workers then save what this master removes.
+	Epoch uint64
+	// KeysChanged commits hand edits of client.keys. With a Ledger, it is called before
+	// workers get another version of that file. It may be nil.
+	KeysChanged func(ctx context.Context) error
+	// HasKeys reports whether the Ledger has keys of agents. The key store then restores an
+	// empty or missing client.keys, so workers never get such a version. It may be nil.
+	HasKeys func() bool
+
+	Home    confine.Dir
+	States  States
+	Health  *status.Board
+	Metrics *status.Registry
+	Log     *slog.Logger
+}
+
+// Master is the master's side of file synchronisation.
+type Master struct {
+	cfg   MasterConfig
+	local *localTree
+	pack  packer
+	// history is set by Adopt, and empty without a ledger.
+	history string
+
+	mu      sync.Mutex
+	workers map[string]*masterSession // connected workers by name
+}
+
+// NewMaster returns a Master for the tree. All workers share the compressed files in
+// spool.
+func NewMaster(cfg MasterConfig, tree Tree, spool *bundle.Spool) *Master {
+	log := cfg.Log.With(logging.Task(taskLocal))
+	l := &localTree{
+		cfg: cfg, tree: tree, log: log, started: time.Now(), absent: absentWorkers{states: cfg.States},
+		scanNow: make(chan chan<- scanned), waiting: make(map[chan<- struct{}]struct{}), stopped: make(chan struct{}),
+	}
+	if cfg.Ledger != nil {
+		l.committer = newCommitter(l)
+	}
+	l.gate = newGate(&l.cfg, tree, log)
+	return &Master{cfg: cfg, local: l, pack: packer{tree: releasedTree{tree, l}, spool: spool}, workers: make(map[string]*masterSession)}
+}
+
+// Run scans the master's files periodically and on changes until ctx ends.
+func (m *Master) Run(ctx context.Context) error { return m.local.run(ctx) }
+
+// Ready reports whether the first scan has finished. No worker is compared before that.
+func (m *Master) Ready() bool { return m.local.latest() != nil }
+
+// Released returns the last version of a file that the master approved for its workers.
+// ok is false for files that the Checker doesn't validate.
+func (m *Master) Released(path string) (content []byte, ok bool) {
+	return m.local.gate.copies.read(path)
+}
+
+// Files returns the number of files that the master currently offers to its workers.
+func (m *Master) Files() int {
+	if g := m.local.latest(); g != nil {
+		return g.manifest.Len()
+	}
+	return 0
+}
+
+// masterSession is the master's state for one connected worker.
+type masterSession struct {
+	m        *Master
+	s        *session.Session
+	limit    sizeLimit
+	arrival  sync.Once         // calls c.arrived at the start of run or of the first check, whichever comes first
+	changed  chan struct{}     // signalled when the master's files change
+	failing  logging.Recurring // logs failed integrity checks without repeating itself
+	unsent   logging.Recurring // likewise for packages of files that couldn't be sent
+	leftOut  logging.Recurring // files that are too large or unreadable
+	unsteady atomic.Int32      // number of consecutive packages from which files had to be left out
+
+	historyTold sync.Once
+
+	mu         sync.Mutex
+	status     Status
+	faults     status.Tracker     // failures since the worker was last in step
+	behind     time.Time          // when the worker was found to be out of sync; zero while in sync
+	busy       time.Time          // start of the running check; zero if there is none
+	inStepWith *manifest.Manifest // the master's file list while the worker matches it; otherwise nil
+	reached    uint64             // number of the latest generation with which the worker has been in step
+	node       filestate.NodeState
+	recorded   snapshotID        // identifies the file states last passed to States.Set; zero if out of sync
+	failed     map[string]string // files that the worker refused or couldn't apply: the reason, by path
+	pending    *pendingSync      // how the worker's files differ from the master's; nil while in step
+}
+
+// snapshotID identifies a set of file states that was passed to States.Set, so that the
+// same set isn't passed again. generation is the version number of the master's files.
+// epoch is States.Epoch, which changes if the stored states are lost.
+type snapshotID struct{ generation, epoch uint64 }
+
+// Offer implements member.Exchange.
+func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	c := &masterSession{m: m, s: s, changed: make(chan struct{}, 1)}
+	c.limit = sizeLimit{current: m.cfg.MaxZip, min: m.cfg.MinZip, max: m.cfg.MaxZip, tolerance: m.cfg.Tolerance, timeout: m.cfg.ReceiveTimeout}
+	mux.Handle(cmdPermission, c.permission)
+	mux.HandleDelivery(cmdCheck, c.check)
+	mux.Handle(cmdDigest, c.digest)
+	mux.Handle(cmdFailed, c.report)
+	return c.run
+}
+
+// run registers the worker. If the worker supports it, run also notifies it whenever
+// the master's files change.
+func (c *masterSession) run(ctx context.Context) {
+	defer c.m.register(c)()
+	defer c.left()
+	c.arrival.Do(c.arrived)
+	defer c.m.local.subscribe(c.changed)()
+	c.tellHistory(ctx)
+	for {
+		select {
+		case <-c.changed:
+			if g := c.m.local.latest(); c.s.PeerHas(session.FeaturePush) && g != nil {
+				if _, err := c.s.Request(ctx, cmdChanged, nil); err != nil {
+					c.s.Log().Debug("change not announced", "error", err)
+				}
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// permission tells a worker whether it may start an integrity check. The answer is yes
+// if the master has scanned its own files and no other check of this worker is running.
+func (c *masterSession) permission(context.Context, *session.Session, []byte) (session.Reply, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.freeLocked() || !c.m.Ready() {
+		return session.OK("False"), nil
+	}
+	return session.OK("True"), nil
+}
+
+// freeLocked reports whether no check is running. Every check clears c.busy when it
+// ends. As an extra safeguard, as in Wazuh, a check older than MaxLocked is treated as
+// ended.
+func (c *masterSession) freeLocked() bool {
+	if c.busy.IsZero() {
+		return true
+	}
+	if time.Since(c.busy) <= c.m.cfg.MaxLocked {
+		return false
+	}
+	c.s.Log().Warn(fmt.Sprintf("Automatically releasing Integrity check permissions flag (%s) after being locked out for more than %.0fs.", c.s.Name(), c.m.cfg.MaxLocked.Seconds()))
+	c.busy = time.Time{}
+	return true
+}
+
+// lock marks a check as running. The returned function clears the mark, unless a later
+// check has set it since.
+func (c *masterSession) lock() (release func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	taken := time.Now()
+	c.busy = taken
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.busy.Equal(taken) {
+			c.busy = time.Time{}
+		}
+	}
+}
+
+// check receives a worker's metadata, compares it with the master's and sends the
+// difference.
+func (c *masterSession) check(ctx context.Context, d *session.Delivery) {
+	c.arrival.Do(c.arrived)
+	defer c.lock()()
+	log := c.s.Log().With(logging.Task(taskCheck))
+	log.Info("Starting.")
+	began := time.Now()
+	upload, err := d.Wait(ctx, c.m.cfg.ReceiveTimeout)
+	if err != nil {
+		c.checkFailed(ctx, log, fmt.Errorf("receive metadata: %w", err))
+		return
+	}
+	defer upload.Close()
+	c.tellHistory(ctx)
+	g := c.m.local.latest()
+	if g == nil {
+		log.Debug("The master hasn't scanned its files yet.")
+		return
+	}
+	diff, files, err := c.compare(ctx, upload, g)
+	if err != nil {
+		c.checkFailed(ctx, log, fmt.Errorf("compare metadata: %w", err))
+		return
+	}
+	c.checked(began)
+	c.failing.Recovered(log, "Checks of this worker work again.")
+	verdict := "Sync not required."
+	if !diff.Empty() {
+		verdict = "Sync required."
+	}
+	log.Info(fmt.Sprintf("Finished in %.3fs. Received metadata of %d files. %s", time.Since(began).Seconds(), files, verdict))
+	if !diff.Empty() {
+		recordRound(c.m.cfg.Metrics, "required", time.Since(began))
+		c.sync(ctx, g, diff)
+		return
+	}
+	c.inStep(g)
+	recordRound(c.m.cfg.Metrics, "in_step", time.Since(began))
+	if _, err := c.s.Request(ctx, cmdInStep, nil); err != nil && ctx.Err() == nil {
+		log.Error("Error in synchronization process: " + logging.Quote(err.Error()))
+	}
+}
+
+func (c *masterSession) checkFailed(ctx context.Context, log *slog.Logger, err error) {
+	if ctx.Err() != nil || errors.Is(err, session.ErrSuperseded) {
+		log.Debug("Check ended", "reason", err)
+		return
+	}
+	recordRound(c.m.cfg.Metrics, "failed", 0)
+	if g := c.m.local.latest(); g != nil && !c.wasInStep(g) {
+		c.differs(g)
+	}
+	c.faults.Record(err)
+	c.failing.Fail(log, slog.LevelError, "Error in synchronization process: "+logging.Quote(err.Error()))
+}
+
+// compare reads a worker's file list and returns how it differs from the master's files
+// in g, and the number of the worker's files.
+func (c *masterSession) compare(ctx context.Context, u *session.Upload, g *generation) (manifest.Difference, int, error) {
+	theirs, err := readMetadata(ctx, u, c.m.cfg.Limits)
+	if err != nil {
+		return manifest.Difference{}, 0, err
+	}
+	for _, e := range theirs.Entries() {
+		if err := c.m.cfg.Items.Check(e); err != nil && !isOddlyNamed(c.m.cfg.Items, e) {
+			return manifest.Difference{}, 0, err
+		}
+	}
+	diff := manifest.Compare(g.manifest, theirs).SpareItems(c.m.cfg.Items)
+	return g.spare(diff), theirs.Len(), nil
+}
+
+// isOddlyNamed reports whether an entry is inside a synchronised directory and invalid
+// only because of its name, such as one with a control character. A Wazuh 4.7.5 worker
+// lists such files. The master tells it to delete them instead of failing the whole
+// check.
+func isOddlyNamed(items manifest.Items, e manifest.Entry) bool {
+	item, known := items.Lookup(e.ItemKey)
+	return known && item.Recursive && strings.HasPrefix(e.Path, item.Key) && path.Clean(e.Path) == e.Path &&
+		manifest.CheckPath(e.Path) != nil
+}
+
+// digest compares a Testudo worker's manifest digest with the master's. The reply is
+// "in step", "differs" or "busy".
+func (c *masterSession) digest(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+	c.arrival.Do(c.arrived)
+	sum, err := manifest.ParseDigest(string(payload))
+	if err != nil {
+		return session.Reply{}, fmt.Errorf("digest: %w", err)
+	}
+	c.tellHistory(ctx) // a worker that is in step without a history deletes its saved one
+	began := time.Now()
+	g := c.m.local.latest()
+	c.mu.Lock()
+	free := c.freeLocked()
+	c.mu.Unlock()
+	switch {
+	case g == nil || !free:
+		return session.OK(answerBusy), nil
+	case g.manifest.Sum() != sum:
+		// If the master is holding back some files, the worker keeps its own versions
+		// of them, so its digest can differ although nothing needs to be sent. In that
+		// case, don't mark the worker as out of sync if its last check found it in sync
+		// with g.
+		if len(g.withheld) == 0 || !c.wasInStep(g) {
+			c.differs(g)
+		}
+		return session.OK(answerDiffers), nil
+	}
+	c.checked(began)
+	log := c.s.Log().With(logging.Task(taskCheck))
+	log.Info("Starting.")
+	log.Info(fmt.Sprintf("Finished in %.3fs. Received metadata of %d files. Sync not required.", 0.0, g.manifest.Len()))
+	recordRound(c.m.cfg.Metrics, "in_step", 0)
+	c.inStep(g)
+	return session.OK(answerInStep), nil
+}
+
+const (
+	answerInStep  = "in step"
+	answerDiffers = "differs"
+	answerBusy    = "busy"
+)
+
+// sync sends a worker its missing and changed files and the list of files to delete.
+func (c *masterSession) sync(ctx context.Context, g *generation, diff manifest.Difference) {
+	log := c.s.Log().With(logging.Task(taskSync))
+	log.Info("Starting.")
+	began := time.Now()
+	log.Info(fmt.Sprintf("Files to create in worker: %d | Files to update in worker: %d | Files to delete in worker: %d",
+		len(diff.Missing), len(diff.Shared), len(diff.Extra)))
+	source := c.m.pack
+	source.committed = g.committed
+	p, err := source.pack(ctx, diff, c.room())
+	if err != nil {
+		c.syncFailed(ctx, log, err)
+		return
+	}
+	defer p.release()
+	known := len(p.leftOut)
+	c.syncing(diff)
+	c.outOfStep(g, diff, maps.Clone(p.leftOut))
+	log.Debug(fmt.Sprintf("Compressing files and 'files_metadata.json' of %d files.", diff.Len()-known))
+	sent, err := c.send(ctx, p)
+	if len(p.leftOut) > known {
+		c.recordLeftOut(p.leftOut)
+	}
+	if err == nil || len(p.leftOut) > 0 {
+		c.warn(log, p)
+	}
+	var cancelled *session.CancelledError
+	if c.limit.after(sent.Bytes, sent.Took, errors.As(err, &cancelled)) {
+		log.Debug(fmt.Sprintf("Sync size limit is now %d MB.", c.limit.current>>20))
+	}
+	if err != nil {
+		c.refused(err, p)
+		c.syncFailed(ctx, log, err)
+	} else {
+		c.synced(began)
+	}
+	log.Info(fmt.Sprintf("Finished in %.3fs.", time.Since(began).Seconds()))
+}
+
+// room returns the size of the next package for this worker.
+func (c *masterSession) room() packageRoom {
+	room := packageRoom{packed: c.limit.current, large: c.s.PeerHas(session.FeatureLarge)}
+	if !c.s.PeerIsTestudo() && c.s.Release().LimitsInflation() {
+		room.inflated = c.m.cfg.MaxZip
+	}
+	return room
+}
+
+func (c *masterSession) syncFailed(ctx context.Context, log *slog.Logger, err error) {
+	err = refusal(err)
+	if ctx.Err() == nil {
+		c.faults.Record(err)
+		c.unsent.Fail(log, slog.LevelError, "Error sending zip file: "+logging.Quote(err.Error()))
+	}
+}
+
+// refusal returns the worker's own error if it refused a package, and otherwise err.
+// This drops the name of the file being sent, so that repeated failures look alike.
+func refusal(err error) error {
+	var cancelled *session.CancelledError
+	if remote, ok := errors.AsType[*session.RemoteError](err); ok && !errors.As(err, &cancelled) {
+		return remote
+	}
+	return err
+}
+
+// maxUnsteady is the number of consecutive packages that may leave out a changing file
+// before the master warns.
+const maxUnsteady = 10
+
+// warn logs a warning if files had to be left out of the package p for a worker. It
+// doesn't repeat the warning for every package.
+func (c *masterSession) warn(log *slog.Logger, p *outgoing) {
+	if len(p.leftOut) == 0 {
+		c.unsteady.Store(0)
+		c.leftOut.Recovered(log, "All files can be sent again.")
+		return
+	}
+	paths := slices.Collect(maps.Keys(p.leftOut))
+	if c.unsteady.Add(1) <= maxUnsteady {
+		paths = slices.DeleteFunc(paths, func(path string) bool { return p.leftOut[path] == reasonChanged })
+	}
+	if len(paths) == 0 {
+		return
+	}
+	first := slices.Min(paths)
+	c.leftOut.Fail(log, slog.LevelWarn, fmt.Sprintf("{'%s': ['%s']}", logging.Quote(first), logging.Quote(p.leftOut[first])),
+		slog.Int("left_out", len(p.leftOut)))
+}

@@ -1,0 +1,190 @@
+package why
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/platform/status"
+)
+
+// What a node can and can't do while it has no master. An agent that enrols needs a new
+// key, and a login needs the master's users.
+const (
+	StillWorks  = "Still works: agents that have a key connect, and their events become alerts."
+	DoesNotWork = "Doesn't work: enrolling agents; changing keys, groups, rules or users; signing in to the API."
+)
+
+// Election says who the master is, since when and why, as one master-eligible node sees
+// it. The commands, /readyz and the page all show these words.
+type Election struct {
+	// Summary is one or two sentences. It leaves out Since, which each reader formats.
+	Summary string    `json:"summary"`
+	Master  string    `json:"master,omitempty"` // empty if there is none
+	Term    uint64    `json:"term"`
+	Since   time.Time `json:"since,omitzero"`   // when the master took over, or when it was lost
+	Reason  string    `json:"reason,omitempty"` // why the master last changed
+
+	ChangesPossible bool     `json:"changes_possible"`
+	Effects         []string `json:"effects,omitempty"` // StillWorks and DoesNotWork, if there is no master
+	Remedy          string   `json:"remedy,omitempty"`
+
+	Eligible []string  `json:"eligible,omitempty"` // the members that can be the master
+	Warnings []Finding `json:"warnings,omitempty"` // members that the master has trouble with
+}
+
+// Elector is implemented by the status snapshot (see [status.Publish]) that knows the
+// election. The result is nil on a node that takes no part in one.
+type Elector interface {
+	Election() *Election
+}
+
+// FindElection returns the election that a node's components report, or nil.
+func FindElection(components *status.Registry) *Election {
+	if electors := status.Snapshots[Elector](components); len(electors) > 0 {
+		return electors[0].Election()
+	}
+	return nil
+}
+
+// DescribeElection puts a node's view of the election into words. It returns nil if s is
+// nil or the node was removed.
+func DescribeElection(s *replica.Status) *Election {
+	if s == nil || s.Removed {
+		return nil
+	}
+	e := &Election{Term: s.Term, Since: s.Since, Reason: s.Reason}
+	for _, m := range s.Members {
+		if !m.Witness {
+			e.Eligible = append(e.Eligible, m.Name)
+		}
+	}
+	switch voters := countVoters(s.Members); {
+	case s.Master != "" && s.Majority:
+		e.Master, e.ChangesPossible = s.Master, true
+		e.Summary = fmt.Sprintf("%s is the master, in term %d.", s.Master, s.Term)
+		if s.Reason != "" {
+			e.Summary += " Reason for the last change: " + strings.TrimSuffix(s.Reason, ".") + "."
+		}
+		e.Warnings = memberWarnings(s)
+		return e
+	case s.State == replica.StateJoining:
+		e.Summary = s.Name + " hasn't joined the master-eligible nodes yet."
+		e.Remedy = "Check that a majority of the nodes under masters in etc/testudo.yaml runs, each with its own name and address and the same etc/masters.key."
+		return e
+	case s.IsLeftOut():
+		e.Summary = s.Name + " takes no part in the election at present, although the others have a master."
+		e.Remedy = "Repair this node's problem; it then returns by itself."
+		return e
+	case s.Majority || countAnswering(s.Members) > voters/2:
+		e.Summary = "There is no master; the master-eligible nodes are electing one."
+		e.Remedy = "Wait a few seconds. If no master is elected, 'testudo ctl masters' shows why."
+	default:
+		e.Summary = fmt.Sprintf("There is no master: %s doesn't reach a majority of the %d voters.", s.Name, voters)
+		if own, _ := s.Member(s.Name); voters == 1 && !own.Voter {
+			e.Summary = fmt.Sprintf("There is no master, and %s doesn't take over by itself, because it has no vote.", s.Name)
+		}
+		e.Remedy = "Start the missing nodes or repair the network. If they are lost for good, see 'testudo ctl masters promote --help'."
+	}
+	e.Effects = []string{StillWorks, DoesNotWork}
+	return e
+}
+
+// IsVacant reports whether the node is a working member and has no master. A node that is
+// left out of the election can't tell. e may be nil.
+func (e *Election) IsVacant() bool { return e != nil && len(e.Effects) > 0 }
+
+func countVoters(members []replica.Member) (n int) {
+	for _, m := range members {
+		if m.Voter {
+			n++
+		}
+	}
+	return n
+}
+
+// countAnswering returns the number of voters that are known to answer.
+func countAnswering(members []replica.Member) int {
+	return countVoters(slices.DeleteFunc(slices.Clone(members), func(m replica.Member) bool { return !m.Reachable }))
+}
+
+// memberWarnings returns a finding for each member that doesn't answer the master or has
+// a problem. Other nodes don't know the members' health.
+func memberWarnings(s *replica.Status) (warnings []Finding) {
+	if s.State != replica.StateMaster {
+		return nil
+	}
+	isLastMajority := countAnswering(s.Members) == countVoters(s.Members)/2+1
+	for _, m := range s.Members {
+		kind := "The standby"
+		if m.Witness {
+			kind = "The witness"
+		}
+		switch {
+		case m.Name == s.Name: // its own problems are conditions
+		case !m.Reachable:
+			f := Finding{
+				Severity: Warning, Node: m.Name, Since: optionalTime(m.LastContact),
+				Text:   fmt.Sprintf("%s %s (%s) doesn't answer the master.", kind, m.Name, m.Address),
+				Remedy: fmt.Sprintf("Start it or repair the network. If it has left for good, run 'testudo ctl masters remove %s'.", m.Name),
+			}
+			if isLastMajority && m.Voter {
+				f.Text += " If one more voter fails, there is no master."
+			}
+			warnings = append(warnings, f)
+		case m.Problem != "":
+			warnings = append(warnings, Finding{
+				Severity: Warning, Node: m.Name, Text: sentence(fmt.Sprintf("%s %s has a problem: %s", kind, m.Name, m.Problem)),
+				Remedy: fmt.Sprintf("See the log of %s.", m.Name),
+			})
+		}
+	}
+	return warnings
+}
+
+// Findings returns the election as findings: first who the master is, then the warnings.
+// e may be nil.
+func (e *Election) Findings() []Finding {
+	if e == nil {
+		return nil
+	}
+	f := Finding{Severity: Note, Text: e.Summary, Since: optionalTime(e.Since), Remedy: e.Remedy}
+	switch {
+	case e.IsVacant():
+		f.Severity, f.Text = Critical, e.Summary+" "+strings.Join(e.Effects, " ")
+	case !e.ChangesPossible:
+		f.Severity = Warning
+	}
+	findings := append([]Finding{f}, e.Warnings...)
+	for i := range findings {
+		findings[i].Election = true
+	}
+	return findings
+}
+
+// IsPartOfElection reports whether an Election says all that a condition does, so that a
+// reader of both can skip the condition.
+func IsPartOfElection(c status.Condition) bool {
+	return c.Name == replica.ConditionNoMaster || c.Name == replica.ConditionMemberDown
+}
+
+// CheckMemberCount returns a warning if this many members, witnesses included, tolerate
+// fewer failures than an operator may expect. ok is true if the number is good.
+func CheckMemberCount(members int) (f Finding, ok bool) {
+	const addOne = "Add a master-eligible node with 'testudo ctl masters add NAME' on the master, or a witness on another machine; see 'testudo witness --help'."
+	f.Severity, f.Remedy = Warning, addOne
+	switch {
+	case members == 1:
+		f.Text = "There is only one master-eligible node, so no other can take over."
+	case members == 2:
+		f.Text = "With two members, no node takes over by itself: if the master fails, an operator must promote the other."
+	case members > 0 && members%2 == 0:
+		f.Text = fmt.Sprintf("%d members tolerate no more failures than %d, and have no master if the network splits them evenly.", members, members-1)
+		f.Remedy = "Add a member or remove one with 'testudo ctl masters'."
+	default:
+		return Finding{}, true
+	}
+	return f, false
+}

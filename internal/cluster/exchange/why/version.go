@@ -1,0 +1,105 @@
+package why
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
+)
+
+// VersionSnapshot says in /status where a node has its version from.
+type VersionSnapshot struct {
+	Source     release.Source  `json:"version_source"`
+	Stored     release.Release `json:"stored_version"`
+	HeldBackBy []member.Peer   `json:"version_held_back_by,omitempty"`
+	Rise       member.Rise     `json:"version_rise,omitzero"`
+
+	choice release.Choice
+	older  []member.Peer // see member.Master.OlderWorkers
+}
+
+// Version returns the state of a node's version. master is nil on a worker.
+func Version(c *release.Chooser, master *member.Master) VersionSnapshot {
+	choice := c.Choice()
+	s := VersionSnapshot{Source: choice.Source, Stored: c.Stored.Get(), choice: choice}
+	if master != nil {
+		s.HeldBackBy, s.Rise, s.older = master.HeldBackBy(), master.PendingRise(), master.OlderWorkers()
+	}
+	return s
+}
+
+// MisfitFinding returns the finding for a version that doesn't fit.
+func MisfitFinding(m release.Misfit) Finding {
+	f := Finding{Severity: Warning, Version: true, Text: sentence(m.Text), Remedy: sentence(m.Remedy)}
+	if m.Harmless {
+		f.Severity = Note
+	}
+	return f
+}
+
+func (s VersionSnapshot) findings() (list []Finding) {
+	c := s.choice
+	if c.Master != (release.Release{}) && !c.Refused {
+		f := Finding{Severity: Note, Version: true, Text: fmt.Sprintf("It presents version %s, and its master presented %s when it connected; that works.", c.Presented, c.Master)}
+		if c.IsFixed() {
+			f.Remedy = "To follow the master, set version in etc/testudo.yaml to auto, and restart the node."
+		}
+		list = append(list, f)
+	}
+	// The finding about the connection describes a refusal.
+	if c.Refused = false; c.RefusedName == c.Worker {
+		c.Worker = ""
+	}
+	for _, m := range c.Misfits() {
+		list = append(list, MisfitFinding(m))
+	}
+	if s.Rise.Worker != "" {
+		text, remedy := s.Rise.Describe()
+		list = append(list, MisfitFinding(release.Misfit{Text: text, Remedy: remedy}))
+	}
+	if len(s.HeldBackBy) > 0 {
+		list = append(list, heldBack(c.Presented, s.HeldBackBy))
+	}
+	if len(s.older) > 0 {
+		text, remedy := member.DescribeOlder(listPeers(s.older), c.Presented)
+		list = append(list, MisfitFinding(release.Misfit{Text: text, Remedy: remedy, Harmless: true}))
+	}
+	return list
+}
+
+func heldBack(own release.Release, by []member.Peer) Finding {
+	f := Finding{Severity: Note, Version: true, Remedy: "It rises once these workers are upgraded; on a Testudo worker, set version in etc/testudo.yaml to auto."}
+	if i := slices.IndexFunc(by, func(p member.Peer) bool { return p.Absent }); i >= 0 {
+		f.Remedy = fmt.Sprintf("%s If %s has left permanently, run 'testudo ctl forget %[2]s'.", f.Remedy, by[i].Name)
+	}
+	f.Text = fmt.Sprintf("Some workers are newer, but the cluster's version stays %s because of %s.", own, listPeers(by))
+	return f
+}
+
+// listPeers returns the names and versions of the first maxLost workers.
+func listPeers(peers []member.Peer) string {
+	names := make([]string, 0, maxLost+1)
+	for _, p := range peers[:min(len(peers), maxLost)] {
+		state := p.Version.String()
+		if p.Absent {
+			state += ", absent"
+		}
+		names = append(names, fmt.Sprintf("%s (%s)", p.Name, state))
+	}
+	if len(peers) > maxLost {
+		names = append(names, fmt.Sprint(len(peers)-maxLost, " more"))
+	}
+	return strings.Join(names, ", ")
+}
+
+// refusalAdvice returns the error number of a refusal, and what to do about it.
+func refusalAdvice(r member.Refusal) (fault.Code, string) {
+	code, advice := codeAndAdvice(r.Fault)
+	if code == fault.WrongVersion {
+		advice = "This master accepts " + release.SupportedRange + ". Install one of them on that node; if it runs Testudo, set version in its etc/testudo.yaml to auto."
+	}
+	return code, advice
+}

@@ -1,0 +1,186 @@
+package why
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+// Link describes a worker's connection to its master. member.Worker implements it.
+type Link interface {
+	Connected() time.Time
+	MasterAddress() string
+	Through() string // the node that relays the connection, if any
+	Problem() status.Problem
+}
+
+// WorkerConfig configures a Worker.
+type WorkerConfig struct {
+	Name    string
+	Link    func() Link                                        // called only while the node runs
+	InStep  func() bool                                        // reports whether the files have matched the master's at least once
+	Health  func(ctx context.Context) (nodeinfo.Health, error) // asks the master for the health of all nodes
+	Board   *status.Board
+	Started time.Time
+	// Enrolment is nil if agents can't enrol at this node.
+	Enrolment  Enrolment
+	Components *status.Registry // components whose status implements Explainer add findings; may be nil
+}
+
+// Worker answers the commands "t_why" ([Command]) and "t_forget" ([ForgetCommand]) on a
+// worker node.
+type Worker struct {
+	cfg    WorkerConfig
+	master atomic.Pointer[session.Session] // nil when not connected
+}
+
+// NewWorker returns a Worker. It has no master until Offer gives it a session.
+func NewWorker(cfg WorkerConfig) *Worker { return &Worker{cfg: cfg} }
+
+// Offer returns a task that makes s the connection to the master for as long as the
+// session lasts. It implements member.Exchange.
+func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context) {
+	return func(ctx context.Context) {
+		w.master.Store(s)
+		<-ctx.Done()
+		w.master.CompareAndSwap(s, nil)
+	}
+}
+
+// Ask answers the "t_why" command, which requests reports on one node or all nodes. If
+// this worker is among them, its own report comes first, followed by the master's
+// reports.
+func (w *Worker) Ask(ctx context.Context, payload []byte) ([]byte, error) {
+	name, err := parseName(payload)
+	if err != nil {
+		return nil, err
+	}
+	var reports []Report
+	if name == "" || name == w.cfg.Name {
+		reports = append(reports, w.Report())
+	}
+	reports = append(reports, w.fromMaster(ctx, name)...)
+	return encode(w.cfg.Name, reports)
+}
+
+// fromMaster returns the master's reports. If the request fails, it returns a report
+// that explains the failure.
+func (w *Worker) fromMaster(ctx context.Context, name string) []Report {
+	s := w.master.Load()
+	if s == nil {
+		if name == "" || name == w.cfg.Name {
+			return nil // the worker's own report explains why it has no master
+		}
+		return []Report{w.reportWithoutMaster(name, nil)}
+	}
+	if !s.PeerIsTestudo() {
+		return w.fromHealth(ctx, name)
+	}
+	text, err := s.Request(ctx, Command, []byte(name))
+	if err == nil {
+		var reports []Report
+		if reports, err = Parse(text); err == nil {
+			return reports
+		}
+	} else if IsUnknown(err) { // the master runs an older Testudo without this command
+		return w.fromHealth(ctx, name)
+	}
+	return []Report{w.reportWithoutMaster(name, err)}
+}
+
+// IsUnknown reports whether err means that the peer doesn't know the command, as is the
+// case with a Wazuh 4.7.5 node.
+func IsUnknown(err error) bool {
+	f, ok := errors.AsType[*fault.Error](err)
+	return ok && f.Code == fault.RemoteText && strings.Contains(f.Error(), "unknown command")
+}
+
+// fromHealth builds reports from the master's answer to "get_health". It is the
+// fallback for a master that doesn't know the "t_why" command.
+func (w *Worker) fromHealth(ctx context.Context, name string) []Report {
+	h, err := w.cfg.Health(ctx)
+	if err != nil {
+		return []Report{w.reportWithoutMaster(name, err)}
+	}
+	return FromHealth(name, h, time.Now())
+}
+
+// reportWithoutMaster returns a report on the named node for the case that the master
+// can't be reached or gave no answer.
+func (w *Worker) reportWithoutMaster(name string, err error) Report {
+	r := Report{Node: logging.Quote(name), ToldBy: w.cfg.Name, State: Unknown}
+	r.Summary = fmt.Sprintf("%s can't report on other nodes: it has no answer from its master.", w.cfg.Name)
+	if err != nil {
+		code, advice := codeAndAdvice(fault.From(err))
+		r.add(Finding{Severity: Critical, Code: code, Remedy: advice, Text: sentence(logging.Quote(err.Error()))})
+		return r.sorted()
+	}
+	w.addLink(&r)
+	return r.sorted()
+}
+
+// Report returns the worker's report on itself.
+func (w *Worker) Report() Report {
+	r := Report{Node: w.cfg.Name, ToldBy: w.cfg.Name, State: Well, Since: optionalTime(w.cfg.Link().Connected())}
+	if e := FindElection(w.cfg.Components); e.IsVacant() && r.Since == nil {
+		r.State, r.Since = Gone, optionalTime(e.Since) // the election's finding says why, and that no agent can enrol
+	} else {
+		w.addLink(&r)
+		if r.State == Well && !w.cfg.InStep() {
+			r.add(Finding{Severity: Warning, Since: optionalTime(w.cfg.Started), Text: "Its files have not matched the master's since it started.", Waits: "the check and synchronisation of files"})
+		}
+		w.addEnrolment(&r)
+	}
+	r.addConditions(w.cfg.Board, "On this node")
+	r.addComponents(w.cfg.Components)
+	switch r.State {
+	case Well:
+		r.Summary = fmt.Sprintf("%s is running and connected to its master.", w.cfg.Name)
+	case Gone:
+		r.Summary = fmt.Sprintf("%s is running, but not connected to its master.", w.cfg.Name)
+	default:
+		r.Summary = fmt.Sprintf("%s is running and connected to its master, but has problems.", w.cfg.Name)
+	}
+	return r.sorted()
+}
+
+// addLink adds a finding about the connection to the master.
+func (w *Worker) addLink(r *Report) {
+	link := w.cfg.Link()
+	if since := link.Connected(); !since.IsZero() {
+		f := Finding{Severity: Note, Since: optionalTime(since), Text: "It is connected to its master."}
+		if relay := link.Through(); relay != "" {
+			f.Text = "It is connected through " + relay + ", because it can't reach its master directly."
+			f.Remedy = "Check the network between this node and the master's address in 'testudo ctl masters'."
+		}
+		r.add(f)
+		return
+	}
+	t := link.Problem()
+	if r.State == Well {
+		r.State, r.Since = Gone, optionalTime(t.Since)
+	}
+	if !t.Exists() {
+		r.add(Finding{Severity: Warning, Since: optionalTime(w.cfg.Started), Text: "It has not reached its master yet.", Waits: "the first connection attempt"})
+		return
+	}
+	code, advice := codeAndAdvice(asFault(t.Err))
+	f := Finding{
+		Severity: Critical, Since: optionalTime(t.Since), Code: code, Remedy: t.Remedy, Waits: "the next connection attempt, in a few seconds",
+		Text: fmt.Sprintf("It cannot reach its master at %s, tried %s, last at %s: %s.",
+			link.MasterAddress(), formatTimes(t.Failures), formatTime(t.Last), logging.Quote(t.Text)),
+	}
+	if f.Remedy == "" {
+		f.Remedy = advice
+	}
+	r.add(f)
+}

@@ -1,0 +1,124 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+)
+
+// cmdVersion carries the sender's version between a Testudo master and a worker that follows
+// it. The reply is the receiver's (docs/internals/extensions.md#the-clusters-version).
+const cmdVersion = "t_version"
+
+// resendTime is the pause after an announcement that the worker didn't confirm.
+const resendTime = 5 * time.Second
+
+// offerVersion lets the worker of s follow the master's version. The returned task announces
+// each change.
+func (m *Master) offerVersion(s *session.Session, mux *session.Mux) func(context.Context) {
+	follows := make(chan struct{})
+	follow := sync.OnceFunc(func() {
+		m.rise.addFollower(s.Name())
+		close(follows)
+	})
+	mux.Handle(cmdVersion, func(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+		r, err := release.Parse(string(payload))
+		if err != nil {
+			return session.Reply{}, err
+		}
+		s.SetWorkerVersion(r)
+		follow()
+		return session.OK(m.cfg.Release.Get().String()), nil
+	})
+	return func(ctx context.Context) {
+		select {
+		case <-follows:
+			m.announce(ctx, s)
+		case <-ctx.Done():
+		}
+	}
+}
+
+// announce tells a worker the master's version whenever theirs differ, until ctx ends.
+func (m *Master) announce(ctx context.Context, s *session.Session) {
+	var failures logging.Recurring
+	for ctx.Err() == nil {
+		changed, own := m.cfg.Release.Changed(), m.cfg.Release.Get()
+		var err error
+		if own.String() != s.Worker().Version {
+			err = sendVersion(ctx, s, own)
+		}
+		switch {
+		case err == nil:
+			select {
+			case <-changed:
+			case <-ctx.Done():
+			}
+		case ctx.Err() != nil, errors.Is(err, session.ErrClosed):
+			return
+		default:
+			failures.Fail(s.Log(), slog.LevelWarn, "Can't tell the worker the cluster's version; trying again", slog.String("error", logging.Cut(err.Error())))
+			lifecycle.Sleep(ctx, resendTime)
+		}
+	}
+}
+
+func sendVersion(ctx context.Context, s *session.Session, own release.Release) error {
+	answer, err := s.Request(ctx, cmdVersion, []byte(own.String()))
+	if err != nil {
+		return err
+	}
+	theirs, err := release.Parse(string(answer))
+	if err == nil {
+		s.SetWorkerVersion(theirs)
+	}
+	return err
+}
+
+// offerVersion makes a worker without a fixed version follow that of a Testudo master.
+func (w *Worker) offerVersion(mux *session.Mux) {
+	if !w.cfg.Chooser.IsAuto() {
+		return
+	}
+	mux.Offer(session.FeatureVersion)
+	mux.Handle(cmdVersion, func(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
+		r, err := release.Parse(string(payload))
+		if err != nil {
+			return session.Reply{}, err
+		}
+		return session.OK(w.learn(s, r).String()), nil
+	})
+}
+
+// learn takes the master's release if the worker may, and returns the one that it presents.
+func (w *Worker) learn(s *session.Session, master release.Release) release.Release {
+	w.cfg.Chooser.Learn(master, release.FromMaster)
+	own := w.cfg.Chooser.Presented.Get()
+	s.SetWorkerVersion(own)
+	return own
+}
+
+// adoptVersion takes the version of the master that has accepted the worker. Only a Testudo
+// master that names its version can have another one than the hello.
+func (w *Worker) adoptVersion(ctx context.Context, s *session.Session) error {
+	if w.cfg.Chooser == nil {
+		return nil
+	}
+	master, isNamed := s.PeerRelease()
+	if !isNamed {
+		master = s.Release()
+	}
+	own := w.learn(s, master)
+	if !isNamed || !w.cfg.Chooser.IsAuto() {
+		return nil
+	}
+	_, err := s.Request(ctx, cmdVersion, []byte(own.String()))
+	return err
+}

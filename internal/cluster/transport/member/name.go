@@ -1,0 +1,49 @@
+package member
+
+import (
+	"fmt"
+	"regexp"
+
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
+)
+
+var nodeType = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
+
+// CheckName validates a worker's name. It returns the error to send to the worker, or
+// nil if the name is valid.
+func CheckName(name string) error {
+	if err := config.CheckWorkerName(name); err != nil {
+		return fault.New(fault.Unspecified, err.Error())
+	}
+	return nil
+}
+
+// check validates a worker's hello message against the master's configuration, in the
+// same order as Wazuh (docs/internals/wire.md#hello).
+//
+// As in Wazuh, a name that is already in use is reported in preference to a wrong
+// cluster or version. But if the hello is otherwise valid, check accepts such a name:
+// register later probes the old connection to decide which one keeps it.
+func (m *Master) check(h session.Hello) error {
+	if h.Name == m.cfg.NodeName {
+		return fault.New(fault.SameAsMaster, nil)
+	}
+	if err := CheckName(h.Name); err != nil {
+		return err
+	}
+	var err error
+	switch {
+	case h.Cluster != m.cfg.Cluster:
+		err = fault.New(fault.WrongCluster, nil)
+	case !m.speaks(h.Version):
+		err = fault.New(fault.WrongVersion, nil)
+	case !nodeType.MatchString(h.Type):
+		err = fault.New(fault.Unspecified, fmt.Sprintf("node type %.32q: 1 to 32 letters, digits, '_', '-'", h.Type))
+	}
+	if err != nil && m.members.has(h.Name) {
+		return fault.New(fault.DuplicateName, h.Name)
+	}
+	return err
+}

@@ -1,0 +1,217 @@
+package member
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/logging"
+)
+
+const (
+	// riseEvery is how often a master compares its version with those of its workers.
+	riseEvery = time.Second
+	// introductionTime is how long a new worker may take to say that it follows the master.
+	introductionTime = 5 * time.Second
+	// probation is how long an unknown worker must stay before it raises the version, because
+	// the databases never go back. A home that is younger has nothing to lose.
+	probation = 24 * time.Hour
+)
+
+// rise holds the state with which a master takes its version from the workers
+// (docs/releases.md#choose-the-version).
+type rise struct {
+	raising  sync.Mutex // held from a decision until it is in effect
+	failures logging.Recurring
+	warned   release.Release // the last release for which a pending rise was logged
+	older    []Peer          // the result of olderWorkers at the last check
+
+	mu        sync.Mutex
+	followers map[string]bool // the known workers that follow the master's version
+}
+
+func (r *rise) addFollower(name string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.followers[name] = true
+}
+
+// Peer is a worker whose version the master doesn't decide.
+type Peer struct {
+	Name    string          `json:"name"`
+	Version release.Release `json:"version"`
+	Absent  bool            `json:"absent,omitempty"`
+
+	unsure bool      // it has just connected, and may yet turn out to follow the master
+	counts time.Time // from when it raises the version, if it is connected
+}
+
+// peers returns the known workers that don't follow the master's version, the oldest
+// release first, and the sorted names of the others.
+func (m *Master) peers() (peers []Peer, followers []string) {
+	isNew := m.hasNewHome()
+	m.rise.mu.Lock()
+	defer m.rise.mu.Unlock()
+	following := make(map[string]bool)
+	add := func(p Peer, version string, follows bool) {
+		if follows {
+			following[p.Name] = true
+		} else if r, err := release.Parse(version); err == nil && r.IsSupported() {
+			p.Version = r
+			peers = append(peers, p)
+		}
+	}
+	// A worker that connects or leaves between the two lists must be in one of them.
+	departed, connected := m.history.departures(), m.members.all()
+	maps.Copy(departed, m.history.departures())
+	for _, w := range connected {
+		delete(departed, w.name)
+		s := w.session
+		unsure := !s.PeerIsTestudo() && time.Since(w.connected) < introductionTime
+		p := Peer{Name: w.name, unsure: unsure, counts: w.connected}
+		if !w.isUpgraded && !isNew {
+			p.counts = p.counts.Add(probation)
+		}
+		add(p, w.presents(), s.PeerHas(session.FeatureVersion))
+		if unsure && m.rise.followers[w.name] {
+			following[w.name] = true
+		}
+	}
+	for name, d := range departed {
+		add(Peer{Name: name, Absent: true}, d.Version, m.rise.followers[name])
+	}
+	m.rise.followers = following
+	slices.SortFunc(peers, func(a, b Peer) int { return cmp.Or(a.Version.Compare(b.Version), strings.Compare(a.Name, b.Name)) })
+	return peers, slices.Sorted(maps.Keys(following))
+}
+
+func (m *Master) hasNewHome() bool {
+	age := time.Since(m.cfg.Chooser.Choice().Created)
+	return age >= 0 && age < probation
+}
+
+// Rise is a change of the master's version that its workers ask for.
+type Rise struct {
+	To     release.Release `json:"to"`
+	Worker string          `json:"worker"`
+	At     time.Time       `json:"at,omitzero"` // zero if only the operator can make it
+}
+
+// Describe returns the pending change and the operator's options, each in lower case and
+// without a full stop.
+func (r Rise) Describe() (text, remedy string) {
+	if r.At.IsZero() {
+		return fmt.Sprintf("the worker %s asks for version %s, but the cluster doesn't rise by itself to a release that this Testudo doesn't know", r.Worker, r.To),
+			"upgrade Testudo, or set version in the master's etc/testudo.yaml and restart it"
+	}
+	return fmt.Sprintf("if the worker %s stays connected, the cluster rises to version %s at %s and upgrades its databases", r.Worker, r.To, r.At.Format(time.DateTime)),
+		"to rise at once or never, set version in the master's etc/testudo.yaml and restart it; or stop the worker"
+}
+
+// PendingRise returns the change that the workers ask for, or the zero value.
+func (m *Master) PendingRise() Rise {
+	if !m.cfg.Chooser.IsAuto() {
+		return Rise{}
+	}
+	peers, _ := m.peers()
+	return m.nextRise(peers)
+}
+
+// nextRise returns the rise to the lowest release among peers, or the zero value. The
+// connected worker that counts first decides the time.
+func (m *Master) nextRise(peers []Peer) (next Rise) {
+	if !m.cfg.Chooser.IsAuto() || len(peers) == 0 || peers[0].Version.Compare(m.cfg.Release.Get()) <= 0 {
+		return next
+	}
+	for _, p := range peers {
+		if !p.unsure && !p.Absent && (next.Worker == "" || p.counts.Before(next.At)) {
+			next = Rise{To: peers[0].Version, Worker: p.Name, At: p.counts}
+		}
+	}
+	if next.To.IsLaterSeries() {
+		next.At = time.Time{}
+	}
+	return next
+}
+
+// HeldBackBy returns the workers that keep a master without a fixed version from rising to
+// the release of a newer worker, the oldest release first.
+func (m *Master) HeldBackBy() []Peer {
+	if !m.cfg.Chooser.IsAuto() {
+		return nil
+	}
+	own := m.cfg.Release.Get()
+	peers, _ := m.peers()
+	if !slices.ContainsFunc(peers, func(p Peer) bool { return !p.unsure && p.Version.Compare(own) > 0 }) {
+		return nil
+	}
+	return slices.DeleteFunc(peers, func(p Peer) bool { return p.unsure || p.Version.Compare(own) > 0 })
+}
+
+// followWorkers raises the master's version to the lowest of its workers, until ctx ends.
+// A master that has its version from elsewhere first waits for the workers of its
+// predecessor, which it may not know.
+func (m *Master) followWorkers(ctx context.Context) {
+	settled := time.Now()
+	if !m.cfg.Chooser.Choice().IsInitial() {
+		settled = settled.Add(m.cfg.Settle)
+	}
+	tick := time.NewTicker(min(riseEvery, m.cfg.Settle))
+	defer tick.Stop()
+	for ctx.Err() == nil {
+		select {
+		case <-tick.C:
+		case <-ctx.Done(): // save the followers once more
+		}
+		m.rise.raising.Lock()
+		peers, followers := m.peers()
+		m.cfg.Chooser.SetFollowers(followers)
+		m.warnOfOlder(peers)
+		switch next := m.nextRise(peers); {
+		case next.Worker == "", ctx.Err() != nil, time.Now().Before(settled):
+		case !next.At.IsZero() && !time.Now().Before(next.At):
+			m.raise(ctx, next.To)
+		case next.To != m.rise.warned:
+			m.rise.warned = next.To
+			text, remedy := next.Describe()
+			m.cfg.Log.Warn("Check the version: "+text+".", "hint", remedy)
+		}
+		m.rise.raising.Unlock()
+	}
+}
+
+// takeFirstVersion gives a fresh master the release of its first worker: one that has a new
+// home and only its initial version, and knows no other worker.
+func (m *Master) takeFirstVersion(ctx context.Context, h session.Hello) {
+	r, _ := release.Parse(h.Version) // check has accepted it
+	if !m.cfg.Chooser.IsAuto() || r.Compare(m.cfg.Release.Get()) <= 0 || r.IsLaterSeries() || !m.hasNewHome() {
+		return
+	}
+	m.rise.raising.Lock()
+	defer m.rise.raising.Unlock()
+	if peers, followers := m.peers(); len(peers) == 1 && len(followers) == 0 && m.cfg.Chooser.Choice().IsInitial() {
+		m.raise(ctx, peers[0].Version)
+	}
+}
+
+// raise makes r the master's version, if it is newer.
+func (m *Master) raise(ctx context.Context, r release.Release) {
+	if !m.cfg.Chooser.IsAuto() || r.Compare(m.cfg.Release.Get()) <= 0 {
+		return
+	}
+	if m.cfg.Commit != nil {
+		if err := m.cfg.Commit(ctx, r); err != nil {
+			m.rise.failures.Fail(m.cfg.Log, slog.LevelWarn, "Can't replicate the cluster's new version; trying again", slog.Any("error", err))
+			return
+		}
+	}
+	m.cfg.Chooser.Learn(r, release.FromWorkers)
+}

@@ -1,0 +1,117 @@
+package member
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/release"
+)
+
+// search finds the version of a master that accepts only its own: a Wazuh node or an
+// earlier Testudo (docs/releases.md#choose-the-version). The zero value isn't searching.
+type search struct {
+	next     release.Release   // for the next hello
+	untried  []release.Release // in this round
+	refusals int
+	quick    int  // so many refusals are followed by a short pause: those of the first round
+	hurry    bool // the next pause is short
+	ask      bool // the master may name its version after the next refusal
+}
+
+// hello returns the hello of the next attempt. A version that is only tried changes nothing
+// else about the node.
+func (w *Worker) hello() session.Hello {
+	h := w.cfg.Hello
+	switch {
+	case w.search.refusals > 0:
+		h.Version = w.search.next.String()
+	case w.cfg.Chooser != nil:
+		h.Version = w.cfg.Chooser.Presented.Get().String()
+	}
+	return h
+}
+
+// askTime is how long a master that has refused the hello gets to name its version.
+const askTime = 5 * time.Second
+
+// askVersion returns the version of a master that has refused the hello, or the zero value.
+// A Wazuh master keeps the connection open and lists the nodes (docs/internals/wire.md#hello).
+func (w *Worker) askVersion(ctx context.Context, s *session.Session) release.Release {
+	if w.cfg.Chooser == nil || w.search.refusals > 0 && !w.search.ask {
+		return release.Release{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTime)
+	defer cancel()
+	answer, err := s.Request(ctx, "get_nodes", []byte(`{"filter_type": "master"}`))
+	var nodes struct {
+		Items []struct {
+			Type    string          `json:"type"`
+			Version release.Release `json:"version"`
+		} `json:"items"`
+	}
+	if err != nil || json.Unmarshal(answer, &nodes) != nil || len(nodes.Items) == 0 || nodes.Items[0].Type != "master" {
+		return release.Release{}
+	}
+	return nodes.Items[0].Version
+}
+
+// chooseNext picks the version for the attempt after error 3031. It returns false if the
+// refusal is an error for the operator, and true if the next attempt may well succeed.
+func (w *Worker) chooseNext(try *attempt) (hopeful bool) {
+	chooser, s, isNamed := w.cfg.Chooser, &w.search, try.master != release.Release{}
+	if !chooser.IsAuto() || isNamed && !try.master.IsSupported() {
+		if *s = (search{}); isNamed && chooser != nil {
+			chooser.RefusedBy(try.master)
+		}
+		return false
+	}
+	s.refusals++
+	tried, _ := release.Parse(try.hello.Version)
+	if len(s.untried) == 0 {
+		own := chooser.Choice()
+		nextPatch := release.Release{Major: own.Presented.Major, Minor: own.Presented.Minor, Patch: own.Presented.Patch + 1}
+		s.untried = release.Candidates(own.Presented, own.Installed, release.Baseline, release.Newest, nextPatch)
+		s.quick = len(s.untried)
+	}
+	s.untried = slices.DeleteFunc(s.untried, func(r release.Release) bool { return r == tried })
+	hopeful = s.refusals < s.quick
+	s.hurry, s.ask = hopeful, isNamed || !hopeful
+	switch {
+	case isNamed && try.master != tried:
+		s.next = try.master
+		if s.refusals == 1 {
+			w.cfg.Log.Info(fmt.Sprintf("The master has version %s and refuses %s; connecting again with its version.", s.next, tried))
+		}
+	case len(s.untried) == 0:
+		s.next = chooser.Presented.Get()
+	default:
+		s.next = s.untried[0]
+		if s.refusals == 1 {
+			w.cfg.Log.Info(fmt.Sprintf("The master refuses version %s and doesn't name its own; trying the known releases.", tried))
+		}
+	}
+	return hopeful
+}
+
+// versionAdvice returns what the worker knows about error 3031, and what to do.
+func (w *Worker) versionAdvice(try *attempt) (fact, remedy string) {
+	switch {
+	case try.hopeful:
+		return "this node is looking for the master's version", "wait a minute, or set version in etc/testudo.yaml to the master's"
+	case try.master != release.Release{}:
+		return fmt.Sprintf("the master has version %s, and we present %s", try.master, try.hello.Version), release.RefusalRemedy(try.master)
+	case w.cfg.Chooser.IsAuto():
+		return "the master accepts none of the releases that this Testudo knows", "set version in etc/testudo.yaml to the master's, and restart the node"
+	}
+	return "the master runs another version; we present " + try.hello.Version, "set version in etc/testudo.yaml to auto or to the master's, and restart the node"
+}
+
+func (w *Worker) versionHint(try *attempt) slog.Attr {
+	fact, remedy := w.versionAdvice(try)
+	return slog.String("hint", fact+"; "+remedy)
+}

@@ -1,0 +1,338 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/cenkalti/backoff/v5"
+
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+// WorkerConfig configures a Worker.
+type WorkerConfig struct {
+	Hello   session.Hello
+	Master  string // host name or address
+	Port    int
+	Session session.Config
+
+	KeepAlive time.Duration // time between keep-alives; 0 means a minute
+	MaxFailed int           // disconnect after this many failed keep-alives in a row; at least 1
+	Retry     time.Duration // longest pause before connecting again; 0 means 10 s
+
+	// Chooser, if set, decides the version in Hello, and learns the master's.
+	Chooser *release.Chooser
+
+	// Finder, if set, chooses the address of each attempt.
+	Finder Finder
+
+	// Plain disables the Testudo extensions, even with a Testudo master.
+	Plain bool
+
+	// Dial, if set, replaces the real network connection. Tests use it.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
+
+	Log     *slog.Logger
+	Metrics *status.Registry
+}
+
+// Worker maintains a session with the master.
+type Worker struct {
+	cfg       WorkerConfig
+	exchanges []Exchange
+	trouble   logging.Recurring
+	problem   status.Tracker
+	connected atomic.Int64 // start of the session in Unix nanoseconds; 0 if not connected
+	route     atomic.Pointer[Route]
+
+	masterLeft time.Time // when the master last closed a session; used only by Run
+	search     search    // changed only by Run, between sessions
+}
+
+// NewWorker returns a worker that runs the given protocols (see Exchange) on each
+// session with its master.
+func NewWorker(cfg WorkerConfig, exchanges ...Exchange) *Worker {
+	cfg.KeepAlive = orDefault(cfg.KeepAlive, time.Minute)
+	cfg.Retry = orDefault(cfg.Retry, 10*time.Second)
+	cfg.MaxFailed = max(cfg.MaxFailed, 1)
+	if cfg.Log == nil {
+		cfg.Log = slog.New(slog.DiscardHandler)
+	}
+	shareTokens(&cfg.Session)
+	if cfg.Dial == nil {
+		cfg.Dial = Dial
+	}
+	w := &Worker{cfg: cfg, exchanges: exchanges}
+	w.route.Store(&Route{Address: w.configuredAddress()})
+	return w
+}
+
+// Connected returns when the current session began, or the zero time if there is none.
+func (w *Worker) Connected() time.Time {
+	if at := w.connected.Load(); at != 0 {
+		return time.Unix(0, at)
+	}
+	return time.Time{}
+}
+
+// Run connects to the master, and reconnects whenever the session ends, until ctx ends.
+//
+// The pause between attempts starts at Retry/10 and grows until it is between Retry/3
+// and Retry. It is random, so that workers don't all reconnect at once. A session that
+// lasts at least Retry resets the pause. With an elected master, the pause starts at
+// electedPause, each new term resets it, and it ends early if the Finder has a better route.
+func (w *Worker) Run(ctx context.Context) error {
+	pause := backoff.NewExponentialBackOff()
+	pause.MaxInterval = w.cfg.Retry * 2 / 3 // with the backoff's jitter of ±50 %, the longest pause is Retry
+	w.resetPause(pause, 0)
+	var lastTerm uint64
+	for ctx.Err() == nil {
+		if !w.findRoute(ctx) {
+			continue
+		}
+		began := time.Now()
+		welcome, moved := w.connectWatched(ctx)
+		if term := w.Route().Term; term != lastTerm || welcome && time.Since(began) >= w.cfg.Retry {
+			w.resetPause(pause, term)
+			lastTerm = term
+		}
+		switch {
+		case moved:
+		case w.search.hurry:
+			w.search.hurry = false
+			w.wait(ctx, w.cfg.Retry/10)
+		default:
+			w.wait(ctx, min(pause.NextBackOff(), w.cfg.Retry))
+		}
+	}
+	return nil
+}
+
+// electedPause is the first pause after a connection to an elected master. It can be short,
+// because the worker connects only to a node that has just answered a probe.
+const electedPause = 30 * time.Millisecond
+
+func (w *Worker) resetPause(pause *backoff.ExponentialBackOff, term uint64) {
+	pause.InitialInterval = max(w.cfg.Retry/10, 10*time.Millisecond)
+	if term != 0 {
+		pause.InitialInterval = min(pause.InitialInterval, electedPause)
+	}
+	pause.Reset()
+}
+
+// attempt holds the outcome of one connection to the master. A goroutine of the session
+// writes its fields, and they are read after the session has ended.
+type attempt struct {
+	accepted chan struct{} // closed when the handshake is complete
+	welcome  bool          // the master has accepted our hello
+	refused  error         // the error of a refused or unanswered hello
+	held     bool          // the peer closed the connection after at least heldTime, without an answer
+
+	hello   session.Hello
+	master  release.Release // the version that a master named after error 3031; otherwise zero
+	hopeful bool            // after error 3031, the worker has another version to try
+}
+
+// isRefused reports whether the master answered the hello with this error.
+func (a *attempt) isRefused(code fault.Code) bool {
+	remote, ok := errors.AsType[*session.RemoteError](a.refused)
+	return ok && remote.Fault.Code == code
+}
+
+// heldTime tells two reasons for an unanswered hello apart. A master that can't decrypt it
+// closes the connection at once. A standby first waits 3 s for a master.
+const heldTime = 2 * time.Second
+
+// connect makes one attempt and returns when its session has ended. It reports whether
+// the master accepted the hello.
+func (w *Worker) connect(ctx context.Context) (welcome bool) {
+	log := w.cfg.Log
+	address := w.MasterAddress()
+	conn, err := w.cfg.Dial(ctx, address)
+	if err != nil {
+		w.search = search{} // the master may come back with any version
+		if ctx.Err() == nil {
+			w.recordDialError(err)
+			w.unreachable(dialLine(err, w.cfg.Retry), slog.String("master", address))
+		}
+		return false
+	}
+	s := session.New(conn, w.cfg.Session)
+	mux := session.NewMux()
+	mux.HandleControl("echo-m", func(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+		return session.Reply{Command: "ok-c", Payload: payload}, nil
+	})
+	work := offerAll(w.exchanges, s, mux)
+	w.offerVersion(mux)
+	try := &attempt{accepted: make(chan struct{}), hello: w.hello()}
+	s.Establish(try.hello, mux, log)
+	s.Go(func(ctx context.Context) {
+		if err := w.introduce(ctx, s, try); err != nil {
+			s.Close(err)
+			return
+		}
+		close(try.accepted)
+		w.keepAlive(ctx, s)
+	})
+	for _, task := range work {
+		s.Go(func(ctx context.Context) {
+			select {
+			case <-try.accepted:
+				task(ctx)
+			case <-ctx.Done():
+			}
+		})
+	}
+	began := time.Now()
+	err = s.Run(ctx)
+	try.held = !try.welcome && isClosed(err) && time.Since(began) >= heldTime
+	w.connected.Store(0)
+	switch {
+	case try.welcome:
+		w.search = search{}
+	case try.isRefused(fault.WrongVersion):
+		try.hopeful = w.chooseNext(try)
+	case try.isRefused(fault.InvalidNodeName) && w.cfg.Chooser != nil:
+		w.cfg.Chooser.NameRefused(try.hello.Name)
+	}
+	if ctx.Err() == nil {
+		w.recordSessionEnd(err, try)
+		w.explain(err, try)
+	}
+	return try.welcome
+}
+
+// introduce sends the hello, finds out whether the master is a Testudo node, and takes its
+// version.
+func (w *Worker) introduce(ctx context.Context, s *session.Session, try *attempt) error {
+	if err := s.SayHello(ctx, try.hello); err != nil {
+		if !errors.Is(err, session.ErrClosed) {
+			try.refused = err
+		}
+		if try.isRefused(fault.WrongVersion) {
+			try.master = w.askVersion(ctx, s)
+		}
+		return fmt.Errorf("hello: %w", err)
+	}
+	try.welcome = true
+	w.connected.Store(time.Now().UnixNano())
+	w.problem.Clear()
+	w.trouble.Recovered(w.cfg.Log, "Connected to the master again.")
+	w.cfg.Log.LogAttrs(ctx, slog.LevelInfo, "Successfully connected to master.", w.Route().attrs()...)
+	if !w.cfg.Plain {
+		if err := s.Introduce(ctx); err != nil {
+			return err
+		}
+	}
+	return w.adoptVersion(ctx, s)
+}
+
+// keepAlive sends periodic keep-alives and retries a failed one at once. It closes the
+// session after MaxFailed failures in a row.
+func (w *Worker) keepAlive(ctx context.Context, s *session.Session) {
+	log := w.cfg.Log.With(logging.Task("Keep Alive"))
+	failed := 0
+	for {
+		if failed == 0 {
+			lifecycle.Sleep(ctx, w.cfg.KeepAlive)
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		answer, err := s.RequestControl(ctx, "echo-c", []byte("keepalive"))
+		if ctx.Err() != nil {
+			return
+		}
+		if err == nil {
+			failed = 0
+			log.Info("Successful response from master: " + logging.Quote(string(answer)))
+			continue
+		}
+		failed++
+		log.Error("Error sending keep alive: " + logging.Quote(err.Error()))
+		if failed >= w.cfg.MaxFailed {
+			log.Error("Maximum number of failed keep alives reached. Disconnecting.")
+			s.Close(errSilent)
+			return
+		}
+	}
+}
+
+// addressLimit is a reason for an unanswered hello (docs/internals/wire.md#limits-of-later-releases).
+const addressLimit = "a Wazuh 4.14.7 master accepts only 10 connections from one address"
+
+// explain logs why a session ended, with a hint for the operator.
+func (w *Worker) explain(err error, try *attempt) {
+	log := w.cfg.Log
+	var remote *session.RemoteError
+	switch {
+	case try.hopeful: // chooseNext has logged it
+	case errors.As(try.refused, &remote):
+		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(remote.Error())+".", w.hint(remote.Fault, try)...)
+	case try.refused != nil:
+		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(fault.From(try.refused).Error())+".",
+			slog.String("hint", "it accepts connections but does not answer hello"))
+	case try.held:
+		w.trouble.Fail(log, slog.LevelWarn, "The master closed the connection",
+			slog.String("hint", "it waited and did not answer hello: it is probably a master-eligible node that can't reach an elected master"))
+	case !try.welcome && isClosed(err) && w.Route().Term != 0:
+		w.trouble.Fail(log, slog.LevelWarn, "The master closed the connection",
+			slog.String("hint", "it did not answer hello: the master is changing, the cluster keys of the two nodes differ, or its limit of connections is reached"))
+	case !try.welcome && isClosed(err):
+		w.trouble.Fail(log, slog.LevelError, "The master closed the connection",
+			slog.String("hint", "it did not answer hello: the cluster keys of the two nodes probably differ, or its limit of connections is reached; "+addressLimit))
+	case isClosed(err):
+		w.masterLeft = time.Now()
+		fallthrough
+	case errors.Is(err, errSilent):
+		log.Info("The master closed the connection")
+	default:
+		w.trouble.Fail(log, slog.LevelError, "Connection closed due to an unhandled error: "+connectionText(err))
+	}
+}
+
+// restartRetries is the time that a master may take to restart, in multiples of
+// WorkerConfig.Retry. After that, the worker logs failed connections as errors.
+const restartRetries = 3
+
+// unreachable logs a failed attempt to reach the master. While the master may still be
+// restarting, it logs at info level instead of as an error.
+func (w *Worker) unreachable(line string, detail slog.Attr) {
+	if w.Route().Term != 0 { // the next attempt follows at once, so the line would be wrong and frequent
+		w.trouble.Fail(w.cfg.Log, slog.LevelInfo, "Can't connect to the elected master; looking for it again.", detail)
+		return
+	}
+	if time.Since(w.masterLeft) < restartRetries*w.cfg.Retry {
+		w.cfg.Log.Info(line, detail)
+		return
+	}
+	w.trouble.Fail(w.cfg.Log, slog.LevelError, line, detail)
+}
+
+// hint returns advice for a refused hello, as log attributes.
+func (w *Worker) hint(f *fault.Error, try *attempt) []slog.Attr {
+	h := try.hello
+	switch f.Code {
+	case fault.DuplicateName:
+		return []slog.Attr{slog.String("hint", "another live worker is connected under the name "+h.Name+"; give each worker its own node_name")}
+	case fault.SameAsMaster:
+		return []slog.Attr{slog.String("hint", "this worker's node_name is the master's own")}
+	case fault.WrongCluster:
+		return []slog.Attr{slog.String("hint", "the master has a different cluster name; ours is "+h.Cluster)}
+	case fault.InvalidNodeName:
+		return []slog.Attr{slog.String("hint", release.DottedName+"; "+release.RenameRemedy(h.Name))}
+	case fault.WrongVersion:
+		return []slog.Attr{w.versionHint(try)}
+	}
+	return nil
+}
