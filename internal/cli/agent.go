@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"testudo/internal/agents/nodekeys"
+	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 )
@@ -36,7 +36,7 @@ type keyVerbs struct {
 
 // openKeys opens a master's agent keys for editing. It prints a notice if it has to
 // edit client.keys directly because no registration service is running.
-func openKeys(e *env, dir string) (*nodekeys.Keys, error) {
+func openKeys(e *env, dir string) (*keyadmin.Keys, error) {
 	role, elected, err := roleForChange(e.ctx, dir)
 	if err != nil {
 		return nil, err
@@ -44,27 +44,27 @@ func openKeys(e *env, dir string) (*nodekeys.Keys, error) {
 	if elected {
 		return openElectedKeys(e, dir, role)
 	}
-	keys, err := nodekeys.Open(e.ctx, dir)
+	keys, err := keyadmin.Open(e.ctx, dir)
 	switch {
-	case errors.Is(err, nodekeys.ErrWorker):
+	case errors.Is(err, keyadmin.ErrWorker):
 		return nil, fmt.Errorf("%w, and %s is the home of a worker; run this on the master, which sends the change to the workers. Agents can enrol at any node ('testudo enroll --server ADDR')", err, dir)
 	case err != nil:
 		return nil, err
 	}
-	if keys.Origin() == nodekeys.File {
+	if keys.Origin() == keyadmin.File {
 		fmt.Fprintf(e.err, "testudo: no enrolment service is running in %s; editing etc/client.keys directly\n", dir)
 	}
 	return keys, nil
 }
 
 // openElectedKeys is openKeys for a running master-eligible node.
-func openElectedKeys(e *env, dir string, role config.Role) (*nodekeys.Keys, error) {
+func openElectedKeys(e *env, dir string, role config.Role) (*keyadmin.Keys, error) {
 	if role != config.Master {
 		return nil, fmt.Errorf("%w, and the node in %s isn't the master at the moment; run this on the master, which 'testudo ctl masters' names",
-			nodekeys.ErrWorker, dir)
+			keyadmin.ErrWorker, dir)
 	}
-	keys, err := nodekeys.OpenServed(e.ctx, dir)
-	if errors.Is(err, nodekeys.ErrNoService) {
+	keys, err := keyadmin.OpenServed(e.ctx, dir)
+	if errors.Is(err, keyadmin.ErrNoService) {
 		return nil, fmt.Errorf("%w; an elected master changes keys only through it, so enable <auth> in %s", err, config.ConfPath)
 	}
 	return keys, err
@@ -124,7 +124,7 @@ func (c *agentAddCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	a := nodekeys.Addition{Name: c.Name, Address: c.Address, ID: fullID(c.ID), Groups: c.Group, Replace: c.Replace}
+	a := keyadmin.Addition{Name: c.Name, Address: c.Address, ID: fullID(c.ID), Groups: c.Group, Replace: c.Replace}
 	if c.KeyFile != "" {
 		if a.Key, err = readSecret(c.KeyFile, "key"); err != nil {
 			return err

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"testudo/internal/agents/nodekeys"
+	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
@@ -117,7 +117,7 @@ func (c *agentDataCmd) Run(e *env) error {
 		return err
 	}
 	key := agent.Key{ID: agent.Manager, Text: agent.Manager.String(), Name: "master"} // it has no line in client.keys
-	if c.Agent != key.Text || c.By == nodekeys.ByName {
+	if c.Agent != key.Text || c.By == keyadmin.ByName {
 		if key, err = c.find(dir, c.Agent); err != nil {
 			return err
 		}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/ops/ctl"
@@ -129,7 +129,7 @@ func storedGroups(ctx context.Context, dir string, id agent.ID) (groups []string
 		return nil, err
 	}
 	defer reader.Close()
-	_, err = reader.List(ctx, nodedb.Filter{After: int64(id) - 1, Limit: 1}, func(a nodedb.Agent) error {
+	_, err = reader.List(ctx, agentreader.Filter{After: int64(id) - 1, Limit: 1}, func(a agentreader.Agent) error {
 		if a.ID == id.String() {
 			groups = a.Groups
 		}

@@ -7,7 +7,7 @@ import (
 	"io"
 	"os"
 
-	"testudo/internal/agents/nodekeys"
+	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/installation/agent"
 )
 
@@ -31,7 +31,7 @@ func (c *agentKeyCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintln(e.out, nodekeys.Text(key))
+	_, err = fmt.Fprintln(e.out, keyadmin.Text(key))
 	return err
 }
 
@@ -67,10 +67,10 @@ func (c *agentExportCmd) Run(e *env) error {
 
 func exportKeys(e *env, dir string, w io.Writer) (count int, err error) {
 	out := bufio.NewWriter(w)
-	bad, err := nodekeys.Each(dir, func(k agent.Key) {
+	bad, err := keyadmin.Each(dir, func(k agent.Key) {
 		if !k.Removed {
 			count++
-			fmt.Fprintln(out, nodekeys.Text(k))
+			fmt.Fprintln(out, keyadmin.Text(k))
 		}
 	})
 	for _, line := range bad {
@@ -114,13 +114,13 @@ func (c *agentImportCmd) Run(e *env) error {
 		return err
 	}
 	report := importReport{Added: []agentReport{}, Kept: []agentReport{}, Failed: []importFailed{}}
-	err = keys.Import(e.ctx, list, c.Replace, func(k agent.Key, outcome nodekeys.Outcome, err error) {
+	err = keys.Import(e.ctx, list, c.Replace, func(k agent.Key, outcome keyadmin.Outcome, err error) {
 		switch outcome {
-		case nodekeys.Added:
+		case keyadmin.Added:
 			report.Added = append(report.Added, reportOf(k))
-		case nodekeys.Kept:
+		case keyadmin.Kept:
 			report.Kept = append(report.Kept, reportOf(k))
-		case nodekeys.Failed:
+		case keyadmin.Failed:
 			report.Failed = append(report.Failed, importFailed{reportOf(k), oneLine(err.Error())})
 		}
 	})
@@ -151,7 +151,7 @@ func (c *agentImportCmd) read() (list []agent.Key, err error) {
 		defer file.Close()
 		in = file
 	}
-	err = nodekeys.Import(in, func(k agent.Key) { list = append(list, k) })
+	err = keyadmin.Import(in, func(k agent.Key) { list = append(list, k) })
 	if err == nil && len(list) == 0 {
 		err = errors.New("the input contains no keys")
 	}

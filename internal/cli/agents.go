@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/installation/agent"
 	"testudo/internal/ops/remote"
 )
@@ -39,8 +39,8 @@ const minRefresh = 100 * time.Millisecond
 // Validate rejects invalid flag values, and filters combined with --count.
 func (c *agentsListCmd) Validate() error {
 	switch {
-	case slices.ContainsFunc(c.State, func(state string) bool { return !slices.Contains(nodedb.Statuses(), state) }):
-		return fmt.Errorf("--state must be one of %s", strings.Join(nodedb.Statuses(), ", "))
+	case slices.ContainsFunc(c.State, func(state string) bool { return !slices.Contains(agentreader.Statuses(), state) }):
+		return fmt.Errorf("--state must be one of %s", strings.Join(agentreader.Statuses(), ", "))
 	case c.isRemote() && (c.Keys || c.Removed):
 		return errors.New("--keys and --removed read a local file, so they don't work with --url")
 	case c.Limit < 0:
@@ -62,12 +62,12 @@ func (c *agentsListCmd) filtered() bool {
 	return len(c.State) > 0 || c.Group != "" || len(c.Node) > 0 || c.Version != "" || c.Name != ""
 }
 
-func (c *agentsListCmd) filter() nodedb.Filter {
+func (c *agentsListCmd) filter() agentreader.Filter {
 	after, err := agent.ParseID(c.After)
 	if err != nil {
 		after = 0 // --after is unset; Validate has rejected invalid values
 	}
-	return nodedb.Filter{
+	return agentreader.Filter{
 		Status: strings.Join(c.State, ","), Node: strings.Join(c.Node, ","),
 		Version: fullVersion(c.Version), Group: c.Group, Name: c.Name, After: int64(after), Limit: c.Limit,
 	}
@@ -91,9 +91,9 @@ func (c *agentsListCmd) Run(e *env) error {
 			if _, err := cluster.API.Token(e.ctx); err != nil {
 				return err
 			}
-			return c.show(e, c.URL, func(*env) (*nodedb.Reader, error) {
+			return c.show(e, c.URL, func(*env) (*agentreader.Reader, error) {
 				agents, err := cluster.MasterAgents(e.ctx)
-				return nodedb.FromList(agents), err
+				return agentreader.FromList(agents), err
 			})
 		})
 	}
@@ -102,11 +102,11 @@ func (c *agentsListCmd) Run(e *env) error {
 		return err
 	}
 	c.warnUnknownNames(e, dir)
-	return c.show(e, dir, func(e *env) (*nodedb.Reader, error) { return c.open(e, dir) })
+	return c.show(e, dir, func(e *env) (*agentreader.Reader, error) { return c.open(e, dir) })
 }
 
 // show prints the agents that open provides. source is the node's home or URL.
-func (c *agentsListCmd) show(e *env, source string, open func(*env) (*nodedb.Reader, error)) error {
+func (c *agentsListCmd) show(e *env, source string, open func(*env) (*agentreader.Reader, error)) error {
 	v := &agentView{filter: c.filter(), counts: c.Count, filtered: c.filtered(), home: source}
 	if c.Watch {
 		return c.watch(e, open, v)

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"text/template"
 
-	"testudo/internal/agents/enrolport"
+	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"

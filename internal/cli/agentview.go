@@ -13,14 +13,14 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/platform/screen"
 )
 
 // agentView prints lists and counts of agents.
 type agentView struct {
 	home     string
-	filter   nodedb.Filter
+	filter   agentreader.Filter
 	filtered bool // at least one filter flag is set
 	counts   bool // print only counts
 }
@@ -29,19 +29,19 @@ type agentView struct {
 // [commonNames]. [encodeJSON] normally adds those aliases, but long lists are streamed
 // and don't go through it.
 type agentJSON struct {
-	nodedb.Agent
+	agentreader.Agent
 	Address string `json:"address,omitempty"`
 	State   string `json:"state,omitempty"`
 }
 
 // writeJSON streams the agents and their total as one JSON object. If the limit was
 // reached, next_after holds the ID from which to continue.
-func (v *agentView) writeJSON(ctx context.Context, w io.Writer, r *nodedb.Reader) error {
+func (v *agentView) writeJSON(ctx context.Context, w io.Writer, r *agentreader.Reader) error {
 	out := bufio.NewWriter(w)
 	fmt.Fprint(out, `{"agents":[`)
 	count := 0
 	last := ""
-	total, err := r.List(ctx, v.filter, func(a nodedb.Agent) error {
+	total, err := r.List(ctx, v.filter, func(a agentreader.Agent) error {
 		a.Groups = orEmpty(a.Groups)
 		line, err := json.Marshal(agentJSON{a, a.IP, a.Status})
 		if err != nil {
@@ -75,7 +75,7 @@ func (v *agentView) limitReached(shown int) bool {
 }
 
 // writeText prints the agents as tables of at most pageRows rows.
-func (v *agentView) writeText(ctx context.Context, w io.Writer, r *nodedb.Reader) error {
+func (v *agentView) writeText(ctx context.Context, w io.Writer, r *agentreader.Reader) error {
 	out := bufio.NewWriter(w)
 	width := screen.New(w).Width()
 	var page [][]string
@@ -87,7 +87,7 @@ func (v *agentView) writeText(ctx context.Context, w io.Writer, r *nodedb.Reader
 		shown += len(page)
 		page = page[:0]
 	}
-	total, err := r.List(ctx, v.filter, func(a nodedb.Agent) error {
+	total, err := r.List(ctx, v.filter, func(a agentreader.Agent) error {
 		page = append(page, agentRow(a))
 		last = a.ID
 		if len(page) == pageRows {
@@ -122,7 +122,7 @@ func agentColumns() []screen.Column {
 	}
 }
 
-func agentRow(a nodedb.Agent) []string {
+func agentRow(a agentreader.Agent) []string {
 	heard := "-"
 	if a.LastKeepalive > 0 {
 		t := time.Unix(a.LastKeepalive, 0)
@@ -137,7 +137,7 @@ func agentRow(a nodedb.Agent) []string {
 func orDash(text string) string { return cmp.Or(text, "-") }
 
 // writeCounts prints the table of agent counts.
-func (v *agentView) writeCounts(w io.Writer, c nodedb.Counts) error {
+func (v *agentView) writeCounts(w io.Writer, c agentreader.Counts) error {
 	if _, err := io.WriteString(w, countTable(c, screen.New(w).Width())); err != nil {
 		return fmt.Errorf("write the counts: %w", err)
 	}
@@ -145,8 +145,8 @@ func (v *agentView) writeCounts(w io.Writer, c nodedb.Counts) error {
 }
 
 // countTable renders the agent counts by state, with one row per node and a total row.
-func countTable(c nodedb.Counts, width int) string {
-	statuses := nodedb.Statuses()
+func countTable(c agentreader.Counts, width int) string {
+	statuses := agentreader.Statuses()
 	columns := make([]screen.Column, 0, 2+len(statuses))
 	columns = append(columns, screen.Column{Title: "node"}, screen.Column{Title: "agents", Right: true})
 	for _, status := range statuses {

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/agents/nodedb"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/platform/screen"
 )
 
@@ -20,20 +20,20 @@ const watchRows = 20
 // agentSnapshot is the result of one --watch refresh. With --json it is printed as one
 // line.
 type agentSnapshot struct {
-	Time   time.Time      `json:"time"`
-	Counts *nodedb.Counts `json:"counts,omitempty"`
-	Total  int            `json:"total"`
-	Agents []nodedb.Agent `json:"agents,omitempty"`
-	Error  string         `json:"error,omitempty"`
+	Time   time.Time           `json:"time"`
+	Counts *agentreader.Counts `json:"counts,omitempty"`
+	Total  int                 `json:"total"`
+	Agents []agentreader.Agent `json:"agents,omitempty"`
+	Error  string              `json:"error,omitempty"`
 }
 
 // watch refreshes the counts and the agent list until a signal arrives, then returns
 // nil. It keeps running while the node restarts.
-func (c *agentsListCmd) watch(e *env, open func(*env) (*nodedb.Reader, error), v *agentView) error {
+func (c *agentsListCmd) watch(e *env, open func(*env) (*agentreader.Reader, error), v *agentView) error {
 	v.filter.Limit = min(cmp.Or(v.filter.Limit, watchRows), watchRows) // --limit 0 ("all") is capped at watchRows too
 	quiet := *e
 	quiet.err = io.Discard // warnings would repeat and garble the display
-	reader := &reopeningReader{open: func() (*nodedb.Reader, error) { return open(&quiet) }}
+	reader := &reopeningReader{open: func() (*agentreader.Reader, error) { return open(&quiet) }}
 	defer reader.close()
 	fetch := func() agentSnapshot { return v.snapshot(e.ctx, reader) }
 	return refreshLoop(e, c.Every, 0, fetch, func(out *screen.Screen, p agentSnapshot) error {
@@ -56,7 +56,7 @@ func (c *agentsListCmd) watch(e *env, open func(*env) (*nodedb.Reader, error), v
 // snapshot reads the counts and agents once. A failure is recorded in the Error field.
 func (v *agentView) snapshot(ctx context.Context, r *reopeningReader) agentSnapshot {
 	p := agentSnapshot{Time: time.Now().UTC().Truncate(time.Millisecond)}
-	err := r.with(func(reader *nodedb.Reader) error {
+	err := r.with(func(reader *agentreader.Reader) error {
 		counts, err := reader.Counts(ctx)
 		if err != nil {
 			return err
@@ -66,7 +66,7 @@ func (v *agentView) snapshot(ctx context.Context, r *reopeningReader) agentSnaps
 			return nil
 		}
 		p.Agents = nil
-		p.Total, err = reader.List(ctx, v.filter, func(a nodedb.Agent) error {
+		p.Total, err = reader.List(ctx, v.filter, func(a agentreader.Agent) error {
 			a.Groups = orEmpty(a.Groups)
 			p.Agents = append(p.Agents, a)
 			return nil
@@ -99,15 +99,15 @@ func (v *agentView) render(p agentSnapshot, width int) string {
 
 // reopeningReader wraps a nodedb.Reader and reopens it after a failure.
 type reopeningReader struct {
-	open   func() (*nodedb.Reader, error)
-	reader *nodedb.Reader
+	open   func() (*agentreader.Reader, error)
+	reader *agentreader.Reader
 }
 
-func (a *reopeningReader) with(ask func(*nodedb.Reader) error) error {
+func (a *reopeningReader) with(ask func(*agentreader.Reader) error) error {
 	// Reopen the reader on every call if it reads the database file directly, because a
 	// node may have started since. Also reopen it if it reads an in-memory list, which
 	// would never be updated.
-	if a.reader != nil && (a.reader.Origin() == nodedb.File || a.reader.Origin() == nodedb.Memory) {
+	if a.reader != nil && (a.reader.Origin() == agentreader.File || a.reader.Origin() == agentreader.Memory) {
 		a.close()
 	}
 	if a.reader == nil {

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/platform/screen"
 )
 

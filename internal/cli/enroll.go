@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/enrolport"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/groups"
-	"testudo/internal/agents/nodedb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -136,7 +136,7 @@ func countFiles(root confine.Dir, group string) (count int, err error) {
 
 // countMembers asks the node's database how many agents each group has.
 func countMembers(ctx context.Context, dir string, list []groupReport) error {
-	reader, err := nodedb.Open(ctx, dir)
+	reader, err := agentreader.Open(ctx, dir)
 	if err != nil {
 		return err
 	}
@@ -151,8 +151,8 @@ func countMembers(ctx context.Context, dir string, list []groupReport) error {
 	return nil
 }
 
-func members(ctx context.Context, reader *nodedb.Reader, group string) (int, error) {
-	return reader.List(ctx, nodedb.Filter{Group: group, Limit: 1}, func(nodedb.Agent) error { return nil })
+func members(ctx context.Context, reader *agentreader.Reader, group string) (int, error) {
+	return reader.List(ctx, agentreader.Filter{Group: group, Limit: 1}, func(agentreader.Agent) error { return nil })
 }
 
 // changeFlags are the arguments shared by "groups create" and "groups remove".

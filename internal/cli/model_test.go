@@ -7,7 +7,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/platform/screen"
 )
 
@@ -44,7 +44,7 @@ func TestHelpFits(t *testing.T) {
 }
 
 func TestAgentTableFits(t *testing.T) {
-	row := agentRow(nodedb.Agent{
+	row := agentRow(agentreader.Agent{
 		ID: "10234", Name: "ip-10-20-30-40.eu-central-1.compute.internal", IP: "2001:0DB8:85A3:0000:0000:8A2E:0370:7334",
 		Status: "disconnected", Node: "wazuh-worker-02", Version: "Wazuh v4.7.5", Groups: []string{"default", "linux"}, LastKeepalive: 1,
 	})

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/agents/groups"
-	"testudo/internal/agents/nodekeys"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/agent"
 	"testudo/internal/ops/ctl"
@@ -19,12 +19,12 @@ import (
 
 // byFlag is the --by flag, which selects whether an argument is an agent's ID or name.
 type byFlag struct {
-	By nodekeys.By `enum:"any,id,name" default:"${by=any}" placeholder:"id|name" help:"Treat the argument only as an ID or only as a name, in case one agent's name is another's ID."`
+	By keyadmin.By `enum:"any,id,name" default:"${by=any}" placeholder:"id|name" help:"Treat the argument only as an ID or only as a name, in case one agent's name is another's ID."`
 }
 
 // check returns an error if --by=id is given and one of words isn't a valid agent ID.
 func (f byFlag) check(words ...string) error {
-	if f.By == nodekeys.ByID {
+	if f.By == keyadmin.ByID {
 		return checkIDs(words...)
 	}
 	return nil
@@ -33,11 +33,11 @@ func (f byFlag) check(words ...string) error {
 // find returns the key of the agent whose ID or name is word. It fails if no agent
 // matches, or more than one.
 func (f byFlag) find(dir, word string) (agent.Key, error) {
-	key, err := nodekeys.Lookup(dir, word, f.By)
+	key, err := keyadmin.Lookup(dir, word, f.By)
 	switch {
-	case errors.Is(err, nodekeys.ErrAmbiguous):
+	case errors.Is(err, keyadmin.ErrAmbiguous):
 		err = fmt.Errorf("%w; choose one with its id and --by id", err)
-	case errors.Is(err, nodekeys.ErrUnknown) && f.By != nodekeys.ByID:
+	case errors.Is(err, keyadmin.ErrUnknown) && f.By != keyadmin.ByID:
 		err = fmt.Errorf("%w%s", err, spelling.Suggest(word, agentNames(dir)))
 	}
 	return key, err
@@ -47,7 +47,7 @@ func (f byFlag) find(dir, word string) (agent.Key, error) {
 // They ignore errors and return the names that they could read.
 
 func agentNames(dir string) (names []string) {
-	_, _ = nodekeys.Each(dir, func(k agent.Key) {
+	_, _ = keyadmin.Each(dir, func(k agent.Key) {
 		if !k.Removed {
 			names = append(names, k.Name)
 		}

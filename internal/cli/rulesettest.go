@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/agents/agenttable"
+	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/analysis/ruletest"
 	"testudo/internal/installation/config"

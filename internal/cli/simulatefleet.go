@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/agents/agentline"
-	"testudo/internal/agents/envelope"
+	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/platform/screen"
 )
@@ -75,7 +75,7 @@ func (c *simulateFleetCmd) Run(e *env) error {
 		if _, _, err := net.SplitHostPort(s); err != nil {
 			s = net.JoinHostPort(strings.Trim(s, "[]"), agentPort)
 		}
-		o.Servers = append(o.Servers, agentline.Server{Address: s, UDP: c.UDP})
+		o.Servers = append(o.Servers, fakeagent.Server{Address: s, UDP: c.UDP})
 	}
 	fleet, err := simulate.NewFleet(o)
 	if errors.Is(err, simulate.ErrOptions) {

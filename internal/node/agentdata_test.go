@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/agents/enrolment"
+	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"

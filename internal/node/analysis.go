@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/agents/eventsocket"
+	"testudo/internal/agents/link/eventsocket"
 	"testudo/internal/analysis/alert"
 	"testudo/internal/analysis/builtin"
 	"testudo/internal/analysis/label"

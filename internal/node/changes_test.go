@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/agents/enrolport"
+	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"

@@ -13,10 +13,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/nodekeys"
-	"testudo/internal/agents/registrar"
-	"testudo/internal/agents/remote"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/enrol/keyadmin"
+	"testudo/internal/agents/enrol/registrar"
+	"testudo/internal/agents/link/localcmd"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -169,9 +169,9 @@ func (c *startCheck) sockets() {
 		{true, "unix", localSocket, ""},
 		{cfg.AgentDBEmbedded(), "unix", databaseSocket, "services.agentdb"},
 		{cfg.EnrolmentEmbedded(), "unix", registrar.SocketPath, "services.enrolment"},
-		{agents, "unix", remote.CommandSocket, "services.listener"},
-		{agents, "unixgram", remote.ResponseSocket, "services.listener"},
-		{agents, "unixgram", remote.PolicySocket, "services.listener"},
+		{agents, "unix", localcmd.CommandSocket, "services.listener"},
+		{agents, "unixgram", localcmd.ResponseSocket, "services.listener"},
+		{agents, "unixgram", localcmd.PolicySocket, "services.listener"},
 		{cfg.AnalysisEmbedded(), "unixgram", eventQueue, "services.analysis"},
 		{cfg.AnalysisEmbedded(), "unix", "queue/sockets/analysis", "services.analysis"},
 		{cfg.AnalysisEmbedded() && cfg.Analysis.RuleTest.Enabled, "unix", "queue/sockets/logtest", "services.analysis"},
@@ -222,7 +222,7 @@ func (c *startCheck) otherFiles() {
 // agentFiles warns about a broken client.keys or agent.conf. The node starts with such
 // a file, but doesn't distribute it.
 func (c *startCheck) agentFiles() {
-	skipped, err := nodekeys.Each(c.cfg.Home, func(agent.Key) {})
+	skipped, err := keyadmin.Each(c.cfg.Home, func(agent.Key) {})
 	if line, ok := errors.AsType[agent.LineError](err); ok {
 		c.add(config.SeverityWarning, "content", home.KeysPath, line.Error())
 	} else if len(skipped) > 0 {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/agents/enrolport"
+	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/analysis/service"
 	"testudo/internal/installation/agent"

@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/enrolport"
-	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/enrolport"
+	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"

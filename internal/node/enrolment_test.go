@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/enrolport"
-	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/enrolport"
+	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"

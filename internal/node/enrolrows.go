@@ -11,11 +11,11 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/inventory"
-	"testudo/internal/agents/registrar"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/inventory"
+	"testudo/internal/agents/db/wdb"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/confine"
 )

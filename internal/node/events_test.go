@@ -15,11 +15,11 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentline"
 	"testudo/internal/api/managerapi"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/status"
 )
 
@@ -65,19 +65,19 @@ func setRules(t *testing.T, c *config.Config, rules string) {
 
 // acknowledged closes done when a node has acknowledged an agent's start-up message.
 type acknowledged struct {
-	agentline.NopWatcher
+	fakeagent.NopWatcher
 	done chan struct{}
 }
 
-func (a acknowledged) Connected(agentline.Server, time.Duration) { close(a.done) }
+func (a acknowledged) Connected(fakeagent.Server, time.Duration) { close(a.done) }
 
 // connect runs an agent against the node until the test ends.
-func connect(t *testing.T, n *Node, secret string) (a *agentline.Agent, connected <-chan struct{}) {
+func connect(t *testing.T, n *Node, secret string) (a *fakeagent.Agent, connected <-chan struct{}) {
 	t.Helper()
 	watcher := acknowledged{done: make(chan struct{})}
-	a, err := agentline.New(agentline.Config{
+	a, err := fakeagent.New(fakeagent.Config{
 		Key:           agent.Key{ID: 1, Text: "001", Name: "web-01", Address: "any", Secret: agent.NewSecret(secret)},
-		Servers:       []agentline.Server{{Address: n.listen.listener.Addr().String()}},
+		Servers:       []fakeagent.Server{{Address: n.listen.listener.Addr().String()}},
 		RetryInterval: time.Hour, // don't retry after a refusal
 		Watcher:       watcher,
 	})

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentline"
-	"testudo/internal/agents/enrolment"
+	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/testkit/peertest"
 	"testudo/internal/testkit/shortdir"
 )
@@ -85,8 +85,8 @@ func (s site) start(c *config.Config) (n *Node, stop func()) {
 // connect connects an agent to the node given as at, and waits until the master shows
 // the agent as active on that node.
 func (s site) connect(key agent.Key, at, master *Node) (stop func()) {
-	a, err := agentline.New(agentline.Config{
-		Key: key, Servers: []agentline.Server{{Address: at.listen.listener.Addr().String()}}, NotifyTime: 200 * time.Millisecond,
+	a, err := fakeagent.New(fakeagent.Config{
+		Key: key, Servers: []fakeagent.Server{{Address: at.listen.listener.Addr().String()}}, NotifyTime: 200 * time.Millisecond,
 	})
 	s.must(err)
 	stop = s.background(func(ctx context.Context) { a.Run(ctx) })

@@ -11,14 +11,14 @@ import (
 	"strings"
 	"syscall"
 
-	"testudo/internal/agents/control"
-	"testudo/internal/agents/listener"
-	"testudo/internal/agents/newer"
-	"testudo/internal/agents/push"
-	"testudo/internal/agents/remote"
-	"testudo/internal/agents/request"
-	"testudo/internal/agents/syslogport"
-	"testudo/internal/agents/traffic"
+	"testudo/internal/agents/link/control"
+	"testudo/internal/agents/link/listener"
+	"testudo/internal/agents/link/localcmd"
+	"testudo/internal/agents/link/push"
+	"testudo/internal/agents/link/request"
+	"testudo/internal/agents/link/syslogport"
+	"testudo/internal/agents/link/traffic"
+	"testudo/internal/agents/link/versionrefusal"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/proxy"
@@ -34,11 +34,11 @@ type listenerParts struct {
 	listener *listener.Listener // nil if no agent port is configured
 	handler  *control.Handler
 	files    *push.Pusher
-	server   *remote.Server
-	keys     *remote.KeyRequests // nil unless enrolment is external
+	server   *localcmd.Server
+	keys     *localcmd.KeyRequests // nil unless enrolment is external
 	counts   traffic.Counts
 	syslog   []*syslogport.Port
-	newer    *newer.Refusals // nil until a port needs it
+	newer    *versionrefusal.Refusals // nil until a port needs it
 }
 
 // addListener opens the agents' port and the sockets through which local programs reach
@@ -75,13 +75,13 @@ func (n *Node) addListener(o Options) (err error) {
 	requests.Attach(l.listener)
 	files.Attach(l.listener)
 	l.handler.Attach(l.listener)
-	serve := remote.Config{
+	serve := localcmd.Config{
 		Home: n.cfg.Home, UID: o.UID, GID: o.GID, Line: l.listener, Agents: requests, Counts: &l.counts, Orphaned: l.handler.Orphaned,
 		Queue: l.handler.Queue, Release: n.releases.presented,
 		Groups:   newAgentGroups{roles: &n.roles, own: groups},
 		Settings: n.cfg.Remote, Silence: n.cfg.Agents, Shared: n.cfg.Shared, Log: n.log, Descriptors: n.budget, Metrics: n.metrics,
 	}
-	if l.server, err = remote.Listen(serve); err != nil {
+	if l.server, err = localcmd.Listen(serve); err != nil {
 		return fmt.Errorf("serve agents: %w%s", err, listenerHint(err))
 	}
 	n.group.Add("states of agents", l.handler.Run)
@@ -96,10 +96,10 @@ func (n *Node) addListener(o Options) (err error) {
 
 // newerAgents returns the record of agents that the agents' port or the enrolment port
 // refuses for their version. The first call adds its task.
-func (n *Node) newerAgents() *newer.Refusals {
+func (n *Node) newerAgents() *versionrefusal.Refusals {
 	l := &n.listen
 	if l.newer == nil {
-		l.newer = &newer.Refusals{Release: n.releases.presented, Health: n.board, Log: n.log.With(logging.Task("Agents"))}
+		l.newer = &versionrefusal.Refusals{Release: n.releases.presented, Health: n.board, Log: n.log.With(logging.Task("Agents"))}
 		n.group.Add("agents of later releases", l.newer.Run)
 	}
 	return l.newer
@@ -162,7 +162,7 @@ func (n *Node) listenerConfig() listener.Config {
 		c.OvertakeAfter = -1 // a new connection never replaces an existing one
 	}
 	if !n.cfg.EnrolmentEmbedded() {
-		n.listen.keys = remote.NewKeyRequests(n.cfg.Home, n.log)
+		n.listen.keys = localcmd.NewKeyRequests(n.cfg.Home, n.log)
 		c.UnknownKey = n.listen.keys.Ask
 	}
 	return c

@@ -1,10 +1,10 @@
 package node
 
 import (
-	"testudo/internal/agents/listener"
-	"testudo/internal/agents/remote"
-	"testudo/internal/agents/syslogport"
-	"testudo/internal/agents/traffic"
+	"testudo/internal/agents/link/listener"
+	"testudo/internal/agents/link/localcmd"
+	"testudo/internal/agents/link/syslogport"
+	"testudo/internal/agents/link/traffic"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
@@ -47,7 +47,7 @@ type SyslogStatus struct {
 
 func (n *Node) publishListener() {
 	if n.cfg.Testudo.Services.Listener == config.External {
-		n.publishExternal("listener", "Agents connect to another program", "unix", remote.CommandSocket)
+		n.publishExternal("listener", "Agents connect to another program", "unix", localcmd.CommandSocket)
 		return
 	}
 	status.Publish(n.metrics, "listener", n.listenerStatus)

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strconv"
 
+	"testudo/internal/agents/enrol/keystore"
+	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/agents/groups"
-	"testudo/internal/agents/keystore"
-	"testudo/internal/agents/registrar"
 	"testudo/internal/agents/upgrade"
 	"testudo/internal/api/password"
 	"testudo/internal/api/userdb"

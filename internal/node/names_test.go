@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/wdb"
+	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 )

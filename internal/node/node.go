@@ -19,8 +19,8 @@ import (
 	"os"
 	"sync/atomic"
 
+	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/agents/monitor"
-	"testudo/internal/agents/registrar"
 	"testudo/internal/agents/upgrade"
 	"testudo/internal/api/auth"
 	"testudo/internal/api/password"

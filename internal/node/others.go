@@ -5,7 +5,7 @@ import (
 	"net"
 	"path/filepath"
 
-	"testudo/internal/agents/remote"
+	"testudo/internal/agents/link/localcmd"
 	"testudo/internal/installation/config"
 )
 
@@ -30,7 +30,7 @@ func leftToOthers(ctx context.Context, cfg *config.Config) (left []leftService) 
 		daemon          string
 	}{
 		{"services.analysis", &services.Analysis, "unixgram", eventQueue, "wazuh-analysisd"},
-		{"services.listener", &services.Listener, "unix", remote.CommandSocket, "wazuh-remoted"},
+		{"services.listener", &services.Listener, "unix", localcmd.CommandSocket, "wazuh-remoted"},
 	} {
 		if *service.value == config.External || !cfg.IsBuiltIn(service.setting) {
 			continue

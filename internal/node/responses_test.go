@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentline"
-	"testudo/internal/agents/enrolment"
+	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/analysis/execd"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/peertest"
 )
@@ -65,12 +65,12 @@ func contentOf(c *config.Config, name string) string {
 
 // responder enrols an agent and connects it to a node. The channel gets the active
 // responses that the agent receives.
-func (s site) responder(name string, at, master *Node) (*agentline.Agent, <-chan string) {
+func (s site) responder(name string, at, master *Node) (*fakeagent.Agent, <-chan string) {
 	key, err := enrol(s.T, at, enrolment.Request{Name: name})
 	s.must(err)
 	commands := make(chan string, 16)
-	a, err := agentline.New(agentline.Config{
-		Key: key, Servers: []agentline.Server{{Address: at.listen.listener.Addr().String()}}, NotifyTime: 200 * time.Millisecond,
+	a, err := fakeagent.New(fakeagent.Config{
+		Key: key, Servers: []fakeagent.Server{{Address: at.listen.listener.Addr().String()}}, NotifyTime: 200 * time.Millisecond,
 		RetryInterval: 50 * time.Millisecond,
 		Command: func(text string) {
 			if command, ok := strings.CutPrefix(text, "execd "); ok {

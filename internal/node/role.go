@@ -5,8 +5,8 @@ import (
 	"net"
 	"sync"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/localsock"
 	"testudo/internal/api/survey"

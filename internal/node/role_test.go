@@ -14,12 +14,12 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentline"
-	"testudo/internal/agents/enrolment"
+	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -115,11 +115,11 @@ func (n *changingNode) checkShows(want, other config.Role) {
 
 // steadyAgent counts what happens to an agent's connection.
 type steadyAgent struct {
-	agentline.NopWatcher
+	fakeagent.NopWatcher
 	connections, sent atomic.Uint64
 }
 
-func (a *steadyAgent) Connected(agentline.Server, time.Duration) { a.connections.Add(1) }
+func (a *steadyAgent) Connected(fakeagent.Server, time.Duration) { a.connections.Add(1) }
 func (a *steadyAgent) Sent(events int)                           { a.sent.Add(uint64(events)) }
 
 // Two nodes swap their roles again and again. One of them has an agent that sends events,
@@ -135,8 +135,8 @@ func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 	s.must(err)
 	s.await("the worker has the key", func() bool { return b.ready() && hasKey(t, b.cfg, key) })
 	watcher := new(steadyAgent)
-	line, err := agentline.New(agentline.Config{
-		Key: key, Servers: []agentline.Server{{Address: a.listen.listener.Addr().String()}}, NotifyTime: 50 * time.Millisecond, Watcher: watcher,
+	line, err := fakeagent.New(fakeagent.Config{
+		Key: key, Servers: []fakeagent.Server{{Address: a.listen.listener.Addr().String()}}, NotifyTime: 50 * time.Millisecond, Watcher: watcher,
 	})
 	s.must(err)
 	s.background(line.Run)

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"time"
 
-	"testudo/internal/agents/control"
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/enrolport"
-	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/enrolport"
+	"testudo/internal/agents/enrol/registrar"
+	"testudo/internal/agents/link/control"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/lifecycle"
 )

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/lifecycle"

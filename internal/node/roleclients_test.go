@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/enrolport"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/localsock"
 	"testudo/internal/api/rbac"

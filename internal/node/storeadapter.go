@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/sqlitedb"
 )

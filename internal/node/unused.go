@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/agents/nodekeys"
-	"testudo/internal/agents/registrar"
-	"testudo/internal/agents/remote"
+	"testudo/internal/agents/enrol/keyadmin"
+	"testudo/internal/agents/enrol/registrar"
+	"testudo/internal/agents/link/localcmd"
 	"testudo/internal/analysis/execd"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/analysis/service"
@@ -49,7 +49,7 @@ func responseTargets(cfg *config.Config) (problems []config.Problem) {
 			}
 		case "defined-agent":
 			found := false
-			if _, err := nodekeys.Each(cfg.Home, func(k agent.Key) { found = found || int(k.ID) == r.Agent() }); err == nil && !found {
+			if _, err := keyadmin.Each(cfg.Home, func(k agent.Key) { found = found || int(k.ID) == r.Agent() }); err == nil && !found {
 				warn("there is no agent %03d; correct <agent_id>", r.Agent())
 			}
 		}
@@ -95,7 +95,7 @@ func (n *Node) logNew(earlier, problems []config.Problem) []config.Problem {
 // daemonSockets has the socket of each service that a program without a pid file may provide.
 var daemonSockets = map[string]struct{ network, path string }{
 	home.DatabaseDaemon: {"unix", databaseSocket}, home.EnrolmentDaemon: {"unix", registrar.SocketPath},
-	home.ListenerDaemon: {"unix", remote.CommandSocket}, home.AnalysisDaemon: {"unixgram", eventQueue},
+	home.ListenerDaemon: {"unix", localcmd.CommandSocket}, home.AnalysisDaemon: {"unixgram", eventQueue},
 	home.ExecDaemon: {"unixgram", execd.Socket},
 }
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"testudo/internal/agents/remote"
+	"testudo/internal/agents/link/localcmd"
 	"testudo/internal/agents/upgrade"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
@@ -54,5 +54,5 @@ func (n *Node) addUpgrades(o Options) {
 
 // askAgent sends a request to an agent through the embedded or the external listener.
 func (n *Node) askAgent(ctx context.Context, id agent.ID, request []byte) ([]byte, error) {
-	return unixsock.Ask(ctx, filepath.Join(n.cfg.Home, remote.CommandSocket), unixsock.Limits{}, fmt.Appendf(nil, "%v %s", id, request))
+	return unixsock.Ask(ctx, filepath.Join(n.cfg.Home, localcmd.CommandSocket), unixsock.Limits{}, fmt.Appendf(nil, "%v %s", id, request))
 }

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/agents/control"
-	"testudo/internal/agents/keystore"
-	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/enrol/keystore"
+	"testudo/internal/agents/enrol/registrar"
+	"testudo/internal/agents/link/control"
 	"testudo/internal/api/dapi"
 	"testudo/internal/cluster/exchange/agentgroups"
 	"testudo/internal/cluster/exchange/agentinfo"

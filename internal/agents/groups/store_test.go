@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/groups"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/agents/listener"
+	"testudo/internal/agents/link/listener"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"

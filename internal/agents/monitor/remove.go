@@ -6,9 +6,9 @@ import (
 	"log/slog"
 	"time"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/listener"
-	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/registrar"
+	"testudo/internal/agents/link/listener"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
 )

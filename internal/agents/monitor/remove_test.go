@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/shortdir"
 )

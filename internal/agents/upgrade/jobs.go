@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/agents/taskdb"
+	"testudo/internal/agents/db/taskdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"

@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"time"
 
-	"testudo/internal/agents/taskdb"
+	"testudo/internal/agents/db/taskdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/logging"
 )

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/agents/taskdb"
+	"testudo/internal/agents/db/taskdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/sqlfile"

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"sync"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/taskdb"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/taskdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/release"

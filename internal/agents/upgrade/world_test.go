@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/taskdb"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/taskdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/confine"

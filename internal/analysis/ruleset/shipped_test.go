@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/agents/agenttable"
+	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/analysis/ruletest"
 	"testudo/internal/analysis/workspace"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/agents/agenttable"
+	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/analysis/ruleset"
 	"testudo/internal/installation/config"
 )

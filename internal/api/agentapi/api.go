@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/query"
 	"testudo/internal/installation/agent"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/groups"
 	"testudo/internal/api/dapi"
 	"testudo/internal/installation/agent"

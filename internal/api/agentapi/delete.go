@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/agents/enrolment"
+	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/query"
 	"testudo/internal/api/result"

@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"strings"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"

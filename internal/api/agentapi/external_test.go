@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"
 	"testudo/internal/api/result"

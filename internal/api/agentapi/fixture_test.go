@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/groups"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"

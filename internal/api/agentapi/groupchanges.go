@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/groups"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"

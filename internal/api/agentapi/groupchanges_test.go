@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 )
 

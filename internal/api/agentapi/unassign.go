@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/agent"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/api/rbac"
 	"testudo/internal/installation/agent"
 )

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/api/agentapi"
 	"testudo/internal/api/dapi"
 	"testudo/internal/cluster/exchange/nodeinfo"

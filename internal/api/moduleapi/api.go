@@ -14,7 +14,7 @@ import (
 	"io/fs"
 	"time"
 
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/api/agentapi"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/query"

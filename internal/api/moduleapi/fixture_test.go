@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/inventory"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/inventory"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/api/agentapi"
 	"testudo/internal/api/dapi"
 	"testudo/internal/api/rbac"

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/agents/agentline"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -19,7 +19,7 @@ const maxReplies = 1 << 16
 // Agent is a connected agent that synchronises its tables with its node.
 type Agent struct {
 	// Line is the agent's connection.
-	Line *agentline.Agent
+	Line *fakeagent.Agent
 	// Offer queues a message, and returns false if there is no room. NewAgent sets it to
 	// Line.Offer. It may be replaced before Run, which is its only caller.
 	Offer func(message []byte) bool
@@ -37,12 +37,12 @@ type Agent struct {
 
 // counts is the agentline.Watcher of an Agent.
 type counts struct {
-	agentline.NopWatcher
+	fakeagent.NopWatcher
 	connections, sent, states, replies atomic.Int64
 	room                               chan struct{} // notified when the line has sent messages
 }
 
-func (c *counts) Connected(agentline.Server, time.Duration) { c.connections.Add(1) }
+func (c *counts) Connected(fakeagent.Server, time.Duration) { c.connections.Add(1) }
 
 func (c *counts) Sent(events int) {
 	c.sent.Add(int64(events))
@@ -59,12 +59,12 @@ type Counts struct {
 
 // NewAgent returns an agent that isn't connected yet. It sets c.Watcher and c.Command.
 // Agents may share tables that don't change.
-func NewAgent(c agentline.Config, tables []*Table) (*Agent, error) {
+func NewAgent(c fakeagent.Config, tables []*Table) (*Agent, error) {
 	a := &Agent{tables: tables, work: make(chan struct{}, 1)}
 	a.counts.room = make(chan struct{}, 1)
 	c.Watcher, c.Command = &a.counts, a.receive
 	var err error
-	if a.Line, err = agentline.New(c); err != nil {
+	if a.Line, err = fakeagent.New(c); err != nil {
 		return nil, err
 	}
 	a.Offer = a.Line.Offer
@@ -132,7 +132,7 @@ func (a *Agent) step(ctx context.Context) {
 	a.mu.Unlock()
 	if due {
 		for _, t := range a.tables {
-			a.sendCheck(ctx, t, agentline.FirstCheck(t, id))
+			a.sendCheck(ctx, t, fakeagent.FirstCheck(t, id))
 		}
 	}
 	for _, reply := range replies {
@@ -145,12 +145,12 @@ func (a *Agent) handle(ctx context.Context, id int, reply string) {
 	component, rest, _ := strings.Cut(reply, " dbsync ")
 	result, data, _ := strings.Cut(rest, " ")
 	at := slices.IndexFunc(a.tables, func(t *Table) bool { return t.Component() == component })
-	var c agentline.Check
+	var c fakeagent.Check
 	if at < 0 || json.Unmarshal([]byte(data), &c) != nil || c.ID != id {
 		return
 	}
 	t := a.tables[at]
-	checks, states := agentline.React(t, c, result)
+	checks, states := fakeagent.React(t, c, result)
 	for _, c := range checks {
 		a.sendCheck(ctx, t, c)
 	}
@@ -160,7 +160,7 @@ func (a *Agent) handle(ctx context.Context, id int, reply string) {
 	}
 }
 
-func (a *Agent) sendCheck(ctx context.Context, t *Table, c agentline.Check) {
+func (a *Agent) sendCheck(ctx context.Context, t *Table, c fakeagent.Check) {
 	a.send(ctx, t.message(c.Type, c.Data()).Append(nil))
 }
 

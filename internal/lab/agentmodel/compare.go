@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
 )
 

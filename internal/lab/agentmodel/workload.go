@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/eventmix"
 )

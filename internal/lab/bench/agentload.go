@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 )

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/agents/nodedb"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 )
@@ -266,7 +266,7 @@ func (b *agentBench) awaitCount(ctx context.Context, n *fleet.Node, statement st
 	defer conn.Close()
 	have := 0
 	err = poll.Until(ctx, every, func() (done bool, err error) {
-		have, err = nodedb.Count(ctx, conn, statement)
+		have, err = agentreader.Count(ctx, conn, statement)
 		return have == want, err
 	})
 	if err != nil {

@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/api/client"
-	"testudo/internal/agents/agentline"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 )
@@ -104,7 +104,7 @@ func (b *apiBench) cluster(ctx context.Context, f *fleet.Fleet) error {
 	if err != nil {
 		return err
 	}
-	first, err := agentline.New(agentline.Config{Key: key, Servers: []agentline.Server{{Address: f.Workers()[0].AgentAddress()}}, RetryInterval: time.Second})
+	first, err := fakeagent.New(fakeagent.Config{Key: key, Servers: []fakeagent.Server{{Address: f.Workers()[0].AgentAddress()}}, RetryInterval: time.Second})
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/agents/enrolment"
+	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
 )

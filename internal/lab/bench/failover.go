@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/agents/agentline"
 	"testudo/internal/installation/config"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
@@ -135,7 +135,7 @@ func (b *failoverBench) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	// The plain worker gets no agents. It never dies, so they would all end up there.
-	servers := make([]agentline.Server, eligibleNodes)
+	servers := make([]fakeagent.Server, eligibleNodes)
 	for i := range servers {
 		servers[i].Address = b.fleet.Nodes()[i].AgentAddress()
 	}
@@ -253,7 +253,7 @@ func (l *killLog) enrolled(began time.Time) {
 }
 
 // killedSince reports whether a node has been killed after the given time.
-func (l *killLog) killedSince(server agentline.Server, since time.Time) bool {
+func (l *killLog) killedSince(server fakeagent.Server, since time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.byAgent[server.Address].After(since)

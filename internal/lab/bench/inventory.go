@@ -10,10 +10,10 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/agents/agentline"
-	"testudo/internal/agents/envelope"
+	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/agentmodel"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 )
@@ -102,8 +102,8 @@ func (b *inventoryBench) newAgent(key agent.Key) (*agentmodel.Agent, error) {
 		})
 		return errors.Join(err, setErr)
 	}}
-	a, err := agentmodel.NewAgent(agentline.Config{
-		Key: key, Servers: []agentline.Server{{Address: b.node.AgentAddress()}},
+	a, err := agentmodel.NewAgent(fakeagent.Config{
+		Key: key, Servers: []fakeagent.Server{{Address: b.node.AgentAddress()}},
 		Buffer: inventoryBuffer, RetryInterval: time.Second, Dialer: dialer,
 	}, b.tables)
 	if err != nil {

@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/agents/agentline"
-	"testudo/internal/agents/envelope"
+	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/eventmix"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
@@ -56,7 +56,7 @@ type lineBench struct {
 	// This keeps the sender's CPU time very low.
 	allKeys []agent.Key
 	sealed  [][]byte
-	agents  []*agentline.Agent
+	agents  []*fakeagent.Agent
 	next    int // index in sealed of the next event to send
 }
 
@@ -125,18 +125,18 @@ func (b *lineBench) seal() error {
 // keys returns count consecutive keys, starting at index first.
 func (b *lineBench) keys(first, count int) []agent.Key { return b.allKeys[first : first+count] }
 
-func (b *lineBench) servers() []agentline.Server {
-	return []agentline.Server{{Address: b.node.AgentAddress()}}
+func (b *lineBench) servers() []fakeagent.Server {
+	return []fakeagent.Server{{Address: b.node.AgentAddress()}}
 }
 
 // connectionCounter is an agentline.Watcher that counts accepted connections.
 type connectionCounter struct {
-	agentline.NopWatcher
+	fakeagent.NopWatcher
 	count atomic.Int64
 }
 
 // Connected counts a connection.
-func (e *connectionCounter) Connected(agentline.Server, time.Duration) { e.count.Add(1) }
+func (e *connectionCounter) Connected(fakeagent.Server, time.Duration) { e.count.Add(1) }
 
 // lineBuffer is the size of each agent's event buffer, large enough to keep the agent
 // sending.
@@ -148,7 +148,7 @@ func (b *lineBench) connect(ctx context.Context) (stop func(), err error) {
 	var in connectionCounter
 	runs := make([]func(context.Context), 0, b.o.Agents)
 	for _, key := range b.keys(b.o.Idle, b.o.Agents) {
-		a, err := agentline.New(agentline.Config{Key: key, Servers: b.servers(), Buffer: lineBuffer, RetryInterval: time.Second, Watcher: &in})
+		a, err := fakeagent.New(fakeagent.Config{Key: key, Servers: b.servers(), Buffer: lineBuffer, RetryInterval: time.Second, Watcher: &in})
 		if err != nil {
 			return nil, err
 		}

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fleet"
@@ -46,9 +46,9 @@ func seedAgents(ctx context.Context, agents int) func(*fleet.Node) error {
 		if err := seedSettings(n.Home); err != nil {
 			return err
 		}
-		keys, database := filepath.Join(n.Home, keysPath), filepath.Join(n.Home, nodedb.FilePath)
+		keys, database := filepath.Join(n.Home, keysPath), filepath.Join(n.Home, agentreader.FilePath)
 		if n.Role != "master" {
-			return errors.Join(copyFile(filepath.Join(master, keysPath), keys), copyFile(filepath.Join(master, nodedb.FilePath), database))
+			return errors.Join(copyFile(filepath.Join(master, keysPath), keys), copyFile(filepath.Join(master, agentreader.FilePath), database))
 		}
 		master = n.Home
 		if err := writeSeedKeys(keys, agents); err != nil {

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"

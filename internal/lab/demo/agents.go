@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/agents/nodedb"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
@@ -67,7 +67,7 @@ func (s *show) report(ctx context.Context) error {
 }
 
 // awaitActive waits until the master counts want active agents.
-func (s *show) awaitActive(ctx context.Context, want int) (counts nodedb.Counts, err error) {
+func (s *show) awaitActive(ctx context.Context, want int) (counts agentreader.Counts, err error) {
 	err = poll.Until(ctx, 5*pollInterval, func() (done bool, err error) {
 		counts, err = s.counts(ctx)
 		return counts.ByStatus["active"] == want, err
@@ -101,7 +101,7 @@ func (s *show) move(ctx context.Context) error {
 func (s *show) assign(ctx context.Context) error {
 	id := s.agents.Agents(s.fleet.Workers()[0].Name)[0]
 	groups := map[string]bool{}
-	err := s.eachAgent(ctx, s.fleet.Master(), func(a nodedb.Agent) {
+	err := s.eachAgent(ctx, s.fleet.Master(), func(a agentreader.Agent) {
 		if a.ID == id.String() {
 			for _, g := range a.Groups {
 				groups[g] = true
@@ -122,13 +122,13 @@ func (s *show) assign(ctx context.Context) error {
 	})
 }
 
-func (s *show) eachAgent(ctx context.Context, n *fleet.Node, each func(nodedb.Agent)) error {
-	reader, err := nodedb.OpenSocket(ctx, filepath.Join(n.Home, wdb.SocketPath))
+func (s *show) eachAgent(ctx context.Context, n *fleet.Node, each func(agentreader.Agent)) error {
+	reader, err := agentreader.OpenSocket(ctx, filepath.Join(n.Home, wdb.SocketPath))
 	if err != nil {
 		return err
 	}
 	defer reader.Close()
-	_, err = reader.List(ctx, nodedb.Filter{}, func(a nodedb.Agent) error {
+	_, err = reader.List(ctx, agentreader.Filter{}, func(a agentreader.Agent) error {
 		each(a)
 		return nil
 	})
@@ -145,7 +145,7 @@ func (s *show) compareAgents(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = s.eachAgent(ctx, s.fleet.Master(), func(a nodedb.Agent) {
+	err = s.eachAgent(ctx, s.fleet.Master(), func(a agentreader.Agent) {
 		if a.Node != s.fleet.Master().Name && a.ID != s.key.Text {
 			s.result.Agents[a.Node]++
 		}
@@ -175,10 +175,10 @@ func (s *show) settleAgents(ctx context.Context) error {
 }
 
 // counts returns the master's agent counts.
-func (s *show) counts(ctx context.Context) (nodedb.Counts, error) {
-	reader, err := nodedb.OpenSocket(ctx, filepath.Join(s.fleet.Master().Home, wdb.SocketPath))
+func (s *show) counts(ctx context.Context) (agentreader.Counts, error) {
+	reader, err := agentreader.OpenSocket(ctx, filepath.Join(s.fleet.Master().Home, wdb.SocketPath))
 	if err != nil {
-		return nodedb.Counts{}, err
+		return agentreader.Counts{}, err
 	}
 	defer reader.Close()
 	return reader.Counts(ctx)
@@ -202,13 +202,13 @@ func (s *show) agentTable(ctx context.Context, width int) string {
 		return ""
 	}
 	columns := []screen.Column{{Title: "agents of"}}
-	for _, status := range nodedb.Statuses() {
+	for _, status := range agentreader.Statuses() {
 		columns = append(columns, screen.Column{Title: strings.ReplaceAll(status, "_", " "), Right: true})
 	}
 	rows := make([][]string, 0, len(counts.ByNode))
 	for _, node := range slices.Sorted(maps.Keys(counts.ByNode)) {
 		cells := []string{node}
-		for _, status := range nodedb.Statuses() {
+		for _, status := range agentreader.Statuses() {
 			cells = append(cells, strconv.Itoa(counts.ByNode[node][status]))
 		}
 		rows = append(rows, cells)

@@ -10,9 +10,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/enrolport"
-	"testudo/internal/agents/nodekeys"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/enrolport"
+	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/lab/fleet"
@@ -88,7 +88,7 @@ type sighting struct {
 // awaitKey waits until a node's client.keys contains the agent named enrolName.
 func awaitKey(ctx context.Context, n *fleet.Node, since time.Time) (found sighting, err error) {
 	err = poll.Until(ctx, pollInterval, func() (bool, error) {
-		_, err := nodekeys.Each(n.Home, func(k agent.Key) {
+		_, err := keyadmin.Each(n.Home, func(k agent.Key) {
 			if k.Name == enrolName && !k.Removed {
 				found = sighting{k, time.Since(since)}
 			}

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/agents/agentline"
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/stats"
 	"testudo/internal/platform/wakeup"
@@ -21,8 +21,8 @@ const retryEvery = 100 * time.Millisecond
 
 // liveAgent runs an enrolled agent and counts its connections.
 type liveAgent struct {
-	agentline.NopWatcher
-	agent *agentline.Agent
+	fakeagent.NopWatcher
+	agent *fakeagent.Agent
 	stop  func()
 
 	mu      sync.Mutex
@@ -32,10 +32,10 @@ type liveAgent struct {
 }
 
 // startAgent runs an agent until its disconnect method is called.
-func startAgent(ctx context.Context, key agent.Key, servers []agentline.Server) (*liveAgent, error) {
+func startAgent(ctx context.Context, key agent.Key, servers []fakeagent.Server) (*liveAgent, error) {
 	g := new(liveAgent)
 	var err error
-	if g.agent, err = agentline.New(agentline.Config{
+	if g.agent, err = fakeagent.New(fakeagent.Config{
 		Key: key, Servers: servers, NotifyTime: time.Second, RetryInterval: retryEvery, Retries: 1, Watcher: g,
 	}); err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func startAgent(ctx context.Context, key agent.Key, servers []agentline.Server) 
 }
 
 // Connected counts a connection.
-func (g *liveAgent) Connected(agentline.Server, time.Duration) { g.count(&g.starts) }
+func (g *liveAgent) Connected(fakeagent.Server, time.Duration) { g.count(&g.starts) }
 
 // Disconnected counts the end of a connection.
 func (g *liveAgent) Disconnected(error) { g.count(&g.stops) }
@@ -83,11 +83,11 @@ func (g *liveAgent) disconnect() {
 }
 
 // servers returns the addresses at which the workers accept agents, last worker first.
-func (s *show) servers() []agentline.Server {
+func (s *show) servers() []fakeagent.Server {
 	workers := s.fleet.Workers()
-	list := make([]agentline.Server, 0, len(workers))
+	list := make([]fakeagent.Server, 0, len(workers))
 	for _, n := range slices.Backward(workers) {
-		list = append(list, agentline.Server{Address: n.AgentAddress()})
+		list = append(list, fakeagent.Server{Address: n.AgentAddress()})
 	}
 	return list
 }
@@ -117,7 +117,7 @@ func (s *show) connect(ctx context.Context) error {
 // awaitReport waits until the master lists the agent as active on the given node.
 func (s *show) awaitReport(ctx context.Context, id, node string) error {
 	err := poll.Until(ctx, 5*pollInterval, func() (found bool, err error) {
-		err = s.eachAgent(ctx, s.fleet.Master(), func(a nodedb.Agent) {
+		err = s.eachAgent(ctx, s.fleet.Master(), func(a agentreader.Agent) {
 			found = found || a.ID == id && a.Node == node && a.Status == "active"
 		})
 		return found, err

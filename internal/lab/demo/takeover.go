@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"testudo/internal/agents/agentline"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/stats"
 )
 
@@ -41,7 +41,7 @@ func (s *show) killMaster(ctx context.Context) error {
 	t := &Takeover{Agent: key.Text, Killed: old.Name, Master: master.Name, Elected: stats.Milliseconds(time.Since(killed))}
 	s.out.Linef("  %s is the new master after %.0f ms", master.Name, t.Elected)
 
-	last, err := startAgent(ctx, key, []agentline.Server{{Address: master.AgentAddress()}})
+	last, err := startAgent(ctx, key, []fakeagent.Server{{Address: master.AgentAddress()}})
 	if err != nil {
 		return err
 	}

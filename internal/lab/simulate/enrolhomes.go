@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"testudo/internal/agents/nodekeys"
+	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/poll"
 )
@@ -47,7 +47,7 @@ func (e *Enrolment) CheckHomes(ctx context.Context, homes []string, patience tim
 
 func compareHome(dir string, given map[agent.ID]agent.Key) (HomeReport, error) {
 	r := HomeReport{Home: dir}
-	_, err := nodekeys.Each(dir, func(k agent.Key) {
+	_, err := keyadmin.Each(dir, func(k agent.Key) {
 		want, ok := given[k.ID]
 		switch {
 		case !ok || k.Removed:
@@ -64,9 +64,9 @@ func compareHome(dir string, given map[agent.ID]agent.Key) (HomeReport, error) {
 // CleanupEnrolled removes from a master the agents that earlier [Enrolment] runs
 // registered, and returns how many it removed. mark is the id of a single run to clean
 // up, or empty for all runs.
-func CleanupEnrolled(ctx context.Context, keys *nodekeys.Keys, mark string, progress func(done, total int)) (int, error) {
+func CleanupEnrolled(ctx context.Context, keys *keyadmin.Keys, mark string, progress func(done, total int)) (int, error) {
 	var ids []string
-	if _, err := nodekeys.Each(keys.Home(), func(k agent.Key) {
+	if _, err := keyadmin.Each(keys.Home(), func(k agent.Key) {
 		if !k.Removed && isEnrolName(k.Name, mark) {
 			ids = append(ids, k.Text)
 		}

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"testing"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/enrolport"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
 )

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/enrolport"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/stats"
 )

@@ -9,17 +9,17 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/agents/agentline"
-	"testudo/internal/agents/envelope"
+	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/eventmix"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/poll"
 )
 
 // FleetOptions configures a Fleet.
 type FleetOptions struct {
 	Keys    []agent.Key        // one key per simulated agent
-	Servers []agentline.Server // node addresses; the agents are spread over them round-robin
+	Servers []fakeagent.Server // node addresses; the agents are spread over them round-robin
 	Cipher  envelope.Cipher
 
 	Rate     float64       // events per second, for all agents together
@@ -49,7 +49,7 @@ type FleetOptions struct {
 
 	// Killed, if not nil, reports whether a server has been killed since the given time.
 	// Risk then applies only to the connections that a kill has broken.
-	Killed func(server agentline.Server, since time.Time) bool
+	Killed func(server fakeagent.Server, since time.Time) bool
 
 	// Status, if not nil, is called once a second with the progress.
 	Status func(FleetStatus)
@@ -74,7 +74,7 @@ func (o FleetOptions) withDefaults() (FleetOptions, error) {
 	o.Patience = cmp.Or(o.Patience, 30*time.Second)
 	o.Risk = cmp.Or(o.Risk, time.Second)
 	if o.Killed == nil {
-		o.Killed = func(agentline.Server, time.Time) bool { return true }
+		o.Killed = func(fakeagent.Server, time.Time) bool { return true }
 	}
 	if o.Status == nil {
 		o.Status = func(FleetStatus) {}
@@ -107,7 +107,7 @@ func NewFleet(o FleetOptions) (*Fleet, error) {
 		m := &fleetMember{f: f, number: i}
 		// Each agent knows all servers, but the list is rotated to spread the load.
 		at := i % len(o.Servers)
-		m.Agent, err = agentline.New(agentline.Config{
+		m.Agent, err = fakeagent.New(fakeagent.Config{
 			Key: key, Servers: append(o.Servers[at:len(o.Servers):len(o.Servers)], o.Servers[:at]...), Cipher: o.Cipher,
 			NotifyTime: o.Keepalive, Retries: o.Retries, RetryInterval: o.RetryInterval, Dialer: dialer(i, o.Servers), Watcher: m,
 		})
@@ -133,7 +133,7 @@ const portsEach = 20_000
 // dialer returns the dialer for agent i, or nil for the default. If all servers use TCP
 // on IPv4 loopback, each block of portsEach agents gets its own source address, so that
 // the ephemeral ports don't run out.
-func dialer(i int, servers []agentline.Server) *net.Dialer {
+func dialer(i int, servers []fakeagent.Server) *net.Dialer {
 	for _, s := range servers {
 		host, _, _ := net.SplitHostPort(s.Address)
 		if ip := net.ParseIP(host).To4(); ip == nil || !ip.IsLoopback() || s.UDP {

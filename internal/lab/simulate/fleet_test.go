@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentline"
-	"testudo/internal/agents/listener"
+	"testudo/internal/agents/link/listener"
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/simulate"
 )
 
@@ -79,8 +79,8 @@ func newFakeNode(t *testing.T, keys []agent.Key) *fakeNode {
 	return s
 }
 
-func (s *fakeNode) server() agentline.Server {
-	return agentline.Server{Address: netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), s.l.Addr().Port()).String()}
+func (s *fakeNode) server() fakeagent.Server {
+	return fakeagent.Server{Address: netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), s.l.Addr().Port()).String()}
 }
 
 // Control acknowledges start-up messages and keep-alives.
@@ -110,7 +110,7 @@ func TestFleet_FindsEveryEventOnce(t *testing.T) {
 	half := make(chan struct{})
 	var once sync.Once
 	f, err := simulate.NewFleet(simulate.FleetOptions{
-		Keys: keys, Servers: []agentline.Server{first.server(), second.server()}, Rate: 50, Duration: 2500 * time.Millisecond,
+		Keys: keys, Servers: []fakeagent.Server{first.server(), second.server()}, Rate: 50, Duration: 2500 * time.Millisecond,
 		Retries: 1, RetryInterval: 10 * time.Millisecond, Homes: []string{first.home, second.home},
 		Status: func(simulate.FleetStatus) { once.Do(func() { close(half) }) },
 	})
@@ -151,7 +151,7 @@ func TestFleet_ReportsLosses(t *testing.T) {
 	}
 	s.mu.Unlock()
 	f, err := simulate.NewFleet(simulate.FleetOptions{
-		Keys: keys, Servers: []agentline.Server{s.server()}, Rate: 50, Duration: time.Second, Homes: []string{s.home}, Patience: 100 * time.Millisecond,
+		Keys: keys, Servers: []fakeagent.Server{s.server()}, Rate: 50, Duration: time.Second, Homes: []string{s.home}, Patience: 100 * time.Millisecond,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -164,7 +164,7 @@ func TestFleet_ReportsLosses(t *testing.T) {
 }
 
 func TestNewFleet_Options(t *testing.T) {
-	server := []agentline.Server{{Address: "127.0.0.1:1514"}}
+	server := []fakeagent.Server{{Address: "127.0.0.1:1514"}}
 	for name, o := range map[string]simulate.FleetOptions{
 		"no server":     {Keys: fleetKeys(1)},
 		"no agent":      {Servers: server},

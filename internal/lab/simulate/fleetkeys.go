@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"testudo/internal/agents/nodekeys"
+	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/installation/agent"
 )
 
@@ -21,7 +21,7 @@ func (e *Enrolment) Keys() []agent.Key {
 func EnrolledKeys(home string, count int) ([]agent.Key, error) {
 	var keys []agent.Key
 	found := 0
-	if _, err := nodekeys.Each(home, func(k agent.Key) {
+	if _, err := keyadmin.Each(home, func(k agent.Key) {
 		if k.Removed || !isEnrolName(k.Name, "") {
 			return
 		}

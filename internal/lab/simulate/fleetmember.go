@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/agents/agentline"
 	"testudo/internal/lab/eventmix"
+	"testudo/internal/lab/fakeagent"
 )
 
 // hostPrefix is the prefix of the host name in a fleet's events. It is followed by the
@@ -16,7 +16,7 @@ const hostPrefix = "sim-"
 
 // fleetMember is one agent of a Fleet. It is also that agent's agentline.Watcher.
 type fleetMember struct {
-	*agentline.Agent
+	*fakeagent.Agent
 	f      *Fleet
 	number int
 
@@ -25,7 +25,7 @@ type fleetMember struct {
 	buffer []byte
 
 	mu      sync.Mutex
-	server  agentline.Server // of the current connection
+	server  fakeagent.Server // of the current connection
 	dialled time.Time        // when the current connection was begun
 	sent    uint64           // number of events written to a connection so far
 	recent  []sentUntil      // when events were sent on the current connection
@@ -57,7 +57,7 @@ func (m *fleetMember) send(events *eventmix.Source) {
 }
 
 // Connected counts the connection and resets the record of recent sends.
-func (m *fleetMember) Connected(server agentline.Server, took time.Duration) {
+func (m *fleetMember) Connected(server fakeagent.Server, took time.Duration) {
 	m.f.tally.connections.Add(1)
 	m.f.tally.connected.Add(1)
 	m.mu.Lock()
@@ -67,7 +67,7 @@ func (m *fleetMember) Connected(server agentline.Server, took time.Duration) {
 }
 
 // Refused counts a failed connection attempt.
-func (m *fleetMember) Refused(_ agentline.Server, err error) {
+func (m *fleetMember) Refused(_ fakeagent.Server, err error) {
 	m.f.tally.refused(outcomeOf(err, m.f.o.Keys[m.number].Name))
 }
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentline"
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/fakeagent"
 )
 
 // The events sent just before a connection breaks may be lost only if its node was killed.
@@ -14,10 +14,10 @@ func TestFleetMember_ExcusesOnlyKills(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	killed, alive := agentline.Server{Address: "127.0.0.1:1"}, agentline.Server{Address: "127.0.0.1:2"}
+	killed, alive := fakeagent.Server{Address: "127.0.0.1:1"}, fakeagent.Server{Address: "127.0.0.1:2"}
 	f, err := NewFleet(FleetOptions{
-		Keys: []agent.Key{key}, Servers: []agentline.Server{killed, alive}, Risk: time.Hour,
-		Killed: func(server agentline.Server, _ time.Time) bool { return server == killed },
+		Keys: []agent.Key{key}, Servers: []fakeagent.Server{killed, alive}, Risk: time.Hour,
+		Killed: func(server fakeagent.Server, _ time.Time) bool { return server == killed },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -26,7 +26,7 @@ func TestFleetMember_ExcusesOnlyKills(t *testing.T) {
 	for i, server := range f.o.Servers {
 		m.Connected(server, 0)
 		m.Sent(1)
-		m.Disconnected(agentline.ErrClosed)
+		m.Disconnected(fakeagent.ErrClosed)
 		if got := m.atRisk(uint64(i + 1)); got != (server == killed) {
 			t.Errorf("the event to %s is excused: %t", server.Address, got)
 		}

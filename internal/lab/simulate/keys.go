@@ -11,8 +11,8 @@ import (
 	"slices"
 	"syscall"
 
-	"testudo/internal/agents/keystore"
-	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/enrol/keystore"
+	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"

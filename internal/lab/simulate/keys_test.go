@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"testudo/internal/agents/keystore"
+	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/agent"
 	"testudo/internal/testkit/shortdir"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/agents/nodedb"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/lab/poll"
 	"testudo/internal/ops/ctl"
@@ -104,7 +104,7 @@ func resolveSocket(ctx context.Context, path string) (node, error) {
 		return node{}, err
 	}
 	defer conn.Close()
-	rows, err := nodedb.Query[struct {
+	rows, err := agentreader.Query[struct {
 		Name string `json:"node_name"`
 	}](ctx, conn, "SELECT node_name FROM agent WHERE id = 0")
 	if err != nil {
@@ -190,7 +190,7 @@ func (c *client) do(ctx context.Context, command string) error {
 // query runs an SQL statement and returns its rows.
 func query[R any](ctx context.Context, c *client, statement string) (rows []R, err error) {
 	err = c.withRetry(ctx, func(conn *wdb.Conn) error {
-		rows, err = nodedb.Query[R](ctx, conn, statement)
+		rows, err = agentreader.Query[R](ctx, conn, statement)
 		return err
 	})
 	return rows, err
@@ -199,7 +199,7 @@ func query[R any](ctx context.Context, c *client, statement string) (rows []R, e
 // count runs an SQL statement that selects one number as column n.
 func count(ctx context.Context, c *client, statement string) (n int, err error) {
 	err = c.withRetry(ctx, func(conn *wdb.Conn) error {
-		n, err = nodedb.Count(ctx, conn, statement)
+		n, err = agentreader.Count(ctx, conn, statement)
 		return err
 	})
 	return n, err

@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/agents/nodedb"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/confine"
@@ -136,7 +136,7 @@ func walk[R any](ctx context.Context, n *node, columns string, each func(R) (id 
 	}
 	last := int64(0)
 	return c.withRetry(ctx, func(conn *wdb.Conn) error {
-		return nodedb.Walk(ctx, conn, page, last, 0, func(r R) (int64, error) {
+		return agentreader.Walk(ctx, conn, page, last, 0, func(r R) (int64, error) {
 			last = each(r)
 			return last, nil
 		})

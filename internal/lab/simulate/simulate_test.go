@@ -13,9 +13,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/nodedb"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/testkit/shortdir"
 )
@@ -35,7 +35,7 @@ func serve(t *testing.T, name string, master bool) testDB {
 	if err := os.MkdirAll(filepath.Join(dir, "queue/db"), 0o750); err != nil {
 		t.Fatal(err)
 	}
-	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: filepath.Join(dir, nodedb.FilePath), Master: master, AllowWrites: true})
+	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: filepath.Join(dir, agentreader.FilePath), Master: master, AllowWrites: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
 )
 

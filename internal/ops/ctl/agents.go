@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/api/result"
 	"testudo/internal/installation/fault"
 )
@@ -69,7 +69,7 @@ const agentsPerRequest = 5000
 
 // MasterAgents returns all agents in the master's database, sorted by id, without the
 // master's own entry 000.
-func (c *Client) MasterAgents(ctx context.Context) (all []nodedb.Agent, err error) {
+func (c *Client) MasterAgents(ctx context.Context) (all []agentreader.Agent, err error) {
 	for after := "000"; ; after = all[len(all)-1].ID {
 		page, err := c.getAgents(ctx, arguments{"q": "id>" + after, "limit": agentsPerRequest})
 		if all = append(all, page...); err != nil || len(page) < agentsPerRequest {
@@ -78,13 +78,13 @@ func (c *Client) MasterAgents(ctx context.Context) (all []nodedb.Agent, err erro
 	}
 }
 
-func (c *Client) getAgents(ctx context.Context, args arguments) ([]nodedb.Agent, error) {
+func (c *Client) getAgents(ctx context.Context, args arguments) ([]agentreader.Agent, error) {
 	args["select"] = []string{"id", "name", "ip", "status", "node_name", "version", "group", "lastKeepAlive"}
 	items, err := c.callMaster(ctx, "get_agents", args)
 	if err != nil {
 		return nil, err
 	}
-	agents := make([]nodedb.Agent, len(items))
+	agents := make([]agentreader.Agent, len(items))
 	for i, item := range items {
 		var a struct {
 			Agent
@@ -94,7 +94,7 @@ func (c *Client) getAgents(ctx context.Context, args arguments) ([]nodedb.Agent,
 		if err := json.Unmarshal(item, &a); err != nil {
 			return nil, fmt.Errorf("read the agents: %w", err)
 		}
-		agents[i] = nodedb.Agent{ID: a.ID, Name: a.Name, IP: a.IP, Status: a.Status, Node: a.Node, Version: a.Version, Groups: a.Groups}
+		agents[i] = agentreader.Agent{ID: a.ID, Name: a.Name, IP: a.IP, Status: a.Status, Node: a.Node, Version: a.Version, Groups: a.Groups}
 		if a.Keepalive != nil {
 			agents[i].LastKeepalive = time.Time(*a.Keepalive).Unix()
 		}

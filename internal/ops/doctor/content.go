@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"testudo/internal/agents/nodekeys"
+	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/filecheck"
@@ -14,7 +14,7 @@ import (
 // files that can't be opened.
 func (x *exam) content(context.Context) {
 	const remedy = "Repair it, on the master if this is a worker."
-	bad, err := nodekeys.Each(x.Home, func(agent.Key) {})
+	bad, err := keyadmin.Each(x.Home, func(agent.Key) {})
 	if line, ok := errors.AsType[agent.LineError](err); ok {
 		x.fail(remedy, "%s is broken: %s.", home.KeysPath, line)
 	} else if len(bad) > 0 {

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"testudo/internal/agents/enrolport"
+	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 )
@@ -35,7 +35,7 @@ func (x *exam) rootcheck(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, x.timeout)
 	defer cancel()
-	agents, err := nodedb.Open(ctx, x.Home)
+	agents, err := agentreader.Open(ctx, x.Home)
 	if err != nil {
 		return // a new home has no database, and the "databases" check reports a damaged one
 	}
@@ -50,7 +50,7 @@ func (x *exam) rootcheck(ctx context.Context) {
 	}
 	var first string
 	count := 0
-	_, _ = agents.List(ctx, nodedb.Filter{}, func(a nodedb.Agent) error { // other checks report a database that fails
+	_, _ = agents.List(ctx, agentreader.Filter{}, func(a agentreader.Agent) error { // other checks report a database that fails
 		if len(a.Groups) > 0 && !slices.ContainsFunc(a.Groups, supplies) {
 			if count++; count == 1 {
 				first = a.Name

@@ -5,14 +5,14 @@ import (
 	"os"
 	"testing"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/platform/sqlitedb"
 )
 
 func TestExamine_AgentsOutsideTheDefaultGroup(t *testing.T) {
 	b := newHome(t, nil)
-	path := b.path(nodedb.FilePath)
+	path := b.path(agentreader.FilePath)
 	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: path, Master: true})
 	if err != nil {
 		t.Fatal(err)

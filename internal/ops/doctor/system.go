@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/agents/nodekeys"
+	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/descriptors"
@@ -48,7 +48,7 @@ func (x *exam) limits(context.Context) {
 func (x *exam) judgeOpenFiles(limit int, of string) {
 	const remedy = "Raise the limit: LimitNOFILE= in the unit, or 'ulimit -n' where the node is started."
 	enrolled := 0
-	_, _ = nodekeys.Each(x.Home, func(agent.Key) { enrolled++ }) // another check reports unreadable keys
+	_, _ = keyadmin.Each(x.Home, func(agent.Key) { enrolled++ }) // another check reports unreadable keys
 	admitted := descriptors.Admits(limit, len(x.cfg.Remote.Syslog))
 	text := fmt.Sprintf("%s may have %d files open, enough for at least %d agents; enrolled: %d.", of, limit, admitted, enrolled)
 	if admitted < max(enrolled, fewAgents) {

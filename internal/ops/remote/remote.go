@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"testudo/api/client"
-	"testudo/internal/agents/nodedb"
+	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/ops/ctl"
 )
@@ -84,9 +84,9 @@ func (c Cluster) Agents(ctx context.Context, nodes, states []string) (found []ct
 }
 
 // MasterAgents returns all agents, sorted by ID, without the master's entry 000.
-func (c Cluster) MasterAgents(ctx context.Context) (all []nodedb.Agent, err error) {
+func (c Cluster) MasterAgents(ctx context.Context) (all []agentreader.Agent, err error) {
 	err = c.eachAgent(ctx, "id>000", func(a *client.Agent) {
-		agent := nodedb.Agent{ID: a.ID, Name: a.Name, IP: a.IP, Status: a.Status, Node: a.NodeName, Version: a.Version, Groups: a.Group}
+		agent := agentreader.Agent{ID: a.ID, Name: a.Name, IP: a.IP, Status: a.Status, Node: a.NodeName, Version: a.Version, Groups: a.Group}
 		if !a.LastKeepAlive.IsZero() {
 			agent.LastKeepalive = a.LastKeepAlive.Unix()
 		}

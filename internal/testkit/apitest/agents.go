@@ -12,10 +12,10 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/agentline"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/sqlfile"
 )
@@ -141,8 +141,8 @@ func (f *Fixture) connectAgents() {
 			version, system = "v3.13.2", "18.04.6 LTS (Bionic Beaver)"
 		}
 		a := &fakeAgent{id: id, node: f.Nodes[int(id-1)%len(f.Nodes)]}
-		line, err := agentline.New(agentline.Config{
-			Key: key, Servers: []agentline.Server{{Address: a.node.AgentAddress}}, Version: version,
+		line, err := fakeagent.New(fakeagent.Config{
+			Key: key, Servers: []fakeagent.Server{{Address: a.node.AgentAddress}}, Version: version,
 			System:     "Linux |" + key.Name + " |5.4.0 |#1 SMP |x86_64 [Ubuntu|ubuntu: " + system + "]",
 			NotifyTime: 100 * time.Millisecond, RetryInterval: 100 * time.Millisecond, AckTimeout: 2 * time.Second, Answer: a.answer, Watcher: a,
 			Dialer: &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 1, byte(id))}},

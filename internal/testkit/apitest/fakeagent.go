@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentline"
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/fakeagent"
 )
 
 // withoutResponses is the agent whose active responses are disabled.
@@ -34,7 +34,7 @@ var agentAnswers = sync.OnceValue(func() (answers map[string]json.RawMessage) {
 // fakeAgent answers the requests of its node. It accepts an upgrade, but never reports a
 // result, like an agent whose installer is still running.
 type fakeAgent struct {
-	agentline.NopWatcher
+	fakeagent.NopWatcher
 	id          agent.ID
 	node        *Node
 	connections atomic.Int64
@@ -44,7 +44,7 @@ type fakeAgent struct {
 }
 
 // Connected implements agentline.Watcher.
-func (a *fakeAgent) Connected(agentline.Server, time.Duration) { a.connections.Add(1) }
+func (a *fakeAgent) Connected(fakeagent.Server, time.Duration) { a.connections.Add(1) }
 
 // answer implements agentline.Config.Answer.
 func (a *fakeAgent) answer(target, text string) string {

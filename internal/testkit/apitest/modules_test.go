@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"testudo/api/client"
-	"testudo/internal/agents/agentline"
 	"testudo/internal/api/contract"
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/agentmodel"
+	"testudo/internal/lab/fakeagent"
 )
 
 // moduleEvents are the data of the modules and tables that agentmodel doesn't simulate.
@@ -56,7 +56,7 @@ func reportModules(t *testing.T, c *Cluster) {
 	for _, event := range policy.Initial() {
 		events = append(events, string(event.Append(nil)))
 	}
-	line, err := agentline.New(agentline.Config{Key: agentKey(1), Servers: []agentline.Server{{Address: c.Master().AgentAddress}}, RetryInterval: 50 * time.Millisecond})
+	line, err := fakeagent.New(fakeagent.Config{Key: agentKey(1), Servers: []fakeagent.Server{{Address: c.Master().AgentAddress}}, RetryInterval: 50 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}

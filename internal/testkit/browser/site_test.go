@@ -18,9 +18,9 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentline"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/poll"
 	"testudo/internal/testkit/apitest"
 )
@@ -68,7 +68,7 @@ func withAgents(count agent.ID) func(*apitest.Node) {
 
 // sender is a connected agent.
 type sender struct {
-	*agentline.Agent
+	*fakeagent.Agent
 	commands chan string
 }
 
@@ -76,8 +76,8 @@ func connect(t testing.TB, id agent.ID, address string) sender {
 	t.Helper()
 	s := sender{commands: make(chan string, 100)}
 	var err error
-	s.Agent, err = agentline.New(agentline.Config{
-		Key: keyOf(id), Servers: []agentline.Server{{Address: address}},
+	s.Agent, err = fakeagent.New(fakeagent.Config{
+		Key: keyOf(id), Servers: []fakeagent.Server{{Address: address}},
 		NotifyTime: time.Second, RetryInterval: 50 * time.Millisecond, LeaveTime: 100 * time.Millisecond,
 		Command: func(text string) {
 			select {

@@ -15,21 +15,21 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentline"
-	"testudo/internal/agents/envelope"
+	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/agent"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/simulate"
 )
 
 // connectWatcher closes its channel when an agent first connects.
 type connectWatcher struct {
-	agentline.NopWatcher
+	fakeagent.NopWatcher
 	once      sync.Once
 	connected chan struct{}
 }
 
-func (a *connectWatcher) Connected(agentline.Server, time.Duration) {
+func (a *connectWatcher) Connected(fakeagent.Server, time.Duration) {
 	a.once.Do(func() { close(a.connected) })
 }
 
@@ -56,8 +56,8 @@ func TestLine_KeyIsKnownEverywhere(t *testing.T) {
 	for _, route := range [][2]*fleet.Node{{master, w1}, {w1, w2}, {w1, master}} {
 		a := &connectWatcher{connected: make(chan struct{})}
 		began := time.Now()
-		agent, err := agentline.New(agentline.Config{
-			Key: newKeys(t, route[0], 1)[0], Servers: []agentline.Server{{Address: agentAddress(route[1])}}, Watcher: a,
+		agent, err := fakeagent.New(fakeagent.Config{
+			Key: newKeys(t, route[0], 1)[0], Servers: []fakeagent.Server{{Address: agentAddress(route[1])}}, Watcher: a,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -141,7 +141,7 @@ func TestLine_MisbehavingPeers(t *testing.T) {
 	keys := newKeys(t, node, 4)
 	c := &badPeers{t: t, address: agentAddress(node), key: keys[3]}
 	line, err := simulate.NewFleet(simulate.FleetOptions{
-		Keys: keys[:3], Servers: []agentline.Server{{Address: c.address}}, Rate: 100, Keepalive: 100 * time.Millisecond,
+		Keys: keys[:3], Servers: []fakeagent.Server{{Address: c.address}}, Rate: 100, Keepalive: 100 * time.Millisecond,
 		Homes: []string{node.Home}, Patience: time.Minute,
 	})
 	if err != nil {

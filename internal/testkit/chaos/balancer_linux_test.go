@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentline"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/simulate"
 )
@@ -128,7 +128,7 @@ func TestLine_ThroughLoadBalancer(t *testing.T) {
 	}
 	seconds := make(chan simulate.FleetStatus, 100)
 	line, err := simulate.NewFleet(simulate.FleetOptions{
-		Keys: enrolment.Keys(), Servers: []agentline.Server{{Address: balance(t, nodes)}}, Rate: rate, RetryInterval: 200 * time.Millisecond,
+		Keys: enrolment.Keys(), Servers: []fakeagent.Server{{Address: balance(t, nodes)}}, Rate: rate, RetryInterval: 200 * time.Millisecond,
 		Homes: homes, Patience: time.Minute, Risk: 5 * time.Second, Status: func(s simulate.FleetStatus) { seconds <- s },
 	})
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/agents/nodedb"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/platform/sqlitedb"
@@ -400,7 +400,7 @@ func TestDatabase_KilledInWriteBursts(t *testing.T) {
 func checkAgentDB(t *testing.T, n *fleet.Node) {
 	t.Helper()
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{
-		Path: filepath.Join(n.Home, nodedb.FilePath), ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil },
+		Path: filepath.Join(n.Home, agentreader.FilePath), ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil },
 	})
 	if err != nil {
 		t.Error(err)
@@ -410,7 +410,7 @@ func checkAgentDB(t *testing.T, n *fleet.Node) {
 	err = db.Read(t.Context(), func(c *sqlitedb.Conn) error {
 		return sqlitedb.Select(c, "PRAGMA integrity_check", func(s *sqlitedb.Stmt) error {
 			if finding := s.ColumnText(0); finding != "ok" {
-				t.Errorf("%s: %s", nodedb.FilePath, finding)
+				t.Errorf("%s: %s", agentreader.FilePath, finding)
 			}
 			return nil
 		})

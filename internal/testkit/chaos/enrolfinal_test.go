@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/keyhistory"
 )

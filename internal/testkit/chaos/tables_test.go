@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentline"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/agentmodel"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 )
@@ -38,8 +38,8 @@ func startSyncingAgent(t *testing.T, key agent.Key, tables []*agentmodel.Table, 
 	a := &syncingAgent{t: t, id: key.ID, tables: tables, proxy: newProxy(t), stuck: make(chan struct{}, 1), resume: make(chan struct{}, 1)}
 	a.routeTo(node)
 	var err error
-	a.Agent, err = agentmodel.NewAgent(agentline.Config{
-		Key: key, Servers: []agentline.Server{{Address: a.proxy.listener.Addr().String()}}, RetryInterval: 20 * time.Millisecond,
+	a.Agent, err = agentmodel.NewAgent(fakeagent.Config{
+		Key: key, Servers: []fakeagent.Server{{Address: a.proxy.listener.Addr().String()}}, RetryInterval: 20 * time.Millisecond,
 	}, tables)
 	if err != nil {
 		t.Fatal(err)

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentline"
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
@@ -103,7 +103,7 @@ func connectAgents(t *testing.T, f *fleet.Fleet, count int) (agents *simulate.Fl
 	e, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: enrolAddresses(f), Count: count, Clients: 4})
 	must(t, err)
 	e.Run(t.Context())
-	servers := make([]agentline.Server, len(f.Nodes()))
+	servers := make([]fakeagent.Server, len(f.Nodes()))
 	for i, n := range f.Nodes() {
 		servers[i].Address = n.AgentAddress()
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/keystore"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/agent"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/agents/keystore"
+	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/api/userdb"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/agent"

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 )
 

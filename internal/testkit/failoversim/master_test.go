@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/keystore"
-	"testudo/internal/agents/reconcile"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/reconcile"
+	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/api/userdb"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/filestate"

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 )
 
 // seeds returns the range in TESTUDO_SEEDS, or a small one.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"testudo/internal/agents/keystore"
+	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/home"
 )
 

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/inventory"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/inventory"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/release"
 )
 

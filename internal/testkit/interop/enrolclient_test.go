@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/enrolport"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/agent"
 	"testudo/internal/testkit/keyhistory"
 )

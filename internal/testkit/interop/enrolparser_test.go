@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/enrolment"
+	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/release"
 )
 

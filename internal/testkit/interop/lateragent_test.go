@@ -14,10 +14,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/agents/agentline"
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/enrolport"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/config"
+	"testudo/internal/lab/fakeagent"
 )
 
 // presentRelease makes a Testudo master present the release of the plan, which a cluster
@@ -172,8 +172,8 @@ func (n *node) storedSystems(systems []string) (rows []row) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		a, err := agentline.New(agentline.Config{
-			Key: key, Servers: []agentline.Server{{Address: "127.0.0.1:" + strconv.Itoa(n.agentPort)}}, Version: "v" + n.version(), System: system,
+		a, err := fakeagent.New(fakeagent.Config{
+			Key: key, Servers: []fakeagent.Server{{Address: "127.0.0.1:" + strconv.Itoa(n.agentPort)}}, Version: "v" + n.version(), System: system,
 			NotifyTime: time.Second, RetryInterval: time.Second,
 		})
 		if err != nil {

@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"testing"
 
-	"testudo/internal/agents/agenttable"
-	"testudo/internal/agents/inventory"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/agents/db/inventory"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/shortdir"

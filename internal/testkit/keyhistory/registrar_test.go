@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/registrar"
 )
 
 // simAgent is a simulated agent that enrols, and may be removed and enrol again.

@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/enrolment"
-	"testudo/internal/agents/keystore"
-	"testudo/internal/agents/registrar"
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/keystore"
+	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/agent"
 )
 

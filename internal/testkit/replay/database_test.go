@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"testudo/internal/agents/agentdb"
-	"testudo/internal/agents/inventory"
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/inventory"
+	"testudo/internal/agents/db/wdb"
 )
 
 // newDatabase opens a node's databases with the three agents of the recordings.

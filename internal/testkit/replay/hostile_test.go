@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/wdb"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/analysis/alert"
 	"testudo/internal/analysis/builtin"
 	"testudo/internal/analysis/event"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/agents/inventory"
+	"testudo/internal/agents/db/inventory"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
 )

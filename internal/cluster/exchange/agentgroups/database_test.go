@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/cluster/exchange/agentinfo"
 	"testudo/internal/installation/agent"
 	"testudo/internal/testkit/pairtest"

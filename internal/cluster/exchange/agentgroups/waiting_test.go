@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/agentdb"
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/testkit/pairtest"
 )
 

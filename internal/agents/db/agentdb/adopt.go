@@ -1,0 +1,179 @@
+package agentdb
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+	"path"
+	"slices"
+
+	"testudo/internal/agents/db/agentrecord"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/sqlitedb"
+)
+
+const (
+	sharedDir    = "etc/shared"
+	groupDirMode = 0o770
+)
+
+// adopt makes the database and the ledger agree. It must run inside runExclusive.
+func (s *Store) adopt(ctx context.Context, lease ledger.Lease) error {
+	var own groupTables
+	imported := ledger.IsImported(lease, ledger.Members)
+	err := s.read(ctx, func(c *sqlitedb.Conn) (err error) {
+		if !imported {
+			own, err = readGroupTables(c)
+			return err
+		}
+		names, err := readGroupNames(c)
+		own.names = slices.Sorted(maps.Values(names))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if !imported {
+		return importGroups(ctx, lease, own)
+	}
+	if err := s.commitNewGroups(ctx, lease, own.names); err != nil {
+		return err
+	}
+	var used map[string]bool
+	o := &op{fn: func(t *tx) (err error) {
+		if used, err = t.adoptGroups(lease); err == nil {
+			err = t.adoptRegistrations(lease)
+		}
+		return asQueryError(err)
+	}}
+	if s.commit(ctx, []*op{o}); o.err != nil {
+		return o.err
+	}
+	return s.makeGroupDirs(lease, used)
+}
+
+// importGroups fills the ledger's tables. The memberships come last, so their import
+// marks both as complete.
+func importGroups(ctx context.Context, lease ledger.Lease, own groupTables) error {
+	groups := make([]ledger.Record, 0, len(own.names))
+	for _, name := range own.names {
+		groups = append(groups, agentrecord.PutGroup(name).Record)
+	}
+	if err := ledger.Import(ctx, lease, ledger.Groups, groups); err != nil {
+		return err
+	}
+	members := make([]ledger.Record, 0, len(own.members))
+	for _, id := range slices.Sorted(maps.Keys(own.members)) {
+		members = append(members, agentrecord.SetGroups(id, own.members[id]).Record)
+	}
+	return ledger.Import(ctx, lease, ledger.Members, members)
+}
+
+// commitNewGroups commits those of the named groups that have a directory but no record.
+// The earlier master replicated the directory and stopped before it inserted the row.
+func (s *Store) commitNewGroups(ctx context.Context, lease ledger.Lease, names []string) error {
+	var changes []ledger.Change
+	for _, name := range names {
+		if _, known := lease.Get(ledger.Groups, name); known {
+			continue
+		}
+		if _, err := os.Stat(s.groupDir(name)); err == nil || name == agent.DefaultGroup {
+			changes = append(changes, agentrecord.PutGroup(name))
+		}
+	}
+	if len(changes) == 0 {
+		return nil
+	}
+	return lease.Commit(ctx, changes...)
+}
+
+func (s *Store) groupDir(name string) string { return s.homePath(path.Join(sharedDir, name)) }
+
+// adoptGroups makes the groups and all agents' memberships equal to the ledger's. It
+// returns the groups that have members.
+func (t *tx) adoptGroups(lease ledger.Lease) (used map[string]bool, err error) {
+	var all []assignment
+	for r := range t.s.roster.after(beforeAll) {
+		all = append(all, assignment{id: r.id})
+	}
+	used, lists := map[string]bool{}, map[string]*groupList{}
+	for i := range all {
+		text := agentrecord.Groups(lease, all[i].id)
+		if lists[text] == nil {
+			lists[text] = &groupList{names: agentrecord.GroupNames(text)}
+			for _, name := range lists[text].names {
+				used[name] = true
+			}
+		}
+		all[i].list = lists[text]
+	}
+	wanted := maps.Clone(used)
+	for r := range lease.All(ledger.Groups) {
+		if agent.CheckGroupName(r.Key) == nil {
+			wanted[r.Key] = true
+		}
+	}
+	if err := t.insertMissingGroups(slices.Sorted(maps.Keys(wanted))); err != nil {
+		return nil, err
+	}
+	for part := range slices.Chunk(all, relationBatch) {
+		if failed, err := t.assign(part); failed != nil || err != nil {
+			return nil, errors.Join(failed, err)
+		}
+	}
+	return used, t.deleteGroupsExcept(wanted)
+}
+
+// deleteGroupsExcept deletes the rows of all other groups, which must have no members.
+func (t *tx) deleteGroupsExcept(wanted map[string]bool) error {
+	names, err := readGroupNames(t.c)
+	if err != nil {
+		return err
+	}
+	for number, name := range names {
+		if wanted[name] {
+			continue
+		}
+		if err := t.exec("DELETE FROM `group` WHERE id = ?1", number); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// makeGroupDirs creates the missing directories of the ledger's groups that are in use.
+// A group's files are replicated a moment after its row and its first members, and
+// without a directory the group would be deleted with these memberships.
+func (s *Store) makeGroupDirs(lease ledger.Lease, used map[string]bool) error {
+	for name := range used {
+		if _, exists := lease.Get(ledger.Groups, name); !exists {
+			continue // deleted while an agent enrolled into it
+		}
+		if _, err := os.Stat(s.groupDir(name)); !errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err := os.MkdirAll(s.groupDir(name), groupDirMode); err != nil {
+			return err
+		}
+		s.log.Warn("A group has members but no replicated files; its directory is created empty.", slog.String("group", name))
+	}
+	return nil
+}
+
+// adoptAfterRestore gives a restored database the ledger's groups, if this is an elected
+// master. It must run inside runExclusive.
+func (s *Store) adoptAfterRestore(ctx context.Context) error {
+	lease, _ := s.lease()
+	if lease == nil {
+		return nil
+	}
+	if err := s.adopt(ctx, lease); err != nil {
+		return resign(lease, err)
+	}
+	s.log.Warn("Groups and memberships are replicated, so the backup's are not restored; 'testudo ctl masters restore FILE' restores them.")
+	return nil
+}

@@ -1,0 +1,124 @@
+package agentdb
+
+import (
+	"context"
+	"hash/maphash"
+	"log/slog"
+	"slices"
+
+	"testudo/internal/agents/db/agentrecord"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/sqlitedb"
+)
+
+const (
+	// addedSlack is by how many seconds a row's date_add may differ from the enrolment
+	// time. A standby notes when the key arrives, which is normally a moment later.
+	addedSlack = 60
+	// dateBatch is the number of enrolment times that one transaction corrects.
+	dateBatch = 1000
+)
+
+// registration compares an agent's row with its line in the ledger.
+type registration struct {
+	id      agent.ID
+	keyHash uint64 // of the row's internal_key
+	dateAdd int64
+
+	serial uint64     // of the agent's first line; 0 if it has none
+	added  int64      // the line's enrolment time; 0 if unknown
+	newKey *agent.Key // the line's key, if the row has another
+}
+
+// adoptRegistrations corrects the keys and enrolment times in the agents' rows. A worker
+// keeps a row when its agent gets another key, and doesn't know the enrolment times.
+//
+// A node that has joined late has all times wrong. So that the cluster needn't wait, the
+// writer corrects all but the first batch afterwards.
+func (t *tx) adoptRegistrations(lease ledger.Lease) error {
+	all, err := t.readRegistrations(lease)
+	if err != nil {
+		return err
+	}
+	for _, r := range all {
+		if key := r.newKey; key != nil {
+			err := t.exec("UPDATE agent SET internal_key = ?2, register_ip = ?3 WHERE id = ?1", int64(r.id), key.Secret.Reveal(), key.Address)
+			if err != nil {
+				return err
+			}
+		}
+	}
+	t.s.misdated = slices.DeleteFunc(all, func(r registration) bool {
+		off := r.dateAdd - r.added
+		return r.added == 0 || max(off, -off) <= addedSlack
+	})
+	return t.correctDates(t.s.takeMisdated())
+}
+
+// takeMisdated removes the last batch, which has the newest agents, from s.misdated and
+// returns it. If more remain, it tells the writer to call correctMoreDates.
+func (s *Store) takeMisdated() []registration {
+	rest := max(0, len(s.misdated)-dateBatch)
+	batch := s.misdated[rest:]
+	if s.misdated = s.misdated[:rest]; rest > 0 {
+		s.misdatedSignal.notify()
+	} else {
+		s.misdated = nil
+	}
+	return batch
+}
+
+// correctMoreDates corrects the next batch of enrolment times.
+func (s *Store) correctMoreDates(ctx context.Context) {
+	batch := s.takeMisdated()
+	o := &op{fn: func(t *tx) error { return t.correctDates(batch) }}
+	if s.commit(ctx, []*op{o}); o.err != nil {
+		s.misdated = nil
+		s.log.Warn("Can't correct the agents' enrolment times; some stay too late until this node's next term as master.", slog.Any("error", o.err))
+	}
+}
+
+// correctDates writes the ledger's enrolment times. It skips agents that have been deleted
+// or replaced since they were compared.
+func (t *tx) correctDates(batch []registration) error {
+	for _, r := range batch {
+		if now, exists := t.get(r.id); !exists || now.addedAt != r.dateAdd {
+			continue
+		}
+		if err := t.execInts("UPDATE agent SET date_add = ?2 WHERE id = ?1", int64(r.id), r.added); err != nil {
+			return err
+		}
+		t.edit(r.id).addedAt = r.added
+	}
+	return nil
+}
+
+// readRegistrations returns the registrations of all agents that have a row, sorted by id.
+func (t *tx) readRegistrations(lease ledger.Lease) (all []registration, err error) {
+	err = sqlitedb.Select(t.c, "SELECT id, internal_key, date_add FROM agent WHERE id > 0 ORDER BY id", func(st *sqlitedb.Stmt) error {
+		all = append(all, registration{id: agent.ID(st.ColumnInt64(0)), keyHash: maphash.String(t.s.seed, st.ColumnText(1)), dateAdd: st.ColumnInt64(2)})
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	ids := make([]agent.ID, len(all)) // small enough for the CPU's cache, unlike all
+	for i := range all {
+		ids[i] = all[i].id
+	}
+	for record := range lease.All(ledger.Keys) {
+		line, _ := agentrecord.ParseLine(record)
+		key, ok, _ := agent.ParseKey(line.Text.Reveal()) // other records and malformed lines have no key
+		at, hasRow := slices.BinarySearch(ids, key.ID)
+		if !ok || key.Removed || !hasRow || all[at].serial != 0 && all[at].serial < line.Serial {
+			continue
+		}
+		r := &all[at]
+		r.serial, r.added, r.newKey = line.Serial, line.Added, nil
+		if maphash.String(t.s.seed, key.Secret.Reveal()) != r.keyHash {
+			r.newKey = new(key)
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,276 @@
+package agentdb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+
+	"testudo/internal/agents/db/agentrecord"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/ledgertest"
+)
+
+// eligibleNode returns a worker's store with the agents 1 to 3, and with the given groups
+// and their directories.
+func eligibleNode(t *testing.T, groups ...string) *Store {
+	t.Helper()
+	home := t.TempDir()
+	must(t, os.MkdirAll(filepath.Join(home, "queue", "db"), 0o750))
+	s := startAt(t, Options{Path: filepath.Join(home, "queue", "db", "global.db"), AllowWrites: true})
+	for id := agent.ID(1); id <= 3; id++ {
+		addAgent(t, s, id, "agent"+id.String())
+	}
+	for _, name := range groups {
+		must(t, os.MkdirAll(s.groupDir(name), 0o750))
+		must(t, s.InsertGroup(t.Context(), name))
+	}
+	return s
+}
+
+func lead(t *testing.T, s *Store, l *ledgertest.Ledger) *ledgertest.Lease {
+	t.Helper()
+	lease := l.Elect()
+	must(t, s.Lead(t.Context(), lease))
+	return lease
+}
+
+func join(ctx context.Context, s *Store, id agent.ID, groups ...string) error {
+	return s.SetGroups(ctx, GroupChange{Mode: GroupsAppend, Sync: syncReq, Data: []AgentGroups{{ID: id, Groups: groups}}})
+}
+
+// wantGroups checks the groups, and the memberships in both the rows and the roster.
+func wantGroups(t *testing.T, s *Store, want string) {
+	t.Helper()
+	var g groupTables
+	must(t, s.read(t.Context(), func(c *sqlitedb.Conn) (err error) { g, err = readGroupTables(c); return err }))
+	if got := fmt.Sprint(g.names, " ", g.members); got != want {
+		t.Errorf("groups and members: %s, want %s", got, want)
+	}
+	for r := range s.roster.after(beforeAll) {
+		if r.group != g.members[r.id] {
+			t.Errorf("the roster has the groups %q for agent %v", r.group, r.id)
+		}
+	}
+}
+
+func TestLead_TheNextMasterHasEveryChange(t *testing.T) {
+	var l ledgertest.Ledger
+	ctx := t.Context()
+	first := eligibleNode(t, "default", "web", "old")
+	must(t, join(ctx, first, 1, "web", "default"))
+	lease := lead(t, first, &l)
+	must(t, first.InsertGroup(ctx, "db"))
+	must(t, join(ctx, first, 1, "db"))
+	must(t, join(ctx, first, 2, "old"))
+	must(t, join(ctx, first, 3, "web"))
+	must(t, first.DeleteGroup(ctx, "old"))
+	must(t, first.DeleteAgent(ctx, 3))
+	if n := len(slices.Collect(lease.All(ledger.Members))); n != 2 {
+		t.Errorf("the ledger has the groups of %d agents", n)
+	}
+
+	// The standby has old memberships, hasn't got the directory "db", and has "new" although
+	// the first master never inserted it.
+	next := eligibleNode(t, "default", "web", "old", "new")
+	must(t, join(ctx, next, 2, "old"))
+	must(t, join(ctx, next, 3, "web"))
+	must(t, os.Remove(next.groupDir("old")))
+	lease = lead(t, next, &l)
+	wantGroups(t, next, "[db default new web] map[001:web,default,db 002:default]")
+	if _, err := os.Stat(next.groupDir("db")); err != nil {
+		t.Errorf("a group with members has no directory: %v", err)
+	}
+	if _, committed := lease.Get(ledger.Groups, "new"); !committed {
+		t.Error("the group of a replicated directory isn't in the ledger")
+	}
+}
+
+func TestLead_CorrectsKeysAndEnrolmentTimes(t *testing.T) {
+	var l ledgertest.Ledger
+	lease := lead(t, eligibleNode(t), &l)
+	line := agentrecord.Line{Serial: 1, Added: 1700000000, Text: agent.NewSecret("002 agent002 192.0.2.7 newkey")}
+	repeated := agentrecord.Line{Serial: 2, Added: 1600000000, Text: agent.NewSecret("2 again any otherkey")}
+	must(t, lease.Commit(t.Context(), line.Put(), repeated.Put()))
+	s := eligibleNode(t)
+	lead(t, s, &l)
+	const want = `[{"internal_key":"newkey","register_ip":"192.0.2.7","date_add":1700000000}]`
+	if got := dump(t, s, "SELECT internal_key, register_ip, date_add FROM agent WHERE id = 2"); got != want {
+		t.Errorf("row: %s", got)
+	}
+}
+
+func TestLead_CorrectsManyEnrolmentTimesAfterwards(t *testing.T) {
+	skipIfShort(t)
+	synctest.Test(t, func(t *testing.T) {
+		const agents = 2*dateBatch + 1
+		var l ledgertest.Ledger
+		s := start(t)
+		insert(t, s, agents)
+		changes := make([]ledger.Change, agents)
+		for i := range changes {
+			changes[i] = agentrecord.Line{Serial: uint64(i + 1), Added: 5, Text: agent.NewSecret(fmt.Sprintf("%03d agent any %064x", i+1, i+1))}.Put()
+		}
+		must(t, lead(t, s, &l).Commit(t.Context(), changes...))
+		lead(t, s, &l)
+		synctest.Wait()
+		if got := dump(t, s, "SELECT DISTINCT date_add FROM agent WHERE id > 0"); got != `[{"date_add":5}]` {
+			t.Errorf("enrolment times: %s", got)
+		}
+	})
+}
+
+// The key store commits a new agent's groups, and deletes those of a removed one.
+func TestLead_EnrolmentNeedsNoCommitOfItsOwn(t *testing.T) {
+	var l ledgertest.Ledger
+	ctx, s := t.Context(), eligibleNode(t, "default")
+	lease := lead(t, s, &l)
+	must(t, lease.Commit(ctx, agentrecord.SetGroups(3, "default"), agentrecord.SetGroups(4, "fresh,default"), agentrecord.SetGroups(5, "default")))
+	before := l.Commits()
+	must(t, s.DeleteRemovedAgent(ctx, 3))
+	addAgent(t, s, 3, "successor")
+	addAgent(t, s, 4, "enrolled")
+	must(t, s.FollowAgent(ctx, NewAgent{ID: 5, Name: "found in client.keys"}))
+	wantGroups(t, s, "[default fresh] map[003:default 004:fresh,default 005:default]")
+	if n := l.Commits() - before; n != 0 || len(s.roster.pendingGroups()) != 3 {
+		t.Errorf("%d commits; groups to send to the workers: %v", n, s.roster.pendingGroups())
+	}
+}
+
+func TestLead_ABatchIsOneCommitAndKeepalivesDoNotDependOnIt(t *testing.T) {
+	for _, deposed := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			var l ledgertest.Ledger
+			ctx, s := t.Context(), eligibleNode(t, "web")
+			lead(t, s, &l)
+			wantErr, want, commits := error(nil), "[web] map[001:web 002:web 003:web]", l.Commits()+1
+			if deposed {
+				l.Elect()
+				wantErr, want, commits = ledger.ErrDeposed, "[web] map[]", l.Commits()
+			}
+			var callers sync.WaitGroup
+			call := func(want error, f func() error) {
+				callers.Go(func() {
+					if err := f(); !errors.Is(err, want) {
+						t.Errorf("error %v, want %v", err, want)
+					}
+				})
+				synctest.Wait()
+			}
+			busy := make(chan struct{})
+			call(nil, func() error { return s.runExclusive(ctx, func(context.Context) error { <-busy; return nil }) })
+			for id := agent.ID(1); id <= 3; id++ {
+				call(wantErr, func() error { return join(ctx, s, id, "web") })
+				call(nil, func() error { return s.UpdateKeepalive(ctx, id, "active", synced) })
+			}
+			close(busy)
+			callers.Wait()
+			wantGroups(t, s, want)
+			if l.Commits() != commits {
+				t.Errorf("%d commits, want %d", l.Commits(), commits)
+			}
+		})
+	}
+}
+
+func TestLead_ADeposedMasterNeitherAcceptsNorRefuses(t *testing.T) {
+	var l ledgertest.Ledger
+	ctx, s := t.Context(), eligibleNode(t, "default", "web")
+	lead(t, s, &l)
+	must(t, join(ctx, s, 1, "web"))
+	l.Elect()
+	results := map[string]error{
+		"no change": join(ctx, s, 1, "web"), "unknown agent": join(ctx, s, 9, "web"), "delete an agent": s.DeleteAgent(ctx, 1),
+		"new group": s.InsertGroup(ctx, "db"), "existing group": s.InsertGroup(ctx, "web"),
+		"delete a group": s.DeleteGroup(ctx, "web"), "unknown group": s.DeleteGroup(ctx, "db"),
+	}
+	s.Follow()
+	results["a late request"] = join(ctx, s, 2, "web")
+	for name, err := range results {
+		if _, refused := errors.AsType[*QueryError](err); refused || !errors.Is(err, ledger.ErrDeposed) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	wantGroups(t, s, "[default web] map[001:web]")
+
+	must(t, s.InsertGroup(ctx, "db")) // a worker follows its directories and its master
+	must(t, s.SetSyncGroups(ctx, []byte(`[{"id":2,"groups":["db"]}]`)))
+	must(t, s.Lead(ctx, nil))
+	must(t, join(ctx, s, 3, "db"))
+	wantGroups(t, s, "[db default web] map[001:web 002:db 003:db]")
+}
+
+func TestLead_ResignsIfCommittedGroupsCannotBeStored(t *testing.T) {
+	var l ledgertest.Ledger
+	s := eligibleNode(t)
+	lease := lead(t, s, &l)
+	err := s.writeGroups(t.Context(), func(tx *tx) error { // SQLite refuses the commit
+		return errors.Join(tx.exec("PRAGMA defer_foreign_keys = ON"), tx.insertRelation(1, relation{group: 99}))
+	})
+	if !errors.Is(err, ledger.ErrDeposed) || lease.Resigned() == nil {
+		t.Errorf("error %v, resigned with %v", err, lease.Resigned())
+	}
+}
+
+func TestLead_NeitherSQLNorARestoreChangesGroups(t *testing.T) {
+	var l ledgertest.Ledger
+	ctx, s := t.Context(), eligibleNode(t, "default", "web")
+	lead(t, s, &l)
+	must(t, join(ctx, s, 1, "default"))
+	_, err := s.Backup(ctx)
+	must(t, err)
+	must(t, join(ctx, s, 1, "web"))
+	for statement, want := range map[string]error{
+		"DELETE FROM belongs": ErrReplicated, "INSERT INTO `group` (name) VALUES ('db')": ErrReplicated,
+		"DELETE FROM agent WHERE id = 1": ErrReplicated, "UPDATE agent SET os_name = 'Debian'": nil,
+	} {
+		if _, err := s.SQL(ctx, statement, true); !errors.Is(err, want) {
+			t.Errorf("%s: %v", statement, err)
+		}
+	}
+	must(t, s.Restore(ctx, "", false))
+	wantGroups(t, s, "[default web] map[001:default,web]")
+}
+
+func TestFollow_ReportsOnlyTheNodesOwnAgents(t *testing.T) {
+	var l ledgertest.Ledger
+	ctx, s := t.Context(), eligibleNode(t)
+	lead(t, s, &l)
+	must(t, s.SetSyncInfo(ctx, fullReport(1, 1, "self", 1700000000, agent.Active)))
+	must(t, s.SetSyncInfo(ctx, fullReport(2, 3, "other", 1700000000, agent.Active)))
+	s.Follow()
+	must(t, s.ReportAll(ctx, "self"))
+	chunks, _, _, err := s.PendingWhole(ctx, agent.Manager, 10)
+	must(t, err)
+	if len(chunks) != 1 || strings.Count(string(chunks[0]), `"id":`) != 1 || !strings.Contains(string(chunks[0]), `"node_name":"self"`) {
+		t.Errorf("report: %s", chunks)
+	}
+}
+
+func BenchmarkLead(b *testing.B) {
+	const agents = 100_000
+	var l ledgertest.Ledger
+	s, lease := start(b), l.Elect()
+	insert(b, s, agents)
+	changes := make([]ledger.Change, 0, 2*agents)
+	for id := agent.ID(1); id <= agents; id++ {
+		text := agent.NewSecret(fmt.Sprintf("%v agent any %064x", id, int(id)))
+		changes = append(changes, agentrecord.SetGroups(id, "default"), agentrecord.Line{Serial: uint64(id), Added: 1700000000, Text: text}.Put())
+	}
+	if err := errors.Join(s.Lead(b.Context(), lease), lease.Commit(b.Context(), changes...), s.Lead(b.Context(), lease)); err != nil {
+		b.Fatal(err)
+	}
+	for b.Loop() {
+		if err := s.Lead(b.Context(), l.Elect()); err != nil {
+			b.Fatal(err)
+		}
+	}
+}

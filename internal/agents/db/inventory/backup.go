@@ -1,0 +1,82 @@
+package inventory
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+
+	"golang.org/x/sys/unix"
+
+	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/platform/sqlitedb"
+)
+
+// Backups leave one part in reserveShare of their file system free, or maxReserve bytes if
+// that is less. When the release rises, the node copies every agent's file; without a
+// reserve, these copies could leave no space for alerts and for the databases themselves.
+const (
+	reserveShare = 20
+	maxReserve   = 1 << 30
+)
+
+// backUp copies a database before its upgrade from a version, and returns the path of the
+// copy. The upgrade of a writable version can wait, so it must not use the reserve.
+func (s *Store) backUp(ctx context.Context, db *sqlitedb.DB, from agenttable.Version) (string, error) {
+	if err := sqlitedb.MakeDir(s.o.Backups); err != nil {
+		return "", err
+	}
+	if from.IsWritable() {
+		if err := s.checkReserve(db.Path()); err != nil {
+			return "", err
+		}
+	}
+	path := filepath.Join(s.o.Backups, fmt.Sprintf("%s-backup-v%d-pre_upgrade", filepath.Base(db.Path()), from))
+	return path, db.Backup(ctx, path)
+}
+
+// checkReserve returns an error unless the reserve stays free after a copy of the file at
+// path and a journal of the same size.
+func (s *Store) checkReserve(path string) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	free, total := s.diskSpace(s.o.Backups)
+	if needed := 2*info.Size() + min(total/reserveShare, maxReserve); total > 0 && free < needed {
+		return fmt.Errorf("%s has %d MiB free and needs %d MiB; free some space, for example by deleting the files *.db-backup-v*-pre_upgrade there",
+			s.o.Backups, free>>20, needed>>20+1)
+	}
+	return nil
+}
+
+// diskSpace returns the free and the total bytes of the file system that holds dir. Both
+// are 0 if the file system doesn't report them.
+func diskSpace(dir string) (free, total int64) {
+	var info unix.Statfs_t
+	if unix.Statfs(dir, &info) != nil {
+		return 0, 0
+	}
+	size := int64(info.Bsize) //nolint:unconvert // not the same type everywhere
+	return int64(info.Bavail) * size, int64(info.Blocks) * size
+}
+
+// unfinishedBackup matches the temporary name of a backup, and the name of its journal.
+var unfinishedBackup = regexp.MustCompile(`^\.\d+\.db-backup-v\d+-pre_upgrade\.`)
+
+// removeUnfinishedBackups removes the partial copies that a killed process left in dir.
+func removeUnfinishedBackups(dir string) error {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, e := range entries {
+		if unfinishedBackup.MatchString(e.Name()) {
+			err = errors.Join(err, removeIfExists(filepath.Join(dir, e.Name())))
+		}
+	}
+	return err
+}

@@ -1,0 +1,72 @@
+package inventory
+
+import (
+	"log/slog"
+	"time"
+
+	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/status"
+)
+
+const (
+	condFull = "agent-data-full"
+
+	// fullWarningTime is how long the condition stays raised after the last refusal.
+	fullWarningTime = 10 * time.Minute
+
+	replyFull = "err Database of the agent is full"
+)
+
+// atLimit reports whether a file has reached Options.FileBytes.
+func (s *Store) atLimit(f *file) bool {
+	st, _ := readStamp(s.path(f.id))
+	return s.o.FileBytes > 0 && st.size >= s.o.FileBytes
+}
+
+// runWithoutGrowth is like [agenttable.Run], but undoes a command that makes the file
+// grow, and returns replyFull. The agent can still delete rows and reuse their space.
+func runWithoutGrowth(conn *sqlitedb.Conn, version agenttable.Version, c command) (reply string, err error) {
+	before, err := pageCount(conn)
+	if err != nil {
+		return "", err
+	}
+	if err := sqlitedb.Exec(conn, "SAVEPOINT command"); err != nil {
+		return "", err
+	}
+	if reply, err = agenttable.Run(conn, version, c.text, c.arrived); err != nil {
+		return "", err // the end of the transaction releases the savepoint
+	}
+	after, err := pageCount(conn)
+	if err == nil && after > before {
+		reply, err = replyFull, sqlitedb.Exec(conn, "ROLLBACK TO command")
+	}
+	if err != nil {
+		return "", err
+	}
+	return reply, sqlitedb.Exec(conn, "RELEASE command")
+}
+
+func pageCount(conn *sqlitedb.Conn) (pages int64, err error) {
+	err = sqlitedb.Select(conn, "PRAGMA page_count", func(row *sqlitedb.Stmt) error {
+		pages = row.ColumnInt64(0)
+		return nil
+	})
+	return pages, err
+}
+
+// noteFull reports that a command was refused because its file is at the limit.
+func (s *Store) noteFull(f *file) {
+	s.dropped.Note(slog.LevelWarn, "database full", "agent "+f.id.String(), "The database of an agent has reached agentdb.file_bytes; refusing further data.",
+		slog.String("file", s.path(f.id)))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.counts.OverLimit++
+	s.forgetResultsLocked(f)
+	s.o.Health.Raise(condFull, status.Warning, "The database "+s.path(f.id)+" has reached its size limit; further data of that agent is refused.",
+		"Monitor fewer files on the agent, remove the agent, or raise agentdb.file_bytes in etc/testudo.yaml.")
+	if s.fullExpiry == nil {
+		s.fullExpiry = time.AfterFunc(fullWarningTime, func() { s.o.Health.Clear(condFull) })
+	}
+	s.fullExpiry.Reset(fullWarningTime)
+}

@@ -1,0 +1,95 @@
+package inventory
+
+import (
+	"time"
+
+	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sqlitedb"
+)
+
+// The analysis asks for the previous result of each policy check before it posts the new
+// one. If more agents take turns than files may be open, each such query would open a
+// file and commit another. So the first query caches all results of its agent. Post
+// keeps the cache up to date, and every other change of the table discards it.
+
+const (
+	// resultsTime is how long an agent's results stay cached. It exceeds a typical scan.
+	resultsTime = time.Minute
+
+	// defaultMaxResults limits the cached results of all agents, about 15 bytes each.
+	defaultMaxResults = 4 << 20
+)
+
+// cachedResults is the cache of one agent.
+type cachedResults struct {
+	*agenttable.Results
+	expiry *time.Timer
+}
+
+// cachedReply returns the reply to a query, or false if the cache doesn't have it.
+func (s *Store) cachedReply(id agent.ID, c agenttable.CheckCommand) (reply string, ok bool) {
+	if !c.IsQuery() {
+		return "", false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f, err := s.fileLocked(id, forEvent)
+	if err != nil || f.results == nil {
+		return "", false
+	}
+	return f.results.Answer(c)
+}
+
+// cacheResults fills the cache of a locked file whose queued commands have run.
+func (s *Store) cacheResults(f *file) error {
+	s.mu.Lock()
+	skip := f.results != nil || s.cachedResults >= s.o.MaxResults
+	s.mu.Unlock()
+	if skip {
+		return nil
+	}
+	cache := new(cachedResults)
+	err := f.tx.Do(func(c *sqlitedb.Conn) (err error) {
+		cache.Results, err = agenttable.ReadResults(c)
+		return err
+	})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	// The copy lacks the commands that were posted while it was read.
+	if err != nil || len(f.queue) > 0 || s.cachedResults+cache.Len() > s.o.MaxResults {
+		return err
+	}
+	cache.expiry = time.AfterFunc(resultsTime, func() { s.forgetResults(f) })
+	f.results = cache
+	s.cachedResults += cache.Len()
+	return nil
+}
+
+// applyLocked updates the cache for a command that has just been queued.
+func (s *Store) applyLocked(f *file, c agenttable.CheckCommand) {
+	if f.results == nil || !c.Writes() {
+		return
+	}
+	before := f.results.Len()
+	valid := f.results.Apply(c)
+	s.cachedResults += f.results.Len() - before
+	if !valid || s.cachedResults > s.o.MaxResults {
+		s.forgetResultsLocked(f)
+	}
+}
+
+// forgetResults discards an agent's cache, if it has one.
+func (s *Store) forgetResults(f *file) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.forgetResultsLocked(f)
+}
+
+func (s *Store) forgetResultsLocked(f *file) {
+	if f.results != nil {
+		f.results.expiry.Stop()
+		s.cachedResults -= f.results.Len()
+		f.results = nil
+	}
+}

@@ -1,0 +1,160 @@
+// Package wdbhttp serves the agent database on queue/sockets/wdb-http.sock, the HTTP socket
+// through which the cluster daemon and the API of Wazuh 4.13 and later use it
+// (docs/internals/agentdb-http.md).
+package wdbhttp
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"path"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/admit"
+	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+	"testudo/internal/platform/unixsock"
+)
+
+// Socket is the path of the socket, relative to the home.
+const Socket = "queue/sockets/wdb-http.sock"
+
+const (
+	condition   = "database-http"
+	listenPause = 5 * time.Second // between two attempts to create the socket
+	idleTime    = 5 * time.Second
+	maxHeader   = 16 << 10
+	maxRunning  = 4 // requests whose body or answer is in memory
+)
+
+// Options configures a Server. A zero limit gets the default named in its comment.
+type Options struct {
+	Path     string
+	UID, GID int              // owner of the socket; negative to leave it unchanged
+	Release  *release.Current // the socket exists once this release has it
+
+	Connections int           // default 64
+	BodyBytes   int64         // default 256 MiB, the largest upload of a Wazuh worker
+	RequestTime time.Duration // to receive, run and answer one request; default 1 minute
+
+	Log    *slog.Logger
+	Health *status.Board
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
+}
+
+// Server serves the HTTP socket of one agent database.
+type Server struct {
+	o        Options
+	store    *agentdb.Store
+	listener atomic.Pointer[unixsock.Listener]
+	conns    admit.Conns[net.Conn]
+	share    *descriptors.Share // set by Run
+	open     sync.WaitGroup     // one for each connection
+	running  chan struct{}      // semaphore
+	failures logging.Refusals
+}
+
+// NewServer returns a Server for store.
+func NewServer(store *agentdb.Store, o Options) *Server {
+	o.Connections, o.BodyBytes, o.RequestTime = cmp.Or(o.Connections, 64), cmp.Or(o.BodyBytes, 256<<20), cmp.Or(o.RequestTime, time.Minute)
+	if o.Log == nil {
+		o.Log = slog.New(slog.DiscardHandler)
+	}
+	return &Server{o: o, store: store, running: make(chan struct{}, maxRunning)}
+}
+
+// Sockets returns the socket, or nothing while it doesn't exist.
+func (s *Server) Sockets() []unixsock.Named {
+	if ln := s.listener.Load(); ln != nil {
+		return []unixsock.Named{ln}
+	}
+	return nil
+}
+
+// Run creates the socket as soon as Options.Release has it, and serves it until ctx ends.
+func (s *Server) Run(ctx context.Context) error {
+	ln := s.listen(ctx)
+	if ln == nil {
+		return nil
+	}
+	s.listener.Store(ln)
+	s.share = s.o.Descriptors.Claim(path.Base(Socket), descriptors.Small, s.o.Connections)
+	server := &http.Server{
+		Handler: s.routes(), ConnState: s.track, BaseContext: func(net.Listener) context.Context { return ctx },
+		ReadHeaderTimeout: idleTime, IdleTimeout: idleTime, ReadTimeout: s.o.RequestTime, WriteTimeout: s.o.RequestTime,
+		MaxHeaderBytes: maxHeader, ErrorLog: slog.NewLogLogger(s.o.Log.Handler(), slog.LevelDebug),
+	}
+	stop := context.AfterFunc(ctx, func() { _ = ln.Close() }) // ends Serve
+	defer stop()
+	err := errors.Join(server.Serve(ln), server.Close())
+	s.open.Wait()
+	if ctx.Err() != nil {
+		return nil
+	}
+	return fmt.Errorf("database's HTTP socket: %w", err)
+}
+
+// listen waits until the socket is wanted and can be created. It returns nil if ctx ends
+// first. It never replaces the socket of another process.
+func (s *Server) listen(ctx context.Context) *unixsock.Listener {
+	var failed logging.Recurring
+	for {
+		var retry <-chan time.Time
+		changed := s.o.Release.Changed()
+		if s.o.Release.Get().HasDatabaseHTTP() {
+			ln, err := unixsock.Listen(s.o.Path, 0o660, s.o.UID, s.o.GID)
+			if err == nil {
+				s.o.Health.Clear(condition)
+				failed.Recovered(s.o.Log, "The agent database's HTTP socket has been created.")
+				return ln
+			}
+			detail := fmt.Sprintf("Can't create the agent database's HTTP socket, which Wazuh's API and cluster daemon need: %v.", err)
+			remedy := "Stop a wazuh-db that runs in this home, and check the permissions of queue/sockets."
+			s.o.Health.Raise(condition, status.Warning, detail, remedy)
+			failed.Fail(s.o.Log, slog.LevelWarn, detail+" "+remedy)
+			retry = time.After(listenPause)
+		}
+		select {
+		case <-changed:
+		case <-retry:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// track bounds the connections. At the limit a new one replaces the longest idle one, or
+// is closed if all are busy.
+func (s *Server) track(c net.Conn, state http.ConnState) {
+	switch state {
+	case http.StateNew:
+		s.open.Add(1)
+		for !s.conns.Add(c, s.share.Limit()) {
+			s.share.Refused(descriptors.Local)
+			idle, ok := s.conns.Evict(nil)
+			if !ok {
+				_ = c.Close()
+				return
+			}
+			_ = idle.Close()
+			s.conns.Remove(idle)
+		}
+	case http.StateActive:
+		s.conns.MarkBusy(c)
+	case http.StateIdle:
+		s.conns.MarkIdle(c)
+	case http.StateClosed, http.StateHijacked:
+		s.conns.Remove(c)
+		s.open.Done()
+	}
+}

@@ -1,0 +1,170 @@
+package keystore
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"path"
+	"strings"
+
+	"testudo/internal/agents/db/agentrecord"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/confine"
+)
+
+const (
+	// undoneDir holds copies of client.keys that the replicated keys have replaced.
+	undoneDir    = "backup/undone"
+	undonePrefix = "client.keys."
+	maxUndone    = 10
+
+	textReplaced = "This node's client.keys had keys that the masters have removed or never got; it is replaced by the replicated keys."
+
+	// manyKeys is how many keys a damaged-looking file may lose and still be committed.
+	manyKeys = 10
+)
+
+// ErrRejected is returned by Refresh while client.keys has an edit that won't be
+// replicated. The store keeps its entries, and soon restores the file.
+var ErrRejected = errors.New("the edit of client.keys isn't replicated")
+
+// commitEdit commits t, the content of client.keys after another program has changed it.
+// It returns false if it rejects the edit as an accident, and then sets s.rejected.
+//
+// The groups of agents that lost their keys stay in the ledger until their database rows
+// are deleted, so that a half-saved file costs no agent its groups.
+func (s *Store) commitEdit(ctx context.Context, t *table) (accepted bool, err error) {
+	if s.rejected = s.checkAccident(t, s.t); errors.Is(s.rejected, ErrRejected) {
+		return false, nil
+	}
+	left := matchLines(t.lines, s.t.lines)
+	changes := s.numberLines(t.lines)
+	for i := range left {
+		changes = append(changes, agentrecord.DeleteLine(left[i].serial))
+	}
+	if t.highest > agentrecord.Highest(s.o.Ledger) {
+		changes = append(changes, agentrecord.PutHighest(t.highest))
+	}
+	if len(changes) > 0 {
+		err = s.o.Ledger.Commit(ctx, changes...)
+	}
+	switch {
+	case errors.Is(err, ledger.ErrTooLarge):
+		s.rejected = fmt.Errorf("%w: it changes too many lines at once", ErrRejected)
+		return false, nil
+	case err != nil:
+		s.file.forget() // so that the next check finds the edit again
+		return false, fmt.Errorf("replicate the edit of %s: %w", keysPath, err)
+	}
+	return true, nil
+}
+
+// checkAccident returns an error that wraps ErrRejected if edit, which s.parse has just
+// read, seems to have lost the keys of committed by accident.
+func (s *Store) checkAccident(edit, committed *table) error {
+	switch lost := committed.live - edit.live; {
+	case edit.live == 0 && lost > 0:
+		return fmt.Errorf("%w: the file has no keys left", ErrRejected)
+	case lost > manyKeys && lost > edit.live && (s.file.unterminated || s.badLines != ""):
+		return fmt.Errorf("%w: the file is cut off or malformed, and has lost most of its keys", ErrRejected)
+	}
+	return nil
+}
+
+// needsRestoring reports whether client.keys must be rewritten from the replicated keys.
+func (s *Store) needsRestoring() bool {
+	return s.o.Ledger != nil && (s.rejected != nil || s.file.missing && s.t.live > 0)
+}
+
+// restore rewrites a missing or rejected client.keys, unless it has changed again.
+func (s *Store) restore(ctx context.Context) error {
+	if touched, err := s.file.modified(); err != nil || touched {
+		return s.reload(ctx)
+	}
+	if err := s.o.Ledger.Commit(ctx); err != nil {
+		return err
+	}
+	if s.file.missing {
+		s.o.Log.Warn("client.keys was missing; it is restored from the replicated keys.")
+	}
+	return s.overwrite(s.t)
+}
+
+// overwrite makes t, which is committed, the content of the store and of client.keys. It
+// keeps a new edit of the file if it can. Otherwise it saves a copy of the edit.
+func (s *Store) overwrite(t *table) error {
+	s.emptied.Store(t.live == 0) // set first, so that Emptied is right as soon as the new file is visible
+	err := errMoved
+	for tries := 0; isReplaced(err) && tries < maxTries; tries++ {
+		err = s.writeTable(t)
+	}
+	if err != nil {
+		return err
+	}
+	s.rejected, s.unreadable, s.untidy = nil, nil, false
+	s.noteTimes(s.o.rewriteTimestamps(s.root, t))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.t = t
+	return nil
+}
+
+// writeTable is one attempt of overwrite.
+func (s *Store) writeTable(t *table) error {
+	touched, err := s.file.modified()
+	if err != nil {
+		return err
+	}
+	if touched {
+		if err := s.mergeEdit(t); err != nil || s.rejected == nil {
+			return err
+		}
+	}
+	if s.rejected != nil && !s.file.missing {
+		if err := s.undoEdit(); err != nil {
+			return err
+		}
+	}
+	return s.file.rewrite(t)
+}
+
+// undoEdit saves and reports a rejected edit of client.keys that is about to be overwritten.
+func (s *Store) undoEdit() error {
+	text, err := s.file.read()
+	if err != nil {
+		return err
+	}
+	attrs := []any{slog.Any("reason", s.rejected)}
+	if text != "" {
+		name, err := s.o.saveUndone(s.root, text)
+		if err != nil {
+			return err
+		}
+		attrs = append(attrs, slog.String("copy", name))
+	}
+	s.o.Log.Warn("An edit of client.keys is undone; use the API or the command line to add and remove agents.", attrs...)
+	return nil
+}
+
+// saveUndone saves a version of client.keys in undoneDir and returns the copy's path. It
+// deletes all but the newest maxUndone copies.
+func (o *Options) saveUndone(root confine.Dir, text string) (name string, err error) {
+	const unique = 4 // random characters that separate the copies of one second
+	name = path.Join(undoneDir, undonePrefix+o.Now().UTC().Format("20060102-150405")+"-"+rand.Text()[:unique])
+	if err = root.MkdirAll(undoneDir, 0o750); err == nil {
+		_, err = o.replace(root, name, strings.NewReader(text), true)
+	}
+	if err != nil {
+		return "", fmt.Errorf("save a copy of %s: %w", keysPath, err)
+	}
+	copies, _ := fs.Glob(root.FS(), path.Join(undoneDir, undonePrefix+"*")) // sorted; fails only for a bad pattern
+	for _, old := range copies[:max(0, len(copies)-maxUndone)] {
+		if old != name {
+			_ = root.Remove(old) // the next copy tries again
+		}
+	}
+	return name, nil
+}

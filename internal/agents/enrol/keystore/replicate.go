@@ -1,0 +1,244 @@
+package keystore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+
+	"testudo/internal/agents/db/agentrecord"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/ledger"
+)
+
+// errTermOver is the ErrClosed of a store with a ledger, which is closed when its term
+// ends.
+var errTermOver = fmt.Errorf("%w: %w", ErrClosed, ledger.ErrDeposed)
+
+// Replicated reports whether the store commits its changes, and Addition.Groups, to a
+// ledger.
+func (s *Store) Replicated() bool { return s.o.Ledger != nil }
+
+// Confirm returns nil if the results of all earlier lookups were up to date, and
+// ledger.ErrDeposed if another node may have become the master. Call it before refusing
+// a request because of a lookup. Concurrent calls share one commit.
+func (s *Store) Confirm(ctx context.Context) error {
+	if s.o.Ledger == nil {
+		return nil
+	}
+	_, err := s.submit(ctx, &op{confirm: true})
+	return err
+}
+
+// answerReplicated executes a batch and completes its operations. A failure replaces the
+// refusals too, because they may rest on old data.
+func (s *Store) answerReplicated(ctx context.Context, batch []*op) {
+	err := s.commitReplicated(ctx, batch)
+	if errors.Is(err, context.Canceled) {
+		err = errTermOver
+	}
+	for _, o := range batch {
+		if err != nil {
+			o.result, o.err = Entry{}, err
+		}
+		o.Finish()
+	}
+}
+
+// commitReplicated executes a batch with one commit to the ledger, followed by one write
+// of client.keys.
+func (s *Store) commitReplicated(ctx context.Context, batch []*op) error {
+	reloadErr := s.reload(ctx)
+	if reloadErr != nil && slices.ContainsFunc(batch, (*op).changes) {
+		return reloadErr
+	}
+	p := newPlan(s.t, s.highest, s.o.Now())
+	for _, o := range batch {
+		o.run(p, s.o.Purge)
+	}
+	var err error
+	switch {
+	case len(p.fresh.lines) > 0 || p.needsRewrite():
+		err = s.writeReplicated(ctx, p, batch)
+	case slices.ContainsFunc(batch, func(o *op) bool { return !o.refresh }):
+		err = s.o.Ledger.Commit(ctx, s.deliveryChanges()...)
+	}
+	for _, o := range batch {
+		if o.refresh {
+			o.err = errors.Join(reloadErr, s.rejected)
+		}
+	}
+	return err
+}
+
+// writeReplicated commits a plan, and then applies it on disk and in memory.
+func (s *Store) writeReplicated(ctx context.Context, p *plan, batch []*op) error {
+	if err := s.markOpen(); err != nil {
+		return fmt.Errorf("write %s: %w", keysPath, err)
+	}
+	if s.file.seen != nil && !p.needsRewrite() && s.file.seen.Size()+int64(textSize(p.fresh.lines)) > maxFile {
+		return home.ErrKeysTooLarge
+	}
+	var next *table // the new table, unless the plan only appends
+	var changes []ledger.Change
+	if p.needsRewrite() || s.file.missing || s.file.seen == nil || s.rejected != nil {
+		next = p.rewritten(s.o.Purge)
+		changes = append(p.deletions(s.o.Purge), s.numberLines(next.lines)...)
+	} else {
+		changes = s.numberLines(p.fresh.lines)
+	}
+	if p.highest > agentrecord.Highest(s.o.Ledger) {
+		changes = append(changes, agentrecord.PutHighest(p.highest))
+	}
+	if err := s.o.Ledger.Commit(ctx, slices.Concat(s.deliveryChanges(), changes, s.groupChanges(p, batch))...); err != nil {
+		return err
+	}
+	s.highest = p.highest
+	if err := s.writeCommitted(p, next); err != nil {
+		return s.resign(err)
+	}
+	return nil
+}
+
+// writeCommitted writes a committed plan to the files. next is the plan's result, or nil
+// if appending is enough.
+func (s *Store) writeCommitted(p *plan, next *table) error {
+	if next != nil {
+		return s.overwrite(next)
+	}
+	if touched, err := s.file.modified(); err == nil && !touched && !s.file.missing {
+		_, err := s.o.appendTimestamps(s.root, p.fresh.lines)
+		s.noteTimes(err)
+		s.emptied.Store(false)
+		err = s.file.append(textOf(p.fresh.lines))
+		switch {
+		case err == nil && s.file.seen != nil: // no other program has interfered
+			s.addLines(p.fresh.lines)
+			return nil
+		case err != nil && !isReplaced(err):
+			return err
+		}
+	}
+	return s.overwrite(p.rewritten(false))
+}
+
+// isReplaced reports whether a write failed because another program had replaced or
+// deleted client.keys.
+func isReplaced(err error) bool { return errors.Is(err, errMoved) || errors.Is(err, fs.ErrNotExist) }
+
+// resign ends the term after a committed change couldn't be written. It returns the
+// error for the callers.
+func (s *Store) resign(cause error) error {
+	cause = fmt.Errorf("write %s: %w", keysPath, cause)
+	s.o.Ledger.Resign(cause)
+	return fmt.Errorf("%w (%w)", ledger.ErrDeposed, cause)
+}
+
+// syncReplicated syncs client.keys if the store has relied on the ledger instead. The
+// node may go on without a ledger.
+func (s *Store) syncReplicated() error {
+	if s.o.Ledger == nil || s.o.NoSync {
+		return nil
+	}
+	f, _, err := home.OpenKeys(s.root)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
+// numberLines gives a serial number to each line that has none, and returns the changes
+// that store these lines.
+func (s *Store) numberLines(lines []line) (changes []ledger.Change) {
+	for i := range lines {
+		if l := &lines[i]; isUncommitted(*l) {
+			s.serial++
+			l.serial = s.serial
+			changes = append(changes, l.record().Put())
+		}
+	}
+	return changes
+}
+
+// deletions returns the changes that delete the lines which p.rewritten leaves out or
+// marks as removed.
+func (p *plan) deletions(purge bool) (changes []ledger.Change) {
+	for at := range p.base.lines {
+		l := &p.base.lines[at]
+		if _, goes := p.gone[at]; goes || purge && l.kind == removed {
+			changes = append(changes, agentrecord.DeleteLine(l.serial))
+		}
+	}
+	return changes
+}
+
+// groupChanges returns the changes that give a batch's new agents their groups, and
+// delete the groups of the agents that it removes.
+func (s *Store) groupChanges(p *plan, batch []*op) (changes []ledger.Change) {
+	groups := map[agent.ID]string{}
+	set := func(id, text string) {
+		if !p.hasOtherSpelling(id) {
+			groups[agent.ID(numericID(id))] = text
+		}
+	}
+	for at := range p.gone {
+		set(p.base.lines[at].id(), "")
+	}
+	named := map[string]bool{}
+	for _, o := range batch {
+		if o.add == nil || o.err != nil || !p.contains(o.result) {
+			continue
+		}
+		names := storedGroups(o.add.Groups)
+		if len(names) > 0 || o.add.ID != "" { // an earlier agent with a chosen id may have left its groups
+			set(o.result.ID, agent.GroupsText(names))
+		}
+		for _, name := range names {
+			named[name] = true
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(named)) {
+		if _, exists := s.o.Ledger.Get(ledger.Groups, name); !exists { // its directory is new
+			changes = append(changes, agentrecord.PutGroup(name))
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(groups)) {
+		changes = append(changes, agentrecord.SetGroups(id, groups[id]))
+	}
+	return changes
+}
+
+// hasOtherSpelling reports whether an agent has the same id as a number but not as a
+// string, such as "7" for "007". The two share their groups.
+func (p *plan) hasOtherSpelling(id string) bool {
+	padded := fmt.Sprintf("%0*d", maxIDDigits, numericID(id))
+	for ; padded != ""; padded = padded[1:] {
+		if _, exists := p.find(byID, padded); exists && padded != id {
+			return true
+		}
+		if padded[0] != '0' {
+			break
+		}
+	}
+	return false
+}
+
+// storedGroups returns the groups that the agent database makes of a requested list: none
+// if a name is invalid, and a repeated name only in its last place.
+func storedGroups(asked []string) (names []string) {
+	for i, name := range asked {
+		if agent.CheckGroupName(name) != nil {
+			return nil
+		}
+		if !slices.Contains(asked[i+1:], name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,109 @@
+package registrar
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"time"
+
+	"testudo/internal/agents/enrol/keystore"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+)
+
+const (
+	// heldPath is the file in which a master saves its unconfirmed registrations when
+	// it stops.
+	heldPath = "queue/db/testudo-held"
+	heldMode = 0o640
+
+	// crashWindow is used after a crash. A key that was added at most this long before
+	// the last write of client.keys may not have reached its agent.
+	crashWindow = time.Minute
+	// clockSlack is a tolerance for comparing enrolment times with the modification
+	// time of client.keys, because the two come from different clocks. A key that is
+	// newer than the file by more than this was added by another program after the
+	// crash, so the crash didn't affect it.
+	clockSlack = 2 * time.Second
+)
+
+// savedHold is one element of the JSON list in heldPath.
+type savedHold struct {
+	ID    string    `json:"id"`
+	Since time.Time `json:"since"`
+}
+
+// loadHolds restores the unconfirmed registrations that the previous process saved.
+// They keep their original expiry time. It leaves the file in place in case this
+// process crashes.
+func (m *Master) loadHolds() {
+	left, err := readHolds(m.cfg.Home)
+	if err != nil {
+		m.log.Warn("Can't read the list of unconfirmed registrations; their agents may be refused if they enrol again.", slog.Any("err", err))
+	}
+	settled := time.Now().Add(-settleTime) // a time so far back that conflicting requests don't wait for a confirmation
+	for _, saved := range left {
+		if e, exists := m.cfg.Keys.ByID(saved.ID); exists {
+			m.holds.add(e, earlier(saved.Since, settled), earlier(saved.Since, time.Now()))
+		}
+	}
+}
+
+func earlier(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return a
+	}
+	return b
+}
+
+// holdAfterCrash marks the agents that were added just before the previous process
+// crashed as unconfirmed, since they may not have received their keys. It does nothing
+// after a clean shutdown.
+func (m *Master) holdAfterCrash() {
+	modified, unclean := m.cfg.Keys.Unclean()
+	if !unclean {
+		return
+	}
+	settled := time.Now().Add(-settleTime)
+	m.cfg.Keys.Each(func(e keystore.Entry) bool {
+		if !e.Added.IsZero() && !e.Added.Before(modified.Add(-crashWindow)) && !e.Added.After(modified.Add(clockSlack)) {
+			m.holds.add(e, settled, earlier(e.Added.Add(time.Second), time.Now())) // Added is rounded down
+		}
+		return true
+	})
+}
+
+// readHolds reads heldPath. A missing file counts as an empty list.
+func readHolds(home confine.Dir) (left []savedHold, err error) {
+	data, err := home.ReadFile(heldPath)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	err = json.Unmarshal(data, &left)
+	return left, err
+}
+
+// saveHolds writes the unconfirmed registrations to heldPath. It runs at shutdown,
+// after the last request.
+func (m *Master) saveHolds() {
+	left := m.holds.snapshot()
+	if len(left) == 0 {
+		if err := m.cfg.Home.Remove(heldPath); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			m.log.Warn("Can't delete the outdated list of unconfirmed registrations.", slog.Any("err", err))
+		}
+		return
+	}
+	data, err := json.Marshal(left)
+	if err == nil {
+		err = atomicfile.Write(m.cfg.Home, heldPath, append(data, '\n'), atomicfile.Options{
+			Mode: heldMode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true,
+		})
+	}
+	if err != nil {
+		m.log.Warn("Can't save the list of unconfirmed registrations; their agents may be refused after the next start.", slog.Any("err", err))
+	}
+}

@@ -1,0 +1,101 @@
+package control
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/agents/link/keepalive"
+	"testudo/internal/agents/link/traffic"
+	"testudo/internal/installation/release"
+)
+
+func TestStartup_FollowsTheRelease(t *testing.T) {
+	h, line, _ := newHandler(&fakeStore{})
+	var refused []string
+	h.c.Release, h.c.TooNew = new(release.Current), func(_, version string) { refused = append(refused, version) }
+	startup := []byte(startupMark + `{"version":"v4.14.7"}`)
+	h.Control(peer(1), startup)
+	h.c.Release.Set(release.Newest)
+	h.Control(peer(1), startup)
+	if replies := line.take(); len(refused) != 1 || refused[0] != "v4.14.7" || replies[1] != string(ackMessage) {
+		t.Errorf("refused %q, replied %q", refused, replies)
+	}
+}
+
+// Managers before 4.6 never ask for an agent's version, so their clusters may have newer agents.
+func TestStartup_EarlyReleaseAdmitsNewerAgents(t *testing.T) {
+	h, line, _ := newHandler(&fakeStore{})
+	h.c.Release = release.NewCurrent(release.Oldest)
+	h.Control(peer(1), []byte(startupMark+`{"version":"v4.14.7"}`))
+	if replies := line.take(); len(replies) != 1 || replies[0] != string(ackMessage) {
+		t.Errorf("replied %q", replies)
+	}
+}
+
+// An agent of 4.13 or later sends a keep-alive every 20 s, and may wait as long for its
+// first. Each one must count at once, although the database delays writing them to the row.
+func TestKeepalive_Every20Seconds(t *testing.T) {
+	const interval = 20 * time.Second
+	synctest.Test(t, func(t *testing.T) {
+		store, files := openStore(t, 1), &fakeStore{sums: map[string]string{"default": "aa"}}
+		h := New(Config{Store: store, Files: files, Groups: &MasterGroups{Store: store}, Events: &fakeEvents{}, Node: "m1", Host: "vm"})
+		h.Attach(silentLine{})
+		run(t, h)
+		disconnected := func() string {
+			time.Sleep(interval)
+			page, err := store.DisconnectSilent(t.Context(), 0, interval+time.Second, "synced")
+			if err != nil {
+				t.Fatal(err)
+			}
+			return string(page.JSON)
+		}
+		h.Control(peer(1), []byte(startupMark))
+		for i := range 6 {
+			if got := disconnected(); got != "[]" {
+				t.Fatalf("after %d keep-alives: disconnected %s", i, got)
+			}
+			h.Control(peer(1), keepAlive("Linux", "aa"))
+		}
+		time.Sleep(interval)
+		if disconnected() == "[]" {
+			t.Error("the agent stays connected without keep-alives")
+		}
+	})
+}
+
+func TestData_ServicePack(t *testing.T) {
+	for own, want := range map[release.Release]string{release.Baseline: "", release.Newest: "7"} {
+		r := keepalive.Parse([]byte("Linux |a |x86_64 [SLES|sles: 15-SP7] - Wazuh v4.7.5\n"))
+		if got := orEmpty(New(Config{Release: release.NewCurrent(own)}).data(1, &r, true).OSMinor); got != want {
+			t.Errorf("%s: os_minor is %q, want %q", own, got, want)
+		}
+	}
+	r := keepalive.Parse([]byte("Linux |a |x86_64 [SLES|sles: 15-SP6] - Wazuh v4.14.3\n"))
+	if got := orEmpty(New(Config{}).data(1, &r, true).OSMinor); got != "6" {
+		t.Errorf("a later agent in an older home: os_minor is %q", got)
+	}
+}
+
+// The counters of the queue add up, also when writes fail and are repeated.
+func TestQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &fakeStore{}
+		h, _, _ := newHandler(m)
+		m.fail(errors.New("no database"))
+		h.Control(peer(1), []byte(startupMark))
+		h.Control(peer(1), keepAlive("Linux", "aa"))
+		h.Control(peer(1), keepAlive("Linux", "bb"))
+		run(t, h)
+		time.Sleep(3 * retryDelay)
+		if got := h.Queue(); got != (traffic.ControlQueue{Inserted: 2, Replaced: 1}) {
+			t.Errorf("without a database: %+v", got)
+		}
+		m.fail(nil)
+		time.Sleep(3 * retryDelay)
+		if got := h.Queue(); got.Processed != 2 || got.Usage() != 0 {
+			t.Errorf("with the database: %+v", got)
+		}
+	})
+}

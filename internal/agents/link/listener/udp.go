@@ -1,0 +1,118 @@
+package listener
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/netip"
+	"os"
+	"time"
+
+	"testudo/internal/agents/link/envelope"
+	"testudo/internal/agents/link/eventqueue"
+)
+
+// udpBuffer is the requested size of the kernel's receive buffer.
+const udpBuffer = 4 << 20
+
+// maxWaitingBytes limits the total size of queued UDP events.
+const maxWaitingBytes = 64 << 20
+
+// udpServer is the UDP side of the port. UDP has no flow control, so events are queued,
+// and dropped when the queue is full.
+type udpServer struct {
+	l       *Listener
+	conn    *net.UDPConn
+	waiting *eventqueue.Queue
+	text    []byte // reusable buffer for decrypted messages
+}
+
+func newUDPServer(l *Listener, conn *net.UDPConn) *udpServer {
+	_ = conn.SetReadBuffer(udpBuffer) // the kernel may grant less
+	return &udpServer{l: l, conn: conn, waiting: eventqueue.NewQueue(l.c.QueueSize, maxWaitingBytes)}
+}
+
+// read handles datagrams until the socket is closed.
+func (d *udpServer) read() {
+	defer d.waiting.End()
+	buffer := make([]byte, envelope.MaxSize+1)
+	for {
+		n, from, err := d.conn.ReadFromUDPAddrPort(buffer)
+		if errors.Is(err, net.ErrClosed) || errors.Is(err, os.ErrDeadlineExceeded) {
+			return
+		}
+		if err != nil {
+			d.l.failing.Fail(d.l.log, slog.LevelWarn, "Can't read from the UDP port", slog.Any("err", err))
+			continue
+		}
+		d.l.count.receivedBytes.Add(uint64(n))
+		d.handleMessage(buffer[:n], netip.AddrPortFrom(from.Addr().Unmap(), from.Port()))
+	}
+}
+
+// handleMessage handles a datagram. Answers go to from, which may be a load balancer.
+func (d *udpServer) handleMessage(wire []byte, from netip.AddrPort) {
+	defer d.l.recoverPanic(from)
+	client, wire, err := d.l.c.Proxy.Datagram(from, wire)
+	if err != nil {
+		return
+	}
+	if bytes.HasPrefix(wire, []byte(envelope.Ping)) {
+		d.l.count.pings.Add(1)
+		_ = d.l.writeUDP([]byte(envelope.Pong), from)
+		return
+	}
+	var s sender
+	m, err := d.l.authenticate(&d.text, &s, client.Addr(), wire)
+	if err == nil {
+		err = d.l.admit(&s, nil, from, time.Now(), m)
+	}
+	if err != nil {
+		d.l.requestKey(err)
+		d.l.refuse(err, client, 0)
+		return
+	}
+	if text, ok := m.IsControl(); ok {
+		d.l.control(&s, nil, from, text)
+		return
+	}
+	if event := d.l.formatEvent(&s, client, m.Text); event != nil {
+		d.push(*event)
+		eventBuffers.Put(event)
+	}
+}
+
+func (d *udpServer) push(event []byte) {
+	if d.waiting.Push(event) {
+		return
+	}
+	d.l.countLost(QueueFull, 1)
+	d.l.dropped.Note(slog.LevelWarn, "queue full", senderOf(event),
+		fmt.Sprintf("Message queue is full (%d). Events may be lost.", d.waiting.Len()), slog.String("protocol", "udp"))
+}
+
+// submit passes queued events to the analysis engine until the socket is closed and the
+// queue is empty.
+func (d *udpServer) submit() {
+	var event []byte
+	for ok := true; ok; {
+		if event, ok = d.waiting.Next(event[:0]); !ok {
+			return
+		}
+		for !d.l.submit(event) {
+			if d.l.life.Err() != nil {
+				d.l.noteStopped(event, 1) // the others in the queue follow, each with its sender
+				break
+			}
+		}
+	}
+}
+
+// writeUDP sends a datagram.
+func (l *Listener) writeUDP(b []byte, to netip.AddrPort) error {
+	n, err := l.udp.conn.WriteToUDPAddrPort(b, to)
+	l.count.sentBytes.Add(uint64(n))
+	return err
+}

@@ -1,0 +1,105 @@
+package localcmd
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"path/filepath"
+	"time"
+
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+)
+
+// KeySocket is the socket on which an external enrolment daemon accepts key lookups.
+const KeySocket = "queue/sockets/krequest"
+
+// KeyRequests asks an external enrolment daemon to look up the keys of unknown agents.
+type KeyRequests struct {
+	path    string
+	log     *slog.Logger
+	queries chan string
+	failing logging.Recurring
+}
+
+// maxQueries limits the queued queries. Further ones are dropped, since agents retry.
+const maxQueries = 1024
+
+// NewKeyRequests returns a KeyRequests for the installation directory home.
+func NewKeyRequests(home string, log *slog.Logger) *KeyRequests {
+	if log == nil {
+		log = slog.New(slog.DiscardHandler)
+	}
+	return &KeyRequests{path: filepath.Join(home, KeySocket), log: log.With(logging.Task("Key requests")), queries: make(chan string, maxQueries)}
+}
+
+// Ask queues a query such as "id:007" or "ip:192.0.2.1". It doesn't block.
+func (k *KeyRequests) Ask(query string) {
+	select {
+	case k.queries <- query:
+	default:
+	}
+}
+
+const (
+	firstPause = time.Second
+	maxPause   = 30 * time.Second
+)
+
+// Run sends queries until ctx ends. While the socket is unavailable, it retries the
+// current query with backoff and discards the queued ones.
+func (k *KeyRequests) Run(ctx context.Context) error {
+	var conn net.Conn
+	defer func() {
+		if conn != nil {
+			_ = conn.Close()
+		}
+	}()
+	for {
+		var query string
+		select {
+		case <-ctx.Done():
+			return nil
+		case query = <-k.queries:
+		}
+		for pause := firstPause; ; pause = min(2*pause, maxPause) {
+			err := k.send(&conn, query)
+			if err == nil {
+				k.failing.Recovered(k.log, "Key requests can be sent again")
+				break
+			}
+			k.failing.Fail(k.log, slog.LevelWarn, "Could not communicate with key request queue. Is the module running?", slog.Any("err", err))
+			if !lifecycle.Sleep(ctx, pause) {
+				return nil
+			}
+			k.drop()
+		}
+	}
+}
+
+// drop discards all queued queries. Their agents will trigger them again.
+func (k *KeyRequests) drop() {
+	for {
+		select {
+		case <-k.queries:
+		default:
+			return
+		}
+	}
+}
+
+// send writes a query to *conn, connecting first if necessary.
+func (k *KeyRequests) send(conn *net.Conn, query string) (err error) {
+	if *conn == nil {
+		if *conn, err = net.Dial("unixgram", k.path); err != nil {
+			*conn = nil
+			return err
+		}
+	}
+	_ = (*conn).SetWriteDeadline(time.Now().Add(time.Second))
+	if _, err = (*conn).Write([]byte(query)); err != nil {
+		_ = (*conn).Close()
+		*conn = nil
+	}
+	return err
+}

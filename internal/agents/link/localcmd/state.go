@@ -1,0 +1,81 @@
+package localcmd
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"testudo/internal/platform/atomicfile"
+)
+
+// statePath is the file in which operators and monitoring tools find the counters.
+const statePath = "var/run/wazuh-remoted.state"
+
+// runStateFile rewrites the state file every StateInterval until ctx ends, and also
+// drops the counters of disconnected agents. It does neither if the interval is 0.
+func (s *Server) runStateFile(ctx context.Context) {
+	interval := s.c.Settings.Options.StateInterval
+	if interval <= 0 {
+		return
+	}
+	ticks := time.NewTicker(interval)
+	defer ticks.Stop()
+	forgotten := time.Now()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticks.C:
+		}
+		if time.Since(forgotten) > forgetInterval {
+			forgotten = time.Now()
+			s.forgetAgents()
+		}
+		err := atomicfile.Write(s.home, statePath, s.state(interval), atomicfile.Options{Mode: 0o640, UID: s.c.UID, GID: s.c.GID})
+		if err != nil {
+			s.failing.Fail(s.log, slog.LevelError, "Can't write the listener's state file; retrying", slog.String("file", statePath), slog.Any("err", err))
+			continue
+		}
+		s.failing.Recovered(s.log, "The listener's state file can be written again")
+	}
+}
+
+// forgetInterval is how often the counters of disconnected agents are dropped.
+const forgetInterval = time.Minute
+
+func (s *Server) forgetAgents() {
+	for _, id := range s.c.Counts.IDs() {
+		if !s.isConnected(id) {
+			s.c.Counts.Forget(id)
+		}
+	}
+}
+
+func (s *Server) state(interval time.Duration) []byte {
+	l := s.c.Line.Statistics()
+	out := fmt.Appendf(nil, "# State file for wazuh-remoted\n# THIS FILE WILL BE DEPRECATED IN FUTURE VERSIONS\n# Updated every %d seconds.\n",
+		seconds(interval))
+	for _, line := range []struct {
+		about, name string
+		value       uint64
+	}{
+		{"Queue size", "queue_size", uint64(l.QueueUsed)},
+		{"Total queue size", "total_queue_size", uint64(l.QueueSize)},
+		{"TCP sessions", "tcp_sessions", uint64(l.Connections)},
+		{"Events sent to Analysisd", "evt_count", l.Events},
+		{"Control messages received", "ctrl_msg_count", l.Control},
+		{"Discarded messages", "discarded_count", l.Discarded},
+		{"Total number of bytes sent", "sent_bytes", l.SentBytes},
+		{"Total number of bytes received", "recv_bytes", l.ReceivedBytes},
+		{"Messages dequeued after the agent closes the connection", "dequeued_after_close", l.Orphaned + s.c.Orphaned()},
+	} {
+		out = fmt.Appendf(out, "\n# %s\n%s='%d'\n", line.about, line.name, line.value)
+	}
+	if s.c.Release.Get().HasControlQueue() {
+		q := s.c.Queue()
+		out = fmt.Appendf(out, "\n# Control messages queue usage\nctrl_msg_queue_usage='%d'\n\n# Control messages queue breakdown\n"+
+			"ctrl_msg_queue_inserted='%d'\nctrl_msg_queue_replaced='%d'\nctrl_msg_queue_processed='%d'\n\n", q.Usage(), q.Inserted, q.Replaced, q.Processed)
+	}
+	return out
+}

@@ -1,0 +1,89 @@
+// Package versionrefusal tells the operator that a node refuses agents of a later release than its
+// own, and how to admit them (docs/releases.md#agents-of-later-releases).
+package versionrefusal
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+const (
+	condition = "agents-too-new"
+	// quietTime is how long the condition stays after the last refusal. A refused agent
+	// tries again much sooner.
+	quietTime     = 10 * time.Minute
+	checkInterval = time.Minute
+)
+
+// Refusals logs refused agents, and raises a condition while they keep coming. It is safe
+// for concurrent use.
+type Refusals struct {
+	Release *release.Current // that the node presents
+	Health  *status.Board
+	Log     *slog.Logger
+
+	lines logging.Recurring
+
+	mu   sync.Mutex
+	last time.Time       // of the latest refusal; zero without the condition
+	own  release.Release // the node's release at that time
+}
+
+// Note records that an agent was refused for its version, such as "v4.14.7".
+func (r *Refusals) Note(name, version string) {
+	own, fix := r.Release.Get(), remedy(version)
+	detail := fmt.Sprintf("Agents of a later release than this node's %s are refused. The latest: %.128q with version %.32q.", own, name, version)
+	r.lines.Fail(r.Log, slog.LevelWarn, "Refused an agent of a later release than this node's.",
+		slog.String("agent", name), slog.String("version", fmt.Sprintf("%.32s", version)), slog.String("own", own.String()), slog.String("remedy", fix))
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.last, r.own = time.Now(), own
+	r.Health.Raise(condition, status.Warning, detail, fix)
+}
+
+// remedy returns the ways to admit agents of a version. It never suggests that version
+// itself: anyone can claim one, and a rise can't be undone.
+func remedy(version string) string {
+	const allow = "Set <agents><allow_higher_versions> to yes in <remote> and <auth> of " + config.ConfPath + ", and restart the node."
+	r, err := release.Parse(strings.TrimPrefix(version, "v"))
+	if err != nil || !r.IsSupported() || r.IsLaterSeries() {
+		return allow
+	}
+	return fmt.Sprintf("%s In a cluster without Wazuh nodes you can instead set 'version: %s' in the master's %s, and restart the master.",
+		allow, release.Newest, config.SettingsPath)
+}
+
+// Run clears the condition when the refusals have ended or the node's release has changed.
+// It returns nil when ctx ends.
+func (r *Refusals) Run(ctx context.Context) error {
+	ticks := time.NewTicker(checkInterval)
+	defer ticks.Stop()
+	for {
+		changed := r.Release.Changed()
+		r.expire()
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-changed:
+		case <-ticks.C:
+		}
+	}
+}
+
+func (r *Refusals) expire() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.last.IsZero() && (time.Since(r.last) >= quietTime || r.own != r.Release.Get()) {
+		r.last = time.Time{}
+		r.Health.Clear(condition)
+	}
+}

@@ -1,0 +1,89 @@
+package fakeagent
+
+import (
+	"bytes"
+	"crypto/md5" //nolint:gosec // the protocol requires MD5
+	"encoding/hex"
+	"hash"
+	"strconv"
+	"strings"
+)
+
+// sharedSums holds the MD5 sums of the shared configuration that keep-alives report.
+type sharedSums struct {
+	merged string // sum of merged.mg, the bundle of shared files; "x" if there is none
+	config string // sum of the agent.conf inside it; "" if there is none
+}
+
+// push is a file being received from the node. Only its checksums are kept.
+type push struct {
+	name, sum string
+	whole     hash.Hash
+
+	// Parser state. merged.mg is a comment line followed by parts. Each part is a
+	// header line "!SIZE NAME" and SIZE bytes.
+	header []byte    // incomplete header of the next part
+	left   int       // bytes remaining in the current part
+	config hash.Hash // hash of agent.conf; nil until that part begins
+	inside bool      // the current part is agent.conf
+}
+
+// newPush starts receiving a file. text is the node's announcement of it: "file SUM
+// NAME" and a newline.
+func newPush(text string) *push {
+	sum, name, _ := strings.Cut(strings.TrimPrefix(strings.TrimSuffix(text, "\n"), "file "), " ")
+	return &push{name: name, sum: sum, whole: md5.New()} //nolint:gosec // see above
+}
+
+// maxPartHeader limits the length of a buffered part header.
+const maxPartHeader = 4096
+
+func (p *push) add(content []byte) {
+	_, _ = p.whole.Write(content) // never fails
+	for len(content) > 0 {
+		if p.left > 0 {
+			n := min(p.left, len(content))
+			if p.inside {
+				_, _ = p.config.Write(content[:n])
+			}
+			p.left -= n
+			content = content[n:]
+			continue
+		}
+		end := bytes.IndexByte(content, '\n')
+		if end < 0 {
+			p.header = append(p.header, content[:min(len(content), maxPartHeader-min(len(p.header), maxPartHeader))]...)
+			return
+		}
+		p.header = append(p.header, content[:end]...)
+		content = content[end+1:]
+		p.startPart(string(p.header))
+		p.header = p.header[:0]
+	}
+}
+
+// startPart parses a header "!SIZE NAME" and starts the part.
+func (p *push) startPart(header string) {
+	size, name, _ := strings.Cut(header, " ")
+	n, err := strconv.Atoi(strings.TrimPrefix(size, "!"))
+	if err != nil || n < 0 || !strings.HasPrefix(size, "!") {
+		return // not a part header, such as the comment in the first line
+	}
+	p.left, p.inside = n, name == "agent.conf"
+	if p.inside {
+		p.config = md5.New() //nolint:gosec // see above
+	}
+}
+
+// sums returns the checksums of the received file. It returns nil if p is nil, or if
+// the file isn't merged.mg or is corrupt.
+func (p *push) sums() *sharedSums {
+	if p == nil || p.name != "merged.mg" || hex.EncodeToString(p.whole.Sum(nil)) != p.sum {
+		return nil
+	}
+	s := &sharedSums{merged: p.sum}
+	if p.config != nil {
+		s.config = hex.EncodeToString(p.config.Sum(nil))
+	}
+	return s
+}
