@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"testudo/internal/agents/enrol/keyadmin"
-	"testudo/internal/api/result"
+	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/screen"

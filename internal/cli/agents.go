@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/installation/agent"
-	"testudo/internal/ops/remote"
+	"testudo/internal/ops/apiclient"
 )
 
 // agentsListCmd implements "testudo agents list".
@@ -86,7 +86,7 @@ func fullVersion(version string) string {
 // Run prints the matching agents, or their counts.
 func (c *agentsListCmd) Run(e *env) error {
 	if c.isRemote() {
-		return c.withCluster(e, c.homeFlag, func(cluster remote.Cluster) error {
+		return c.withCluster(e, c.homeFlag, func(cluster apiclient.Cluster) error {
 			// Log in first: --watch would repeat a wrong password until the address is blocked.
 			if _, err := cluster.API.Token(e.ctx); err != nil {
 				return err

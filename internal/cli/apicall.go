@@ -20,7 +20,7 @@ import (
 	"testudo/api/client"
 	"testudo/internal/api/contract"
 	"testudo/internal/installation/config"
-	"testudo/internal/ops/remote"
+	"testudo/internal/ops/apiclient"
 )
 
 // apiFlags select the API of a node: the one at --url, or else that of the home.
@@ -31,7 +31,7 @@ type apiFlags struct {
 
 // withAPI connects and runs a command.
 func (f *apiFlags) withAPI(e *env, run func(*client.Client) error) error {
-	use := func(cluster remote.Cluster) error { return run(cluster.API) }
+	use := func(cluster apiclient.Cluster) error { return run(cluster.API) }
 	if f.URL != "" {
 		return f.withCluster(e, f.homeFlag, use)
 	}

@@ -9,9 +9,9 @@ import (
 
 	"golang.org/x/term"
 
-	"testudo/internal/api/password"
-	"testudo/internal/api/securityapi"
-	"testudo/internal/api/userdb"
+	"testudo/internal/api/access/password"
+	"testudo/internal/api/access/userdb"
+	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/node"

@@ -10,8 +10,8 @@ import (
 
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/installation/fault"
+	"testudo/internal/ops/apiclient"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/ops/remote"
 	"testudo/internal/platform/screen"
 )
 
@@ -99,7 +99,7 @@ type clusterFlags struct {
 // names are the nodes that the user named.
 func (f *clusterFlags) read(e *env, names []string, query func(clusterReader) error) error {
 	if f.isRemote() {
-		return f.withCluster(e, f.homeFlag, func(cluster remote.Cluster) error { return query(cluster) })
+		return f.withCluster(e, f.homeFlag, func(cluster apiclient.Cluster) error { return query(cluster) })
 	}
 	client, dir, err := f.client()
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/ops/remote"
+	"testudo/internal/ops/apiclient"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/screen"
 )
@@ -54,7 +54,7 @@ type groupReport struct {
 // Run lists the groups with their agent and file counts.
 func (c *groupsListCmd) Run(e *env) error {
 	if c.isRemote() {
-		return c.withCluster(e, c.homeFlag, func(cluster remote.Cluster) error { return c.listRemote(e, cluster) })
+		return c.withCluster(e, c.homeFlag, func(cluster apiclient.Cluster) error { return c.listRemote(e, cluster) })
 	}
 	dir, err := c.locate("")
 	if err != nil {
@@ -190,7 +190,7 @@ func (c *groupsCreateCmd) Validate() error {
 // Run creates the group's directory.
 func (c *groupsCreateCmd) Run(e *env) error {
 	if c.isRemote() {
-		return c.withCluster(e, c.homeFlag, func(cluster remote.Cluster) error { return c.createRemote(e, cluster) })
+		return c.withCluster(e, c.homeFlag, func(cluster apiclient.Cluster) error { return c.createRemote(e, cluster) })
 	}
 	dir, elected, err := c.locateForChange(e.ctx)
 	if err != nil {
@@ -233,7 +233,7 @@ func (c *groupsRemoveCmd) Validate() error {
 // Run removes the group and prints how many agents were in it.
 func (c *groupsRemoveCmd) Run(e *env) error {
 	if c.isRemote() {
-		return c.withCluster(e, c.homeFlag, func(cluster remote.Cluster) error { return c.removeRemote(e, cluster) })
+		return c.withCluster(e, c.homeFlag, func(cluster apiclient.Cluster) error { return c.removeRemote(e, cluster) })
 	}
 	dir, elected, err := c.locateForChange(e.ctx)
 	if err != nil {

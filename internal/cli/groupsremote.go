@@ -3,7 +3,7 @@ package cli
 import (
 	"fmt"
 
-	"testudo/internal/ops/remote"
+	"testudo/internal/ops/apiclient"
 )
 
 // maxCountedGroups is the largest list of remote groups whose files are counted. Each
@@ -11,7 +11,7 @@ import (
 const maxCountedGroups = 100
 
 // listRemote lists the groups that the API's user may read.
-func (c *groupsListCmd) listRemote(e *env, cluster remote.Cluster) error {
+func (c *groupsListCmd) listRemote(e *env, cluster apiclient.Cluster) error {
 	groups, err := cluster.Groups(e.ctx, nil)
 	if err != nil {
 		return err
@@ -32,7 +32,7 @@ func (c *groupsListCmd) listRemote(e *env, cluster remote.Cluster) error {
 }
 
 // createRemote creates the group through the API.
-func (c *groupsCreateCmd) createRemote(e *env, cluster remote.Cluster) error {
+func (c *groupsCreateCmd) createRemote(e *env, cluster apiclient.Cluster) error {
 	if err := cluster.CreateGroup(e.ctx, c.Name); err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func (c *groupsCreateCmd) createRemote(e *env, cluster remote.Cluster) error {
 }
 
 // removeRemote removes the group through the API.
-func (c *groupsRemoveCmd) removeRemote(e *env, cluster remote.Cluster) error {
+func (c *groupsRemoveCmd) removeRemote(e *env, cluster apiclient.Cluster) error {
 	// The count is only informational, and the user may lack the permission for it. Log in
 	// first, so that a wrong password counts as only one failure.
 	if _, err := cluster.API.Token(e.ctx); err != nil {

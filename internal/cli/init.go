@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/api/userdb"
+	"testudo/internal/api/access/userdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/release"

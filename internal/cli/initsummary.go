@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/api/userdb"
+	"testudo/internal/api/access/userdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node"

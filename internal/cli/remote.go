@@ -11,8 +11,8 @@ import (
 	"golang.org/x/term"
 
 	"testudo/api/client"
-	"testudo/internal/api/userdb"
-	"testudo/internal/ops/remote"
+	"testudo/internal/api/access/userdb"
+	"testudo/internal/ops/apiclient"
 )
 
 // passwordVariable is the environment variable with the password of the API's user.
@@ -57,7 +57,7 @@ func (f *remoteFlags) password(e *env, user string) (string, error) {
 }
 
 // withCluster connects, runs a command, and adds advice to its error.
-func (f *remoteFlags) withCluster(e *env, h homeFlag, run func(remote.Cluster) error) error {
+func (f *remoteFlags) withCluster(e *env, h homeFlag, run func(apiclient.Cluster) error) error {
 	if f.URL != "" && h.Home != "" {
 		return usageError{text: "--home and --url can't be used together"}
 	}
@@ -70,7 +70,7 @@ func (f *remoteFlags) withCluster(e *env, h homeFlag, run func(remote.Cluster) e
 		return err
 	}
 	defer api.Close()
-	return withAPIRemedy(run(remote.Cluster{API: api}))
+	return withAPIRemedy(run(apiclient.Cluster{API: api}))
 }
 
 // withAPIRemedy appends advice to an error of the API's client. err may be nil.

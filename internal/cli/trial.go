@@ -4,7 +4,7 @@ import (
 	"errors"
 	"path/filepath"
 
-	"testudo/internal/api/managerapi"
+	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"

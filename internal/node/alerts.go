@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"testudo/internal/api/alertapi"
-	"testudo/internal/api/dapi"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/cluster/transport/member"
 )
 

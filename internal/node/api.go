@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"testudo/internal/api/alertapi"
-	"testudo/internal/api/dapi"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/functions"
-	"testudo/internal/api/localsock"
-	"testudo/internal/api/managerapi"
-	"testudo/internal/api/survey"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/managerapi"
+	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/unixsock"
 )

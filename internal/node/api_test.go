@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/api/localsock"
+	"testudo/internal/api/call/localsock"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 )

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"testudo/internal/api/audit"
-	"testudo/internal/api/httpapi"
+	"testudo/internal/api/access/audit"
+	"testudo/internal/api/web/httpapi"
 	"testudo/internal/installation/config"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"testudo/internal/api/managerapi"
+	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/release"

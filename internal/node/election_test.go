@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/api/alertapi"
+	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 )

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/api/managerapi"
+	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"

@@ -1,9 +1,9 @@
 package node
 
 import (
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/executor"
-	"testudo/internal/api/moduleapi"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/functions/executor"
+	"testudo/internal/api/functions/moduleapi"
 )
 
 // executor returns the pool of external processes that run the API functions that this

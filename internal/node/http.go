@@ -7,9 +7,9 @@ import (
 	"log/slog"
 	"path/filepath"
 
-	"testudo/internal/api/audit"
-	"testudo/internal/api/httpapi"
-	"testudo/internal/api/operation"
+	"testudo/internal/api/access/audit"
+	"testudo/internal/api/web/httpapi"
+	"testudo/internal/api/web/operation"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
 )

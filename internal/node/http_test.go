@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/api/httpapi"
+	"testudo/internal/api/web/httpapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/status"

@@ -8,9 +8,9 @@ import (
 	"net"
 	"time"
 
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/rbac"
-	"testudo/internal/api/result"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/call/result"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/haproxy"

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"os"
 
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/managerapi"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"

@@ -1,8 +1,8 @@
 package node
 
 import (
-	"testudo/internal/api/audit"
-	"testudo/internal/api/dapi"
+	"testudo/internal/api/access/audit"
+	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/page"
 	"testudo/internal/platform/buildinfo"
 )

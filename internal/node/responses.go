@@ -10,9 +10,9 @@ import (
 
 	"testudo/internal/agents/groups"
 	"testudo/internal/analysis/response"
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/rbac"
-	"testudo/internal/api/result"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/call/result"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/status"
 )

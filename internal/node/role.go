@@ -7,9 +7,9 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/registrar"
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/localsock"
-	"testudo/internal/api/survey"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/localsock"
+	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"

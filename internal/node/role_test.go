@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/rbac"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/lab/fakeagent"

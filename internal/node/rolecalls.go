@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"testudo/internal/agents/upgrade"
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/localsock"
-	"testudo/internal/api/survey"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/localsock"
+	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/fault"
 )
 

@@ -3,7 +3,7 @@ package node
 import (
 	"time"
 
-	"testudo/internal/api/dapi"
+	"testudo/internal/api/call/dapi"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/node/haproxy"

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/api/localsock"
+	"testudo/internal/api/call/localsock"
 	"testudo/internal/platform/status"
 )
 

@@ -2,8 +2,8 @@ package node
 
 import (
 	"testudo/internal/analysis/ruleset"
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/survey"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/certificate"
 )
 

@@ -3,7 +3,7 @@ package node
 import (
 	"time"
 
-	"testudo/internal/api/auth"
+	"testudo/internal/api/access/auth"
 )
 
 // addTokens builds the service that authenticates the API's callers. Every node has one:

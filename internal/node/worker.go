@@ -8,7 +8,7 @@ import (
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/agents/link/control"
-	"testudo/internal/api/dapi"
+	"testudo/internal/api/call/dapi"
 	"testudo/internal/cluster/exchange/agentgroups"
 	"testudo/internal/cluster/exchange/agentinfo"
 	"testudo/internal/cluster/exchange/integrity"

@@ -3,12 +3,12 @@ package node
 import (
 	"time"
 
-	"testudo/internal/api/alertapi"
-	"testudo/internal/api/dapi"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/functions"
-	"testudo/internal/api/localsock"
-	"testudo/internal/api/securityapi"
-	"testudo/internal/api/survey"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/securityapi"
+	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/why"

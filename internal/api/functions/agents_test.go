@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/rbac"
-	"testudo/internal/api/result"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/result"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/installation/fault"
 )

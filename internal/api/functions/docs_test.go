@@ -8,16 +8,16 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/api/agentapi"
-	"testudo/internal/api/alertapi"
-	"testudo/internal/api/auth"
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/managerapi"
-	"testudo/internal/api/mitreapi"
-	"testudo/internal/api/moduleapi"
-	"testudo/internal/api/rulesetapi"
-	"testudo/internal/api/securityapi"
-	"testudo/internal/api/survey"
+	"testudo/internal/api/access/auth"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/functions/agentapi"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/managerapi"
+	"testudo/internal/api/functions/mitreapi"
+	"testudo/internal/api/functions/moduleapi"
+	"testudo/internal/api/functions/rulesetapi"
+	"testudo/internal/api/functions/securityapi"
+	"testudo/internal/api/page/survey"
 )
 
 var update = flag.Bool("update", false, "write the table of docs/internals/functions.md")

@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/rbac"
-	"testudo/internal/api/result"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/agent"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/query"
-	"testudo/internal/api/result"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/query"
+	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/installation/fault"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/api/result"
+	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/testkit/recording"
 )

@@ -7,7 +7,7 @@ import (
 	"context"
 	"encoding/json"
 
-	"testudo/internal/api/dapi"
+	"testudo/internal/api/call/dapi"
 	"testudo/internal/cluster/exchange/nodeinfo"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/wdb"
-	"testudo/internal/api/agentapi"
-	"testudo/internal/api/dapi"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/agent"

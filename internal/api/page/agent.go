@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/api/rbac"
+	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 )

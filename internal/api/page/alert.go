@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strconv"
 
-	"testudo/internal/api/alertapi"
+	"testudo/internal/api/functions/alertapi"
 )
 
 // alertPage is the data of alert.html.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/api/alertapi"
+	"testudo/internal/api/functions/alertapi"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"testudo/internal/api/alertapi"
+	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/installation/agent"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/api/alertapi"
+	"testudo/internal/api/functions/alertapi"
 )
 
 // maxGroupsInRow bounds the groups that a row names. An agent can have 128.

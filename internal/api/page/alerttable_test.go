@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/api/alertapi"
+	"testudo/internal/api/functions/alertapi"
 )
 
 func TestRowsOfAlertsEscapeEveryText(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/api/survey"
+	"testudo/internal/api/page/survey"
 )
 
 // The size of a spark in the units of its viewBox.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/api/survey"
+	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/why"
 )
 

@@ -3,7 +3,7 @@ package page
 import (
 	"slices"
 
-	"testudo/internal/api/survey"
+	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/why"
 )
 

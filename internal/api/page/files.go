@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/api/survey"
+	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/why"
 )
 

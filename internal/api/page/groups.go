@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/api/survey"
+	"testudo/internal/api/page/survey"
 )
 
 const (

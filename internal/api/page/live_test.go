@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/api/alertapi"
+	"testudo/internal/api/functions/alertapi"
 )
 
 func TestRequestLimit(t *testing.T) {

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/api/alertapi"
-	"testudo/internal/api/audit"
-	"testudo/internal/api/auth"
-	"testudo/internal/api/survey"
+	"testudo/internal/api/access/audit"
+	"testudo/internal/api/access/auth"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/page/survey"
 	"testudo/internal/platform/logging"
 )
 

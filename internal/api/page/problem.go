@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 
-	"testudo/internal/api/audit"
+	"testudo/internal/api/access/audit"
 	"testudo/internal/installation/fault"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/api/survey"
+	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/fault"
 )
 

@@ -13,7 +13,7 @@ import (
 	"net/http"
 	"time"
 
-	"testudo/internal/api/auth"
+	"testudo/internal/api/access/auth"
 )
 
 // Names of the cookies.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/api/auth"
+	"testudo/internal/api/access/auth"
 	"testudo/internal/installation/fault"
 )
 

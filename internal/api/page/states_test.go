@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/api/survey"
+	"testudo/internal/api/page/survey"
 	"testudo/internal/cli"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/why"

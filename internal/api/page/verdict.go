@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/api/survey"
+	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/why"
 )
 

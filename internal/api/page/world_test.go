@@ -21,10 +21,10 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/api/auth"
+	"testudo/internal/api/access/auth"
+	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/page"
-	"testudo/internal/api/rbac"
-	"testudo/internal/api/survey"
+	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/fault"
 )

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/api/dapi"
-	"testudo/internal/api/localsock"
-	"testudo/internal/api/result"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/localsock"
+	"testudo/internal/api/call/result"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/stats"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/api/userdb"
+	"testudo/internal/api/access/userdb"
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/failover"

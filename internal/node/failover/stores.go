@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"testudo/internal/api/userdb"
+	"testudo/internal/api/access/userdb"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"

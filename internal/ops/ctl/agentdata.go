@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"testudo/internal/api/result"
+	"testudo/internal/api/call/result"
 )
 
 // AgentData runs an API function that lists an agent's data

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentreader"
-	"testudo/internal/api/result"
+	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
 )
 

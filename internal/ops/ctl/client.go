@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/api/localsock"
-	"testudo/internal/api/result"
+	"testudo/internal/api/call/localsock"
+	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/session"

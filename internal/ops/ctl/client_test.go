@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
 
-	"testudo/internal/api/localsock"
+	"testudo/internal/api/call/localsock"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"

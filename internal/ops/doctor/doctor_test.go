@@ -16,7 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"testudo/internal/api/localsock"
+	"testudo/internal/api/call/localsock"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/freeport"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/api/localsock"
+	"testudo/internal/api/call/localsock"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"

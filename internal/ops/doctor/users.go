@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"testudo/internal/api/password"
-	"testudo/internal/api/userdb"
+	"testudo/internal/api/access/password"
+	"testudo/internal/api/access/userdb"
 	"testudo/internal/installation/fault"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"testudo/internal/api/password"
-	"testudo/internal/api/userdb"
+	"testudo/internal/api/access/password"
+	"testudo/internal/api/access/userdb"
 	"testudo/internal/installation/home"
 )
 

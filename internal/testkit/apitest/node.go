@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/api/password"
+	"testudo/internal/api/access/password"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node"

@@ -6,9 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"testudo/internal/api/password"
-	"testudo/internal/api/rbac"
-	"testudo/internal/api/userdb"
+	"testudo/internal/api/access/password"
+	"testudo/internal/api/access/userdb"
+	"testudo/internal/api/call/rbac"
 	"testudo/internal/testkit/sqlfile"
 )
 

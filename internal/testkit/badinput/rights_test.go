@@ -13,8 +13,8 @@ import (
 
 	"zombiezen.com/go/sqlite"
 
+	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/contract"
-	"testudo/internal/api/rbac"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/apitest"

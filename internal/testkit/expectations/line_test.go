@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/contract"
-	"testudo/internal/api/rbac"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/recording"
 )

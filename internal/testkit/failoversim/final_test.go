@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/agents/enrol/keystore"
-	"testudo/internal/api/userdb"
+	"testudo/internal/api/access/userdb"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"

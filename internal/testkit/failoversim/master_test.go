@@ -12,7 +12,7 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/reconcile"
 	"testudo/internal/agents/enrol/keystore"
-	"testudo/internal/api/userdb"
+	"testudo/internal/api/access/userdb"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/cluster/exchange/integrity"

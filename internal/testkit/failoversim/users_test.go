@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"testudo/internal/api/userdb"
+	"testudo/internal/api/access/userdb"
 )
 
 // users has a key for each user's name. Its state is the hash of the user's password, or

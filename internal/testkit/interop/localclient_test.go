@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/api/localsock"
+	"testudo/internal/api/call/localsock"
 	"testudo/internal/cluster/transport/session"
 )
 

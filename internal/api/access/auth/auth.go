@@ -1,0 +1,229 @@
+// Package auth checks the passwords of API users, and issues and checks their tokens
+// (docs/tokens.md). Every node has a Service, which limits its callers and remembers
+// recent verdicts. The decisions are the master's.
+//
+// The files are:
+//   - login.go and limits.go for logins, and token.go for the check of each request;
+//   - master.go for the master's decisions, and functions.go to offer them to workers;
+//   - remote.go to ask a Testudo master, and wazuh.go to ask a 4.7.5 master;
+//   - claims.go, signature.go and keys.go for the tokens themselves.
+package auth
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"net/netip"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/api/access/audit"
+	"testudo/internal/api/access/password"
+	"testudo/internal/api/access/userdb"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/admit"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+// Errors for a caller who isn't authenticated. Every other error of a Service is a
+// *fault.Error.
+var (
+	ErrCredentials = errors.New("invalid credentials")
+	ErrToken       = errors.New("invalid token")
+)
+
+// Identity is an authenticated caller. The zero value has no permissions.
+type Identity struct {
+	User        string
+	Address     netip.Addr
+	RunAs       bool   // the token comes from a run_as login
+	ContextHash string // digest of the authorization context of a run_as login
+	Roles       []int  // shared between callers: read only
+	Permissions rbac.Permissions
+	Expires     time.Time // by this node's clock
+	Stale       bool      // from LastKnown: the master hasn't confirmed it
+
+	// Receipt is a secret from CheckPassword that proves the login to NewToken and Renew.
+	// It is empty in an identity from a token.
+	Receipt string
+}
+
+// Config holds the settings and dependencies of a Service.
+type Config struct {
+	Home confine.Dir
+
+	Users  *userdb.Store    // on the master; nil on a worker; see also Service.SetUsers
+	Hasher *password.Hasher // on the master
+	Calls  dapi.Caller      // on a worker: reaches the master
+
+	MaxAttempts int           // access.max_login_attempts of api.yaml
+	BlockTime   time.Duration // access.block_time of api.yaml; 0 turns the login limits off
+
+	Audit   *audit.Log       // optional
+	Log     *slog.Logger     // optional
+	Metrics *status.Registry // optional
+	Board   *status.Board    // optional
+}
+
+// authority decides about passwords and tokens: the master itself, or a way to ask it.
+type authority interface {
+	// checkPassword returns a receipt for newToken, or ErrCredentials.
+	checkPassword(ctx context.Context, user, password string) (receipt string, err error)
+	// newToken returns a new token. If the password has changed since the receipt, it
+	// returns ErrCredentials or a revoked token.
+	newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error)
+	// checkToken returns what a token proves, or ErrToken.
+	checkToken(ctx context.Context, token string, client netip.Addr) (verdict, error)
+}
+
+// role is the part of a Service that SetUsers replaces.
+type role struct {
+	master  *master // nil on a worker
+	changes uint64  // sum of the versions that the users of earlier roles have reached
+}
+
+// version returns a number that grows with each change of this node's users.
+func (r *role) version() uint64 {
+	if r.master == nil {
+		return r.changes
+	}
+	return r.changes + r.master.users.Version()
+}
+
+// Service authenticates the callers of one node's API. It is safe for concurrent use.
+type Service struct {
+	cfg    Config
+	keys   *keyFiles
+	role   atomic.Pointer[role]
+	remote atomic.Pointer[authority] // nil unless this node has a session with a master
+
+	limits    *loginLimits
+	logins    *gate
+	strangers *gate // for tokens that this node has no verdict on
+	verdicts  *verdicts
+}
+
+// New returns the Service of a node. It must be one of the node's member.Exchanges, and
+// its Functions must be in the node's table.
+func New(cfg Config) *Service {
+	cfg.Log = logging.Limited(cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)))
+	s := &Service{
+		cfg: cfg, keys: &keyFiles{home: cfg.Home, log: cfg.Log, board: cfg.Board},
+		limits: newLoginLimits(cfg.MaxAttempts, cfg.BlockTime), logins: newGate(), strangers: newGate(),
+		verdicts: newVerdicts(),
+	}
+	s.role.Store(&role{})
+	s.SetUsers(cfg.Users, cfg.Hasher)
+	return s
+}
+
+// SetUsers makes the Service a master's, which decides with the given users, or a worker's
+// if users is nil. Call it before the new role has sessions, and not concurrently with
+// itself. Every token is checked again; the counts of failed logins stay.
+func (s *Service) SetUsers(users *userdb.Store, hasher *password.Hasher) {
+	next := &role{changes: s.role.Load().version()}
+	if users != nil {
+		next.master = newMaster(users, hasher, s.keys, s.cfg.Log)
+	}
+	s.role.Store(next)
+	s.verdicts.expire()
+	s.cfg.Board.Clear(keyCondition) // the new role may not need the key, or has another one
+}
+
+// master returns nil on a worker.
+func (s *Service) master() *master { return s.role.Load().master }
+
+// Offer implements member.Exchange. A master announces that it checks tokens itself. A
+// worker finds out which kind of master it has, for as long as the session lasts.
+func (s *Service) Offer(peer *session.Session, mux *session.Mux) func(context.Context) {
+	if s.master() != nil {
+		mux.Offer(session.FeatureTokens)
+		return nil
+	}
+	return func(ctx context.Context) {
+		var a authority = testudoMaster{s.cfg.Calls}
+		if !peer.PeerHas(session.FeatureTokens) {
+			a = wazuhMaster{s.cfg.Calls, s.keys}
+		}
+		s.remote.Store(&a)
+		s.verdicts.expire() // this may be another master
+		<-ctx.Done()
+		s.remote.CompareAndSwap(&a, nil)
+	}
+}
+
+// currentAuthority fails with error 3023 on a worker without a master.
+func (s *Service) currentAuthority() (authority, error) {
+	if m := s.master(); m != nil {
+		return m, nil
+	}
+	if a := s.remote.Load(); a != nil {
+		return *a, nil
+	}
+	return nil, fault.New(fault.NotConnected, nil)
+}
+
+// answerTime bounds each wait for the authority.
+const answerTime = 10 * time.Second
+
+func withAnswerTime(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, answerTime, fault.New(fault.APITimeout, nil))
+}
+
+// publicError converts err into one of the errors that a Service returns.
+func publicError(err error) error {
+	var f *fault.Error
+	switch {
+	case err == nil, errors.Is(err, ErrCredentials), errors.Is(err, ErrToken):
+		return err
+	case errors.As(err, &f):
+		return f
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
+		return fault.Wrap(fault.APITimeout, nil, err)
+	}
+	return fault.Wrap(fault.Unspecified, nil, err)
+}
+
+// Limits of a gate.
+const (
+	gateSlots   = 6
+	gateWaiting = 4096
+)
+
+// gate lets a few callers at once through to the authority, and takes turns between their
+// addresses. One address gets at most half of the slots. The second half of the queue is
+// reserved for addresses with few callers, so that a few addresses can't fill it.
+type gate struct {
+	open  admit.Quota[netip.Addr]
+	slots *admit.Slots[netip.Addr]
+}
+
+func newGate() *gate {
+	return &gate{slots: admit.NewSlots[netip.Addr](admit.SlotsConfig{Total: gateSlots, PerClient: gateSlots / 2})}
+}
+
+// enter waits for the client's turn. It fails with error 3090 or the context's cause.
+func (g *gate) enter(ctx context.Context, client netip.Addr) (leave func(), err error) {
+	uncount, err := g.open.Take(client, 0, func(own, total admit.Usage) error {
+		if total.Requests >= gateWaiting || total.Requests >= gateWaiting/2 && own.Requests >= gateSlots {
+			return fault.New(fault.Busy, "too many callers are waiting to be authenticated")
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	release, err := g.slots.Acquire(ctx, client, "")
+	if err != nil {
+		uncount()
+		return nil, err
+	}
+	return func() { release(); uncount() }, nil
+}

@@ -1,0 +1,201 @@
+package auth
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/lifecycle"
+)
+
+// Modules of the functions. Only Testudo nodes know moduleOwn.
+const (
+	moduleOwn            = "testudo.auth"
+	moduleAuthentication = "api.authentication"
+	modulePreprocessor   = "wazuh.rbac.preprocessor"
+	moduleSecurity       = "wazuh.security"
+	moduleCore           = "wazuh.core.security"
+)
+
+const actionRevoke = "security:revoke"
+
+// Functions returns the functions that revoke tokens, and those with which workers
+// authenticate their callers (docs/internals/token-functions.md).
+func (s *Service) Functions() []dapi.Function {
+	revoke := dapi.Function{Module: moduleCore, Name: "revoke_tokens", Type: dapi.DistributedMaster}
+	revokeIfPermitted := dapi.Function{
+		Module: moduleSecurity, Name: "wrapper_revoke_tokens", Type: dapi.DistributedMaster,
+		Needs: []dapi.Permission{{Action: actionRevoke, Resource: "*:*"}},
+	}
+	return []dapi.Function{
+		dapi.Typed(revoke, s.revokeAll),
+		dapi.Typed(revokeIfPermitted, s.revokeAllIfPermitted),
+		onMaster(s, moduleSecurity, "revoke_current_user_tokens", (*master).serveLogOut),
+
+		onMaster(s, moduleOwn, "check_password", (*master).servePassword),
+		onMaster(s, moduleOwn, "new_token", (*master).serveNewToken),
+		onMaster(s, moduleOwn, "check_token", (*master).serveToken),
+
+		onMaster(s, moduleAuthentication, "check_user_master", (*master).serveUser),
+		onMaster(s, moduleAuthentication, "check_token", (*master).serveClaims),
+		onMaster(s, moduleAuthentication, "get_security_conf", (*master).serveSettings),
+		onMaster(s, modulePreprocessor, "get_permissions", (*master).serveRoles),
+	}
+}
+
+// onMaster returns a function whose answer is a plain object. It fails on a worker.
+func onMaster[Args, Answer any](s *Service, module, name string, serve func(*master, context.Context, *dapi.Call, Args) (Answer, error)) dapi.Function {
+	f := dapi.Function{Module: module, Name: name, Type: dapi.LocalMaster}
+	return dapi.Typed(f, func(ctx context.Context, c *dapi.Call, args Args) (result.Result, error) {
+		m := s.master()
+		if m == nil {
+			return nil, fault.New(fault.Unspecified, "only the master has the API's users")
+		}
+		answer, err := serve(m, ctx, c, args)
+		if err != nil {
+			return nil, err
+		}
+		return result.NewPlain(answer)
+	})
+}
+
+type message struct {
+	Message string `json:"message"`
+}
+
+func (s *Service) revokeAll(ctx context.Context, _ *dapi.Call, _ noArgs) (result.Result, error) {
+	if err := s.endAllTokens(ctx); err != nil {
+		return nil, err
+	}
+	return result.NewPlain(map[string]string{"result": "True"})
+}
+
+func (s *Service) revokeAllIfPermitted(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
+	if !c.Permissions.Allows(actionRevoke, "*:*:*") {
+		if c.Broadcasting {
+			return &result.Affected{NoneMsg: "Permission denied in all manager nodes: Resource type: *:*"}, nil
+		}
+		return nil, rbac.Denied("*:*")
+	}
+	if err := s.endAllTokens(ctx); err != nil {
+		return nil, err
+	}
+	return result.NewPlain(message{"Tokens were successfully revoked"})
+}
+
+// endAllTokens replaces this node's key. The master also records a revocation for every
+// user.
+func (s *Service) endAllTokens(ctx context.Context) error {
+	defer s.verdicts.forgotten.Add(1)
+	m := s.master()
+	if m == nil {
+		return s.keys.replace()
+	}
+	if err := m.logOutAll(ctx); err != nil {
+		return err
+	}
+	if err := s.keys.replace(); err != nil {
+		return err
+	}
+	return m.users.Sync(ctx)
+}
+
+func (m *master) serveLogOut(ctx context.Context, c *dapi.Call, _ noArgs) (message, error) {
+	return message{"User " + c.User + " was successfully logged out"}, m.logOut(ctx, c.User)
+}
+
+// ignore returns nil if err is the refusal, which an answer expresses by itself.
+func ignore(refusal, err error) error {
+	if errors.Is(err, refusal) {
+		return nil
+	}
+	return err
+}
+
+func (m *master) servePassword(ctx context.Context, _ *dapi.Call, args passwordArgs) (passwordAnswer, error) {
+	receipt, err := m.checkPassword(ctx, args.User, args.Password)
+	if err != nil {
+		return passwordAnswer{}, ignore(ErrCredentials, err)
+	}
+	return passwordAnswer{receipt}, nil
+}
+
+func (m *master) serveNewToken(ctx context.Context, _ *dapi.Call, args newTokenArgs) (newTokenAnswer, error) {
+	token, err := m.newToken(ctx, args.User, args.Receipt, args.Context)
+	return newTokenAnswer{token}, ignore(ErrCredentials, err)
+}
+
+func (m *master) serveToken(ctx context.Context, _ *dapi.Call, args tokenArgs) (tokenAnswer, error) {
+	v, err := m.checkToken(ctx, args.Token, args.Client)
+	if err != nil {
+		return tokenAnswer{}, ignore(ErrToken, err)
+	}
+	return tokenAnswer{&v}, nil
+}
+
+// serveUser checks a password for a 4.7.5 worker. That worker's tokens count in whole
+// seconds, so one from the second of a revocation would be dead from the start. The
+// answer therefore waits for the next second, and checks the password again.
+func (m *master) serveUser(ctx context.Context, _ *dapi.Call, args passwordArgs) (userAnswer, error) {
+	_, err := m.checkPassword(ctx, args.User, args.Password)
+	if err == nil && m.waitOutRevocation(ctx, args.User) {
+		_, err = m.checkPassword(ctx, args.User, args.Password)
+	}
+	return userAnswer{err == nil}, ignore(ErrCredentials, err)
+}
+
+// waitOutRevocation waits for the next second if tokens of the user were revoked in this
+// one, and reports whether it did.
+func (m *master) waitOutRevocation(ctx context.Context, name string) bool {
+	db, err := m.users.Read(ctx)
+	if err != nil || db.User(name) == nil {
+		return false
+	}
+	second := time.Now().Unix()
+	if db.RevokedUntil(db.User(name), nil, true).Unix() != second {
+		return false
+	}
+	lifecycle.Sleep(ctx, time.Until(time.Unix(second+1, 0)))
+	return true
+}
+
+func (m *master) serveRoles(ctx context.Context, _ *dapi.Call, args rolesArgs) (rolesAnswer, error) {
+	db, err := m.users.Read(ctx)
+	if err != nil {
+		return rolesAnswer{}, err
+	}
+	u := db.User(args.User)
+	if u == nil {
+		return rolesAnswer{}, errNoUser()
+	}
+	roles, err := rolesFor(db, u, args.Context)
+	return rolesAnswer{roles}, err
+}
+
+func (m *master) serveSettings(ctx context.Context, _ *dapi.Call, _ noArgs) (settings, error) {
+	db, err := m.users.Read(ctx)
+	if err != nil {
+		return settings{}, err
+	}
+	return settingsOf(db), nil
+}
+
+// serveClaims checks the claims of a token whose signature a 4.7.5 worker has verified.
+func (m *master) serveClaims(ctx context.Context, _ *dapi.Call, args claimsArgs) (claimsAnswer, error) {
+	db, err := m.users.Read(ctx)
+	if err != nil || isRevoked(db, claims{User: args.User, Roles: args.Roles, NotBefore: args.NotBefore, RunAs: args.RunAs}) {
+		return claimsAnswer{}, err
+	}
+	permissions, err := m.permissionsOf(db, args.Roles)
+	if err != nil {
+		return claimsAnswer{}, err
+	}
+	policies, err := result.SplitObject(permissions)
+	policies = slices.DeleteFunc(policies, func(m result.Member) bool { return m.Name == "rbac_mode" })
+	return claimsAnswer{Valid: true, Policies: append(result.Object{}, policies...)}, err
+}

@@ -1,0 +1,147 @@
+package auth
+
+import (
+	"bytes"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path"
+	"sync"
+
+	"testudo/internal/api/access/userdb"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/home"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+// The key files, relative to the node's home directory.
+const (
+	privateKeyFile = userdb.PrivateKeyFile
+	publicKeyFile  = userdb.PublicKeyFile
+)
+
+// keyCondition is raised while the key files are unusable.
+const keyCondition = "api-key-unusable"
+
+// keyFiles holds a node's signing key. The private key's file is the truth: Wazuh's own
+// API may replace it at any time, and the public key's file is written only for that API.
+type keyFiles struct {
+	home    confine.Dir
+	log     *slog.Logger
+	board   *status.Board
+	failing logging.Recurring
+
+	mu   sync.Mutex
+	text []byte // content of the private key's file
+	key  *signingKey
+}
+
+// current returns the key, and creates one if there is none. It fails with error 6003.
+func (k *keyFiles) current() (*signingKey, error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	text, err := k.home.ReadFile(privateKeyFile)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		err = k.create()
+	case err == nil && (k.key == nil || !bytes.Equal(text, k.text)):
+		err = k.load(text)
+	}
+	return k.key, k.report(err)
+}
+
+// replace invalidates all tokens that this node has signed, durably.
+func (k *keyFiles) replace() error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if _, err := k.home.Lstat(privateKeyFile); errors.Is(err, fs.ErrNotExist) {
+		return nil // the next use creates a key
+	}
+	return k.report(k.create())
+}
+
+func (k *keyFiles) create() error {
+	private, err := ecdsa.GenerateKey(elliptic.P521(), rand.Reader)
+	if err != nil {
+		return err
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(private)
+	if err != nil {
+		return err
+	}
+	text := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
+	if err := k.home.MkdirAll(path.Dir(privateKeyFile), 0o750); err != nil {
+		return err
+	}
+	if err := k.write(privateKeyFile, text); err != nil {
+		return err
+	}
+	return k.load(text)
+}
+
+// load makes text the current key. It also repairs the public key's file, which a crash
+// may have left behind the private one.
+func (k *keyFiles) load(text []byte) error {
+	private, err := parsePrivateKey(text)
+	if err != nil {
+		return fmt.Errorf("%s: %w", privateKeyFile, err)
+	}
+	der, err := x509.MarshalPKIXPublicKey(&private.PublicKey)
+	if err != nil {
+		return err
+	}
+	public := pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der})
+	if old, err := k.home.ReadFile(publicKeyFile); err != nil || !bytes.Equal(old, public) {
+		if err := k.write(publicKeyFile, public); err != nil {
+			return err
+		}
+	}
+	if k.key == nil || !k.key.private.Equal(private) {
+		k.key = newSigningKey(private, k.key)
+	}
+	k.text = text
+	return nil
+}
+
+func parsePrivateKey(text []byte) (*ecdsa.PrivateKey, error) {
+	if block, _ := pem.Decode(text); block != nil {
+		key, _ := x509.ParsePKCS8PrivateKey(block.Bytes) // nil on error
+		if private, ok := key.(*ecdsa.PrivateKey); ok && private.Curve == elliptic.P521() {
+			return private, nil
+		}
+	}
+	return nil, errors.New("not a P-521 key in PKCS #8 form")
+}
+
+func (k *keyFiles) write(name string, text []byte) error {
+	o := atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
+	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
+		o.UID, o.GID = uid, gid
+	}
+	return atomicfile.Write(k.home, name, text, o)
+}
+
+// report tells the operator about a failure or its end, and returns the error for the
+// caller.
+func (k *keyFiles) report(err error) error {
+	if err == nil {
+		k.failing.Recovered(k.log, "The key for API tokens is usable again.")
+		k.board.Clear(keyCondition)
+		return nil
+	}
+	const remedy = "Let the node read and write api/configuration/security, or delete " + privateKeyFile + " to get a new key."
+	detail := "Can't use the key for API tokens, so nobody can log in: " + err.Error() + "."
+	k.failing.Fail(k.log, slog.LevelError, detail+" "+remedy)
+	k.board.Raise(keyCondition, status.Warning, detail, remedy)
+	return fault.Wrap(fault.TokenKey, nil, err)
+}

@@ -1,0 +1,164 @@
+package auth
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/netip"
+	"time"
+
+	"testudo/internal/api/access/audit"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/logging"
+)
+
+// maxCredentialBytes is more than the name or the password of any user has.
+const maxCredentialBytes = 1024
+
+// CheckPassword returns an identity without permissions, for NewToken, if the password is
+// the user's, and otherwise ErrCredentials. It fails with error 6000 if the address or the
+// user is blocked. It counts failures, and audits the attempt.
+func (s *Service) CheckPassword(ctx context.Context, user, password string, from netip.Addr) (Identity, error) {
+	receipt, err := s.checkWithinLimits(ctx, user, password, clientOf(from))
+	s.recordLogin(user, from, publicError(err))
+	if err != nil {
+		return Identity{}, publicError(err)
+	}
+	return Identity{User: user, Address: from, Receipt: receipt}, nil
+}
+
+// checkWithinLimits asks the authority about a password if the limits allow it, and
+// counts the outcome.
+func (s *Service) checkWithinLimits(ctx context.Context, user, password string, client netip.Addr) (string, error) {
+	ctx, cancel := withAnswerTime(ctx)
+	defer cancel()
+	leave, err := s.logins.enter(ctx, client)
+	if err != nil {
+		return "", err
+	}
+	defer leave()
+	who := login{digestOf(user), client}
+	try, err := s.limits.begin(ctx, who)
+	if err != nil {
+		return "", err
+	}
+
+	// A repeated right password is answered sooner than a wrong one. So a guess must
+	// count even if its sender hangs up, or if the master can't finish it in time.
+	receipt, err := s.askAboutPassword(context.WithoutCancel(ctx), user, password)
+	failed := errors.Is(err, ErrCredentials) || fault.Has(err, fault.APITimeout)
+	addressBlocked, userBlocked := s.limits.finish(try, failed)
+	if addressBlocked {
+		s.cfg.Log.Warn("IP blocked due to exceeded number of logins attempts: " + client.String())
+	}
+	if userBlocked {
+		s.cfg.Log.Warn("Too many failed logins for one API user; it can log in only from addresses that it has used before, until access.block_time has passed.",
+			"user", logging.Cut(user))
+	}
+	if err == nil {
+		s.limits.trust(who)
+	}
+	return receipt, err
+}
+
+func (s *Service) askAboutPassword(ctx context.Context, user, password string) (string, error) {
+	if len(user) > maxCredentialBytes || len(password) > maxCredentialBytes {
+		user, password = "", "" // no user has this name; the refusal must cost a hash (see maxCounters)
+	}
+	a, err := s.currentAuthority()
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := withAnswerTime(ctx)
+	defer cancel()
+	return a.checkPassword(ctx, user, password)
+}
+
+// recordLogin counts an attempt, and audits it if it was decided.
+func (s *Service) recordLogin(user string, from netip.Addr, err error) {
+	s.cfg.Metrics.Inc(loginsTotal, resultOf(err))
+	entry := audit.Entry{User: user, Address: from, Action: "login"}
+	switch {
+	case err == nil:
+		entry.Status = http.StatusOK
+	case errors.Is(err, ErrCredentials):
+		entry.Status = http.StatusUnauthorized
+	case fault.Has(err, fault.LoginsBlocked):
+		entry.Status, entry.Code = http.StatusForbidden, int(fault.LoginsBlocked)
+	default:
+		return
+	}
+	s.cfg.Audit.Record(entry)
+}
+
+// NewToken returns a token for an identity from CheckPassword. authContext is the JSON
+// object of a run_as login, or nil. It fails with error 6004 if the user may not log in
+// with that context. It fails with ErrCredentials if the user is gone or has a new
+// password, or if the identity isn't from CheckPassword.
+func (s *Service) NewToken(ctx context.Context, who Identity, authContext json.RawMessage) (string, error) {
+	if who.Receipt == "" {
+		return "", ErrCredentials
+	}
+	if err := checkContext(authContext); err != nil {
+		return "", err
+	}
+	return s.askForToken(ctx, who, authContext)
+}
+
+func (s *Service) askForToken(ctx context.Context, who Identity, authContext json.RawMessage) (string, error) {
+	a, err := s.currentAuthority()
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := withAnswerTime(ctx)
+	defer cancel()
+	token, err := a.newToken(ctx, who.User, who.Receipt, authContext)
+	return token, publicError(err)
+}
+
+// Renew returns a new token for the user of a good one, or ErrToken. It needs the receipt
+// of the user's login, so that a stolen token can't outlive its expiry. A 4.7.5 master
+// can't check receipts. A token from a run_as login can't be renewed.
+func (s *Service) Renew(ctx context.Context, token, receipt string, from netip.Addr) (string, error) {
+	who, err := s.CheckToken(ctx, token, from)
+	if err != nil {
+		return "", err
+	} else if who.RunAs {
+		return "", ErrToken
+	}
+	a, _ := s.currentAuthority() // askForToken reports a missing master
+	if _, isWazuh := a.(wazuhMaster); !isWazuh {
+		who.Receipt = receipt
+	}
+	renewed, err := s.askForToken(ctx, who, nil)
+	if errors.Is(err, ErrCredentials) {
+		return "", ErrToken
+	} else if err != nil {
+		return "", err
+	}
+	// A revocation between the first verdict and the signing wouldn't end the new token, so
+	// check the old token again.
+	if _, _, err := s.askAboutToken(ctx, token, time.Now(), clientOf(from)); err != nil {
+		return "", publicError(err)
+	}
+	return renewed, nil
+}
+
+// checkContext returns an error unless an authorization context is nil, or a JSON object
+// that is safe to send to any node.
+func checkContext(authContext json.RawMessage) error {
+	if authContext == nil {
+		return nil
+	}
+	_, err := rbac.ParseContext(authContext)
+	if err == nil && result.HasTypeMarker(authContext) {
+		return fault.New(fault.BodyNotJSON, "a field has a name that the cluster protocol reserves")
+	}
+	return err
+}
+
+// Blocked reports whether an address has used up its login attempts.
+func (s *Service) Blocked(from netip.Addr) bool { return s.limits.isBlocked(clientOf(from)) }

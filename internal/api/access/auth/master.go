@@ -1,0 +1,295 @@
+package auth
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/api/access/password"
+	"testudo/internal/api/access/userdb"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/logging"
+)
+
+// A right password is remembered for a short time, because scripts and dashboards log in
+// again and again, and its hash is slow on purpose.
+const (
+	rememberTime  = time.Minute
+	maxRemembered = 1 << 12
+)
+
+// master is the authority on the master node.
+type master struct {
+	users   *userdb.Store
+	hasher  *password.Hasher
+	keys    *keyFiles
+	log     *slog.Logger
+	badHash logging.Recurring
+	secret  []byte // key of the digests in remembered; exists only in memory
+	started uint64 // added to the database's version, which restarts from 0 with the node
+
+	mu          sync.Mutex
+	remembered  table[digest, time.Time]       // until when a password counts as checked
+	permissions table[digest, json.RawMessage] // by version of the database and roles
+}
+
+func newMaster(users *userdb.Store, hasher *password.Hasher, keys *keyFiles, log *slog.Logger) *master {
+	return &master{
+		users: users, hasher: hasher, keys: keys, log: log,
+		secret: []byte(rand.Text()), started: uint64(time.Now().UnixNano()),
+		remembered: newTable[digest, time.Time](maxRemembered), permissions: newTable[digest, json.RawMessage](maxPermissions),
+	}
+}
+
+// checkPassword returns a digest of the user's password hash as the receipt.
+func (m *master) checkPassword(ctx context.Context, name, given string) (string, error) {
+	db, err := m.users.Read(ctx)
+	if err != nil {
+		return "", err
+	}
+	u := db.User(name)
+	if u != nil && m.remembers(u.Hash, given) {
+		return receiptOf(u.Hash), nil
+	}
+	hash := m.decoy(db, name)
+	if u != nil {
+		hash = u.Hash
+	}
+	if err := m.verify(ctx, hash, given); err != nil {
+		return "", err
+	} else if u == nil {
+		return "", ErrCredentials
+	}
+	if m.hasher.Outdated(hash) {
+		if hash, err = m.upgrade(ctx, u, given); err != nil {
+			return "", err
+		}
+	}
+	m.remember(hash, given)
+	return receiptOf(hash), nil
+}
+
+func receiptOf(hash string) string {
+	d := digestOf(hash)
+	return hex.EncodeToString(d[:])
+}
+
+// decoy returns the hash to verify if there is no user of that name: that of a real user,
+// always the same one. The refusal then takes as long as for a wrong password, whichever
+// kinds of hashes the database holds.
+func (m *master) decoy(db *userdb.Snapshot, name string) string {
+	ids := db.IDs(userdb.Users)
+	if len(ids) == 0 {
+		return ""
+	}
+	d := m.keyedDigest("", name)
+	return db.Users[ids[binary.BigEndian.Uint64(d[:])%uint64(len(ids))]].Hash
+}
+
+// verify returns ErrCredentials unless the password matches the hash.
+func (m *master) verify(ctx context.Context, hash, given string) error {
+	ok, err := m.hasher.Verify(ctx, hash, given)
+	switch {
+	case ok:
+		return nil
+	case errors.Is(err, password.ErrBusy): // must count as a failed login, which fault.Busy doesn't
+		return fault.Wrap(fault.APITimeout, err.Error(), err)
+	case errors.Is(err, password.ErrFormat):
+		m.badHash.Fail(m.log, slog.LevelError, "A password hash in "+userdb.File+" is unusable, so its user can't log in; set a new password.")
+	case err != nil:
+		return err
+	}
+	return ErrCredentials
+}
+
+// upgrade replaces the outdated hash of a verified password, and returns the hash that the
+// user has afterwards. If it can't, the login goes on and a later one tries again.
+func (m *master) upgrade(ctx context.Context, u *userdb.User, given string) (string, error) {
+	var db *userdb.Snapshot
+	hash, err := m.hasher.Hash(ctx, given)
+	if err == nil {
+		db, _ = m.users.Update(ctx, func(tx *userdb.Tx) error { return tx.UpgradeHash(u.ID, u.Hash, hash) }) // the store logs its failures
+	}
+	if db == nil {
+		return u.Hash, nil
+	}
+	switch current := db.User(u.Name); {
+	case current == nil:
+		return "", ErrCredentials
+	case current.Hash != hash: // another login was faster, or the password has changed
+		return current.Hash, m.verify(ctx, current.Hash, given)
+	}
+	return hash, nil
+}
+
+func (m *master) keyedDigest(hash, text string) digest {
+	mac := hmac.New(sha256.New, m.secret)
+	mac.Write(fmt.Appendf(nil, "%d:%s%s", len(hash), hash, text))
+	return digest(mac.Sum(nil))
+}
+
+func (m *master) remembers(hash, given string) bool {
+	d := m.keyedDigest(hash, given)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	until, _ := m.remembered.get(d)
+	return time.Now().Before(until)
+}
+
+func (m *master) remember(hash, given string) {
+	d := m.keyedDigest(hash, given)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.remembered.put(d, time.Now().Add(rememberTime))
+}
+
+func (m *master) newToken(ctx context.Context, name, receipt string, authContext json.RawMessage) (string, error) {
+	db, err := m.users.Read(ctx)
+	if err != nil {
+		return "", err
+	}
+	u := db.User(name)
+	if u == nil || receipt != receiptOf(u.Hash) {
+		return "", ErrCredentials
+	}
+	roles, err := rolesFor(db, u, authContext)
+	if err != nil {
+		return "", err
+	}
+	c := newClaims(name, roles, authContext, settingsOf(db), time.Now().Unix())
+	c.LastRevocation = new(max(db.RevokedUntil(u, roles, c.RunAs).UnixMicro(), 0))
+	key, err := m.keys.current()
+	if err != nil {
+		return "", err
+	}
+	if err := m.users.Sync(ctx); err != nil { // the key may be new, and the next master needs it
+		return "", err
+	}
+	return key.sign(c)
+}
+
+// rolesFor returns the roles that a login gets. It fails with error 6004 if the user may
+// not use the authorization context.
+func rolesFor(db *userdb.Snapshot, u *userdb.User, authContext json.RawMessage) ([]int, error) {
+	if authContext == nil {
+		return db.RolesFor(u, nil), nil
+	}
+	parsed, err := rbac.ParseContext(authContext)
+	if err != nil {
+		return nil, err
+	}
+	if !parsed.Empty() && !u.RunAs {
+		return nil, fault.New(fault.NoRunAs, nil)
+	}
+	return db.RolesFor(u, parsed), nil
+}
+
+func settingsOf(db *userdb.Snapshot) settings {
+	return settings{Lifetime: int64(db.Settings.TokenSeconds), Mode: db.Settings.Mode}
+}
+
+func (m *master) checkToken(ctx context.Context, token string, client netip.Addr) (verdict, error) {
+	key, err := m.keys.current()
+	if err != nil {
+		return verdict{}, err
+	}
+	c, err := key.verify(token, client)
+	if err != nil {
+		return verdict{}, err
+	}
+	db, err := m.users.Read(ctx)
+	if err != nil {
+		return verdict{}, err
+	}
+	// An earlier master's clock may have been ahead. Only a token with LastRevocation can be
+	// revoked regardless of clocks.
+	var clockLead int64
+	if m.users.IsReplicated() && c.LastRevocation != nil {
+		clockLead = int64(db.Settings.TokenSeconds)
+	}
+	if !c.isCurrent(settingsOf(db), clockLead) || isRevoked(db, c) {
+		return verdict{}, ErrToken
+	}
+	permissions, err := m.permissionsOf(db, c.Roles)
+	if err != nil {
+		return verdict{}, err
+	}
+	v := newVerdict(c, permissions)
+	v.Revision = m.started + db.Version
+	return v, nil
+}
+
+// isRevoked reports whether the database has ended a token with the given claims.
+func isRevoked(db *userdb.Snapshot, c claims) bool {
+	u := db.User(c.User)
+	switch {
+	case u == nil, c.isEndedBy(db.RevokedUntil(u, c.Roles, c.RunAs)):
+		return true
+	case !u.RunAs && !slices.Equal(slices.Sorted(slices.Values(u.Roles)), slices.Sorted(slices.Values(c.Roles))):
+		return true
+	}
+	// A token from before its user belongs to a namesake, perhaps in a database that has
+	// been replaced. A time in the future means only that the clock was set back.
+	created := u.Created()
+	return c.NotBefore < created.Unix() && !created.After(time.Now())
+}
+
+// permissionsOf returns the merged policies of the roles, with the mode.
+func (m *master) permissionsOf(db *userdb.Snapshot, roles []int) (json.RawMessage, error) {
+	id := digestOf(fmt.Sprint(db.Version, roles))
+	m.mu.Lock()
+	text, ok := m.permissions.get(id)
+	m.mu.Unlock()
+	if ok {
+		return text, nil
+	}
+	p, err := db.Permissions(roles)
+	if err != nil {
+		return nil, err
+	}
+	text = p.JSON()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.permissions.put(id, text)
+	return text, nil
+}
+
+// logOut ends all tokens of a user.
+func (m *master) logOut(ctx context.Context, name string) error {
+	_, err := m.users.Update(ctx, func(tx *userdb.Tx) error {
+		u := tx.Before.User(name)
+		if u == nil {
+			return errNoUser()
+		}
+		return tx.RevokeUser(u.ID)
+	})
+	return err
+}
+
+// logOutAll ends the tokens of all users. Unlike a new key, this also reaches the tokens of
+// a 4.7.5 worker that is disconnected at the moment.
+func (m *master) logOutAll(ctx context.Context) error {
+	_, err := m.users.Update(ctx, func(tx *userdb.Tx) error {
+		for id := range tx.Before.Users {
+			if err := tx.RevokeUser(id); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return err
+}
+
+func errNoUser() error { return fault.New(fault.Unspecified, "the user doesn't exist") }

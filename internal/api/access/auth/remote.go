@@ -1,0 +1,93 @@
+package auth
+
+import (
+	"context"
+	"encoding/json"
+	"net/netip"
+
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/home"
+)
+
+// Arguments and answers of the functions that a Testudo master has for its workers
+// (docs/internals/token-functions.md).
+type (
+	passwordArgs struct {
+		User     string `json:"user" required:"true"`
+		Password string `json:"password" required:"true"`
+	}
+	passwordAnswer struct {
+		Receipt string `json:"receipt,omitempty"` // empty for wrong credentials
+	}
+	newTokenArgs struct {
+		User    string          `json:"user" required:"true"`
+		Receipt string          `json:"receipt,omitempty"`
+		Context json.RawMessage `json:"auth_context,omitempty"`
+	}
+	newTokenAnswer struct {
+		Token string `json:"token,omitempty"` // empty if the user is gone or has a new password
+	}
+	tokenArgs struct {
+		Token  string     `json:"token" required:"true"`
+		Client netip.Addr `json:"client"`
+	}
+	tokenAnswer struct {
+		Verdict *verdict `json:"verdict,omitempty"` // nil for a bad token
+	}
+)
+
+// testudoMaster is the authority of a worker whose master is a Testudo node.
+type testudoMaster struct{ calls dapi.Caller }
+
+func (m testudoMaster) checkPassword(ctx context.Context, user, password string) (string, error) {
+	a, err := call[passwordAnswer](ctx, m.calls, moduleOwn, "check_password", passwordArgs{user, password})
+	if err == nil && a.Receipt == "" {
+		err = ErrCredentials
+	}
+	return a.Receipt, err
+}
+
+func (m testudoMaster) newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error) {
+	a, err := call[newTokenAnswer](ctx, m.calls, moduleOwn, "new_token", newTokenArgs{user, receipt, authContext})
+	if err == nil && a.Token == "" {
+		err = ErrCredentials
+	}
+	return a.Token, err
+}
+
+func (m testudoMaster) checkToken(ctx context.Context, token string, client netip.Addr) (verdict, error) {
+	a, err := call[tokenAnswer](ctx, m.calls, moduleOwn, "check_token", tokenArgs{token, client})
+	switch {
+	case err != nil:
+		return verdict{}, err
+	case a.Verdict == nil:
+		return verdict{}, ErrToken
+	}
+	return *a.Verdict, nil
+}
+
+// call runs a function on the master, and decodes its answer. The function needs no
+// other daemon, so that operators can log in to see why one is down.
+func call[Answer any](ctx context.Context, calls dapi.Caller, module, name string, args any) (decoded Answer, err error) {
+	text, err := json.Marshal(args)
+	if err != nil {
+		return decoded, err
+	}
+	object, err := result.SplitObject(text)
+	if err != nil {
+		return decoded, err
+	}
+	answer := calls.Call(ctx, &dapi.Request{
+		Function: dapi.Callable(module, name), Args: object, Type: dapi.LocalMaster, Services: []string{home.Daemon},
+	})
+	defer answer.Done()
+	if answer.Err != nil {
+		return decoded, answer.Err
+	}
+	if plain, ok := answer.Result.(*result.Plain); !ok || json.Unmarshal(plain.Body, &decoded) != nil {
+		return decoded, fault.New(fault.Unspecified, "the master's answer to "+name+" has an unknown form")
+	}
+	return decoded, nil
+}

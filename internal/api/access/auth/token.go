@@ -1,0 +1,265 @@
+package auth
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/netip"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/installation/fault"
+)
+
+// verdictTime is how long a node relies on a verdict, counted from when it asked.
+const verdictTime = 500 * time.Millisecond
+
+// Sizes of the tables of verdicts.
+const (
+	maxVerdicts    = 1 << 14
+	maxPermissions = 1 << 8
+)
+
+// verdict is the authority's answer about a good token.
+type verdict struct {
+	User        string          `json:"user"`
+	RunAs       bool            `json:"run_as"`
+	ContextHash string          `json:"context_hash"`
+	Roles       []int           `json:"roles"`
+	Permissions json.RawMessage `json:"permissions"`
+	Remaining   time.Duration   `json:"remaining_ns"` // until the token expires; the nodes' clocks may differ
+	Revision    uint64          `json:"revision"`     // changes with the master's database, and when the master restarts
+}
+
+// newVerdict returns the verdict about a good token with the given claims.
+func newVerdict(c claims, permissions json.RawMessage) verdict {
+	return verdict{
+		User: c.User, RunAs: c.RunAs, ContextHash: c.ContextHash, Roles: c.Roles, Permissions: permissions,
+		Remaining: time.Until(time.Unix(c.Expires, 0)),
+	}
+}
+
+// question is one check of a token by the authority.
+type question struct {
+	asked   time.Time
+	changes uint64 // Service.changes at that time
+	epoch   uint64 // verdicts.epoch at that time
+
+	done      chan struct{} // closed when the fields below are set
+	who       Identity
+	revision  uint64
+	err       error
+	abandoned bool // the caller who asked has gone, so err means nothing to others
+}
+
+// answers reports whether q is recent enough for a caller who arrived at the given time,
+// when the node had seen the given number of changes.
+func (q *question) answers(arrived time.Time, changes uint64) bool {
+	return q.changes >= changes && arrived.Sub(q.asked) < verdictTime
+}
+
+// verdicts holds what a node knows about tokens.
+type verdicts struct {
+	forgotten atomic.Uint64 // grows to outdate all verdicts
+
+	mu          sync.Mutex
+	good        table[digest, *question]
+	open        map[digest]*question
+	permissions table[digest, rbac.Permissions] // by their JSON, so that tokens share them
+	revision    uint64                          // of the latest verdict
+	epoch       uint64                          // counts the changes of the authority
+}
+
+func newVerdicts() *verdicts {
+	return &verdicts{
+		good: newTable[digest, *question](maxVerdicts), open: map[digest]*question{},
+		permissions: newTable[digest, rbac.Permissions](maxPermissions),
+	}
+}
+
+// CheckToken returns the identity that a token proves, or ErrToken. It asks the master
+// unless it has done so within the last half second.
+func (s *Service) CheckToken(ctx context.Context, token string, from netip.Addr) (Identity, error) {
+	if len(token) > maxTokenBytes {
+		return Identity{}, ErrToken
+	}
+	id, arrived, changes := digestOf(token), time.Now(), s.changes()
+	for {
+		q, isNew := s.verdicts.find(id, arrived, changes)
+		if isNew {
+			q.who, q.revision, q.err = s.askAboutToken(ctx, token, q.asked, clientOf(from))
+			q.abandoned = q.err != nil && ctx.Err() != nil
+			s.cfg.Metrics.Inc(tokenChecksTotal, resultOf(q.err))
+			s.verdicts.settle(id, q)
+		} else if err := q.wait(ctx); err != nil {
+			return Identity{}, publicError(err)
+		} else if q.abandoned || !q.answers(arrived, changes) {
+			continue
+		}
+		if q.err != nil {
+			return Identity{}, publicError(q.err)
+		}
+		who := q.who
+		who.Address = from
+		return who, nil
+	}
+}
+
+func (q *question) wait(ctx context.Context) error {
+	select {
+	case <-q.done: // the usual case needs no look at the context
+		return nil
+	default:
+	}
+	select {
+	case <-q.done:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// find returns the recent verdict about a token or the open question about it. If there
+// is neither, it returns a new question, which the caller must ask and settle.
+func (v *verdicts) find(token digest, arrived time.Time, changes uint64) (q *question, isNew bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if q, ok := v.good.get(token); ok && q.epoch == v.epoch && q.answers(arrived, changes) && arrived.Before(q.who.Expires) {
+		return q, false
+	}
+	if q := v.open[token]; q != nil {
+		return q, false
+	}
+	q = &question{asked: time.Now(), changes: changes, epoch: v.epoch, done: make(chan struct{})}
+	v.open[token] = q
+	return q, true
+}
+
+// expire makes the next check of each token ask the authority. The verdicts stay for
+// LastKnown, so that an operator can still see a node that has lost its master.
+func (v *verdicts) expire() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.epoch++
+}
+
+// settle records the outcome of a question. A failure to ask leaves the last verdict in
+// place, for LastKnown.
+func (v *verdicts) settle(token digest, q *question) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if q.err == nil {
+		v.good.put(token, q)
+		v.revision = q.revision
+	} else if errors.Is(q.err, ErrToken) {
+		v.good.remove(token)
+	}
+	delete(v.open, token)
+	close(q.done)
+}
+
+// askAboutToken returns the identity that a token proves, without an address, and the
+// revision of the master's database.
+func (s *Service) askAboutToken(ctx context.Context, token string, asked time.Time, client netip.Addr) (Identity, uint64, error) {
+	if _, ok := parseToken(token); !ok {
+		return Identity{}, 0, ErrToken
+	}
+	ctx, cancel := withAnswerTime(ctx)
+	defer cancel()
+	if _, _, known := s.verdicts.last(digestOf(token)); !known {
+		leave, err := s.strangers.enter(ctx, client)
+		if err != nil {
+			return Identity{}, 0, err
+		}
+		defer leave()
+	}
+	a, err := s.currentAuthority()
+	if err != nil {
+		return Identity{}, 0, err
+	}
+	v, err := a.checkToken(ctx, token, client)
+	if err != nil {
+		return Identity{}, 0, err
+	}
+	permissions, err := s.verdicts.parsePermissions(v.Permissions)
+	if err != nil {
+		return Identity{}, 0, err
+	}
+	s.limits.trust(login{digestOf(v.User), client})
+	return Identity{
+		User: v.User, RunAs: v.RunAs, ContextHash: v.ContextHash, Roles: v.Roles, Permissions: permissions,
+		Expires: asked.Add(v.Remaining),
+	}, v.Revision, nil
+}
+
+func (v *verdicts) parsePermissions(text json.RawMessage) (rbac.Permissions, error) {
+	if len(text) == 0 || text[0] != '{' { // rbac.Parse would allow everything
+		return rbac.Permissions{}, fault.New(fault.Unspecified, "the master sent no permissions")
+	}
+	id := digestOf(string(text))
+	v.mu.Lock()
+	p, ok := v.permissions.get(id)
+	v.mu.Unlock()
+	if ok {
+		return p, nil
+	}
+	p, err := rbac.Parse(text)
+	if err != nil {
+		return rbac.Permissions{}, err
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.permissions.put(id, p)
+	return p, nil
+}
+
+// last returns the latest good verdict about a token, and the latest revision of any.
+func (v *verdicts) last(token digest) (q *question, revision uint64, ok bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	q, ok = v.good.get(token)
+	return q, v.revision, ok
+}
+
+// LastKnown returns the stale identity of an unexpired token that was good when the master
+// was last asked about it, unless this node has heard of a change to users or roles since.
+// It is for showing a node's state while CheckToken can't reach the master.
+func (s *Service) LastKnown(token string, from netip.Addr) (Identity, bool) {
+	q, revision, ok := s.verdicts.last(digestOf(token))
+	if !ok || q.revision != revision || q.changes != s.changes() || !time.Now().Before(q.who.Expires) {
+		return Identity{}, false
+	}
+	who := q.who
+	who.Address, who.Stale = from, true
+	return who, true
+}
+
+// changes returns a number that grows whenever this node knows that a verdict may have
+// become wrong.
+func (s *Service) changes() uint64 {
+	return s.verdicts.forgotten.Load() + s.role.Load().version()
+}
+
+// Watch returns a Caller that passes requests on to calls. After a request that may have
+// revoked tokens, this node asks the master again at once instead of within half a second.
+func (s *Service) Watch(calls dapi.Caller) dapi.Caller { return watcher{s.verdicts, calls} }
+
+type watcher struct {
+	verdicts *verdicts
+	calls    dapi.Caller
+}
+
+// Call implements dapi.Caller.
+func (w watcher) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
+	answer := w.calls.Call(ctx, r)
+	isSecurity := r.Function.Module == moduleSecurity || r.Function.Module == moduleCore
+	isDenied := answer.Err != nil && answer.Err.Code == fault.PermissionDenied
+	if isSecurity && !strings.HasPrefix(r.Function.Name, "get_") && !isDenied {
+		w.verdicts.forgotten.Add(1)
+	}
+	return answer
+}

@@ -1,0 +1,122 @@
+package userdb
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/call/result"
+	"testudo/internal/testkit/recording"
+)
+
+func TestDefaults_AsSpecified(t *testing.T) {
+	type object struct {
+		ID                     int
+		Name                   string
+		RunAs                  bool `json:"allow_run_as"`
+		Roles, Policies, Rules []int
+		Rule                   any
+		rbac.Policy
+	}
+	var want, got struct{ Users, Roles, Policies, Rules []object }
+	must(t, json.Unmarshal(recording.Read(t, "spec/api-rbac-defaults.json"), &want))
+	db := read(t, newStore(t))
+	for _, id := range db.IDs(Users) {
+		u := db.Users[id]
+		got.Users = append(got.Users, object{ID: id, Name: u.Name, RunAs: u.RunAs, Roles: u.Roles})
+	}
+	for _, id := range db.IDs(Roles) {
+		r := db.Roles[id]
+		got.Roles = append(got.Roles, object{ID: id, Name: r.Name, Policies: r.Policies, Rules: r.Rules})
+	}
+	for _, id := range db.IDs(Policies) {
+		o := object{ID: id, Name: db.Policies[id].Name}
+		must(t, json.Unmarshal(db.Policies[id].JSON, &o.Policy))
+		got.Policies = append(got.Policies, o)
+	}
+	for _, id := range db.IDs(Rules) {
+		o := object{ID: id, Name: db.Rules[id].Name, Roles: db.Rules[id].Roles}
+		must(t, json.Unmarshal(db.Rules[id].JSON, &o.Rule))
+		got.Rules = append(got.Rules, o)
+	}
+	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
+		t.Errorf("(-specified +got):\n%s", diff)
+	}
+}
+
+func TestPermissions_Recorded(t *testing.T) {
+	type line struct {
+		Kind   string
+		Role   int
+		Answer result.Object
+	}
+	db, checked := read(t, newStore(t)), 0
+	for _, l := range recording.Lines[line](t, "golden/api/rbac.jsonl") {
+		if l.Kind != "role" {
+			continue
+		}
+		checked++
+		want := result.Object{{Name: "rbac_mode", Value: []byte(`"white"`)}}
+		for _, action := range l.Answer {
+			var pairs [][2]string
+			must(t, json.Unmarshal(action.Value, &pairs))
+			var entries result.Object
+			for _, pair := range pairs {
+				must(t, entries.Set(pair[0], pair[1]))
+			}
+			want = append(want, result.Member{Name: action.Name, Value: entries.JSON()})
+		}
+		if got, err := db.Permissions([]int{l.Role}); err != nil || !bytes.Equal(got.JSON(), want.JSON()) {
+			t.Errorf("role %d: got %s, %v; recorded %s", l.Role, got.JSON(), err, want.JSON())
+		}
+	}
+	if checked == 0 {
+		t.Error("the recording has no role")
+	}
+}
+
+func TestStore_UpgradesOldDatabase(t *testing.T) {
+	s := newStore(t)
+	update(t, s, addTeam)
+	s.Close()
+	// Make it look like an earlier release's, which had other defaults under other ids.
+	execSQL(t, s.path(File),
+		"PRAGMA user_version = 0", "DROP TABLE runas_token_blacklist", "DROP TABLE testudo_revocations",
+		"UPDATE users SET password = 'old', allow_run_as = 1 WHERE id IN (1, 101)",
+		"INSERT INTO users VALUES (99, 'cloud', 'hash', 0, NULL)",
+		"UPDATE roles SET name = 'gone' WHERE id = 7",
+		"UPDATE roles SET name = 'cluster_admin' WHERE id = 100", // a later default has this name
+		"UPDATE policies SET id = 50 WHERE id = 4",
+		"UPDATE policies SET id = 101, name = 'my_events' WHERE id = 37", // and this definition
+		"INSERT INTO roles_policies (role_id, policy_id, level) VALUES (100, 50, -1), (100, 101, 5)",
+		"INSERT INTO user_roles (user_id, role_id, level) VALUES (99, 2, 0), (100, 7, 1)")
+	old := content(t, s.path(File))
+
+	db := read(t, openStore(t, s.cfg))
+	if u := db.User("wazuh"); u.Hash != "old" || !slices.Equal(u.Roles, []int{1}) {
+		t.Errorf("wazuh: %+v", u)
+	}
+	if !db.User("bob").RunAs || !slices.Equal(db.User("cloud").Roles, []int{2}) || !slices.Equal(db.User("alice").Roles, []int{100}) {
+		t.Errorf("users: %+v, %+v, %+v", db.User("bob"), db.User("cloud"), db.User("alice"))
+	}
+	if r := db.Roles[100]; r.Name != "cluster_admin_user" || !slices.Equal(r.Policies, []int{4, 100, 37}) || !slices.Equal(r.Rules, []int{100}) {
+		t.Errorf("role: %+v", r)
+	}
+	if len(db.Policies) != len(defaultPolicies)+1 || !slices.Equal(db.Roles[administrator].Policies, defaultRoles[0].policies) {
+		t.Errorf("policies %v, of the administrator %v", db.IDs(Policies), db.Roles[administrator].Policies)
+	}
+	if !bytes.Equal(content(t, s.path(oldFile)), old) {
+		t.Error("the old file isn't kept as it was")
+	}
+	must(t, os.Remove(s.path(oldFile)))
+	read(t, openStore(t, s.cfg))
+	if _, err := os.Stat(s.path(oldFile)); err == nil {
+		t.Error("the database was upgraded twice")
+	}
+}

@@ -1,0 +1,105 @@
+package userdb
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/openfile"
+)
+
+const (
+	maxSettingsBytes = 64 << 10
+	maxTokenSeconds  = 1<<31 - 1
+)
+
+// Settings is the content of security.yaml.
+type Settings struct {
+	TokenSeconds int       `json:"auth_token_exp_timeout" yaml:"auth_token_exp_timeout"` // lifetime of a token
+	Mode         rbac.Mode `json:"rbac_mode" yaml:"rbac_mode"`
+}
+
+// DefaultSettings returns the values of the keys that security.yaml leaves out.
+func DefaultSettings() Settings { return Settings{TokenSeconds: 900, Mode: rbac.White} }
+
+func (s Settings) validate() error {
+	if s.Mode != rbac.White && s.Mode != rbac.Black {
+		return errors.New("rbac_mode must be white or black")
+	}
+	if s.TokenSeconds < 1 || s.TokenSeconds > maxTokenSeconds {
+		return fmt.Errorf("auth_token_exp_timeout must be between 1 and %d seconds", maxTokenSeconds)
+	}
+	return nil
+}
+
+func parseSettings(text []byte) (Settings, error) {
+	s := DefaultSettings()
+	decoder := yaml.NewDecoder(bytes.NewReader(text))
+	decoder.KnownFields(true)
+	if err := decoder.Decode(&s); err != nil && !errors.Is(err, io.EOF) {
+		return s, errors.New(strings.Join(strings.Fields(err.Error()), " "))
+	}
+	s.Mode = rbac.Mode(strings.ToLower(string(s.Mode)))
+	return s, s.validate()
+}
+
+// refreshSettings reads security.yaml, and parses it if it has changed. Reading so small
+// a file costs little more than checking its time, and misses no change.
+func (s *Store) refreshSettings() error {
+	text, err := readSmallFile(s.path(SettingsFile))
+	if err == nil && !bytes.Equal(text, s.settingsText) {
+		var settings Settings
+		if settings, err = parseSettings(text); err == nil {
+			s.settings, s.settingsText = settings, text
+		}
+	}
+	if err != nil {
+		return fault.Wrap(fault.SecurityConfig, nil, fmt.Errorf("%s: %w", SettingsFile, err))
+	}
+	return nil
+}
+
+// readSmallFile returns the content of a file, or nil if it doesn't exist.
+func readSmallFile(path string) ([]byte, error) {
+	file, info, err := openfile.Regular(os.OpenFile, path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	if info.Size() > maxSettingsBytes {
+		return nil, fmt.Errorf("the file is larger than %d KiB", maxSettingsBytes>>10)
+	}
+	return io.ReadAll(io.LimitReader(file, maxSettingsBytes))
+}
+
+// SetSettings replaces security.yaml durably. Invalid settings give fault.SecurityConfig.
+func (s *Store) SetSettings(ctx context.Context, settings Settings) error {
+	if err := settings.validate(); err != nil {
+		return fault.New(fault.SecurityConfig, err.Error())
+	}
+	return s.locked(ctx, func(ctx context.Context) error {
+		if err := s.makeDir(); err != nil {
+			return err
+		}
+		text := fmt.Appendf(nil, "auth_token_exp_timeout: %d\nrbac_mode: %s\n", settings.TokenSeconds, settings.Mode)
+		if err := s.commit(ctx, ledger.Put(ledger.Security, fileKey(SettingsFile), text)); err != nil {
+			return err
+		}
+		if err := s.writeFile(SettingsFile, text, fileMode); err != nil {
+			return s.resign(err)
+		}
+		return nil
+	})
+}

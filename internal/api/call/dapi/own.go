@@ -1,0 +1,139 @@
+package dapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"testudo/internal/api/call/result"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/fault"
+)
+
+// This file serves the node's own HTTP API. Its requests take the same steps as those in
+// call.go, but are encoded only if they leave the node.
+
+// ownID stands in Record.ID for requests of the node's own API.
+const ownID = "api"
+
+// Caller runs requests of this node's own API. Master and Worker implement it.
+type Caller interface {
+	Call(ctx context.Context, r *Request) Answer
+}
+
+// Answer is the outcome of a Call.
+type Answer struct {
+	result.Outcome
+	release func()
+}
+
+// Done stops counting the answer against Config.AnswerBytes. It must be called once for
+// every Answer.
+func (a Answer) Done() {
+	if a.release != nil {
+		a.release()
+	}
+}
+
+// Callable returns the name of a function as it appears in a request. The name may have
+// a class, as in "Agent.get_agents_overview".
+func Callable(module, name string) result.Callable {
+	return result.Callable{Name: name[strings.LastIndexByte(name, '.')+1:], Module: module, Qualname: name, Type: "function"}
+}
+
+// Call runs a request of this node's own API. A LocalAny request runs here; a worker
+// passes the other types to the master. Unlike a request from a socket, one without
+// Permissions is allowed nothing. Every failure is reported in the answer's Err field.
+func (e *engine) Call(ctx context.Context, request *Request) Answer {
+	r := *request // routing and running change the request
+	r.Timeout = cmp.Or(r.Timeout, minTimeout)
+	size, err := checkArgs(r.Args, e.cfg.RequestBytes)
+	if err != nil {
+		return Answer{Outcome: e.failed(&r, err)}
+	}
+	asker := "API user " + r.User // no node has this name
+	leave, err := e.admit(asker, size)
+	if err != nil {
+		return Answer{Outcome: e.failed(&r, err)}
+	}
+	defer leave()
+	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, fault.New(fault.APITimeout, nil))
+	defer cancel()
+
+	j := &job{Request: &r, asker: asker, record: &Record{ID: ownID, From: e.cfg.Node, Function: r.Function.Key(), Began: time.Now()}}
+	var answer reply
+	if e.master || e.cfg.Single || r.Type == LocalAny {
+		answer = e.resolve(ctx, j)
+	} else {
+		answer = e.askMaster(ctx, j)
+	}
+	answer = e.decode(j, answer)
+	e.recordAnswered(ctx, j, answer)
+	return Answer{Outcome: answer.outcome, release: answer.release}
+}
+
+// checkArgs returns the size of the arguments. It refuses those that a Wazuh node would
+// run as code.
+func checkArgs(args result.Object, limit int) (size int, err error) {
+	for _, m := range args {
+		if size += len(m.Value); size > limit {
+			return 0, busy("arguments of more than %d bytes", limit)
+		}
+		if result.HasTypeMarker(m.Value) && !isDate(m) {
+			err := fault.New(fault.Unspecified, "an argument has a field name that the cluster protocol reserves")
+			err.Class = fault.ClassBadRequest
+			return 0, err
+		}
+	}
+	return size, nil
+}
+
+// isDate reports whether m is the argument "date" and holds nothing but a timestamp.
+func isDate(m result.Member) bool {
+	var date result.Time
+	members, err := result.SplitObject(m.Value)
+	return m.Name == "date" && err == nil && len(members) == 1 && date.UnmarshalJSON(m.Value) == nil
+}
+
+// MasterIsTestudo reports whether the worker is connected to a Testudo master.
+func (w *Worker) MasterIsTestudo() bool {
+	l := w.link(masterName)
+	return l != nil && l.s.PeerHas(session.FeatureCalls)
+}
+
+// askMaster sends a worker's own request to the master.
+func (e *engine) askMaster(ctx context.Context, j *job) reply {
+	j.record.Hops = []Hop{{Node: masterName}}
+	hop := &j.record.Hops[0]
+	answer, err := e.askNode(ctx, j, hop, false)
+	hop.Took = time.Since(j.record.Began)
+	if errors.Is(err, errGone) {
+		err = fault.New(fault.NotConnected, nil)
+	}
+	if err != nil {
+		return reply{outcome: e.failed(j.Request, err)}
+	}
+	return answer
+}
+
+// decode is the counterpart of encode: it fills in r.outcome, and makes sure that the
+// reply counts against Config.AnswerBytes.
+func (e *engine) decode(j *job, r reply) reply {
+	if r.raw != nil {
+		o, err := result.Decode(r.raw.Join(), e.limits())
+		if err != nil {
+			r.done()
+			e.logBadAnswer(j, "invalid answer from a node", err)
+			return reply{outcome: e.failed(j.Request, err)}
+		}
+		return reply{outcome: o, release: r.release}
+	}
+	r.done()
+	release, err := e.answers.hold(j.asker, r.outcome.Size())
+	if err != nil {
+		return reply{outcome: e.failed(j.Request, err)}
+	}
+	return reply{outcome: r.outcome, release: release}
+}

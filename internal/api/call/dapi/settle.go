@@ -1,0 +1,52 @@
+package dapi
+
+import (
+	"context"
+	"slices"
+
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/fault"
+)
+
+// actionAddAgent is the permission of the function that enrols an agent.
+const actionAddAgent = "agent:create"
+
+// changingActions are the permissions of the functions that can change replicated state.
+var changingActions = []string{
+	actionAddAgent, "agent:delete", "agent:modify_group",
+	"group:create", "group:delete", "group:update_config", "group:modify_assignments",
+	"rules:update", "rules:delete", "decoders:update", "decoders:delete", "lists:update", "lists:delete",
+	"security:create", "security:create_user", "security:update", "security:update_config", "security:delete",
+	"security:edit_run_as", "security:revoke",
+}
+
+// Replicates reports whether f can change state that master-eligible nodes replicate.
+func (f Function) Replicates() bool { return f.needsAny(changingActions...) }
+
+func (f Function) needsAny(actions ...string) bool {
+	return slices.ContainsFunc(f.Needs, func(p Permission) bool { return slices.Contains(actions, p.Action) })
+}
+
+// Wrote records that the function has written or deleted a synchronised file or
+// directory. An elected master then acknowledges the request only if the change is
+// replicated. path is relative to the home.
+func (c *Call) Wrote(path string) { c.written = append(c.written, path) }
+
+// elected reports whether this node is a master whose term can end.
+func (e *engine) elected() bool { return e.master && e.cfg.Settle != nil }
+
+// mustSettle reports whether the outcome of f has to wait for Config.Settle. An enrolment
+// that has succeeded is committed already, and is too frequent to pay for a scan.
+func (e *engine) mustSettle(f *Function, o result.Outcome) bool {
+	return e.elected() && f.Replicates() && (o.Err != nil || !f.needsAny(actionAddAgent))
+}
+
+// settle returns o once the state that it rests on is replicated, and otherwise an
+// error. written lists the paths that the function has changed.
+func (e *engine) settle(ctx context.Context, j *job, o result.Outcome, written []string) result.Outcome {
+	err := e.cfg.Settle(ctx, written...)
+	if err == nil || len(written) == 0 && fault.Has(err, fault.NotReplicated) { // the files are somebody else's change
+		return o
+	}
+	return e.failed(j.Request, causeOf(ctx, err))
+}

@@ -1,0 +1,26 @@
+package rbac_test
+
+import (
+	"fmt"
+	"testing"
+
+	"testudo/internal/api/call/rbac"
+)
+
+// BenchmarkPermissions_RoundTrip measures permissions of an administrator's size, which
+// a worker sends to the master with every request.
+func BenchmarkPermissions_RoundTrip(b *testing.B) {
+	text := []byte(`{"rbac_mode": "white"`)
+	for i := range 50 {
+		text = fmt.Appendf(text, `, "action:%d": {"agent:id:*": "allow", "agent:group:*": "allow"}`, i)
+	}
+	text = append(text, '}')
+	b.ReportAllocs()
+	for b.Loop() {
+		p, err := rbac.Parse(text)
+		if err != nil {
+			b.Fatal(err)
+		}
+		text = p.JSON()
+	}
+}

@@ -1,0 +1,141 @@
+package agentapi
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"strings"
+
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/groups"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/fault"
+)
+
+type createArgs struct {
+	Group string `json:"group_id" required:"true"`
+}
+
+// createGroup implements create_group. It creates the directory and then the database
+// row, so that agents can be assigned immediately. A crash in between is harmless: the
+// database is later updated to match the group directories
+// (docs/agents.md#the-database-follows-the-files).
+func (x *Changes) createGroup(ctx context.Context, c *dapi.Call, a createArgs) (result.Result, error) {
+	if err := requireMaster(c); err != nil {
+		return nil, err
+	}
+	if !c.Permissions.Allows("group:create", noResource+":*") {
+		return nil, rbac.Denied(noResource)
+	}
+	done, err := x.lockGroups(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	if strings.EqualFold(a.Group, agent.DefaultGroup) {
+		return nil, fault.New(fault.GroupExists, a.Group)
+	}
+	switch err := groups.Create(x.cfg.Home, a.Group, x.cfg.Owner); {
+	case errors.Is(err, groups.ErrName):
+		return nil, fault.Wrap(fault.BadGroupID, nil, err)
+	case errors.Is(err, groups.ErrReserved):
+		return nil, fault.Wrap(fault.GroupReserved, a.Group, err)
+	case errors.Is(err, groups.ErrExists):
+		return nil, fault.Wrap(fault.GroupExists, a.Group, err)
+	case err != nil:
+		return nil, fault.Wrap(fault.FileUnreadable, sharedDir+"/"+a.Group, err)
+	}
+	c.Wrote(sharedDir + "/" + a.Group)
+	if db, err := x.memberships(); err == nil {
+		x.ensureRow(ctx, db, a.Group)
+	}
+	return messageResult("Group '" + a.Group + "' created.")
+}
+
+func messageResult(text string) (result.Result, error) {
+	return result.NewPlain(map[string]string{"message": text})
+}
+
+// ensureRow inserts a group's database row if it is missing. A failure is only logged,
+// because the next reconciliation with the directories adds the row.
+func (x *Changes) ensureRow(ctx context.Context, db Memberships, name string) {
+	names, err := db.GroupNames(ctx)
+	if err == nil && !slices.Contains(names, name) {
+		err = db.InsertGroup(ctx, name)
+	}
+	var refused *agentdb.QueryError // this error means that the row was inserted concurrently
+	if err != nil && !errors.As(err, &refused) {
+		x.cfg.Log.Warn("Can't add a new group to the agent database; the next comparison with etc/shared adds it.", slog.String("group", name), slog.Any("error", err))
+	}
+}
+
+type deleteGroupsArgs struct {
+	Groups nameList `json:"group_list"` // the API leaves it out for "all"
+}
+
+// deleteGroups implements delete_groups. It removes each directory and then its
+// database row, which unassigns the agents. After a crash in between, the row is
+// removed when the database is next compared with the group directories.
+func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroupsArgs) (result.Result, error) {
+	if err := requireMaster(c); err != nil {
+		return nil, err
+	}
+	r := &result.Affected{
+		AllMsg: "All selected groups were deleted", SomeMsg: "Some groups were not deleted", NoneMsg: "No group was deleted",
+	}
+	s, err := x.resolveScope(ctx, c, "group:delete", groupID, a.Groups)
+	if err != nil {
+		return nil, err
+	}
+	done, err := x.lockGroups(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	var gone []string
+	for _, name := range s.ids {
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+		err := groups.Remove(x.cfg.Home, name)
+		if errors.Is(err, groups.ErrLeft) { // the group is deleted despite the leftover files
+			x.cfg.Log.Warn("Can't delete all files of a removed group; the next start tries again.", slog.String("group", name), slog.Any("error", err))
+			err = nil
+		}
+		switch {
+		case errors.Is(err, groups.ErrDefault):
+			fail(r, fault.GroupDefault, name)
+		case errors.Is(err, groups.ErrNotFound), errors.Is(err, groups.ErrName):
+			fail(r, fault.GroupAbsent, name)
+		case err != nil:
+			r.Fail(fault.Wrap(fault.FileUnreadable, sharedDir+"/"+name, err), fault.TextID(name))
+		default:
+			gone = append(gone, name)
+			c.Wrote(sharedDir + "/" + name)
+			x.deleteRow(ctx, name)
+		}
+	}
+	slices.Sort(gone)
+	for _, name := range gone {
+		if err := r.Add(name); err != nil {
+			return nil, err
+		}
+	}
+	s.finish(r, fault.GroupAbsent, fault.GroupDefault)
+	return r, nil
+}
+
+// deleteRow deletes the database row of a group whose directory was removed.
+func (x *Changes) deleteRow(ctx context.Context, name string) {
+	db, err := x.memberships()
+	if err != nil {
+		return // an external process owns the database, and will remove the row itself
+	}
+	if err := db.DeleteGroup(ctx, name); err != nil {
+		x.cfg.Log.Warn("Can't remove a deleted group from the agent database; the next comparison with etc/shared removes it.", slog.String("group", name), slog.Any("error", err))
+	}
+}

@@ -1,0 +1,149 @@
+package agentapi
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/recording"
+	"testudo/internal/testkit/sqlfile"
+)
+
+// recordedQuery is a line of golden/api/query.jsonl: a data set, or a request with Wazuh's
+// answer. Package query checks the lines of the list engine.
+type recordedQuery struct {
+	Engine, Dataset string
+	Rows            []map[string]any
+	Answer          map[string]any
+	MustBe          map[string]any `json:"must_be"` // set if Wazuh lets an "or" escape the filters
+	Better          string         // set if Wazuh crashed
+}
+
+// storeOf returns a database with the given agents, whose members are named as in the API.
+func storeOf(t *testing.T, rows []map[string]any) *agentdb.Store {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "global.db")
+	empty, err := agentdb.Open(t.Context(), agentdb.Options{Path: path, Master: true})
+	must(t, err)
+	must(t, empty.Close())
+	statements := []string{"DELETE FROM agent"}
+	for _, row := range rows {
+		var columns, values []string
+		for _, f := range agentFields {
+			value := "NULL"
+			switch v := row[f.Name].(type) {
+			case string:
+				value = "'" + strings.ReplaceAll(v, "'", "''") + "'"
+			case float64:
+				value = fmt.Sprint(int64(v))
+			}
+			if f.Name == "ip" {
+				f.Column = "ip"
+			}
+			columns, values = append(columns, f.Column), append(values, value)
+		}
+		statements = append(statements, "INSERT INTO agent ("+strings.Join(columns, ", ")+") VALUES ("+strings.Join(values, ", ")+")")
+	}
+	sqlfile.Exec(t, path, statements...)
+	return openStore(t, path)
+}
+
+var timestamps = regexp.MustCompile(`\{"__wazuh_datetime__":("[^"]*")\}`)
+
+// recordedForm returns the outcome of get_agents in the form of a recorded answer.
+func recordedForm(t *testing.T, r result.Result, err error, whole bool) map[string]any {
+	t.Helper()
+	if err != nil {
+		return map[string]any{"error": float64(fault.From(err).Code)}
+	}
+	agents, _ := r.(*result.Affected)
+	ids, items := []any{}, []any{}
+	for _, raw := range agents.Items {
+		var item map[string]any
+		must(t, json.Unmarshal(timestamps.ReplaceAll(raw, []byte("$1")), &item))
+		ids, items = append(ids, item["id"]), append(items, item)
+	}
+	if whole {
+		return map[string]any{"total": float64(agents.Total), "items": items}
+	}
+	return map[string]any{"total": float64(agents.Total), "ids": ids}
+}
+
+// otherAnswers holds our answers to the requests whose recorded answers depend on the
+// agents' keys, or on the order of a tie: 005 and 006 have the same major and minor version.
+var otherAnswers = map[string]string{
+	`{"sort":{"fields":["os.version"],"order":"asc"}}`:               `{"total": 10, "ids": ["007", "010", "004", "006", "005", "003", "000", "002", "001", "012"]}`,
+	`{"sort":{"fields":["os.platform","os.version"],"order":"asc"}}`: `{"total": 10, "ids": ["007", "010", "004", "003", "000", "002", "001", "012", "006", "005"]}`,
+	`{"sort":{"fields":["internal_key"],"order":"asc"}}`:             `{"error": 1403}`,
+	`{"sort":{"fields":["internal_key"],"order":"desc"}}`:            `{"error": 1403}`,
+	`{"search":{"value":"12","negation":false}}`:                     `{"total": 2, "ids": ["000", "012"]}`,
+	`{"search":{"value":"12","negation":true}}`:                      `{"total": 8, "ids": ["001", "002", "003", "004", "005", "006", "007", "010"]}`,
+}
+
+// compareVersionsAsText makes the agent table compare versions as Wazuh does, until the
+// test ends.
+func compareVersionsAsText(t *testing.T) {
+	t.Helper()
+	original := agentFields
+	t.Cleanup(func() { agentFields = original })
+	agentFields = slices.Clone(original)
+	for i := range agentFields {
+		agentFields[i].Version = nil
+	}
+}
+
+// The answers are the recorded ones, except that versions compare as numbers, that the keys
+// are no field, and where the recording marks a defect.
+func TestAgents_AsRecorded(t *testing.T) {
+	compareVersionsAsText(t)
+	const file = "golden/api/query.jsonl"
+	lines, inputs := recording.Lines[recordedQuery](t, file), recording.Lines[map[string]json.RawMessage](t, file)
+	home, err := os.OpenRoot(t.TempDir())
+	must(t, err)
+	defer home.Close()
+	now := time.Unix(1797635300, 0) // when the answers were recorded
+	api := New(Config{Home: home, Database: Embedded{storeOf(t, lines[0].Rows)}, Now: func() time.Time { return now }})
+	functions := api.Functions()
+	getAgents := functions[slices.IndexFunc(functions, func(f dapi.Function) bool { return f.Name == "get_agents" })]
+
+	for i, l := range lines {
+		if l.Engine != "table" || l.Dataset != "" {
+			continue
+		}
+		maps.DeleteFunc(inputs[i], func(name string, _ json.RawMessage) bool {
+			return slices.Contains([]string{"engine", "data", "now", "answer", "must_be", "better"}, name)
+		})
+		args, err := json.Marshal(inputs[i])
+		must(t, err)
+		r, err := getAgents.Run(t.Context(), &dapi.Call{Master: true, Permissions: rbac.All()}, args)
+		got, want := recordedForm(t, r, err, l.Answer["items"] != nil), l.Answer
+		switch {
+		case l.MustBe != nil:
+			want = l.MustBe
+		case otherAnswers[string(args)] != "":
+			want = nil
+			must(t, json.Unmarshal([]byte(otherAnswers[string(args)]), &want))
+		case want["error"] == float64(fault.DatabaseRefused): // Wazuh passes a malformed query on to SQLite
+			want["error"] = float64(fault.BadQuery)
+		case l.Better != "" && err == nil:
+			continue
+		}
+		if !cmp.Equal(got, want) {
+			t.Errorf("line %d, %s:\n got %v\nwant %v", i+1, args, got, want)
+		}
+	}
+}

@@ -1,0 +1,62 @@
+package agentapi
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/unixsock"
+)
+
+// requestSocket is the listener's socket for requests to agents.
+const requestSocket = "queue/sockets/remote"
+
+// Limits on asking agents whether they run active responses. The time is for all agents
+// of a request together, so that silent ones don't hold a response up.
+const (
+	askAtOnce = 32
+	askTime   = 2 * time.Second
+)
+
+// keepResponding returns the agents, except those that say that active responses are
+// disabled, which it records in r as failed items. It modifies the given slice in place.
+func (x *Changes) keepResponding(ctx context.Context, r *result.Affected, all []agentState) []agentState {
+	ctx, cancel := context.WithTimeout(ctx, askTime)
+	defer cancel()
+	disabled := make([]bool, len(all))
+	var asking errgroup.Group
+	asking.SetLimit(askAtOnce)
+	for i := 0; i < len(all) && ctx.Err() == nil; i++ {
+		asking.Go(func() error {
+			disabled[i] = x.responsesDisabled(ctx, all[i].id)
+			return nil
+		})
+	}
+	_ = asking.Wait() // no task fails
+	kept := all[:0]
+	for i, a := range all {
+		if disabled[i] {
+			fail(r, fault.ResponsesDisabled, a.id.String())
+		} else {
+			kept = append(kept, a)
+		}
+	}
+	return kept
+}
+
+// responsesDisabled reports whether an agent answers that active responses are disabled.
+func (x *Changes) responsesDisabled(ctx context.Context, id agent.ID) bool {
+	answer, err := unixsock.Ask(ctx, filepath.Join(x.cfg.Dir, requestSocket), unixsock.Limits{}, []byte(id.String()+" com getconfig active-response"))
+	text, ok := bytes.CutPrefix(answer, []byte("ok "))
+	var conf struct {
+		Responses struct{ Disabled string } `json:"active-response"`
+	}
+	return err == nil && ok && json.Unmarshal(text, &conf) == nil && conf.Responses.Disabled == "yes"
+}

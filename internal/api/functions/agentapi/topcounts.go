@@ -1,0 +1,59 @@
+package agentapi
+
+import (
+	"context"
+	"strconv"
+
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/query"
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/agent"
+)
+
+// maxTop is the number of platforms, and of groups, in the answer of get_agents_summary.
+const maxTop = 5
+
+// summary implements get_agents_summary: it counts agents by connection status, and by
+// their most frequent platforms and groups.
+func (a *API) summary(ctx context.Context, c *dapi.Call, args namedArgs) (result.Result, error) {
+	p, err := a.readable(ctx, c, args.Agents)
+	if err != nil {
+		return nil, err
+	}
+	counts, err := a.countStatuses(ctx, &p)
+	if err != nil {
+		return nil, err
+	}
+	statuses := map[agent.Status]int{}
+	for _, status := range agent.Statuses() {
+		statuses[status] = counts.connection[status]
+	}
+	w, err := a.permittedWhere(&p)
+	if err != nil {
+		return nil, err
+	}
+	platforms, err := a.top(ctx, "SELECT os_platform AS value FROM agent"+w.String(), w)
+	if err != nil {
+		return nil, err
+	}
+	groups, err := a.top(ctx, "SELECT g.name AS value FROM `group` g JOIN belongs ON id_group = g.id WHERE id_agent IN (SELECT id FROM agent"+w.String()+")", w)
+	if err != nil {
+		return nil, err
+	}
+	return dataResult(struct {
+		Status    map[agent.Status]int `json:"status"`
+		Platforms result.Object        `json:"os"`
+		Groups    result.Object        `json:"groups"`
+	}{statuses, platforms, groups})
+}
+
+// top returns the most frequent values of a statement, with their counts. The statement has
+// the column "value" and the arguments of w.
+func (a *API) top(ctx context.Context, values string, w *query.Where) (result.Object, error) {
+	statement := "SELECT value, count(*) FROM (" + values + ") WHERE value <> '' GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT " + strconv.Itoa(maxTop)
+	counts := result.Object{}
+	err := a.cfg.Database.Rows(ctx, query.Statement{SQL: statement, Args: w.Args(), Columns: 2}, func(r Row) error {
+		return counts.Set(string(r.AppendText(nil, 0)), r.Int64(1))
+	})
+	return counts, dbError(err)
+}

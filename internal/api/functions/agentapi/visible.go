@@ -1,0 +1,67 @@
+package agentapi
+
+import (
+	"context"
+	"strconv"
+	"strings"
+
+	"testudo/internal/api/call/query"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/installation/agent"
+)
+
+// Visible returns a test for the agents that p may read and that are in group. An empty
+// group selects all agents, and the test is nil if every agent passes. The test knows the
+// agents and groups as they were during this call.
+//
+// The groups of a deleted agent are unknown. It passes only if p allows it by its ID or
+// by a wildcard, and denies no group afterwards.
+func (a *API) Visible(ctx context.Context, p rbac.Permissions, group string) (func(agent.ID) bool, error) {
+	if group == "" && p.AllowsAll(agentRead, agentID) {
+		return nil, nil
+	}
+	if a.cfg.Database == nil {
+		return nil, errNoDatabase
+	}
+	members := func(group string) ([]string, error) { return a.members(ctx, group) }
+	passes := map[agent.ID]bool{}
+	verdict, err := p.Filter(rbac.Query{Action: agentRead, Type: agentID, Members: members, All: func() (ids []string, err error) {
+		if group != "" {
+			return members(group)
+		}
+		err = a.cfg.Database.EachNode(ctx, nil, func(id agent.ID, _ string) {
+			passes[id], ids = false, append(ids, id.String())
+		})
+		return ids, err
+	}})
+	if err != nil {
+		return nil, err
+	}
+	for _, text := range verdict.Allowed {
+		if id, err := agent.ParseID(text); err == nil {
+			passes[id] = true
+		}
+	}
+	return func(id agent.ID) bool {
+		ok, known := passes[id]
+		return ok || !known && group == "" && p.Allows(agentRead, agentID+":"+id.String())
+	}, nil
+}
+
+// GroupsOf returns the groups of the agents among ids that have any. It checks no permissions.
+func (a *API) GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error) {
+	groups := map[agent.ID][]string{}
+	if a.cfg.Database == nil || len(ids) == 0 {
+		return groups, nil
+	}
+	list := make([]string, len(ids))
+	for i, id := range ids {
+		list[i] = strconv.Itoa(int(id))
+	}
+	s := query.Statement{SQL: "SELECT id, `group` FROM agent WHERE `group` <> '' AND id IN (" + strings.Join(list, ",") + ") ORDER BY id", Columns: 2}
+	err := a.cfg.Database.Rows(ctx, s, func(r Row) error {
+		groups[agent.ID(r.Int64(0))] = strings.Split(string(r.AppendText(nil, 1)), ",")
+		return nil
+	})
+	return groups, dbError(err)
+}

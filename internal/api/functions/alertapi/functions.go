@@ -1,0 +1,81 @@
+package alertapi
+
+import (
+	"context"
+
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/fault"
+)
+
+// Names of the functions of the distributed API. Only Testudo nodes have them.
+const (
+	module         = "testudo.alerts"
+	searchFunction = "search"
+	alertFunction  = "get_alert"
+	nodesFunction  = "get_nodes"
+
+	agentRead = "agent:read"
+)
+
+// Node is a member of the cluster, as the master knows it.
+type Node struct {
+	Name      string `json:"name"`
+	Connected bool   `json:"connected"`
+	Testudo   bool   `json:"testudo"` // false for a Wazuh node
+}
+
+type searchArgs struct {
+	Request request `json:"request" required:"true"`
+}
+
+type alertArgs struct {
+	Position Position `json:"position" required:"true"`
+}
+
+// answer is the result of each function.
+type answer[T any] struct {
+	Data T `json:"data"`
+}
+
+// Functions offers a Store to the nodes of the cluster.
+type Functions struct {
+	Store *Store
+	Nodes func() []Node // returns the master and all its known workers; nil on a worker
+}
+
+// Functions returns the functions to register with the distributed API.
+func (f Functions) Functions() []dapi.Function {
+	needs := []dapi.Permission{{Action: agentRead, Resource: "agent:id"}}
+	return []dapi.Function{
+		dapi.Typed(dapi.Function{Module: module, Name: searchFunction, Type: dapi.DistributedMaster, Needs: needs}, f.search),
+		dapi.Typed(dapi.Function{Module: module, Name: alertFunction, Type: dapi.DistributedMaster, Needs: needs}, f.alert),
+		dapi.Typed(dapi.Function{Module: module, Name: nodesFunction, Type: dapi.LocalMaster}, f.nodes),
+	}
+}
+
+func (f Functions) search(ctx context.Context, c *dapi.Call, args searchArgs) (result.Result, error) {
+	if err := args.Request.Validate(); err != nil {
+		return nil, &dapi.ArgumentError{Function: module + "." + searchFunction, Reason: err.Error()}
+	}
+	r, err := f.Store.search(ctx, c.Permissions, &args.Request)
+	if err != nil {
+		return nil, err
+	}
+	return result.NewPlain(answer[*reply]{r})
+}
+
+func (f Functions) alert(ctx context.Context, c *dapi.Call, args alertArgs) (result.Result, error) {
+	a, err := f.Store.alert(ctx, c.Permissions, args.Position)
+	if err != nil {
+		return nil, err
+	}
+	return result.NewPlain(answer[*Alert]{a})
+}
+
+func (f Functions) nodes(context.Context, *dapi.Call, struct{}) (result.Result, error) {
+	if f.Nodes == nil {
+		return nil, fault.New(fault.Unspecified, "only the master knows the nodes")
+	}
+	return result.NewPlain(answer[[]Node]{f.Nodes()})
+}

@@ -1,0 +1,228 @@
+package alertapi
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/fault"
+)
+
+var admin = User{"admin", rbac.All()}
+
+func check(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// testAlert is an alert that a test writes. Its description identifies it in results.
+type testAlert struct {
+	name  string
+	age   time.Duration
+	level int
+	rule  int
+	agent agent.ID
+	log   string
+	data  string // JSON; may be empty
+}
+
+func (a testAlert) line() string {
+	log, _ := json.Marshal(a.log)
+	log = []byte(strings.NewReplacer(`\u003c`, "<", `\u003e`, ">").Replace(string(log))) // as the analysis writes them
+	line := fmt.Sprintf(`{"timestamp":%q,"rule":{"level":%d,"description":%q,"id":"%d","firedtimes":1,"mail":false,"groups":["syslog","sshd"]},`+
+		`"agent":{"id":"%s","name":"Web-%[5]s"},"manager":{"name":"m"},"id":"1.0","full_log":%s,"decoder":{}`,
+		time.Now().Add(-a.age).Format(timeLayout), a.level, a.name, a.rule, a.agent, log)
+	if a.data != "" {
+		line += `,"data":` + a.data
+	}
+	return line + `,"location":"/var/log/auth.log"}` + "\n"
+}
+
+// numbered returns n alerts named prefix0, prefix1 and so on, one second apart. The last
+// one has the given age.
+func numbered(prefix string, n int, age time.Duration) []testAlert {
+	list := make([]testAlert, n)
+	for i := range list {
+		list[i] = testAlert{name: fmt.Sprint(prefix, i), age: age + time.Duration(n-1-i)*time.Second, level: 5, agent: 1}
+	}
+	return list
+}
+
+// oddAndEven puts each agent in the group "odd" or "even". Permissions name agents by ID.
+type oddAndEven struct{}
+
+func groupOf(id agent.ID) string { return []string{"even", "odd"}[id%2] }
+
+func (oddAndEven) Visible(_ context.Context, p rbac.Permissions, group string) (func(agent.ID) bool, error) {
+	if group == "" && p.AllowsAll(agentRead, "agent:id") {
+		return nil, nil
+	}
+	return func(id agent.ID) bool {
+		return (group == "" || group == groupOf(id)) && p.Allows(agentRead, "agent:id:"+id.String())
+	}, nil
+}
+
+func (oddAndEven) GroupsOf(_ context.Context, ids []agent.ID) (map[agent.ID][]string, error) {
+	groups := map[agent.ID][]string{}
+	for _, id := range ids {
+		groups[id] = []string{groupOf(id)}
+	}
+	return groups, nil
+}
+
+// testNode is a folder of alerts with its Store.
+type testNode struct {
+	t testing.TB
+	Node
+	*Store
+	failure *fault.Error // if not nil, the node answers with it
+	silent  bool         // the node never answers
+}
+
+// daysAgo returns the first file of a day.
+func daysAgo(n int) fileID { return fileID{day: dayOf(time.Now().AddDate(0, 0, -n))} }
+
+func (n *testNode) path(id fileID) string { return filepath.Join(n.cfg.Dir, id.name()) }
+
+// write appends text to a file.
+func (n *testNode) write(id fileID, text string) {
+	n.t.Helper()
+	check(n.t, os.MkdirAll(filepath.Dir(n.path(id)), 0o750))
+	f, err := os.OpenFile(n.path(id), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	check(n.t, err)
+	_, err = f.WriteString(text)
+	check(n.t, err)
+	check(n.t, f.Close())
+}
+
+func (n *testNode) raise(id fileID, alerts ...testAlert) {
+	n.t.Helper()
+	var text strings.Builder
+	for _, a := range alerts {
+		text.WriteString(a.line())
+	}
+	n.write(id, text.String())
+}
+
+// compress does to a file what a node does after midnight.
+func (n *testNode) compress(id fileID) {
+	n.t.Helper()
+	plain, err := os.ReadFile(n.path(id))
+	check(n.t, err)
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	_, err = z.Write(plain)
+	check(n.t, err)
+	check(n.t, z.Close())
+	check(n.t, os.WriteFile(n.path(id)+".gz", packed.Bytes(), 0o600))
+	check(n.t, os.Remove(n.path(id)))
+}
+
+// world is a cluster whose requests go straight to the functions of its nodes. The first
+// node is the master, and the one that is asked.
+type world struct {
+	t     testing.TB
+	nodes []*testNode
+	*Cluster
+
+	mu       sync.Mutex
+	searches int // calls of the search function
+}
+
+func newWorld(t testing.TB, limits Limits, names ...string) *world {
+	w := &world{t: t}
+	for _, name := range names {
+		store := NewStore(StoreConfig{Dir: t.TempDir(), Agents: oddAndEven{}, Limits: limits})
+		w.nodes = append(w.nodes, &testNode{t: t, Node: Node{Name: name, Connected: true, Testudo: true}, Store: store})
+	}
+	w.Cluster = NewCluster(ClusterConfig{Node: names[0], Calls: w})
+	return w
+}
+
+func (w *world) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
+	n, args := w.nodes[0], r.Args
+	if name := args.Get("node_id"); name != nil {
+		n = w.nodes[slices.IndexFunc(w.nodes, func(n *testNode) bool { return `"`+n.Name+`"` == string(name) })]
+		args = slices.DeleteFunc(slices.Clone(args), func(m result.Member) bool { return m.Name == "node_id" })
+	}
+	if n.silent {
+		<-ctx.Done()
+		return dapi.Answer{Outcome: result.Outcome{Err: fault.New(fault.APITimeout, nil)}}
+	}
+	if n.failure != nil {
+		return dapi.Answer{Outcome: result.Outcome{Err: n.failure}}
+	}
+	if r.Function.Name == searchFunction {
+		w.mu.Lock()
+		w.searches++
+		w.mu.Unlock()
+	}
+	functions := Functions{n.Store, func() (list []Node) {
+		for _, n := range w.nodes {
+			list = append(list, n.Node)
+		}
+		return list
+	}}.Functions()
+	f := functions[slices.IndexFunc(functions, func(f dapi.Function) bool { return f.Name == r.Function.Name })]
+	answer, err := f.Run(ctx, &dapi.Call{Permissions: r.Permissions}, args.JSON())
+	if err != nil {
+		return dapi.Answer{Outcome: result.Outcome{Err: fault.From(err)}}
+	}
+	return dapi.Answer{Outcome: result.Outcome{Result: answer}}
+}
+
+// find searches the last three days, without the answers that the Cluster remembers.
+func (w *world) find(who User, f Filter, rows int, cursor string) *Result {
+	w.t.Helper()
+	w.results.clear()
+	r, err := w.Search(w.t.Context(), who, Query{Filter: f, Span: 72 * time.Hour, Step: time.Hour, Rows: rows}, cursor)
+	check(w.t, err)
+	return r
+}
+
+// allPages follows Result.Older to the end, and returns the names of the alerts.
+func (w *world) allPages(f Filter, rows int) (all []string) {
+	w.t.Helper()
+	for cursor := ""; ; {
+		r := w.find(admin, f, rows, cursor)
+		if all, cursor = append(all, names(r)...), r.Older; cursor == "" {
+			return all
+		}
+	}
+}
+
+func names(r *Result) []string {
+	list := make([]string, len(r.Rows))
+	for i, row := range r.Rows {
+		list[i] = row.Description
+	}
+	return list
+}
+
+func wantNames(t *testing.T, r *Result, want string) {
+	t.Helper()
+	if got := strings.Join(names(r), " "); got != want {
+		t.Errorf("found %q, want %q", got, want)
+	}
+}
+
+func user(t testing.TB, permissions string) User {
+	p, err := rbac.Parse(json.RawMessage(permissions))
+	check(t, err)
+	return User{"somebody", p}
+}

@@ -1,0 +1,169 @@
+package managerapi
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"net"
+	"path"
+	"time"
+
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/fault"
+)
+
+// This file has the functions that pass events to the analysis
+// (docs/internals/node-functions.md#events-and-rule-tests).
+
+const (
+	logtestSocket = socketDir + "logtest"
+	eventSocket   = socketDir + "queue"
+
+	logtestRun  = "logtest:run"
+	eventIngest = "event:ingest"
+
+	// eventHeader marks a message as a log line from the location "API-Webhook".
+	eventHeader   = "1:API-Webhook:"
+	maxEventBytes = 65535 // including eventHeader
+)
+
+func (a *API) analysisFunctions() []dapi.Function {
+	f := func(module, name string, kind dapi.RequestType, action string) dapi.Function {
+		return dapi.Function{Module: module, Name: name, Type: kind, Needs: []dapi.Permission{{Action: action, Resource: noResource}}}
+	}
+	return []dapi.Function{
+		dapi.Typed(f("wazuh.logtest", "run_logtest", dapi.LocalMaster, logtestRun), a.runLogtest),
+		dapi.Typed(f("wazuh.logtest", "end_logtest_session", dapi.LocalMaster, logtestRun), a.endLogtest),
+		dapi.Typed(f("wazuh.event", "send_event_to_analysisd", dapi.LocalAny, eventIngest), a.sendEvents),
+	}
+}
+
+type logtestArgs struct {
+	Token    *string `json:"token"`
+	Event    *string `json:"event"`
+	Format   *string `json:"log_format"`
+	Location *string `json:"location"`
+}
+
+// runLogtest implements run_logtest: it analyses one log line without raising an alert.
+func (a *API) runLogtest(ctx context.Context, c *dapi.Call, args logtestArgs) (result.Result, error) {
+	if !c.Permissions.Allows(logtestRun, noResource+":*") {
+		return nil, rbac.Denied(noResource)
+	}
+	parameters := map[string]any{"event": args.Event, "log_format": args.Format, "location": args.Location}
+	if args.Token != nil {
+		parameters["token"] = args.Token
+	}
+	return a.askLogtest(ctx, "log_processing", parameters)
+}
+
+type sessionArgs struct {
+	Token *string `json:"token"`
+}
+
+// endLogtest implements end_logtest_session.
+func (a *API) endLogtest(ctx context.Context, c *dapi.Call, args sessionArgs) (result.Result, error) {
+	switch {
+	case !c.Permissions.Allows(logtestRun, noResource+":*"):
+		return nil, rbac.Denied(noResource)
+	case args.Token == nil:
+		return nil, fault.New(fault.LogtestToken, nil)
+	}
+	return a.askLogtest(ctx, "remove_session", map[string]any{"token": args.Token})
+}
+
+// askLogtest sends a command to the logtest socket and returns the whole reply.
+func (a *API) askLogtest(ctx context.Context, command string, parameters map[string]any) (result.Result, error) {
+	request, err := newMessage(command, parameters)
+	if err != nil {
+		return nil, err
+	}
+	answer, err := a.ask(ctx, logtestSocket, request)
+	if errors.Is(err, errNoSocket) {
+		return nil, &fault.Error{Code: fault.SocketMissing, Class: fault.ClassInternal, Extra: path.Base(logtestSocket)}
+	} else if err != nil {
+		return nil, err
+	}
+	answer = bytes.ToValidUTF8(answer, []byte("\ufffd"))
+	reply, err := parseJSONReply(answer)
+	switch {
+	case err != nil:
+		return nil, err
+	case *reply.Error != 0:
+		return nil, fault.New(fault.LogtestRefused, reply.Message)
+	case result.HasTypeMarker(answer):
+		return nil, fault.New(fault.LogtestRefused, "the event has a field name that the cluster protocol reserves")
+	}
+	if answer, err = timeInUTC(answer, "data", "output", "timestamp"); err != nil {
+		return nil, err
+	}
+	return &result.Plain{Body: answer}, nil
+}
+
+// timeInUTC converts the alert timestamp that the names lead to into the API's format.
+// It returns value unchanged if there is no such member.
+func timeInUTC(value json.RawMessage, names ...string) (json.RawMessage, error) {
+	if len(names) == 0 {
+		at, err := time.Parse(`"2006-01-02T15:04:05-0700"`, string(value))
+		if err != nil {
+			return nil, errBadReply
+		}
+		return at.UTC().AppendFormat(nil, `"2006-01-02T15:04:05.000000Z"`), nil
+	}
+	object, err := result.ReadObject(value, result.Limits{})
+	if err != nil || !object.Has(names[0]) {
+		return value, err
+	}
+	member, err := timeInUTC(object.Get(names[0]), names[1:]...)
+	if err == nil {
+		err = object.Set(names[0], member)
+	}
+	return object.JSON(), err
+}
+
+type eventsArgs struct {
+	Events []string `json:"events" required:"true"`
+}
+
+// sendEvents implements send_event_to_analysisd. All events share one deadline, so a
+// stalled analysis delays the request by at most Config.SocketTimeout.
+func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (result.Result, error) {
+	if !c.Permissions.Allows(eventIngest, noResource+":*") {
+		return nil, rbac.Denied(noResource)
+	}
+	note := func(reason string) {
+		a.dropped.Note(slog.LevelWarn, reason, "API user "+c.User, "An event from POST /events didn't reach the analysis; the answer says so.")
+	}
+	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: a.path(eventSocket), Net: "unixgram"})
+	if err != nil {
+		note("API event not sent")
+		return nil, fault.Wrap(fault.QueueUnreachable, eventSocket, err)
+	}
+	defer conn.Close()
+	ctx, cancel := context.WithTimeout(ctx, a.cfg.SocketTimeout)
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { _ = conn.SetWriteDeadline(time.Unix(1, 0)) })()
+
+	r := &result.Affected{ // the misspellings are Wazuh's
+		AllMsg: "All events were forwarded to analisysd", SomeMsg: "Some events were forwarded to analisysd",
+		NoneMsg: "No events were forwarded to analisysd",
+	}
+	tooLarge := fault.New(fault.QueueMessage, "The event is too large to be sent to analysisd (maximum is 65535B)")
+	unsent := &fault.Error{Code: fault.SocketTalk, Class: fault.ClassBadRequest, Extra: eventSocket + " is full or closed"}
+	for _, event := range args.Events {
+		if len(eventHeader)+len(event) > maxEventBytes {
+			r.Fail(tooLarge, fault.TextID(event))
+			note("API event too long")
+		} else if _, err := conn.Write([]byte(eventHeader + event)); err != nil {
+			r.Fail(unsent, fault.TextID(event))
+			note("API event not sent")
+		} else if err := r.Add(event); err != nil {
+			return nil, err
+		}
+	}
+	return r, nil
+}

@@ -1,0 +1,97 @@
+package managerapi
+
+import (
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/fault"
+)
+
+// lockFile is locked while a restart request is sent. Wazuh's own programs take the
+// same lock.
+const lockFile = runDir + "/.api_execq_lock"
+
+// lockRetryInterval is the delay between attempts to lock lockFile.
+const lockRetryInterval = 20 * time.Millisecond
+
+func (a *API) restart(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
+	r := &result.Affected{
+		SortCasting: []string{"str"},
+		AllMsg:      "Restart request sent to  all specified nodes",
+		SomeMsg:     "Could not send restart request to some specified nodes",
+		NoneMsg:     "Could not send restart request to any node",
+	}
+	return a.runIfPermitted(c, "restart", r, func() error {
+		if err := a.askRestart(ctx); err != nil {
+			return a.failNode(c, r, err)
+		}
+		return r.Add(a.nodeName(c))
+	})
+}
+
+// askRestart asks wazuh-execd, or the service that replaces it, to restart this node.
+// Errors: fault.ExecQueueMissing, ExecQueueRefused, SocketTalk, or the context's cause if
+// it is cancelled.
+func (a *API) askRestart(ctx context.Context) error {
+	unlock, err := a.lock(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	// "testudo execd" serves the socket too, but can't restart the node.
+	canRestart := a.hasExecutor() || slices.Contains(a.cfg.Embedded, executorDaemon)
+	if !canRestart || !exists(a.path(executeSocket)) {
+		return fault.New(fault.ExecQueueMissing, nil)
+	}
+	text, err := newMessage("restart-wazuh", map[string]any{"extra_args": []string{}, "alert": map[string]string{}})
+	if err != nil {
+		return err
+	}
+	switch err := a.send(ctx, executeSocket, text); {
+	case err == nil:
+		return nil
+	case cancelCause(ctx) != nil:
+		return cancelCause(ctx)
+	case isMissing(err):
+		return fault.Wrap(fault.ExecQueueMissing, nil, err)
+	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.EACCES), errors.Is(err, syscall.EPROTOTYPE):
+		return fault.Wrap(fault.ExecQueueRefused, nil, err)
+	default:
+		return fault.Wrap(fault.SocketTalk, "writing to the queue failed", err)
+	}
+}
+
+// lock locks lockFile. If another process holds the lock, it retries until ctx is done.
+func (a *API) lock(ctx context.Context) (unlock func(), err error) {
+	file, err := os.OpenFile(a.path(lockFile), os.O_CREATE|os.O_RDWR|syscall.O_NOFOLLOW, 0o640)
+	if err != nil {
+		return nil, fault.Wrap(fault.ExecQueueRefused, nil, err)
+	}
+	retry := time.NewTicker(lockRetryInterval)
+	defer retry.Stop()
+	for {
+		switch err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); {
+		case err == nil:
+			return func() { _ = file.Close() }, nil
+		case !errors.Is(err, syscall.EWOULDBLOCK) && !errors.Is(err, syscall.EINTR):
+			return nil, errors.Join(fault.Wrap(fault.ExecQueueRefused, nil, err), file.Close())
+		}
+		select {
+		case <-retry.C:
+		case <-ctx.Done():
+			return nil, errors.Join(cancelCause(ctx), file.Close())
+		}
+	}
+}
+
+// exists reports whether path exists. It does not follow a final symbolic link.
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}

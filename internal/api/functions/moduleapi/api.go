@@ -1,0 +1,177 @@
+// Package moduleapi implements the API functions for the data that agents' modules
+// report: file integrity, inventory, security policies, rootcheck and CIS-CAT
+// (docs/internals/module-functions.md).
+//
+// The data is in the per-agent databases, queue/db/NNN.db. The functions reach them
+// with requests in the protocol of wazuh-db, so they work alike with an embedded and an
+// external database. A [view] describes each list, and [listing] reads all of them.
+package moduleapi
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"time"
+
+	"testudo/internal/agents/db/wdb"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/query"
+	"testudo/internal/api/call/result"
+	"testudo/internal/api/functions/agentapi"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/confine"
+)
+
+// Agents applies a user's permissions to the agents of a request. agentapi.Changes
+// implements it.
+type Agents interface {
+	Select(ctx context.Context, c *dapi.Call, action string, named []string) (*agentapi.Selection, error)
+}
+
+// Config describes the node that the functions run on.
+type Config struct {
+	Home     confine.Dir
+	Database wdb.Querier
+	Agents   Agents
+	Release  *release.Current // decides the wording of answers; may be nil
+	Now      func() time.Time // defaults to time.Now
+
+	// AnswerBytes limits the size of the items in one answer. The default is 64 MiB.
+	AnswerBytes int
+}
+
+// API implements the functions for the data of agents' modules.
+type API struct{ cfg Config }
+
+// New returns an API for the node that cfg describes.
+func New(cfg Config) *API {
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	if cfg.AnswerBytes <= 0 {
+		cfg.AnswerBytes = 64 << 20
+	}
+	return &API{cfg}
+}
+
+// Functions returns the functions to register with the distributed API.
+func (a *API) Functions() []dapi.Function {
+	return []dapi.Function{
+		function(a, "syscheck", "files", "read", a.files),
+		function(a, "syscheck", "last_scan", "read", a.lastFileScan),
+		function(a, "syscheck", "clear", "clear", a.clearFiles),
+		function(a, "rootcheck", "get_rootcheck_agent", "read", a.findings),
+		function(a, "rootcheck", "get_last_scan", "read", a.lastRootcheck),
+		function(a, "rootcheck", "clear", "clear", a.clearFindings),
+		function(a, "sca", "get_sca_list", "read", a.policies),
+		function(a, "sca", "get_sca_checks", "read", a.checks),
+		function(a, "syscollector", "get_item_agent", "read", a.inventory),
+		function(a, "ciscat", "get_ciscat_results", "read", a.ciscat),
+	}
+}
+
+// agentArgs is the argument that all functions have.
+type agentArgs struct {
+	Agents []string `json:"agent_list"`
+}
+
+func (a agentArgs) named() []string { return a.Agents }
+
+// listArgs holds the arguments of a function that returns a list.
+type listArgs struct {
+	agentArgs
+	query.Args
+	Filters query.Filters `json:"filters"`
+}
+
+// function returns an API function that needs the permission "module:verb" on agents.
+// It calls run with the permitted agents, and reports the denied ones.
+func function[A interface{ named() []string }](a *API, module, name, verb string,
+	run func(context.Context, *agentapi.Selection, A) (*result.Affected, error),
+) dapi.Function {
+	action := module + ":" + verb
+	f := dapi.Function{
+		Module: "wazuh." + module, Name: name, Type: dapi.DistributedMaster,
+		Needs: []dapi.Permission{{Action: action, Resource: "agent:id"}},
+	}
+	return dapi.Typed(f, func(ctx context.Context, c *dapi.Call, args A) (result.Result, error) {
+		s, err := a.cfg.Agents.Select(ctx, c, action, args.named())
+		if err != nil {
+			return nil, err
+		}
+		r, err := run(ctx, s, args)
+		if err != nil {
+			return nil, err
+		}
+		// A request for all agents doesn't list those that are too new to be cleared.
+		s.Finish(r, fault.AgentVersion, fault.NoAgentVersion)
+		return r, nil
+	})
+}
+
+// first returns the agent of a function that is about a single agent. It fails with
+// error 1701 if the selection is empty or its first ID is malformed.
+func first(s *agentapi.Selection) (agent.ID, error) {
+	if len(s.IDs) > 0 {
+		if id, err := agent.ParseID(s.IDs[0]); err == nil && id.String() == s.IDs[0] {
+			return id, nil
+		}
+	}
+	return 0, fault.New(fault.UnknownAgent, nil)
+}
+
+// errNoDatabase is the cause of the error that [API.open] returns for an agent without
+// a database.
+var errNoDatabase = errors.New("the agent has no database")
+
+// open returns an agent's database. It checks that the file exists, because a request
+// would create it.
+func (a *API) open(id agent.ID) (wdb.Actor, error) {
+	_, err := a.cfg.Home.Stat("queue/db/" + id.String() + ".db")
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return wdb.Actor{}, &fault.Error{
+			Code: fault.DatabaseRead, Class: fault.ClassBadRequest, Err: errNoDatabase,
+			Extra: "There is no database for agent " + id.String() + ". Please check if the agent has connected to the manager",
+		}
+	case err != nil:
+		return wdb.Actor{}, fault.Wrap(fault.DatabaseRead, "can't access the database of agent "+id.String(), err)
+	}
+	return wdb.Actor{Querier: a.cfg.Database, Name: "agent " + id.String()}, nil
+}
+
+// agentInfo holds what an agent has reported about itself. Both fields are empty if it
+// has never connected.
+type agentInfo struct {
+	Version string `json:"version"`
+	System  string `json:"os_name"`
+}
+
+// info reads an agent's row in this node's agent database. It fails with error 1701 if
+// there is none.
+func (a *API) info(ctx context.Context, id agent.ID) (agentInfo, error) {
+	global := wdb.Actor{Querier: a.cfg.Database, Name: "global"}
+	text, err := global.SQL(ctx, "SELECT id, version, os_name FROM agent WHERE id = "+id.String())
+	if err != nil {
+		return agentInfo{}, err
+	}
+	var rows []agentInfo
+	if err := json.Unmarshal(text, &rows); err != nil {
+		return agentInfo{}, fault.Wrap(fault.DatabaseRead, "the reply is not a list of agents", err)
+	}
+	if len(rows) == 0 {
+		return agentInfo{}, fault.New(fault.UnknownAgent, nil)
+	}
+	return rows[0], nil
+}
+
+// openKnown is like open, but first checks that the agent is in the agent database.
+func (a *API) openKnown(ctx context.Context, id agent.ID) (wdb.Actor, error) {
+	if _, err := a.info(ctx, id); err != nil {
+		return wdb.Actor{}, err
+	}
+	return a.open(id)
+}

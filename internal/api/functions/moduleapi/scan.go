@@ -1,0 +1,38 @@
+package moduleapi
+
+import (
+	"context"
+	"encoding/json"
+
+	"testudo/internal/api/call/query"
+	"testudo/internal/api/call/result"
+)
+
+// scan holds the stored Unix times at which a module's last scan started and at which a
+// scan last ended. A time that is nil or 0 is unknown.
+type scan struct{ start, end json.RawMessage }
+
+// readScan runs a statement that selects the start and the end of a scan.
+func readScan(ctx context.Context, db query.SQLQuerier, sql string) (s scan, err error) {
+	err = query.EachRow(ctx, db, query.Statement{SQL: sql, Columns: 2}, func(values []json.RawMessage) error {
+		s = scan{values[0], values[1]}
+		return nil
+	})
+	return s, err
+}
+
+// answer returns the scan as the result of a module's function. The end is null while
+// the scan is running.
+func (s scan) answer(module string, convert format) *result.Affected {
+	item := result.Object{{Name: "start", Value: null}, {Name: "end", Value: null}}
+	if start, ok := unixTime(s.start); ok && start.Unix() > 0 {
+		item[0].Value = convert(s.start)
+		if end, ok := unixTime(s.end); ok && !end.Before(start) {
+			item[1].Value = convert(s.end)
+		}
+	}
+	return &result.Affected{
+		Items: []json.RawMessage{item.JSON()}, Total: 1,
+		AllMsg: "Last " + module + " scan of the agent was returned", NoneMsg: "No last scan information was returned",
+	}
+}

@@ -1,0 +1,138 @@
+// Package securityapi implements the distributed API's functions for users, roles,
+// policies, security rules and security settings (docs/users.md). Logins and tokens are
+// in package auth.
+package securityapi
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"testudo/internal/api/access/password"
+	"testudo/internal/api/access/userdb"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/fault"
+)
+
+const module = "wazuh.security"
+
+// The actions that the functions need.
+const (
+	actionRead         = "security:read"
+	actionCreate       = "security:create"
+	actionCreateUser   = "security:create_user"
+	actionUpdate       = "security:update"
+	actionDelete       = "security:delete"
+	actionEditRunAs    = "security:edit_run_as"
+	actionReadConfig   = "security:read_config"
+	actionUpdateConfig = "security:update_config"
+)
+
+// API implements the functions. On a worker it has no database, and only the catalogue
+// functions work.
+type API struct {
+	users  *userdb.Store
+	hasher *password.Hasher
+}
+
+// New returns the API of a master. A worker passes nil for both arguments.
+func New(users *userdb.Store, hasher *password.Hasher) *API { return &API{users, hasher} }
+
+// Functions returns the functions to register with the distributed API.
+func (a *API) Functions() []dapi.Function {
+	catalogue := func(name string) dapi.Function {
+		return dapi.Function{Module: module, Name: name, Type: dapi.LocalAny}
+	}
+	return slices.Concat(a.listFunctions(), a.deleteFunctions(), a.linkFunctions(), []dapi.Function{
+		dapi.Typed(catalogue("get_rbac_actions"), getActions),
+		dapi.Typed(catalogue("get_rbac_resources"), getResources),
+		onMaster(a, "get_user_me", nil, a.getMe),
+		onMaster(a, "create_user", needs(actionCreateUser), a.createUser),
+		onMaster(a, "update_user", needs(actionUpdate, users), a.updateUser),
+		onMaster(a, "edit_run_as", needs(actionEditRunAs), a.editRunAs),
+		onMaster(a, "add_role", needs(actionCreate), a.addRole),
+		onMaster(a, "update_role", needs(actionUpdate, roles), a.updateRole),
+		onMaster(a, "add_policy", needs(actionCreate), a.addPolicy),
+		onMaster(a, "update_policy", needs(actionUpdate, policies), a.updatePolicy),
+		onMaster(a, "add_rule", needs(actionCreate), a.addRule),
+		onMaster(a, "update_rule", needs(actionUpdate, rules), a.updateRule),
+		onMaster(a, "get_security_config", needs(actionReadConfig), a.getSettings),
+		onMaster(a, "update_security_config", needs(actionUpdateConfig), a.updateSettings),
+	})
+}
+
+// onMaster returns a function that needs the database. It checks a permission that has
+// no resource itself; run must check the others.
+func onMaster[A any](a *API, name string, needed []dapi.Permission, run func(context.Context, *dapi.Call, A) (result.Result, error)) dapi.Function {
+	f := dapi.Function{Module: module, Name: name, Type: dapi.LocalMaster, Needs: needed}
+	return dapi.Typed(f, func(ctx context.Context, c *dapi.Call, args A) (result.Result, error) {
+		if err := checkResourceless(c, needed); err != nil {
+			return nil, err
+		}
+		if a.users == nil {
+			return nil, fault.New(fault.Unspecified, "only the master has the API's users")
+		}
+		return run(ctx, c, args)
+	})
+}
+
+// changeOne runs a change of one object, whose id the function change returns, and
+// answers with the changed object. A refusal becomes a failed item for subject, with the
+// code that refusals has for it.
+func (a *API) changeOne(ctx context.Context, r *result.Affected, k *kind, subject result.ID, refusals codes,
+	change func(*userdb.Tx) (int, error)) (result.Result, error) {
+	var id int
+	after, err := a.users.Update(ctx, func(tx *userdb.Tx) (err error) {
+		id, err = change(tx)
+		return err
+	})
+	if refusal := refusals.of(err); refusal != nil {
+		r.Fail(refusal, subject)
+		return r, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return r, r.Add(k.item(after, id))
+}
+
+// codes gives the error number for each refusal of userdb.Tx.
+type codes map[error]fault.Code
+
+// of returns the error of a failed item, or nil if err is nil or fails the whole request.
+func (c codes) of(err error) *fault.Error {
+	for refusal, code := range c {
+		if errors.Is(err, refusal) {
+			return fault.New(code, nil)
+		}
+	}
+	if fault.Has(err, fault.SecurityLimit) || fault.Has(err, fault.BadPolicy) || fault.Has(err, fault.BadSecurityRule) {
+		return fault.From(err)
+	}
+	return nil
+}
+
+func (a *API) getSettings(ctx context.Context, _ *dapi.Call, _ struct{}) (result.Result, error) {
+	s, err := a.users.Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return result.NewPlain(map[string]any{"data": s.Settings})
+}
+
+type settingsArgs struct {
+	Settings result.Object `json:"updated_config"`
+}
+
+// updateSettings replaces the settings; a setting that isn't given returns to its default.
+func (a *API) updateSettings(ctx context.Context, _ *dapi.Call, args settingsArgs) (result.Result, error) {
+	settings := userdb.DefaultSettings()
+	if len(args.Settings) == 0 || json.Unmarshal(args.Settings.JSON(), &settings) != nil {
+		return nil, fault.New(fault.SecurityConfig, "expected auth_token_exp_timeout in seconds, rbac_mode, or both")
+	}
+	if err := a.users.SetSettings(ctx, settings); err != nil {
+		return nil, err
+	}
+	return result.NewPlain(map[string]string{"message": "Configuration was successfully updated"})
+}

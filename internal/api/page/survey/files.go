@@ -1,0 +1,230 @@
+package survey
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/api/call/redact"
+	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/platform/status"
+)
+
+const (
+	maxFiles      = 2000     // files in one answer
+	excerptLines  = 3        // lines of a broken file before and after the wrong one
+	maxLineLength = 300      // bytes of each such line
+	maxSearched   = 16 << 20 // bytes of a broken file in which the wrong line is looked for
+)
+
+// FileQuery selects synchronised files.
+type FileQuery struct {
+	Prefixes []string `json:"prefixes"`         // of paths in the home, such as "etc/rules/"
+	Behind   string   `json:"behind,omitempty"` // if set, only files that this node lacks
+}
+
+// Files is the answer to a FileQuery.
+type Files struct {
+	List      []File `json:"list"`      // sorted by path
+	Truncated bool   `json:"truncated"` // more files match
+	// Local means that these are a worker's own copies, because the master doesn't take
+	// surveys. Nothing is known about other nodes then.
+	Local bool `json:"local"`
+}
+
+// File is the state of one file in the cluster.
+type File struct {
+	Path    string    `json:"path"`
+	Size    int64     `json:"size"`
+	Changed time.Time `json:"changed,omitzero"` // zero if the master doesn't have the file
+	Behind  []Lag     `json:"behind,omitempty"`
+	Fault   *Fault    `json:"fault,omitempty"`
+	Excerpt []Line    `json:"excerpt,omitempty"` // the lines around Fault.Line
+}
+
+// Lag tells that a node's copy of a file differs from the master's.
+type Lag struct {
+	Node   string    `json:"node"`
+	Since  time.Time `json:"since"`
+	Reason string    `json:"reason,omitempty"` // why the file can't be updated, if that is so
+}
+
+// Fault is an error in a file.
+type Fault struct {
+	Path   string `json:"path"` // empty if the error isn't in a particular file
+	Line   int    `json:"line"` // 0 if it isn't on a particular line
+	Reason string `json:"reason"`
+	Held   bool   `json:"held"` // the master keeps the file from the workers
+}
+
+// Line is a line of a file.
+type Line struct {
+	Number int    `json:"number"`
+	Text   string `json:"text"`
+}
+
+var heldDetail = regexp.MustCompile(`^(?:line (\d+): )?(.*)$`)
+
+// HeldFile returns the error behind a condition about a broken file that the master
+// holds back (docs/held-files.md), or nil for any other condition.
+func HeldFile(c status.Condition) *Fault {
+	file, ok := strings.CutPrefix(c.Name, "broken-file-held:")
+	if !ok {
+		return nil
+	}
+	f := &Fault{Path: file, Reason: c.Detail, Held: true}
+	if _, detail, ok := strings.Cut(c.Detail, file+", "); ok {
+		if m := heldDetail.FindStringSubmatch(detail); m != nil {
+			f.Line, _ = strconv.Atoi(m[1]) // 0 without a line
+			f.Reason = m[2]
+		}
+	}
+	return f
+}
+
+// Faults returns the errors in the node's files, one for each file.
+func (v *Vitals) Faults() (faults []*Fault) {
+	for _, c := range v.Conditions {
+		if f := HeldFile(c); f != nil {
+			faults = append(faults, f)
+		}
+	}
+	if r := v.Ruleset; r != nil && r.Fault != nil && r.Fault.Path != "" &&
+		!slices.ContainsFunc(faults, func(f *Fault) bool { return f.Path == r.Fault.Path }) {
+		faults = append(faults, r.Fault)
+	}
+	return faults
+}
+
+// Files returns the state of files. basic is Cluster.Basic.
+func (s *Service) Files(ctx context.Context, q FileQuery, basic bool) (Files, error) {
+	if s.cfg.Master != nil || basic {
+		return s.readFiles(ctx, q)
+	}
+	return ask[Files](ctx, s, "", "files", q)
+}
+
+// fileSet collects at most maxFiles files.
+type fileSet struct {
+	files     map[string]*File
+	truncated bool
+}
+
+var errFull = errors.New("too many files")
+
+func (set *fileSet) add(name string) (*File, error) {
+	if set.files[name] == nil {
+		if len(set.files) == maxFiles {
+			set.truncated = true
+			return nil, errFull
+		}
+		set.files[name] = &File{Path: name}
+	}
+	return set.files[name], nil
+}
+
+func (s *Service) readFiles(ctx context.Context, q FileQuery) (Files, error) {
+	set := fileSet{files: make(map[string]*File)}
+	if err := s.collect(ctx, q, &set); err != nil && !errors.Is(err, errFull) {
+		return Files{}, err
+	}
+	answer := Files{Truncated: set.truncated, Local: s.cfg.Master == nil}
+	for _, name := range slices.Sorted(maps.Keys(set.files)) {
+		f := set.files[name]
+		if info, err := s.cfg.Home.Stat(name); err == nil {
+			f.Size, f.Changed = info.Size(), info.ModTime()
+		}
+		if f.Fault != nil {
+			f.Excerpt = s.excerpt(f.Fault)
+		}
+		answer.List = append(answer.List, *f)
+	}
+	return answer, nil
+}
+
+// collect adds the files with a problem first, so that they are kept if there are too
+// many files.
+func (s *Service) collect(ctx context.Context, q FileQuery, set *fileSet) error {
+	own := s.cfg.Own()
+	for _, fault := range own.Faults() {
+		if q.Behind == "" && slices.ContainsFunc(q.Prefixes, func(p string) bool { return strings.HasPrefix(fault.Path, p) }) {
+			set.files[fault.Path] = &File{Path: fault.Path, Fault: fault}
+		}
+	}
+	counts, err := s.cfg.States.Counts(ctx)
+	if err != nil {
+		return err
+	}
+	for _, node := range slices.Sorted(maps.Keys(counts)) {
+		differing := counts[node][filestate.Pending] + counts[node][filestate.Failed] + counts[node][filestate.ToBeDeleted]
+		if differing == 0 || node != cmp.Or(q.Behind, node) {
+			continue
+		}
+		err := s.walk(ctx, node, q.Prefixes, func(r filestate.Row) error {
+			// A worker doesn't lack a file that the master doesn't send.
+			if r.State == filestate.Synchronized || q.Behind != "" && strings.HasPrefix(r.Reason, "held back") {
+				return nil
+			}
+			f, err := set.add(r.File)
+			if err == nil {
+				f.Behind = append(f.Behind, Lag{Node: node, Since: r.Since, Reason: r.Reason})
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if q.Behind != "" {
+		return nil
+	}
+	return s.walk(ctx, s.cfg.Node, q.Prefixes, func(r filestate.Row) error {
+		_, err := set.add(r.File)
+		return err
+	})
+}
+
+func (s *Service) walk(ctx context.Context, node string, prefixes []string, each func(filestate.Row) error) error {
+	for _, prefix := range prefixes {
+		if err := s.cfg.States.Walk(ctx, node, prefix, each); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// excerpt returns the lines around an error. It shows only XML files, and so never keys,
+// and masks their credentials.
+func (s *Service) excerpt(fault *Fault) (lines []Line) {
+	if fault.Line == 0 || path.Ext(fault.Path) != ".xml" && path.Base(fault.Path) != "agent.conf" {
+		return nil
+	}
+	file, err := s.cfg.Home.Open(fault.Path)
+	if err != nil {
+		return nil
+	}
+	defer file.Close()
+	text, _ := io.ReadAll(io.LimitReader(file, maxSearched)) // after an error the excerpt is shorter
+	for i, line := range redact.Lines(string(text)) {
+		if n := i + 1; n >= fault.Line-excerptLines && n <= fault.Line+excerptLines {
+			lines = append(lines, Line{n, cut(strings.TrimRight(line, "\r\n"), maxLineLength)})
+		}
+	}
+	return lines
+}
+
+// cut shortens text to about limit bytes of valid UTF-8.
+func cut(text string, limit int) string {
+	if len(text) > limit {
+		text = text[:limit] + "…"
+	}
+	return strings.ToValidUTF8(text, "\uFFFD")
+}

@@ -1,0 +1,93 @@
+package httpapi
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"time"
+
+	"testudo/internal/api/access/audit"
+	"testudo/internal/api/access/auth"
+	"testudo/internal/api/contract"
+	"testudo/internal/api/web/operation"
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/status"
+)
+
+// Auth checks credentials. [auth.Service] implements it.
+type Auth interface {
+	CheckPassword(ctx context.Context, user, password string, from netip.Addr) (auth.Identity, error)
+	CheckToken(ctx context.Context, token string, from netip.Addr) (auth.Identity, error)
+	Blocked(from netip.Addr) bool
+}
+
+// Operations runs the operations of known callers. [operation.Runner] implements it.
+type Operations interface {
+	Run(ctx context.Context, who auth.Identity, op *contract.Operation, in operation.Input) *operation.Answer
+}
+
+// Config holds the arguments of New.
+type Config struct {
+	Dir      string      // the node's home directory
+	Home     confine.Dir // the same, open
+	Node     string      // the node's name, for a new certificate
+	UID, GID int         // owner of new files; -1 leaves it unchanged
+	Settings config.APIConf
+	Limits   Limits
+
+	Auth       Auth
+	Operations Operations
+	Page       http.Handler // serves the requests that page.Wants accepts; may be nil
+
+	Audit   *audit.Log // may be nil, like Board and Metrics
+	Board   *status.Board
+	Metrics *status.Registry
+	Log     *slog.Logger
+
+	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
+	Proxy       *proxy.Gate         // finds the client behind a load balancer; may be nil
+}
+
+// Limits are the bounds that api.yaml doesn't set (docs/api.md#limits).
+type Limits struct {
+	Connections int // open connections; at the limit a new one replaces an idle one
+	Streams     int // requests at once on an HTTP/2 connection
+	// Requests is the number of running requests above which a connection that has shown
+	// no valid credentials may have only one. For the others it is four times that.
+	Requests    int
+	Clients     int // users, and addresses, whose requests per minute are counted
+	HeaderBytes int // request line and headers
+	// BodyBytes bounds the request bodies in memory. One user may have half of it. It is
+	// raised to twice max_upload_size if that is more.
+	BodyBytes int64
+
+	HeaderTime time.Duration // for the TLS handshake, and for a request's headers
+	IdleTime   time.Duration // between two requests
+	StallTime  time.Duration // for a body or an answer to make any progress
+	// MinRate is the lowest average speed of a body or an answer in bytes per second, not
+	// counting the first StallTime.
+	MinRate int64
+
+	StopTime  time.Duration // for running requests to finish when the server stops
+	CheckTime time.Duration // between attempts to open the port, and looks at the certificate
+}
+
+// DefaultLimits returns the limits of a node.
+func DefaultLimits() Limits {
+	return Limits{
+		Connections: 4096, Streams: 100, Requests: 4096, Clients: 1 << 16, HeaderBytes: 32 << 10, BodyBytes: 128 << 20,
+		HeaderTime: 10 * time.Second, IdleTime: 2 * time.Minute, StallTime: 15 * time.Second, MinRate: 64 << 10,
+		StopTime: 3 * time.Second, CheckTime: 2 * time.Second,
+	}
+}
+
+// deadline returns the time by which a transfer that began at start, and has moved done
+// bytes since, must make progress.
+func (l *Limits) deadline(start time.Time, done int64) time.Time {
+	earned := time.Duration(float64(done) / float64(l.MinRate) * float64(time.Second))
+	return start.Add(min(earned, time.Since(start)) + l.StallTime)
+}

@@ -1,0 +1,296 @@
+package httpapi
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"net/http"
+	"net/netip"
+	"regexp"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"testudo/internal/api/access/audit"
+	"testudo/internal/api/access/auth"
+	"testudo/internal/api/contract"
+	"testudo/internal/api/page"
+	"testudo/internal/api/web/operation"
+	"testudo/internal/installation/fault"
+	"testudo/internal/platform/logging"
+)
+
+// call is one request and what is known about it so far.
+type call struct {
+	r     *http.Request
+	w     *writer
+	conn  *connection
+	start time.Time
+
+	address netip.Addr // the client's, also behind a load balancer
+
+	source *pacedBody // nil if the request has no body
+	body   []byte
+	free   func() // stops counting body; nil if it isn't counted
+
+	who      auth.Identity // has a User once the credentials are accepted
+	claimed  string        // the user name of a login, right or wrong
+	admitted bool          // the operation has been started
+	level    slog.Level    // of the line in the access log
+}
+
+var errNoToken = errors.New("no token")
+
+func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
+	if !s.handlers.TryRLock() { // the server is stopping
+		panic(http.ErrAbortHandler)
+	}
+	defer s.handlers.RUnlock()
+	c := &call{r: r, w: newWriter(w, &s.cfg.Limits), conn: connectionOf(r.Context()), start: time.Now()}
+	c.address = s.cfg.Proxy.Forwarded(c.conn.address, r.Header.Values("X-Forwarded-For"))
+	all, own := s.running.Add(1), c.conn.running.Add(1)
+	defer s.finish(c)
+	if own > 1 && all > s.maxRunning(c.conn) {
+		s.cfg.Metrics.Inc(droppedConnections, "overloaded")
+		_ = c.conn.Close() // an answer would hold memory until the client reads it
+		return
+	}
+	defer s.survivePanic(c)
+	if r.ContentLength != 0 {
+		c.source = newPacedBody(c, &s.cfg.Limits)
+	}
+	switch path := r.URL.Path; {
+	case s.cfg.Page != nil && page.Wants(r):
+		s.delegate(c, s.cfg.Page)
+	case path == "/ui" || strings.HasPrefix(path, "/ui/") || path == "/openapi.yaml" || path == "/openapi.json":
+		s.delegate(c, s.ui)
+	default:
+		answer := s.answer(c)
+		defer answer.Done()
+		s.send(c, answer)
+	}
+}
+
+// maxRunning returns the number of running requests above which conn may have only one.
+func (s *Server) maxRunning(conn *connection) int64 {
+	if conn.trusted.Load() {
+		return 4 * int64(s.cfg.Limits.Requests)
+	}
+	return int64(s.cfg.Limits.Requests)
+}
+
+// delegate passes a request to the page or the reference. These requests don't count
+// against the limit per minute, because an open page polls.
+func (s *Server) delegate(c *call, h http.Handler) {
+	c.level = slog.LevelDebug
+	r := c.r.WithContext(c.r.Context()) // a copy: net/http needs the original's body
+	r.RemoteAddr = netip.AddrPortFrom(c.address, 0).String()
+	if c.source != nil {
+		r.Body = http.MaxBytesReader(c.w, c.source, largestForm)
+	}
+	h.ServeHTTP(c.w, r)
+	c.w.flush()
+}
+
+// answer returns the answer to a request of the API.
+func (s *Server) answer(c *call) *operation.Answer {
+	r := c.r
+	op, values, routeErr := contract.Match(r.Method, r.URL.Path)
+	login := routeErr == nil && op.Credentials == contract.Basic
+	tokenErr := errNoToken
+	if !login {
+		tokenErr = s.checkToken(c) // first, because the limits count by user
+	}
+	if refusal := s.checkLimits(c); refusal != nil {
+		return s.audited(c, refusal)
+	}
+	switch {
+	case s.cors.isPreflight(r):
+		return s.cors.preflight(r)
+	case strings.Contains(r.URL.EscapedPath(), "//"):
+		return redirect(r)
+	case errors.Is(routeErr, contract.ErrNoMethod):
+		return operation.Refusal(http.StatusMethodNotAllowed, "405: Method Not Allowed")
+	case routeErr != nil && strings.Contains(strings.ToUpper(r.URL.RawPath), "%2F"):
+		return operation.Refusal(http.StatusBadRequest, "A name in the path can't contain a slash")
+	case routeErr != nil:
+		return notFound()
+	case login:
+		if refusal := s.checkPassword(c); refusal != nil {
+			return refusal // Auth has audited it
+		}
+	case errors.Is(tokenErr, errNoToken):
+		return s.audited(c, operation.Refusal(http.StatusUnauthorized, "No authorization token provided"))
+	case errors.Is(tokenErr, auth.ErrToken):
+		return s.audited(c, operation.Refusal(http.StatusUnauthorized, "Invalid token"))
+	case tokenErr != nil:
+		return operation.Problem(tokenErr)
+	}
+	if refusal := s.readBody(c); refusal != nil {
+		return refusal
+	}
+	c.conn.begin()
+	c.admitted = true
+	ctx := r.Context()
+	if r.Method != http.MethodGet {
+		ctx = s.life // a change is completed even if its client goes away
+	}
+	in := operation.Input{Path: values, RawQuery: r.URL.RawQuery, ContentType: r.Header.Get("Content-Type"), Body: c.body}
+	return s.cfg.Operations.Run(ctx, c.who, op, in)
+}
+
+func notFound() *operation.Answer { return operation.Refusal(http.StatusNotFound, "404: Not Found") }
+
+var slashes = regexp.MustCompile(`//+`)
+
+// redirect answers a path that has doubled slashes.
+func redirect(r *http.Request) *operation.Answer {
+	if len(contract.Methods(slashes.ReplaceAllString(r.URL.Path, "/"))) == 0 {
+		return notFound()
+	}
+	target := slashes.ReplaceAllString(r.URL.EscapedPath(), "/")
+	if r.URL.RawQuery != "" {
+		target += "?" + r.URL.RawQuery
+	}
+	return &operation.Answer{Status: http.StatusPermanentRedirect, Header: http.Header{"Location": {target}}}
+}
+
+// checkToken sets c.who if the request has a valid bearer token.
+func (s *Server) checkToken(c *call) error {
+	scheme, token, _ := strings.Cut(c.r.Header.Get("Authorization"), " ")
+	if token = strings.TrimSpace(token); token == "" || !strings.EqualFold(scheme, "Bearer") {
+		return errNoToken
+	}
+	who, err := s.cfg.Auth.CheckToken(c.r.Context(), token, c.address)
+	if err == nil {
+		c.accept(who)
+	}
+	return err
+}
+
+// checkPassword sets c.who if a login has the right password, and otherwise returns the
+// refusal. Missing credentials count as a failed login too.
+func (s *Server) checkPassword(c *call) *operation.Answer {
+	user, password, _ := c.r.BasicAuth()
+	c.claimed = fromLatin1(user)
+	who, err := s.cfg.Auth.CheckPassword(c.r.Context(), c.claimed, fromLatin1(password), c.address)
+	switch {
+	case errors.Is(err, auth.ErrCredentials):
+		return operation.Refusal(http.StatusUnauthorized, "Invalid credentials")
+	case err != nil:
+		return operation.Problem(err)
+	}
+	c.accept(who)
+	return nil
+}
+
+// fromLatin1 converts text unless it is valid UTF-8. Python's requests library sends
+// credentials in Latin-1.
+func fromLatin1(text string) string {
+	if utf8.ValidString(text) {
+		return text
+	}
+	runes := make([]rune, len(text))
+	for i := range runes {
+		runes[i] = rune(text[i])
+	}
+	return string(runes)
+}
+
+func (c *call) accept(who auth.Identity) {
+	c.who = who
+	c.conn.trusted.Store(true)
+}
+
+// checkLimits counts the request, and returns a refusal if there are too many, if its
+// address is blocked, or if its body is too large.
+func (s *Server) checkLimits(c *call) *operation.Answer {
+	var excess int
+	var wait time.Duration
+	if c.who.User == "" {
+		excess, wait = s.rates.strangers.take(peerOf(c.address))
+	} else {
+		excess, wait = s.rates.users.take(c.who.User)
+	}
+	if excess > 0 {
+		return c.tooMany(fault.New(fault.TooManyRequests, nil), excess, wait)
+	}
+	if c.who.User != "" && isEvents(c.r.URL.Path) {
+		if excess, wait = s.rates.events.take(c.who.User); excess > 0 {
+			detail := fmt.Sprintf("For POST /events endpoint the limit is set to %d requests.", eventsPerMinute)
+			return c.tooMany(fault.New(fault.TooManyEvents, detail), excess, wait)
+		}
+	}
+	if c.who.User == "" && s.cfg.Auth.Blocked(c.address) { // a guesser may share an operator's address
+		s.access.message(slog.LevelWarn, "IP blocked due to exceeded number of logins attempts: "+c.address.String())
+		return operation.Problem(fault.New(fault.LoginsBlocked, nil))
+	}
+	if c.r.ContentLength > s.maxBody() {
+		return s.tooLarge(c.r.ContentLength)
+	}
+	return nil
+}
+
+func isEvents(path string) bool { return strings.TrimSuffix(path, "/") == "/events" }
+
+// tooMany returns the refusal of a request beyond a limit per minute. Only the first of
+// these in a minute gets a line in the access log, so that a flood can't fill the disk.
+func (c *call) tooMany(err error, excess int, wait time.Duration) *operation.Answer {
+	if excess > 1 {
+		c.level = slog.LevelDebug
+	}
+	refusal := operation.Problem(err)
+	refusal.Header = http.Header{"Retry-After": {strconv.Itoa(int(math.Ceil(wait.Seconds())))}}
+	return refusal
+}
+
+// audited records a refusal in the audit log and returns it.
+func (s *Server) audited(c *call, refusal *operation.Answer) *operation.Answer {
+	s.cfg.Audit.Record(audit.Entry{
+		User: c.who.User, Address: c.address, Action: c.r.Method + " " + c.r.URL.Path, Status: refusal.Status, Code: refusal.Code,
+	})
+	return refusal
+}
+
+// internalError is the body of the answer to a request that panicked.
+const internalError = `{"type": "about:blank", "title": "Internal Server Error", "detail": "The request failed unexpectedly; see logs/cluster.log", "status": 500}` + "\n"
+
+// survivePanic answers 500 after a panic, or cuts the answer off if it has begun.
+func (s *Server) survivePanic(c *call) {
+	cause := recover()
+	if cause == nil {
+		return
+	}
+	if err, ok := cause.(error); !ok || !errors.Is(err, http.ErrAbortHandler) {
+		s.refusals.Log(s.cfg.Log, slog.LevelError, "A request of the API panicked; please report this: "+logging.Quote(fmt.Sprint(cause)),
+			slog.String("request", logging.Cut(c.r.Method+" "+c.r.URL.Path)), slog.String("stack", string(debug.Stack())))
+	}
+	if c.w.status != 0 {
+		panic(http.ErrAbortHandler)
+	}
+	clear(c.w.Header())
+	c.w.Header().Set("Content-Type", "application/problem+json; charset=utf-8")
+	c.w.WriteHeader(http.StatusInternalServerError)
+	_, _ = c.w.Write([]byte(internalError)) // the client may be gone
+}
+
+// finish logs and counts a request, and releases what it holds.
+func (s *Server) finish(c *call) {
+	if c.w.status != 0 {
+		took := time.Since(c.start)
+		s.access.request(c, took)
+		s.cfg.Metrics.Inc(requests, strconv.Itoa(c.w.status))
+		s.cfg.Metrics.Observe(requestTime, took)
+	}
+	if c.free != nil {
+		c.free()
+	}
+	if c.admitted {
+		c.conn.end()
+	}
+	c.conn.running.Add(-1)
+	s.running.Add(-1)
+}

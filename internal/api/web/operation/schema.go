@@ -1,0 +1,197 @@
+package operation
+
+import (
+	"encoding/json"
+	"iter"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"testudo/internal/api/call/result"
+	"testudo/internal/api/contract"
+	"testudo/internal/platform/jsontext"
+)
+
+// maxDepth limits the nesting of a JSON body. The request that carries the body to another
+// node may be twice as deep.
+const maxDepth = 32
+
+// Limits that the contract doesn't state. No function has a use for more.
+const (
+	maxNumeric = 64 // characters in a text of one of the numericFormats
+	maxChoices = 64 // items in a list of choices, which may repeat them
+)
+
+var numericFormats = []contract.Format{"numbers", "numbers_or_all", "range", "timeframe", "wazuh_version"}
+
+// checker checks values against the schemas of the contract. Its texts follow those of
+// Wazuh's validator.
+type checker struct {
+	home string // the node's home directory, for the formats of paths
+}
+
+// value checks a valid JSON value. name is the parameter, or the dotted path of the
+// member of a body.
+func (c checker) value(s *contract.Schema, name string, v json.RawMessage) error {
+	if t := typeOf(v); s.Type != "" && s.Type != t && (s.Type != contract.Number || t != contract.Integer) {
+		return violation(name, v, "is not of type '"+string(s.Type)+"'")
+	}
+	switch s.Type {
+	case contract.String:
+		return c.text(s, name, v)
+	case contract.Integer, contract.Number:
+		return checkNumber(s, name, v)
+	case contract.Array:
+		return c.array(s, name, v)
+	case contract.Object:
+		return c.object(s, name, v)
+	}
+	return nil
+}
+
+// typeOf returns the type of a valid JSON value, or "" for null.
+func typeOf(v json.RawMessage) contract.Type {
+	switch v[0] {
+	case '"':
+		return contract.String
+	case '[':
+		return contract.Array
+	case '{':
+		return contract.Object
+	case 't', 'f':
+		return contract.Boolean
+	case 'n':
+		return ""
+	}
+	if strings.ContainsAny(string(v), ".eE") {
+		return contract.Number
+	}
+	return contract.Integer
+}
+
+func (c checker) text(s *contract.Schema, name string, v json.RawMessage) error {
+	text := unquote(v)
+	length := utf8.RuneCountInString(text)
+	switch {
+	case length < s.MinLength:
+		return violation(name, v, "is too short")
+	case s.MaxLength > 0 && length > s.MaxLength:
+		return violation(name, v, "is too long")
+	case !s.Format.Check(text, c.home):
+		return violation(name, v, "is not a '"+string(s.Format)+"'")
+	case slices.Contains(numericFormats, s.Format) && len(text) != length: // functions read only ASCII digits
+		return violation(name, v, "is not a '"+string(s.Format)+"'")
+	case slices.Contains(numericFormats, s.Format) && length > maxNumeric:
+		return violation(name, v, "is too long")
+	case s.Enum != nil && !slices.Contains(s.Enum, text):
+		return violation(name, v, "is not one of ['"+strings.Join(s.Enum, "', '")+"']")
+	}
+	return nil
+}
+
+func checkNumber(s *contract.Schema, name string, v json.RawMessage) error {
+	n, _ := strconv.ParseFloat(string(v), 64) // a number out of range becomes infinite, which compares correctly
+	switch {
+	case s.Minimum.Set && n < float64(s.Minimum.Value):
+		return violation(name, v, "is less than the minimum of "+strconv.Itoa(s.Minimum.Value))
+	case s.Maximum.Set && n > float64(s.Maximum.Value):
+		return violation(name, v, "is greater than the maximum of "+strconv.Itoa(s.Maximum.Value))
+	case s.Type == contract.Integer && math.Abs(n) >= math.MaxInt64 && name != "offset": // clients send any offset
+		return violation(name, v, "is out of range")
+	}
+	return nil
+}
+
+func (c checker) array(s *contract.Schema, name string, v json.RawMessage) error {
+	count := 0
+	for item := range items(v) {
+		count++
+		if s.Items == nil {
+			continue
+		}
+		if s.Items.Enum != nil && count > maxChoices {
+			return violation(name, v, "is too long")
+		}
+		if err := c.value(s.Items, name, item); err != nil {
+			return err
+		}
+	}
+	if count < s.MinItems {
+		return violation(name, v, "is too short")
+	}
+	return nil
+}
+
+func (c checker) object(s *contract.Schema, name string, v json.RawMessage) error {
+	members, err := result.SplitObject(v)
+	if err != nil {
+		return violation(name, v, "can't be read")
+	}
+	if len(members) < s.MinProperties {
+		return violation(name, v, "does not have enough properties")
+	}
+	for i := range s.Members {
+		m := &s.Members[i]
+		given := members.Get(m.Name)
+		switch {
+		case given == nil && m.Required:
+			return violation(name, quote(m.Name), "is a required property")
+		case given == nil:
+			continue
+		}
+		if err := c.value(&m.Schema, strings.TrimPrefix(name+"."+m.Name, "."), given); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// violation returns the refusal of a value that breaks a rule. It shows neither secrets,
+// nor arrays and objects, which may hold them.
+func violation(name string, v json.RawMessage, rule string) error {
+	shown := clip(string(v))
+	switch t := typeOf(v); {
+	case name == "password" || name == "key":
+		shown = "The value"
+	case t == contract.Array || t == contract.Object:
+		shown = "The " + string(t)
+	case t == contract.String:
+		shown = "'" + clip(unquote(v)) + "'"
+	}
+	if name == "" {
+		return invalid("%s %s", shown, rule)
+	}
+	return invalid("%s %s - '%s'", shown, rule, name)
+}
+
+// clip shortens a client's text for use in an error.
+func clip(text string) string {
+	const longest = 200
+	if len(text) > longest {
+		return strings.ToValidUTF8(text[:longest], "") + "..."
+	}
+	return text
+}
+
+// unquote returns the content of a JSON string, or "" if v is anything else.
+func unquote(v json.RawMessage) string {
+	s := jsontext.NewScanner([]byte(v), jsontext.Strict)
+	if text := s.String(); s.OK() {
+		return string(text)
+	}
+	return ""
+}
+
+// items iterates over the elements of a valid JSON array.
+func items(v json.RawMessage) iter.Seq[json.RawMessage] {
+	return func(yield func(json.RawMessage) bool) {
+		s := jsontext.NewScanner([]byte(v), jsontext.Strict)
+		for s.Enter('['); s.More(']'); {
+			if item := s.Value(maxDepth); !s.OK() || !yield(item) {
+				return
+			}
+		}
+	}
+}
